@@ -58,7 +58,7 @@ static void compare(const struct node *before, const struct node *after, struct 
         return;
     if (was.unborn_of != 0 && is.unborn_of == 0)
         changes_add(changes, CHANGE_CREATE, after)->birth = true;
-    if (was.mzxid != is.mzxid || was.version != is.version)
+    if (was.mzxid != is.mzxid) /* The version alone also grows by a rename, which is told as such. */
         changes_add(changes, CHANGE_DATA, after);
     if (was.aversion != is.aversion || was.ephemeral_owner != is.ephemeral_owner || was.ttl_ms != is.ttl_ms ||
         was.container != is.container || !same_xattrs(before, after))
