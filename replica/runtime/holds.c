@@ -53,14 +53,15 @@ static void tell_holders(struct holds *holds, uint64_t id, enum hold_kind least,
     }
 }
 
-/* Whoever holds all of a directory or of one above it. What is gone is where it was. */
+/* Tells whoever holds all of a directory or of one above it. What was seen before the entry is judged by where the
+ * directories were then: the same entry may have moved or removed them. */
 static void tell_those_above(struct holds *holds, const struct state *state, uint64_t id, struct sight sight)
 {
     while (holds->all && id) {
         const struct node *node = state_node(state, id);
-        const struct touched *gone = node ? NULL : touches_find(&holds->touches, id);
+        const struct touched *touched = node && sight.after ? NULL : touches_find(&holds->touches, id);
         tell_holders(holds, id, HOLD_ALL, sight);
-        id = node ? parent_of(node) : gone ? gone->from : 0;
+        id = touched && touched->was && (sight.before || !node) ? touched->from : node ? parent_of(node) : 0;
     }
 }
 
@@ -98,6 +99,26 @@ static struct span begin_span(struct holds *holds)
 {
     holds->serial++;
     return (struct span){.from = holds->told_count};
+}
+
+/* A directory that leaves a tree of which all is held is held like that by itself from this entry on. That is settled
+ * before anything is told, as the same entry may change what is in it. */
+static void hold_moved_trees(struct holds *holds, const struct state *state)
+{
+    for (size_t i = 0; holds->all && i < holds->touches.count; i++) {
+        const struct touched *touched = &holds->touches.list[i];
+        const struct node *node = touched->was && touched->is ? state_entry(state, touched->id) : NULL;
+        if (!node || !node_has_names(node) || touched->from == touched->to)
+            continue;
+        holds->told_count = 0;
+        begin_span(holds);
+        tell_those_above(holds, state, touched->from, (struct sight){.before = true});
+        for (size_t j = 0; j < holds->told_count; j++) {
+            struct holder *holder = holds->told[j].holder;
+            if (!holder_covers(holds, state, holder, node) && !holder_may_not_read(holder, state, node))
+                hold_add(holds, holder, touched->id, HOLD_ALL);
+        }
+    }
 }
 
 static void find_audiences(struct holds *holds, const struct state *state)
@@ -204,14 +225,15 @@ static void write_arrival(struct holds *holds, const struct state *state, const 
     if ((!told->after && (!told->before || further)) || is_unlisted(holder, state, node))
         return;
     bool covered = arrives && node_has_names(node) && holder_covers(holds, state, holder, node);
-    if (arrives && node_has_names(node) && told->all && !covered)
-        hold_add(holds, holder, touched->id, HOLD_ALL); /* all that is below it was told, and goes on being so */
-    else if (!told->after && !HOLDS_BUG(MOVED_AWAY))    /* it moved to where nothing is held */
+    if (!told->after && !HOLDS_BUG(MOVED_AWAY)) /* it moved to where nothing is held */
         hold_add(holds, holder, touched->id, HOLD_NODE);
     else if (node_next_name(node) && !further)
         holder_keep_named(holds, holder, state, node);
     if (arrives && hold_find(holder, touched->id))
         holder_make_known(holds, holder, state, node_parent(state, node));
+    else if (arrives && touched->was && holder->jobs && holder_covers(holds, state, holder, node_parent(state, node)))
+        /* The listing may not have come there yet. The view would drop the znode, and with it names that are listed. */
+        holder_write_way(holds, holder, state, node_parent(state, node));
     if (further && !told->before)
         holder_write_target(holds, holder, state, node);
     if (holder_may_not_read(holder, state, node))
@@ -379,6 +401,7 @@ void holds_applied(struct holds *holds, const struct state *state, const struct 
         return;
     touches_sort(&holds->touches);
     note_access(holds, state);
+    hold_moved_trees(holds, state);
     find_audiences(holds, state);
     if (holds->told_count) {
         write_departures(holds);

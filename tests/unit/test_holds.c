@@ -13,6 +13,7 @@
 #include "replica/runtime/plant_holds.h"
 #include "replica/state/internal.h"
 #include "tests/support/effort.h"
+#include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 #include "tests/support/view_sample.h"
 
@@ -109,19 +110,24 @@ static void take_step(struct run *run, struct mount *mount, struct bytes step)
         mount->answered += mount->step.answers[i] == mount->answered + 1;
 }
 
+static void take_owed(struct run *run, struct mount *mount)
+{
+    struct bytes owed = holder_owed(mount->holder);
+    size_t len;
+    for (; owed.len > 0; owed = (struct bytes){(const uint8_t *)owed.at + len, owed.len - len}) {
+        assert_int_equal(view_step_len(owed, &len), ERR_OK);
+        assert_true(len > 0);
+        take_step(run, mount, (struct bytes){owed.at, len});
+    }
+    holder_sent(run->holds, mount->holder, holder_owed(mount->holder).len);
+}
+
 static void deliver(struct run *run, struct mount *mount)
 {
     bool more;
     do {
         more = holder_work(run->holds, mount->holder, run->state);
-        struct bytes owed = holder_owed(mount->holder);
-        size_t len;
-        for (; owed.len > 0; owed = (struct bytes){(const uint8_t *)owed.at + len, owed.len - len}) {
-            assert_int_equal(view_step_len(owed, &len), ERR_OK);
-            assert_true(len > 0);
-            take_step(run, mount, (struct bytes){owed.at, len});
-        }
-        holder_sent(run->holds, mount->holder, holder_owed(mount->holder).len);
+        take_owed(run, mount);
         if (more) /* a listing goes on while the tree changes */
             apply_next(run);
     } while (more);
@@ -202,8 +208,9 @@ static void test_views_are_what_there_is(void **unused)
 {
     struct run run = {0};
     (void)unused;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        run.workload = (struct workload){.random = seed, .clients = seed % 2 == 0};
+    const int seeds = soaked(SEEDS);
+    for (int seed = 1; seed <= seeds; seed++) {
+        run.workload = (struct workload){.random = (uint64_t)seed, .clients = seed % 2 == 0};
         run.state = state_new();
         run.holds = holds_new();
         play_seed(&run);
@@ -213,13 +220,93 @@ static void test_views_are_what_there_is(void **unused)
     }
     print_message("%d seeds, %d entries each, %d mounts: %d steps, %d KiB, %d changes; %d znodes looked at, %d whole "
                   "directories\n",
-                  SEEDS, ENTRIES, MOUNTS, (int)run.steps, (int)(run.bytes / 1024), (int)run.changes, (int)run.nodes,
+                  seeds, ENTRIES, MOUNTS, (int)run.steps, (int)(run.bytes / 1024), (int)run.changes, (int)run.nodes,
                   (int)run.whole);
     assert_true(run.whole > 1000 && run.changes > 1000);
 }
 
 #ifndef PACT_PLANT
-/* The same spoiled: each step is refused or taken, and nothing else happens. */
+/* --- cases that few seeds come upon --- */
+
+/* One mount, which asks for all below a directory. */
+static struct mount *begin_story(struct run *run, const struct story *story, const char *path)
+{
+    struct mount *mount = &run->mounts[0];
+    *run = (struct run){.state = story->state, .holds = holds_new()};
+    *mount = (struct mount){.view = view_new(), .holder = holder_new(run->holds, run->state, 0, NULL, NULL)};
+    assert_int_equal(holder_ask(run->holds, mount->holder, HOLD_ALL, story_stat(story, path).id, ++mount->asked),
+                     ERR_OK);
+    return mount;
+}
+
+static void apply_told(struct run *run, struct story *story, struct request request)
+{
+    state_watch(run->state, holds_touches(run->holds));
+    assert_int_equal(story_apply(story, request), ERR_OK);
+    holds_applied(run->holds, run->state, &(struct entry){0}, &story->result, &story->changes);
+}
+
+/* The mount takes all that it is owed, and has this znode then. */
+static void end_story(struct run *run, struct story *story, const char *path)
+{
+    struct mount *mount = &run->mounts[0];
+    while (holder_work(run->holds, mount->holder, run->state))
+        take_owed(run, mount);
+    deliver(run, mount);
+    assert_non_null(state_node(mount->view, story_stat(story, path).id));
+    close_mount(run, mount);
+    holds_free(run->holds);
+    story_free(story);
+}
+
+static struct request rename_of(const char *from, const char *to)
+{
+    return (struct request){.kind = OP_RENAME, .rename = {.from = story_at(from), .to = story_at(to)}};
+}
+
+static void test_a_directory_changes_as_it_leaves(void **unused)
+{
+    struct run run;
+    struct story *story = story_new();
+    (void)unused;
+    story_make(story, "kept", KIND_DIRECTORY);
+    story_make(story, "kept/d", KIND_DIRECTORY);
+    story_make(story, "kept/d/old", KIND_FILE);
+    deliver(&run, begin_story(&run, story, "kept"));
+    const struct request ops[] = {
+        rename_of("kept/d", "d"),
+        {.kind = OP_DELETE, .delete = {.at = story_at("d/old"), .version = NO_VERSION_CHECK}},
+        {.kind = OP_CREATE, .create = {.at = story_at("d/new"), .kind = KIND_FILE, .mode = 0644}}};
+    apply_told(&run, story, (struct request){.kind = OP_MULTI, .multi = {ops, 3}});
+    end_story(&run, story, "d/new");
+}
+
+/* The large file fills a slice: the listing rests before it has come to d/later. */
+static void test_a_file_with_two_names_moves_ahead_of_the_listing(void **unused)
+{
+    struct run run;
+    struct story *story = story_new();
+    char *large = memset(calloc(1, LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES - 1);
+    (void)unused;
+    story_version(story, STATE_VERSION);
+    story_make(story, "d", KIND_DIRECTORY);
+    story_make(story, "d/large", KIND_FILE);
+    story_write(story, "d/large", large);
+    story_make(story, "d/later", KIND_DIRECTORY);
+    story_make(story, "d/later/inner", KIND_DIRECTORY);
+    story_make(story, "d/later/inner/other", KIND_FILE); /* Else the tree grows deeper, and that tells the way. */
+    story_make(story, "file", KIND_FILE);
+    assert_int_equal(story_link(story, "file", "name"), ERR_OK);
+    struct mount *mount = begin_story(&run, story, "");
+    assert_true(holder_work(run.holds, mount->holder, run.state));
+    apply_told(&run, story, rename_of("file", "d/later/inner/file"));
+    end_story(&run, story, "name");
+    free(large);
+}
+
+/* --- hostile input --- */
+
+/* Records that are spoiled: each step is refused or taken, and nothing else happens. */
 static void test_spoiled_records_are_no_harm(void **unused)
 {
     struct workload random = {.random = 5};
@@ -256,6 +343,8 @@ int main(int argc, char **argv)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_directory_changes_as_it_leaves),
+        cmocka_unit_test(test_a_file_with_two_names_moves_ahead_of_the_listing),
         cmocka_unit_test(test_spoiled_records_are_no_harm),
         cmocka_unit_test(test_views_are_what_there_is),
     };

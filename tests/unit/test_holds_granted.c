@@ -215,7 +215,7 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
 {
     struct run run = {0};
     (void)unused;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = 1; seed <= (uint64_t)soaked(SEEDS); seed++) {
         run.workload = (struct workload){.random = seed};
         run.principal = 0;
         run.fixed = seed % 2 == 0;
@@ -227,7 +227,7 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
     }
     print_message(
         "%d seeds, %d entries each: %d times a znode that may be read, %d on the way, %d withheld; begun %d times\n",
-        SEEDS, ENTRIES, (int)run.readable, (int)run.passages, (int)run.withheld, (int)run.begun);
+        soaked(SEEDS), ENTRIES, (int)run.readable, (int)run.passages, (int)run.withheld, (int)run.begun);
     assert_true(run.readable > 10000 && run.passages > 1000 && run.withheld > 1000);
 }
 
