@@ -55,6 +55,7 @@ static void turn(struct replica *replica)
     pipeline_sync(replica);
     ensemble_run(replica);
     pipeline_allow_time(replica);
+    zk_tell(replica);
     if (pipeline_apply(replica))
         more = true;
     else

@@ -207,17 +207,22 @@ void zk_send_away(struct replica *replica)
 
 /* --- the port --- */
 
+void zk_tell(struct replica *replica)
+{
+    struct zk *zk = replica->zk;
+    if (!replica->zk_is_told || !zk_port_tell(zk->port))
+        return;
+    replica->zk_is_told = false;
+    answer_entry(zk, &zk->told, &zk->result);
+}
+
 bool zk_run(struct replica *replica)
 {
     struct zk *zk = replica->zk;
     if (!zk)
         return false;
-    if (zk->replica->zk_is_told) {
-        if (!zk_port_tell(zk->port))
-            return true;
-        zk->replica->zk_is_told = false;
-        answer_entry(zk, &zk->told, &zk->result);
-    }
+    if (replica->zk_is_told)
+        return true;
     if (replica->clients_resend)
         zk_resend(replica);
     if (zk->resend && replica->serving)

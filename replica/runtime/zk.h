@@ -19,6 +19,9 @@ void zk_free(struct replica *replica);  /* after that */
 
 /* Serves clients for one turn. True: there is more. */
 bool zk_run(struct replica *replica);
+/* Goes on with the events of an entry that has more of them than one turn can tell. They are part of applying it, and
+ * take the time that a turn has for that. */
+void zk_tell(struct replica *replica);
 /* After each apply. */
 void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result);
 
