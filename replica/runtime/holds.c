@@ -180,14 +180,15 @@ static void write_shared(struct holds *holds, struct holder *holder, const struc
     view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
 }
 
-/* Of a directory that was made now, whether its names are told as well: whoever makes one mostly goes on in it. */
-static void tell_new_names(struct holds *holds, struct holder *holder, uint64_t id, bool covered, bool own)
+/* Of a directory that was made now, whether its names are told as well: whoever makes one mostly goes on in it. Names
+ * that the same entry has put there were told only to those who hold all above it. */
+static void tell_new_names(struct holds *holds, struct holder *holder, const struct node *node, bool covered, bool own)
 {
-    if (!covered && (!own || holder->count >= LIMIT_HOLDS / 2))
+    if (!covered && (!own || node_first_child(node) || holder->count >= LIMIT_HOLDS / 2))
         return;
     if (!covered)
-        hold_add(holds, holder, id, HOLD_NAMES);
-    view_write_id(holder_step(holds, holder), VIEW_LISTED, id);
+        hold_add(holds, holder, node_own_id(node), HOLD_NAMES);
+    view_write_id(holder_step(holds, holder), VIEW_LISTED, node_own_id(node));
 }
 
 /* Of a directory that has come from elsewhere, what is below it. As long as a listing is under way, that was perhaps to
@@ -245,7 +246,7 @@ static void write_arrival(struct holds *holds, const struct state *state, const 
     if (arrives && node_has_names(node) && touched->was)
         tell_moved_tree(told, touched->id, covered);
     else if (node_has_names(node) && !touched->was)
-        tell_new_names(holds, holder, touched->id, covered, session && holder->session == session);
+        tell_new_names(holds, holder, node, covered, session && holder->session == session);
 }
 
 static void write_arrivals(struct holds *holds, const struct state *state, uint64_t session)

@@ -312,13 +312,15 @@ void holder_make_known(struct holds *holds, struct holder *holder, const struct 
 {
     if (!directory || hold_find(holder, node_own_id(directory)))
         return;
-    if (holder_covers(holds, state, holder, directory)) {
+    /* One who acts as a user is not told of what is in a directory that he may not list, whatever he holds. */
+    const bool user = holder_is_user(holder, state);
+    if (!user && holder_covers(holds, state, holder, directory)) {
         holder_write_way(holds, holder, state, directory);
         return;
     }
     const struct node *above = node_parent(state, directory);
     holder_make_known(holds, holder, state, above);
-    if (!above || holder->jobs || !holder_told_below(holds, state, holder, above))
+    if (!above || user || holder->jobs || !holder_told_below(holds, state, holder, above))
         holder_write_whole(holds, holder, state, directory);
     hold_add(holds, holder, node_own_id(directory), HOLD_NODE);
 }

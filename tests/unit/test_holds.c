@@ -228,14 +228,14 @@ static void test_views_are_what_there_is(void **unused)
 #ifndef PACT_PLANT
 /* --- cases that few seeds come upon --- */
 
-/* One mount, which asks for all below a directory. */
-static struct mount *begin_story(struct run *run, const struct story *story, const char *path)
+/* One mount, of the story's session, which asks for a directory. */
+static struct mount *begin_story(struct run *run, const struct story *story, enum hold_kind kind, const char *path)
 {
     struct mount *mount = &run->mounts[0];
     *run = (struct run){.state = story->state, .holds = holds_new()};
-    *mount = (struct mount){.view = view_new(), .holder = holder_new(run->holds, run->state, 0, NULL, NULL)};
-    assert_int_equal(holder_ask(run->holds, mount->holder, HOLD_ALL, story_stat(story, path).id, ++mount->asked),
-                     ERR_OK);
+    *mount =
+        (struct mount){.view = view_new(), .holder = holder_new(run->holds, run->state, story->session, NULL, NULL)};
+    assert_int_equal(holder_ask(run->holds, mount->holder, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
     return mount;
 }
 
@@ -243,7 +243,8 @@ static void apply_told(struct run *run, struct story *story, struct request requ
 {
     state_watch(run->state, holds_touches(run->holds));
     assert_int_equal(story_apply(story, request), ERR_OK);
-    holds_applied(run->holds, run->state, &(struct entry){0}, &story->result, &story->changes);
+    holds_applied(run->holds, run->state, &(struct entry){.session = story->session, .number = 1}, &story->result,
+                  &story->changes);
 }
 
 /* The mount takes all that it is owed, and has this znode then. */
@@ -272,13 +273,27 @@ static void test_a_directory_changes_as_it_leaves(void **unused)
     story_make(story, "kept", KIND_DIRECTORY);
     story_make(story, "kept/d", KIND_DIRECTORY);
     story_make(story, "kept/d/old", KIND_FILE);
-    deliver(&run, begin_story(&run, story, "kept"));
+    deliver(&run, begin_story(&run, story, HOLD_ALL, "kept"));
     const struct request ops[] = {
         rename_of("kept/d", "d"),
         {.kind = OP_DELETE, .delete = {.at = story_at("d/old"), .version = NO_VERSION_CHECK}},
         {.kind = OP_CREATE, .create = {.at = story_at("d/new"), .kind = KIND_FILE, .mode = 0644}}};
     apply_told(&run, story, (struct request){.kind = OP_MULTI, .multi = {ops, 3}});
     end_story(&run, story, "d/new");
+}
+
+static void test_a_directory_is_made_with_a_name_in_it(void **unused)
+{
+    struct run run;
+    struct story *story = story_new();
+    (void)unused;
+    story_session(story, 1);
+    deliver(&run, begin_story(&run, story, HOLD_NAMES, ""));
+    const struct request ops[] = {
+        {.kind = OP_CREATE, .create = {.at = story_at("d"), .kind = KIND_DIRECTORY, .mode = 0755}},
+        {.kind = OP_CREATE, .create = {.at = story_at("d/f"), .kind = KIND_FILE, .mode = 0644}}};
+    apply_told(&run, story, (struct request){.kind = OP_MULTI, .multi = {ops, 2}});
+    end_story(&run, story, "d");
 }
 
 /* The large file fills a slice: the listing rests before it has come to d/later. */
@@ -297,7 +312,7 @@ static void test_a_file_with_two_names_moves_ahead_of_the_listing(void **unused)
     story_make(story, "d/later/inner/other", KIND_FILE); /* Else the tree grows deeper, and that tells the way. */
     story_make(story, "file", KIND_FILE);
     assert_int_equal(story_link(story, "file", "name"), ERR_OK);
-    struct mount *mount = begin_story(&run, story, "");
+    struct mount *mount = begin_story(&run, story, HOLD_ALL, "");
     assert_true(holder_work(run.holds, mount->holder, run.state));
     apply_told(&run, story, rename_of("file", "d/later/inner/file"));
     end_story(&run, story, "name");
@@ -344,6 +359,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_directory_changes_as_it_leaves),
+        cmocka_unit_test(test_a_directory_is_made_with_a_name_in_it),
         cmocka_unit_test(test_a_file_with_two_names_moves_ahead_of_the_listing),
         cmocka_unit_test(test_spoiled_records_are_no_harm),
         cmocka_unit_test(test_views_are_what_there_is),

@@ -15,7 +15,7 @@
 #include "tests/support/effort.h"
 #include "tests/support/state_workload.h"
 
-enum { SEEDS = TIMES(12), ENTRIES = 2000 };
+enum { SEEDS = TIMES(36), ENTRIES = 2000 };
 
 struct run {
     struct workload workload;
