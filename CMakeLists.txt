@@ -94,7 +94,7 @@ target_link_libraries(pact_protobuf PUBLIC PkgConfig::PROTOBUF_C)
 
 add_library(pact_errors STATIC proto/errors.c)
 target_include_directories(pact_errors PUBLIC ${PROJECT_SOURCE_DIR})
-file(GLOB codec_sources CONFIGURE_DEPENDS proto/codec*.c proto/errors.c proto/figures.c proto/text.c)
+file(GLOB codec_sources CONFIGURE_DEPENDS proto/codec*.c proto/errors.c proto/figures.c proto/quantity.c proto/text.c)
 add_library(pact_proto STATIC ${codec_sources})
 target_link_libraries(pact_proto PUBLIC pact_errors PRIVATE pact_protobuf)
 

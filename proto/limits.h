@@ -123,6 +123,9 @@
 #define LOG_SNAPSHOT_EVERY_BYTES   (256u * MIB) /* log written since the last snapshot that calls for a new one */
 #define LOG_SNAPSHOT_EVERY_ENTRIES 100000u
 #define LOG_SNAPSHOTS_KEPT         2u
+#define LIMIT_HISTORY_MS           LIMIT_TTL_MS /* how far back a replica can be told to keep the past … */
+#define DEFAULT_HISTORY_BYTES      (1024u * MIB) /* … in so much log and snapshots, unless it is told another size … */
+#define LIMIT_HISTORY_SNAPSHOTS    1024u         /* … and in so many snapshots at most */
 
 /* The mount. */
 #define LIMIT_HANDLES       65536u      /* open files and directories of one mount */

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "fs/client/duration.h"
 #include "proto/errors.h"
+#include "proto/quantity.h"
 
 bool moment_is_relative(const char *text)
 {

@@ -6,7 +6,7 @@
 
 #include "proto/query.h"
 
-/* A zxid, "21474836498" or "0x500000012", or how long ago, "-10m" (duration.h). ERR_OK or ERR_INVALID. */
+/* A zxid, "21474836498" or "0x500000012", or how long ago, "-10m" (proto/quantity.h). ERR_OK or ERR_INVALID. */
 int moment_parse(const char *text, struct moment *moment);
 /* Whether such a text means another moment each time. */
 bool moment_is_relative(const char *text);

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/client/duration.h"
 #include "fs/client/moment.h"
 #include "fs/pactctl/pactctl.h"
+#include "proto/quantity.h"
 
 #define CONTROL_NAME ".pact" /* as in fs/mount/control.h */
 

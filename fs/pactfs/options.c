@@ -1,6 +1,5 @@
 #include "fs/pactfs/options.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <limits.h>
@@ -11,8 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/client/duration.h"
 #include "fs/client/servers.h"
+#include "proto/quantity.h"
 #include "proto/text.h"
 #include "replica/net/port.h"
 
@@ -48,6 +47,8 @@ static const char help[] =
     "  templates=off          take tokens such as {seq} in names literally\n"
     "  ro                     refuse every change\n"
     "  zookeeper=[HOST:]PORT  of embedded: serves ZooKeeper's own clients there, on loopback\n"
+    "  history=TIME           of embedded: .pact/at goes back at least this far ...\n"
+    "  history_size=SIZE      ... as long as that takes no more of the disk (1G)\n"
     "  bg                     if no replica answers within op_timeout, mount and wait for one in the background\n"
     "Those of mount(8) that need nothing from a filesystem (noexec, noatime, _netdev ...) are taken as well.\n"
     "\n"
@@ -87,14 +88,14 @@ static const char *absolute(const char *path)
     return kept_copy(whole);
 }
 
-static uint32_t read_time(const char *name, const char *value, uint64_t min_ms, uint64_t max_ms)
+static uint64_t read_time(const char *name, const char *value, uint64_t min_ms, uint64_t max_ms)
 {
     uint64_t ms;
     if (duration_parse(value, strlen(value), &ms))
         usage_error("%s=%s: not a time such as 500ms, 10s or 5m", name, value);
     if (ms < min_ms || ms > max_ms)
         usage_error("%s=%s: must be between %gs and %gs", name, value, (double)min_ms / 1000, (double)max_ms / 1000);
-    return (uint32_t)ms;
+    return ms;
 }
 
 static bool read_choice(const char *name, const char *value, const char *no, const char *yes)
@@ -128,18 +129,12 @@ static const char *read_zookeeper(const char *value)
     return kept_copy(address);
 }
 
-/* Bytes, or with K, M or G. */
 static uint64_t read_size(const char *name, const char *value)
 {
-    static const char units[] = "KMG";
-    char *end;
-    errno = 0;
-    uint64_t size = strtoull(value, &end, 10);
-    const char *unit = *end ? strchr(units, toupper((unsigned char)*end)) : NULL;
-    unsigned shift = unit ? 10 * (unsigned)(unit - units + 1) : 0;
-    if (*value < '0' || *value > '9' || errno || (*end && (!unit || end[1])) || !size || size > UINT64_MAX >> shift)
+    uint64_t bytes;
+    if (size_parse(value, strlen(value), &bytes) != ERR_OK)
         usage_error("%s=%s: must be a size such as 64M", name, value);
-    return size << shift;
+    return bytes;
 }
 
 static void add_kept(struct mount_options *mount, const char *value)
@@ -173,11 +168,12 @@ static bool read_own(struct options *options, const char *name, const char *valu
 {
     struct mount_options *mount = &options->mount;
     if (!strcmp(name, "session_timeout"))
-        mount->session_timeout_ms = read_time(name, value, LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS);
+        mount->session_timeout_ms =
+            (uint32_t)read_time(name, value, LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS);
     else if (!strcmp(name, "op_timeout"))
-        mount->op_timeout_ms = read_time(name, value, 1000, 3600 * 1000);
+        mount->op_timeout_ms = (uint32_t)read_time(name, value, 1000, 3600 * 1000);
     else if (!strcmp(name, "commit"))
-        mount->commit_ms = read_time(name, value, LIMIT_COMMIT_MIN_MS, LIMIT_COMMIT_MAX_MS);
+        mount->commit_ms = (uint32_t)read_time(name, value, LIMIT_COMMIT_MIN_MS, LIMIT_COMMIT_MAX_MS);
     else if (!strcmp(name, "root"))
         mount->root = value;
     else if (!strcmp(name, "keep"))
@@ -193,7 +189,11 @@ static bool read_own(struct options *options, const char *name, const char *valu
     else if (!strcmp(name, "key"))
         mount->key_file = value;
     else if (!strcmp(name, "zookeeper"))
-        options->zookeeper = read_zookeeper(value);
+        options->replica.zookeeper = read_zookeeper(value);
+    else if (!strcmp(name, "history"))
+        options->replica.history.span_ms = read_time(name, value, 1, LIMIT_HISTORY_MS);
+    else if (!strcmp(name, "history_size"))
+        options->replica.history.max_bytes = read_size(name, value);
     else
         return false;
     if (mount->root && *mount->root != '/')
@@ -353,8 +353,12 @@ void options_read(int argc, char **argv, struct options *options)
     const char *key_file = options->mount.key_file;
     if (options->directory && key_file)
         usage_error("key=%s: an embedded replica makes its own", key_file);
-    if (options->zookeeper && !options->directory)
+    if (options->replica.zookeeper && !options->directory)
         usage_error("zookeeper=: only an embedded replica can serve its clients; else it is `pactd --zookeeper`");
+    if (options->replica.history.span_ms && !options->directory)
+        usage_error("history=: only an embedded replica keeps one here; else it is `pactd --history`");
+    if (options->replica.history.max_bytes && !options->replica.history.span_ms)
+        usage_error("history_size=: it is for history=, which is missing");
     char text[512];
     if (key_file && keys_read(key_file, &options->mount.keys, text, sizeof text))
         usage_error("key=%s: %s", key_file, text);

@@ -3,11 +3,12 @@
 #define PACT_PACTFS_OPTIONS_H
 
 #include "fs/mount/session/start.h"
+#include "replica/runtime/embedded.h"
 
 struct options {
-    const char *servers;   /* as given; shown as the device */
-    const char *directory; /* of embedded:DIR, absolute; NULL: servers are remote */
-    const char *zookeeper; /* HOST:PORT for its clients, of an embedded replica; NULL: none */
+    const char *servers;             /* as given; shown as the device */
+    const char *directory;           /* of embedded:DIR, absolute; NULL: servers are remote */
+    struct embedded_options replica; /* of embedded:DIR */
     bool foreground;
     struct mount_options mount; /* servers, keys and mountpoint are filled in later */
     const char *mountpoint;     /* as given */

@@ -128,7 +128,7 @@ static int start_embedded(struct options *options, struct embedded **embedded, c
     int code, tries = BUSY_TRIES;
     options->mount.embedded = true;
     options->mount.servers = address;
-    while ((code = embedded_start(options->directory, options->zookeeper, on_failed, NULL, embedded, address,
+    while ((code = embedded_start(options->directory, &options->replica, on_failed, NULL, embedded, address,
                                   sizeof address, &options->mount.keys, text, text_len)) == ERR_BUSY &&
            --tries)
         nanosleep(&wait, NULL);

@@ -106,6 +106,7 @@ int main(int argc, char **argv)
         .adopt = options.adopt,
         .restore = options.restore,
         .snapshot_every_entries = options.snapshot_every,
+        .history = options.history,
         .keys = options.keys,
         .key_file = options.key_file,
         .zookeeper = {.address = *options.zookeeper ? options.zookeeper : NULL,

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "proto/quantity.h"
 #include "proto/text.h"
 #include "replica/net/port.h"
 #include "replica/pactd/config.h"
@@ -37,6 +38,9 @@ static const char help[] =
     "  --snapshot-every N\n"
     "                     makes a snapshot after so many entries of the log, from which the next start\n"
     "                     begins (100000; 100 to 10000000)\n"
+    "  --history TIME     keeps the past for .pact/at and `pactctl export --at` at least this far back, as 36h\n"
+    "  --history-size SIZE\n"
+    "                     but in no more of the disk than this (1G)\n"
     "  --zookeeper [HOST:]PORT\n"
     "                     serves ZooKeeper's own clients there; HOST is where this replica listens\n"
     "  --zookeeper-timeouts MIN-MAX\n"
@@ -80,6 +84,8 @@ static const struct setting {
                 {"state-version", offsetof(struct raw, state_version)},
                 {"silence", offsetof(struct raw, silence)},
                 {"snapshot-every", offsetof(struct raw, snapshot_every)},
+                {"history", offsetof(struct raw, history)},
+                {"history-size", offsetof(struct raw, history_size)},
                 {"listen", offsetof(struct raw, listen)},
                 {"zookeeper", offsetof(struct raw, zookeeper)},
                 {"zookeeper-timeouts", offsetof(struct raw, zookeeper_timeouts)},
@@ -325,6 +331,18 @@ static void take_http(const struct raw *raw, struct options *options)
         value_error("http", "not [HOST:]PORT: %s", raw->http);
 }
 
+static void take_history(const struct raw *raw, struct replica_history *history)
+{
+    const char *span = raw->history, *size = raw->history_size;
+    if (span &&
+        (duration_parse(span, strlen(span), &history->span_ms) != ERR_OK || history->span_ms > LIMIT_HISTORY_MS))
+        value_error("history", "not a time such as 90m, 36h or 7d, of at most ten years: %s", span);
+    if (size && size_parse(size, strlen(size), &history->max_bytes) != ERR_OK)
+        value_error("history-size", "not a size such as 512M or 4G: %s", size);
+    if (size && !span)
+        value_error("history-size", "it is for --history, which is missing");
+}
+
 void options_read(int argc, char **argv, struct options *options)
 {
     static struct raw raw; /* owns the file's values for the process's life */
@@ -365,4 +383,5 @@ void options_read(int argc, char **argv, struct options *options)
     take_key(&raw, options);
     options_take_zookeeper(&raw, options);
     take_http(&raw, options);
+    take_history(&raw, &options->history);
 }

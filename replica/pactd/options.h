@@ -2,7 +2,7 @@
 #ifndef PACT_OPTIONS_H
 #define PACT_OPTIONS_H
 
-#include "replica/net/link.h"
+#include "replica/runtime/options.h"
 
 enum { HOST_BYTES = 256, HOST_PORT_BYTES = HOST_BYTES + 44 }; /* with the end */
 enum { ENSEMBLE_MAX = LIMIT_ENSEMBLE, SILENCE_MIN_MS = 50, SILENCE_MAX_MS = 30000 };
@@ -41,6 +41,7 @@ struct options {
     uint32_t first_epoch;                        /* 0: not told */
     bool listen_told;                            /* by --listen */
     bool adopt;
+    struct replica_history history;
     struct link_keys keys;
     const char *key_file; /* NULL: none */
 };

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 
 enum { SLICE_BYTES = 256 * 1024, RETRY_MS = 60000 };
@@ -32,10 +33,26 @@ static void give_up(struct replica *replica, int code)
     end(&replica->checkpoint);
 }
 
+/* Settles what the purge after the next snapshot leaves. */
+static void plan_history(struct replica *replica)
+{
+    struct checkpoint *checkpoint = &replica->checkpoint;
+    const bool was_cut = checkpoint->history_is_cut;
+    if (!checkpoint->retention)
+        return;
+    checkpoint->history_is_cut = !retention_plan(checkpoint->retention, replica->store, state_stamp_ns(replica->state));
+    if (checkpoint->history_is_cut && !was_cut)
+        report(REPORT_WARN,
+               "the past goes back less far than --history says: it would take more than --history-size, or than %u "
+               "snapshots (--snapshot-every)",
+               LIMIT_HISTORY_SNAPSHOTS);
+}
+
 static void finish(struct replica *replica)
 {
     struct checkpoint *checkpoint = &replica->checkpoint;
     uint64_t zxid = snapshot_zxid(checkpoint->cursor), nodes = snapshot_nodes(checkpoint->cursor);
+    plan_history(replica);
     int code = store_snapshot_done(replica->store, zxid);
     if (code != ERR_OK) {
         give_up(replica, code);
@@ -181,6 +198,7 @@ void checkpoint_last(struct replica *replica)
         return;
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */
+    plan_history(replica);
     int code = checkpoint_write(replica->store, cursor);
     if (code != ERR_OK)
         report(REPORT_WARN, "a last snapshot could not be written: %s", store_writer_error(replica->store));

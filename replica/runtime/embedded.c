@@ -228,7 +228,8 @@ static int refuse_pactd(const char *directory, const char *data, char *text, siz
     return ERR_EXISTS;
 }
 
-static int open_replica(struct embedded *embedded, const char *name, const char *zookeeper, char *text, size_t text_len)
+static int open_replica(struct embedded *embedded, const char *name, const struct embedded_options *given, char *text,
+                        size_t text_len)
 {
     char data[PATH_MAX];
     int code = join(data, sizeof data, embedded->directory, "data", text, text_len);
@@ -247,7 +248,8 @@ static int open_replica(struct embedded *embedded, const char *name, const char 
                                       .members = &alone,
                                       .member_count = 1,
                                       .ends_quickly = true,
-                                      .zookeeper = {.address = zookeeper},
+                                      .zookeeper = {.address = given->zookeeper},
+                                      .history = given->history,
                                       .ready = on_ready,
                                       .ready_arg = embedded};
     code = own_keys(embedded->directory, "replica.key", &options.keys, text, text_len);
@@ -266,9 +268,9 @@ static void free_embedded(struct embedded *embedded)
     free(embedded);
 }
 
-int embedded_start(const char *directory, const char *zookeeper, void (*failed)(void *arg, int code), void *arg,
-                   struct embedded **out, char *address, size_t address_len, struct link_keys *keys, char *text,
-                   size_t text_len)
+int embedded_start(const char *directory, const struct embedded_options *options, void (*failed)(void *arg, int code),
+                   void *arg, struct embedded **out, char *address, size_t address_len, struct link_keys *keys,
+                   char *text, size_t text_len)
 {
     static atomic_uint instances;
     *out = NULL;
@@ -285,7 +287,7 @@ int embedded_start(const char *directory, const char *zookeeper, void (*failed)(
     pthread_cond_init(&embedded->changed, NULL);
     int len = snprintf(address, address_len, "inproc:pactfs-%d-%u", (int)getpid(), atomic_fetch_add(&instances, 1));
     assert(len > 0 && (size_t)len < address_len);
-    int code = open_replica(embedded, address, zookeeper, text, text_len);
+    int code = open_replica(embedded, address, options, text, text_len);
     if (code == ERR_OK)
         code = own_keys(directory, "mount.key", keys, text, text_len);
     if (code == ERR_OK)

@@ -6,16 +6,21 @@
 #ifndef PACT_EMBEDDED_H
 #define PACT_EMBEDDED_H
 
-#include "replica/net/link.h"
+#include "replica/runtime/options.h"
 
 struct embedded;
 
-/* Its data is kept in DIR/data. `zookeeper`: HOST:PORT for ZooKeeper's clients, or NULL. Refused where DIR itself holds
+struct embedded_options {
+    const char *zookeeper; /* HOST:PORT for ZooKeeper's clients; NULL: none */
+    struct replica_history history;
+};
+
+/* Its data is kept in DIR/data. Refused where DIR itself holds
  * a replica's, and nothing is made then. Returns when it serves. address gets what to give client_open, keys what it
  * needs there. `failed` is called (in the replica's thread) if the replica can't go on. */
-int embedded_start(const char *directory, const char *zookeeper, void (*failed)(void *arg, int code), void *arg,
-                   struct embedded **embedded, char *address, size_t address_len, struct link_keys *keys, char *text,
-                   size_t text_len);
+int embedded_start(const char *directory, const struct embedded_options *options, void (*failed)(void *arg, int code),
+                   void *arg, struct embedded **embedded, char *address, size_t address_len, struct link_keys *keys,
+                   char *text, size_t text_len);
 void embedded_stop(struct embedded *embedded);
 
 /* Where the replica of a directory listens, for another process: address and the mount key. ERR_NO_NODE if none

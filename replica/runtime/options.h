@@ -20,6 +20,12 @@ struct replica_zookeeper {
     uint32_t timeout_min_ms, timeout_max_ms; /* of their sessions; 0: LIMIT_SESSION_TIMEOUT_… */
 };
 
+/* How far back the past is to be kept (retention.h). */
+struct replica_history {
+    uint64_t span_ms;   /* at most LIMIT_HISTORY_MS; 0: as far as the log goes anyway */
+    uint64_t max_bytes; /* of the disk; 0: DEFAULT_HISTORY_BYTES */
+};
+
 struct replica_options {
     uint32_t id;
     const char *data;             /* directory; not that of an embedded replica, whose data is below it */
@@ -41,6 +47,7 @@ struct replica_options {
     const char *log_level; /* error, warn, info, debug; NULL: the process's, as it is */
     /* Log written since the last snapshot that calls for a new one; 0: LOG_SNAPSHOT_EVERY_… of limits.h. */
     uint64_t snapshot_every_bytes, snapshot_every_entries;
+    struct replica_history history;
     bool needs_space;                        /* begins only where an epoch can be made durable, else ERR_NO_SPACE */
     bool ends_quickly;                       /* no last snapshot: who starts next waits for the data directory */
     void (*ready)(void *arg, uint16_t port); /* serving: in the loop's thread; NULL: none */

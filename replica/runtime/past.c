@@ -177,7 +177,8 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
     if (code != ERR_OK) {
         snapshot_reader_close(past->snapshot);
         past_free(past);
-        snprintf(text, text_len, "the log does not go back so far: it begins after zxid 0x%" PRIx64,
+        snprintf(text, text_len,
+                 "the log does not go back so far: it begins after zxid 0x%" PRIx64 " (see --history of pactd)",
                  store_base_zxid(replica->store));
         return ERR_NO_NODE;
     }

@@ -22,6 +22,7 @@
 #include "replica/runtime/question.h"
 #include "replica/runtime/removed.h"
 #include "replica/runtime/restore.h"
+#include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 #include "replica/runtime/views.h"
 #include "replica/runtime/zk.h"
@@ -242,6 +243,9 @@ static struct replica *new_replica(const struct replica_options *options)
         options->snapshot_every_bytes ? options->snapshot_every_bytes : LOG_SNAPSHOT_EVERY_BYTES;
     replica->checkpoint.every_entries =
         options->snapshot_every_entries ? options->snapshot_every_entries : LOG_SNAPSHOT_EVERY_ENTRIES;
+    if (options->history.span_ms)
+        replica->checkpoint.retention = retention_new(
+            options->history.span_ms, options->history.max_bytes ? options->history.max_bytes : DEFAULT_HISTORY_BYTES);
     replica->holds = holds_new();
     replica->arena = arena_new();
     replica->request_arena = arena_new();
@@ -355,6 +359,8 @@ static int load(struct replica *replica, const struct replica_options *options, 
     if (replica->member_count > 0)
         priority_stand_back(BACK_A_LITTLE); /* but the threads of the store and of the ports do not */
     code = start_load(replica, text, text_len);
+    if (code == ERR_OK && replica->checkpoint.retention)
+        retention_note_snapshots(replica->checkpoint.retention, replica->store);
     priority_come_forward();
     return code == ERR_OK ? take_seat(replica, options, text, text_len) : code;
 }
@@ -471,6 +477,7 @@ void replica_free(struct replica *replica)
     hang_up(replica); /* if it never ran */
     close_loop(replica);
     zk_free(replica);
+    retention_free(replica->checkpoint.retention);
     holds_free(replica->holds);
     removed_free(replica);
     changes_free(&replica->changes);

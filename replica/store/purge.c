@@ -5,8 +5,15 @@
  * is durable before the next: a power loss never leaves a hole between segments. */
 #include "replica/store/internal.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
+
+void store_keep_snapshots(struct store *store, uint32_t count)
+{
+    assert(count > 0);
+    store->snapshots_kept = count;
+}
 
 /* The oldest snapshot to keep; without enough of them the log's base, before which nothing is of use. */
 static uint64_t oldest_kept(const struct store *store)

@@ -337,6 +337,13 @@ uint64_t store_log_bytes(const struct store *store)
     return sectors * LOG_SECTOR_BYTES;
 }
 
+uint64_t store_log_offset(struct store *store, uint64_t zxid)
+{
+    struct segment *segment;
+    const struct index_point *point = zxid < store->last ? log_point(store, zxid, &segment) : NULL;
+    return point != NULL ? point->bytes : store->bytes;
+}
+
 uint64_t store_since_snapshot_bytes(const struct store *store)
 {
     return store->bytes - store->since_bytes;

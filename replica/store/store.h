@@ -47,6 +47,9 @@ uint64_t store_last_zxid(const struct store *store);
 uint64_t store_durable_zxid(const struct store *store); /* the same, of what is durable */
 uint64_t store_base_zxid(const struct store *store);    /* the log has every entry above this one; 0: from the start */
 uint64_t store_log_bytes(const struct store *store);
+/* How much log had been written when this entry was, from any origin that stays while the store is open; give or take
+ * 256 KiB. */
+uint64_t store_log_offset(struct store *store, uint64_t zxid);
 /* Log written after the newest snapshot's zxid, give or take 256 KiB. */
 uint64_t store_since_snapshot_bytes(const struct store *store);
 uint64_t store_since_snapshot_entries(const struct store *store);
@@ -95,6 +98,9 @@ int store_set_seat(struct store *store, struct seat seat); /* durable on ERR_OK 
 /* --- snapshots --- */
 
 uint64_t store_snapshot_zxid(const struct store *store); /* of the newest valid one; 0: none */
+
+/* From now on a purge leaves so many snapshots, 1 at least; while there are fewer, all of the log. */
+void store_keep_snapshots(struct store *store, uint32_t count);
 
 struct snapshot_writer;
 int snapshot_writer_begin(struct store *store, uint64_t zxid, struct snapshot_writer **writer);

@@ -37,6 +37,9 @@ for option in lost=SIGNONE lost=TERMX lost=0 lost=65 lost=-9 lost=9x lost= nonse
 done
 refuses 2 'embedded' "embedded:$WORK/x" "$mnt" -o "key=$WORK/key"
 refuses 2 'only an embedded replica' 127.0.0.1:1 "$mnt" -o zookeeper=2181
+refuses 2 'only an embedded replica' 127.0.0.1:1 "$mnt" -o history=1h
+refuses 2 'it is for history=' "embedded:$WORK/x" "$mnt" -o history_size=1G
+refuses 2 'must be a size' "embedded:$WORK/x" "$mnt" -o history=1h,history_size=1x
 refuses 2 'not \[HOST:\]PORT' "embedded:$WORK/x" "$mnt" -o zookeeper=x
 refuses 2 'not a loopback address' "embedded:$WORK/x" "$mnt" -o zookeeper=0.0.0.0:2181
 

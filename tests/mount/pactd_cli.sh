@@ -51,6 +51,13 @@ done
 refuses 2 '--first-epoch: not a number from 1' --id 1 --data "$DATA" --ensemble $one --first-epoch 0
 refuses 2 '--snapshot-every: not a number of entries from 100' --id 1 --data "$DATA" --ensemble $one --snapshot-every 99
 refuses 2 '--silence: not a number of milliseconds from 50' --id 1 --data "$DATA" --ensemble $one --silence 20
+for time in 0 -1h 1.5h 1w 4000d; do
+    refuses 2 '--history: not a time' --id 1 --data "$DATA" --ensemble $one --history $time
+done
+for size in 0 1T 1GB 99999999999999999999 17179869184G; do
+    refuses 2 '--history-size: not a size' --id 1 --data "$DATA" --ensemble $one --history 1h --history-size $size
+done
+refuses 2 'it is for --history' --id 1 --data "$DATA" --ensemble $one --history-size 1G
 refuses 2 'there twice' --id 1 --data "$DATA" --ensemble $one,$one
 three() { printf '1=h:1:2,2=%s,3=h:5:6' "$1"; }
 for ports in 3:1 3:2 1:3 2:3 2:1 1:2 0:2; do

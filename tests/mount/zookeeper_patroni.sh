@@ -6,7 +6,7 @@
 # shellcheck source=tests/mount/zookeeper/leaders.sh
 . "$(dirname "$0")/zookeeper/leaders.sh"
 programs=/usr/lib/postgresql/15/bin mnt=$WORK/mnt
-for program in $programs/postgres patroni; do command -v $program >/dev/null || skip "there is no $program"; done
+for program in $programs/postgres patroni; do command -v "$program" >/dev/null || skip "there is no $program"; done
 ports=$(free_ports 4)
 declare -a patronis=()
 

@@ -31,8 +31,8 @@ static void on_failed(void *arg, int code)
 static int start(struct place *place)
 {
     char text[256] = "";
-    return embedded_start(place->directory, NULL, on_failed, NULL, &place->embedded, place->address,
-                          sizeof place->address, &place->keys, text, sizeof text);
+    return embedded_start(place->directory, &(struct embedded_options){0}, on_failed, NULL, &place->embedded,
+                          place->address, sizeof place->address, &place->keys, text, sizeof text);
 }
 
 static int setup(void **state)

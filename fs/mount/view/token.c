@@ -3,8 +3,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "fs/client/duration.h"
 #include "proto/limits.h"
+#include "proto/quantity.h"
 
 enum word { WORD_NONE, WORD_SEQ, WORD_EPHEMERAL, WORD_TTL, WORD_CONTAINER, WORD_OWNER };
 

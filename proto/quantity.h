@@ -1,0 +1,17 @@
+/* quantity.h - spans of time and sizes as people write them.
+ *
+ * Both functions read all of text (len bytes, no terminator needed). They return ERR_OK and a value above 0, or
+ * ERR_INVALID and leave it untouched: nothing else may stand in the text, no sign, no blank, no fraction; zero and what
+ * exceeds 64 bits are refused too. Ranges are the caller's to judge. Pure. */
+#ifndef PACT_QUANTITY_H
+#define PACT_QUANTITY_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* "500ms", "30s", "5m", "2h", "7d"; a bare number is seconds. */
+int duration_parse(const char *text, size_t len, uint64_t *ms);
+/* "4096", "512K", "64M", "2G", in either case: powers of 1,024. */
+int size_parse(const char *text, size_t len, uint64_t *bytes);
+
+#endif
