@@ -140,8 +140,8 @@ static void find_audiences(struct holds *holds, const struct state *state)
 
 /* --- records of what was touched --- */
 
-/* First everything leaves its place, so that each finds its new one free. */
-static void write_departures(struct holds *holds)
+/* Writes the departures of one kind: VIEW_LIFT or VIEW_GONE. */
+static void write_departures(struct holds *holds, enum view_record kind)
 {
     for (size_t i = 0; i < holds->touches.count; i++) {
         const struct touched *touched = &holds->touches.list[i];
@@ -149,8 +149,10 @@ static void write_departures(struct holds *holds)
         for (size_t j = 0; leaves && j < holds->spans[i].count; j++) {
             const struct told *told = &holds->told[holds->spans[i].from + j];
             bool stays = touched->is && (told->after || touched->id == touched->znode);
-            if (told->before && !(stays && HOLDS_BUG(NO_LEAVE)))
-                view_write_id(holder_step(holds, told->holder), stays ? VIEW_LIFT : VIEW_GONE, touched->id);
+            if (!told->before || stays != (kind == VIEW_LIFT) || (stays && HOLDS_BUG(NO_LEAVE)))
+                continue;
+            view_write_id(holder_step(holds, told->holder), kind, touched->id);
+            holder_note_departure(told->holder, touched->id);
         }
     }
 }
@@ -235,7 +237,7 @@ static void write_arrival(struct holds *holds, const struct state *state, const 
     else if (arrives && touched->was && holder->jobs && holder_covers(holds, state, holder, node_parent(state, node)))
         /* The listing may not have come there yet. The view would drop the znode, and with it names that are listed. */
         holder_write_way(holds, holder, state, node_parent(state, node));
-    if (further && !told->before)
+    if (further && (!told->before || holder->jobs)) /* A listing may not have come to where the name was. */
         holder_write_target(holds, holder, state, node);
     if (holder_may_not_read(holder, state, node))
         holder_write_whole(holds, holder, state, node);
@@ -405,7 +407,10 @@ void holds_applied(struct holds *holds, const struct state *state, const struct 
     hold_moved_trees(holds, state);
     find_audiences(holds, state);
     if (holds->told_count) {
-        write_departures(holds);
+        /* First everything leaves its place, so that each finds its new one free. What stays leaves before what goes,
+         * which may be the directory that it was in. */
+        write_departures(holds, VIEW_LIFT);
+        write_departures(holds, VIEW_GONE);
         write_arrivals(holds, state, entry->session);
     }
     write_locks(holds, state);

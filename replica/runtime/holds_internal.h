@@ -121,6 +121,8 @@ bool holder_may_not_read(const struct holder *holder, const struct state *state,
 /* `first`: before all that waits. */
 void holder_add_job(struct holder *holder, const struct job *job, bool first);
 void holder_drop_jobs(struct holder *holder);
+/* A node has left its place. If a listing was to go on behind it, that begins anew. */
+void holder_note_departure(struct holder *holder, uint64_t id);
 /* A node with all its data and, of a znode, its locks. */
 void holder_write_whole(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
 /* The records of a directory and of all above it, as long as a listing is under way: they may not have come yet. */

@@ -122,8 +122,13 @@ static bool has_room(const struct holder *holder)
     return holder->owed.len - holder->sent < HOLDER_SLICE_BYTES;
 }
 
-/* Where a listing goes on. If the child that was last has left, all are listed once more: some of them may have come
- * before it. */
+/* Only the first job has begun. A name that is moved becomes the last of its directory, even of the same one. */
+void holder_note_departure(struct holder *holder, uint64_t id)
+{
+    if (holder->jobs && holder->jobs->after == id)
+        holder->jobs->after = 0;
+}
+
 static const struct node *next_child(const struct state *state, const struct node *directory, uint64_t after)
 {
     const struct node *last = after ? state_entry(state, after) : NULL;

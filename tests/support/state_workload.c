@@ -297,6 +297,35 @@ static void make_multi(struct workload *workload, const struct state *state, str
         workload_simple(workload, state, work, &work->ops[i], work->edits[i]);
 }
 
+static bool succeeds_ahead(struct workload *workload, const struct request *request)
+{
+    struct result result;
+    const struct entry entry = {
+        .zxid = state_zxid(workload->ahead) + 1, .stamp_ns = workload->stamp_ns, .request = *request};
+    state_apply(workload->ahead, &entry, &result, NULL);
+    return result.code == ERR_OK;
+}
+
+/* The first one brings both states to the newest version. */
+static void make_chain(struct workload *workload, struct work *work)
+{
+    const size_t count = 2 + workload_random(workload, 4);
+    work->entry.request = (struct request){.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION};
+    if (state_zxid(workload->ahead) == 0 && succeeds_ahead(workload, &work->entry.request))
+        return;
+    work->entry.request = (struct request){.kind = OP_MULTI, .multi = {work->ops, count}};
+    for (size_t i = 0; i < count; i++) {
+        const size_t text_len = work->text_len;
+        do {
+            work->text_len = text_len;
+            work->ops[i] = (struct request){0};
+            workload_simple(workload, workload->ahead, work, &work->ops[i], work->edits[i]);
+            if (work->ops[i].kind == OP_DELETE) /* The zxids of the two states differ. */
+                work->ops[i].delete.expect_zxid = 0;
+        } while (!succeeds_ahead(workload, &work->ops[i]));
+    }
+}
+
 /* --- entries --- */
 
 static uint64_t some_session(struct workload *workload, const struct state *state, struct session_info *info)
@@ -371,6 +400,10 @@ struct work *workload_next(struct workload *workload, const struct state *state)
     workload->stamp_ns += (int64_t)workload_random(workload, 3) * 1000000;
     entry->zxid = workload->zxid;
     entry->stamp_ns = workload->stamp_ns;
+    if (workload->ahead != NULL) {
+        make_chain(workload, work);
+        return work;
+    }
     if (session != 0 && chance(workload, 3)) {
         make_member_request(workload, &entry->request);
         if (chance(workload, 10))

@@ -13,6 +13,9 @@ struct workload {
     uint64_t locks_percent; /* how many of the requests are locks; 0: the usual */
     bool clients;           /* ZooKeeper's are among those who ask */
     bool herd;              /* many owners ask for the same few locks, mostly shared ones, and keep them for long */
+    /* Not NULL: all entries are multis that succeed, and whose operations build on each other. This is a second state,
+     * as new as the one that they are for, on which they are tried one by one; the caller's to free. */
+    struct state *ahead;
 };
 
 uint64_t workload_random(struct workload *workload, uint64_t below);

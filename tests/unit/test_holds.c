@@ -125,10 +125,11 @@ static void take_owed(struct run *run, struct mount *mount)
 static void deliver(struct run *run, struct mount *mount)
 {
     bool more;
+    int entries = 100; /* Each directory that moves during a listing is listed anew, which could go on for ever. */
     do {
         more = holder_work(run->holds, mount->holder, run->state);
         take_owed(run, mount);
-        if (more) /* a listing goes on while the tree changes */
+        if (more && entries-- > 0) /* a listing goes on while the tree changes */
             apply_next(run);
     } while (more);
     assert_int_equal(mount->answered, mount->asked);
@@ -182,11 +183,12 @@ static void close_mount(struct run *run, struct mount *mount)
 
 static void play_seed(struct run *run)
 {
-    for (int i = 0; i < 200; i++)
+    const int weight = run->workload.ahead != NULL ? 10 : 1; /* An entry of those does the work of so many others. */
+    for (int i = 0; i < 200 / weight; i++)
         apply_next(run);
     for (size_t i = 0; i < MOUNTS; i++)
         open_mount(run, i);
-    for (int i = 0; i < ENTRIES; i++) {
+    for (int i = 0; i < ENTRIES / weight; i++) {
         apply_next(run);
         for (size_t j = 0; j < MOUNTS; j++) {
             play(run, &run->mounts[j], j);
@@ -211,9 +213,14 @@ static void test_views_are_what_there_is(void **unused)
     const int seeds = soaked(SEEDS);
     for (int seed = 1; seed <= seeds; seed++) {
         run.workload = (struct workload){.random = (uint64_t)seed, .clients = seed % 2 == 0};
+        run.workload.ahead = seed % 3 == 0 ? state_new() : NULL;
         run.state = state_new();
         run.holds = holds_new();
         play_seed(&run);
+        if (run.workload.ahead != NULL) {
+            assert_int_equal(state_nodes(run.workload.ahead), state_nodes(run.state));
+            state_free(run.workload.ahead);
+        }
         assert_int_equal(holds_count(run.holds), 0);
         holds_free(run.holds);
         state_free(run.state);
@@ -296,27 +303,61 @@ static void test_a_directory_is_made_with_a_name_in_it(void **unused)
     end_story(&run, story, "d");
 }
 
-/* The large file fills a slice: the listing rests before it has come to d/later. */
-static void test_a_file_with_two_names_moves_ahead_of_the_listing(void **unused)
+static void test_a_directory_is_emptied_and_removed_at_once(void **unused)
+{
+    struct run run;
+    struct story *story = story_new();
+    (void)unused;
+    story_make(story, "d", KIND_DIRECTORY);
+    story_make(story, "d/f", KIND_FILE);
+    story_write(story, "d/f", "text");
+    deliver(&run, begin_story(&run, story, HOLD_ALL, ""));
+    const struct request ops[] = {rename_of("d/f", "f"),
+                                  {.kind = OP_DELETE, .delete = {.at = story_at("d"), .version = NO_VERSION_CHECK}}};
+    apply_told(&run, story, (struct request){.kind = OP_MULTI, .multi = {ops, 2}});
+    end_story(&run, story, "f");
+}
+
+/* The large file fills a slice: the listing of all rests behind it. Then a name moves, and the mount ends up with
+ * everything, this path among it. */
+static void move_during_listing(const char *from, const char *to, const char *path)
 {
     struct run run;
     struct story *story = story_new();
     char *large = memset(calloc(1, LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES - 1);
-    (void)unused;
     story_version(story, STATE_VERSION);
     story_make(story, "d", KIND_DIRECTORY);
     story_make(story, "d/large", KIND_FILE);
     story_write(story, "d/large", large);
     story_make(story, "d/later", KIND_DIRECTORY);
     story_make(story, "d/later/inner", KIND_DIRECTORY);
-    story_make(story, "d/later/inner/other", KIND_FILE); /* Else the tree grows deeper, and that tells the way. */
+    story_make(story, "d/later/inner/file", KIND_FILE);
     story_make(story, "file", KIND_FILE);
     assert_int_equal(story_link(story, "file", "name"), ERR_OK);
+    assert_int_equal(story_link(story, "d/later/inner/file", "d/later/name"), ERR_OK);
     struct mount *mount = begin_story(&run, story, HOLD_ALL, "");
     assert_true(holder_work(run.holds, mount->holder, run.state));
-    apply_told(&run, story, rename_of("file", "d/later/inner/file"));
-    end_story(&run, story, "name");
+    apply_told(&run, story, rename_of(from, to));
+    end_story(&run, story, path);
     free(large);
+}
+
+static void test_a_file_with_two_names_moves_ahead_of_the_listing(void **unused)
+{
+    (void)unused;
+    move_during_listing("file", "d/later/inner/moved", "name");
+}
+
+static void test_a_further_name_moves_behind_the_listing(void **unused)
+{
+    (void)unused;
+    move_during_listing("d/later/name", "moved", "moved");
+}
+
+static void test_the_name_listed_last_is_renamed(void **unused)
+{
+    (void)unused;
+    move_during_listing("d/large", "d/renamed", "d/later");
 }
 
 /* --- hostile input --- */
@@ -361,6 +402,9 @@ int main(void)
         cmocka_unit_test(test_a_directory_changes_as_it_leaves),
         cmocka_unit_test(test_a_directory_is_made_with_a_name_in_it),
         cmocka_unit_test(test_a_file_with_two_names_moves_ahead_of_the_listing),
+        cmocka_unit_test(test_a_further_name_moves_behind_the_listing),
+        cmocka_unit_test(test_the_name_listed_last_is_renamed),
+        cmocka_unit_test(test_a_directory_is_emptied_and_removed_at_once),
         cmocka_unit_test(test_spoiled_records_are_no_harm),
         cmocka_unit_test(test_views_are_what_there_is),
     };

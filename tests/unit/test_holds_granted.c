@@ -170,15 +170,15 @@ static int change_grants(struct run *run, bool more)
  * more of what he was owed. */
 static void go_on(struct run *run)
 {
-    struct work *work = workload_next(&run->workload, run->state);
     bool anew;
     if (workload_random(&run->workload, 40) == 0) {
         anew = change_grants(run, workload_random(&run->workload, 3) > 0) == ERR_OK;
     } else {
+        struct work *work = workload_next(&run->workload, run->state);
         apply(run, &work->entry);
+        free(work);
         anew = holder_is_crossed(run->holds, run->holder, run->state, &run->changes);
     }
-    free(work);
     if (!anew)
         return;
     end(run);
@@ -192,12 +192,13 @@ static void play_seed(struct run *run)
     struct entry version = {.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}};
     run->workload.zxid = 1;
     apply(run, &version);
-    workload_apply(&run->workload, run->state, 300);
+    const int weight = run->workload.ahead != NULL ? 10 : 1; /* An entry of those does the work of so many others. */
+    workload_apply(&run->workload, run->state, (size_t)(300 / weight));
     assert_int_equal(change_grants(run, true), ERR_OK);
     assert_true(state_next_principal(run->state, &index, &info));
     run->principal = info.id;
     begin(run);
-    for (int i = 0; i < ENTRIES; i++) {
+    for (int i = 0; i < ENTRIES / weight; i++) {
         go_on(run);
         if (workload_random(&run->workload, 20) == 0)
             ask(run, workload_random(&run->workload, 2) == 0 ? HOLD_NAMES : HOLD_NODE, random_node(run, false));
@@ -221,7 +222,10 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
         run.fixed = seed % 2 == 0;
         run.state = state_new();
         run.holds = holds_new();
+        run.workload.ahead = seed % 3 == 0 ? state_new() : NULL;
         play_seed(&run);
+        if (run.workload.ahead != NULL)
+            state_free(run.workload.ahead);
         holds_free(run.holds);
         state_free(run.state);
     }
