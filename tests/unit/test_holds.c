@@ -329,6 +329,7 @@ static void move_during_listing(const char *from, const char *to, const char *pa
     story_make(story, "d", KIND_DIRECTORY);
     story_make(story, "d/large", KIND_FILE);
     story_write(story, "d/large", large);
+    story_make(story, "d/small", KIND_FILE);
     story_make(story, "d/later", KIND_DIRECTORY);
     story_make(story, "d/later/inner", KIND_DIRECTORY);
     story_make(story, "d/later/inner/file", KIND_FILE);
@@ -357,7 +358,7 @@ static void test_a_further_name_moves_behind_the_listing(void **unused)
 static void test_the_name_listed_last_is_renamed(void **unused)
 {
     (void)unused;
-    move_during_listing("d/large", "d/renamed", "d/later");
+    move_during_listing("d/large", "d/renamed", "d/small");
 }
 
 /* --- hostile input --- */
