@@ -11,6 +11,7 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/learner_handover.h"
+#include "replica/net/clock.h"
 
 /* --- opening --- */
 
@@ -32,7 +33,7 @@ static struct learner *make_learner(const struct client_options *options, struct
         .previous = options->previous,
         .handover = options->observer ? NULL : options->handover,
     };
-    return learner_new(&learner_options, client_now_ms());
+    return learner_new(&learner_options, clock_boot_ms());
 }
 
 static int check_options(const struct client_options *options, char *text, size_t text_len)
@@ -117,7 +118,7 @@ static void end_thread(struct client *client)
 {
     assert(!pthread_equal(pthread_self(), client->thread));
     pthread_mutex_lock(&client->mutex);
-    learner_close(client->learner, client_now_ms(), &client->output);
+    learner_close(client->learner, clock_boot_ms(), &client->output);
     client_carry_out(client);
     client_wake(client);
     pthread_mutex_unlock(&client->mutex);
@@ -153,12 +154,7 @@ int client_refusal(const struct client *client)
 
 int client_wait_ready(struct client *client, uint32_t timeout_ms)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += timeout_ms / 1000;
-    until.tv_nsec += timeout_ms % 1000 * 1000000L;
-    until.tv_sec += until.tv_nsec / 1000000000L;
-    until.tv_nsec %= 1000000000L;
+    const struct timespec until = clock_at_ms(clock_ms() + timeout_ms);
     int waited = 0;
     pthread_mutex_lock(&client->mutex);
     while (!client->ready && !client_refused_for_good(client) && waited == 0)
@@ -215,7 +211,7 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
     if (code == ERR_OK) {
         struct bytes bytes = {encoded.at, encoded.len};
         pthread_mutex_lock(&client->mutex);
-        code = learner_submit_on(client->learner, client_now_ms(), bytes, terms, done, arg, &ticket, &client->output);
+        code = learner_submit_on(client->learner, clock_boot_ms(), bytes, terms, done, arg, &ticket, &client->output);
         client_carry_out(client);
         client_wake(client);
         pthread_mutex_unlock(&client->mutex);
@@ -229,7 +225,7 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
 bool client_withdraw(struct client *client, uint64_t ticket)
 {
     pthread_mutex_lock(&client->mutex);
-    bool withdrawn = learner_withdraw(client->learner, client_now_ms(), ticket, &client->output);
+    bool withdrawn = learner_withdraw(client->learner, clock_boot_ms(), ticket, &client->output);
     client_carry_out(client);
     client_wake(client);
     pthread_mutex_unlock(&client->mutex);
@@ -272,7 +268,7 @@ int client_call(struct client *client, const struct request *request, struct res
 void client_sync(struct client *client, client_done done, void *arg)
 {
     pthread_mutex_lock(&client->mutex);
-    int code = learner_sync(client->learner, client_now_ms(), done, arg, &client->output);
+    int code = learner_sync(client->learner, clock_boot_ms(), done, arg, &client->output);
     client_carry_out(client);
     client_wake(client);
     pthread_mutex_unlock(&client->mutex);
@@ -283,7 +279,7 @@ void client_sync(struct client *client, client_done done, void *arg)
 void client_ask(struct client *client, client_told told, void *arg)
 {
     pthread_mutex_lock(&client->mutex);
-    ask_add(&client->asks, client_now_ms() + ASK_TIMEOUT_MS, told, arg);
+    ask_add(&client->asks, clock_boot_ms() + ASK_TIMEOUT_MS, told, arg);
     client_send_ask(client);
     client_wake(client);
     pthread_mutex_unlock(&client->mutex);
@@ -297,7 +293,7 @@ void client_query(struct client *client, const struct query *query, client_answe
     if (client->queries.known && query->kind > client->queries.kinds)
         code = ERR_NOT_SUPPORTED;
     if (code == ERR_OK)
-        queries_add(&client->queries, query, client_now_ms(), answered, arg);
+        queries_add(&client->queries, query, clock_boot_ms(), answered, arg);
     if (client->queries.known)
         client_send_queries(client);
     else
@@ -325,7 +321,7 @@ void client_info(struct client *client, struct client_info *info)
 {
     memset(info, 0, sizeof *info);
     pthread_mutex_lock(&client->mutex);
-    learner_info(client->learner, client_now_ms(), info);
+    learner_info(client->learner, clock_boot_ms(), info);
     memcpy(info->server, client->address, sizeof info->server);
     info->refusal = client->refusal;
     info->answers = client->queries.known && client->queries.kinds > 0;

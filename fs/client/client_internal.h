@@ -74,8 +74,6 @@ struct client {
     char address[SERVER_ADDRESS_BYTES];
 };
 
-uint64_t client_now_ms(void); /* CLOCK_BOOTTIME: a suspended machine's session goes on ageing */
-
 /* With the mutex held: does what the learner's call asked for; completions are put off to the client thread. */
 void client_carry_out(struct client *client);
 /* With the mutex held: sends STATUS, if the link is up. */

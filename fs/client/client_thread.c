@@ -11,13 +11,7 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/learner_handover.h"
-
-uint64_t client_now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
+#include "replica/net/clock.h"
 
 /* --- carrying out what the learner asks for --- */
 
@@ -59,7 +53,7 @@ static void send_message(struct client *client, const struct message *message, b
 
 void client_send(struct client *client, const struct message *message)
 {
-    send_message(client, message, false, false, client_now_ms());
+    send_message(client, message, false, false, clock_boot_ms());
 }
 
 void client_send_ask(struct client *client)
@@ -72,7 +66,7 @@ void client_send_queries(struct client *client)
     struct message message = {.kind = MESSAGE_QUERY};
     for (const struct message_query *next; (next = queries_next(&client->queries)) != NULL;) {
         message.query = *next;
-        send_message(client, &message, false, false, client_now_ms());
+        send_message(client, &message, false, false, clock_boot_ms());
     }
 }
 
@@ -97,7 +91,7 @@ static size_t sends_end(const struct learner_output *output)
 
 void client_carry_out(struct client *client)
 {
-    uint64_t now_ms = client->output.count > 0 ? client_now_ms() : 0;
+    uint64_t now_ms = client->output.count > 0 ? clock_boot_ms() : 0;
     const size_t end = sends_end(&client->output);
     for (size_t i = 0; i < client->output.count; i++) {
         const struct learner_action *action = &client->output.list[i];
@@ -214,7 +208,7 @@ static void hear_status(struct client *client, const struct message_status *stat
 static void hear_answer(struct client *client, const struct message_answer *part)
 {
     pthread_mutex_lock(&client->mutex);
-    int code = queries_hear(&client->queries, part, client_now_ms());
+    int code = queries_hear(&client->queries, part, clock_boot_ms());
     if (code == ERR_OK)
         client_send_queries(client);
     else if (client->asks_only) /* else the learner hears of it as well */
@@ -257,7 +251,7 @@ static void on_client_message(struct client *client, struct bytes bytes)
         return;
     }
     pthread_mutex_lock(&client->mutex);
-    enum learner_verdict verdict = learner_message(client->learner, client_now_ms(), &message, &client->output);
+    enum learner_verdict verdict = learner_message(client->learner, clock_boot_ms(), &message, &client->output);
     client_finish_call(client);
     if (verdict == LEARNER_APPLY)
         client_apply_entries(client, &message.entries);
@@ -289,7 +283,7 @@ static void on_client_up(struct client *client, uint64_t link)
     if (client->refusal == ERR_NO_QUORUM && client->refusals >= client->servers.count)
         learner_settle_for_reading(client->learner);
     if (!client->asks_only)
-        learner_up(client->learner, client_now_ms(), nonce, secret, &client->output);
+        learner_up(client->learner, clock_boot_ms(), nonce, secret, &client->output);
     client_finish_call(client);
 }
 
@@ -301,7 +295,7 @@ static void on_client_down(struct client *client, int code)
         drop_link(client, ERR_UNREACHABLE, 0); /* the dial has the old one */
     else if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)
         note_refusal(client, code);
-    learner_down(client->learner, client_now_ms(), &client->output);
+    learner_down(client->learner, clock_boot_ms(), &client->output);
     client_finish_call(client);
 }
 
@@ -371,7 +365,7 @@ static void hang_up(struct client *client, uint64_t delay_ms)
     if (dial != NULL)
         dial_close(dial);
     client->up = false;
-    uint64_t now_ms = client_now_ms();
+    uint64_t now_ms = clock_boot_ms();
     servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
     servers_next(&client->servers, now_ms);
 }
@@ -430,7 +424,7 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
 /* One turn of the link. Returns when it wants the next. */
 static uint64_t run_link(struct client *client)
 {
-    uint64_t now_ms = client_now_ms(), due_ms = servers_current(&client->servers)->not_before_ms;
+    uint64_t now_ms = clock_boot_ms(), due_ms = servers_current(&client->servers)->not_before_ms;
     pthread_mutex_lock(&client->mutex);
     learner_look(client->learner, now_ms);
     pthread_mutex_unlock(&client->mutex);
@@ -455,11 +449,11 @@ static uint64_t run_link(struct client *client)
 static bool tick(struct client *client)
 {
     pthread_mutex_lock(&client->mutex);
-    learner_tick(client->learner, client_now_ms(), &client->output);
+    learner_tick(client->learner, clock_boot_ms(), &client->output);
     bool closed = learner_closed(client->learner);
-    struct ask *late = ask_take(&client->asks, closed ? UINT64_MAX : client_now_ms());
+    struct ask *late = ask_take(&client->asks, closed ? UINT64_MAX : clock_boot_ms());
     struct hold_wait *waits = client_view_late(client, closed || nobody_answers(client));
-    queries_expire(&client->queries, closed ? UINT64_MAX : client_now_ms(), client_refusal(client));
+    queries_expire(&client->queries, closed ? UINT64_MAX : clock_boot_ms(), client_refusal(client));
     struct inquiry *done = queries_done(&client->queries);
     client_finish_call(client);
     ask_tell(late, NULL);
@@ -475,7 +469,7 @@ static void sleep_until_due(struct client *client, uint64_t due_ms)
     eventfd_t count;
     pthread_mutex_lock(&client->mutex);
     bool busy = client->deliveries.count > 0 || client->inbox.len > 0 || client->dropped;
-    uint64_t deadline_ms = learner_deadline(client->learner), now_ms = client_now_ms();
+    uint64_t deadline_ms = learner_deadline(client->learner), now_ms = clock_boot_ms();
     due_ms = deadline_ms < due_ms ? deadline_ms : due_ms;
     due_ms = ask_deadline(client->asks) < due_ms ? ask_deadline(client->asks) : due_ms;
     const uint64_t waits_ms = hold_waits_deadline(client->view.waits);

@@ -1,10 +1,12 @@
 /* The client's tree: entries, and snapshots that take its place, with what the callbacks are told of both. */
 #include "fs/client/client_internal.h"
 
+#include "replica/net/clock.h"
+
 void client_broken(struct client *client, int code)
 {
     pthread_mutex_lock(&client->mutex);
-    learner_broken(client->learner, client_now_ms(), code, &client->output);
+    learner_broken(client->learner, clock_boot_ms(), code, &client->output);
     client_finish_call(client);
 }
 
@@ -37,7 +39,7 @@ void client_apply_entries(struct client *client, const struct message_entries *e
         if (client->changes.count > 0 && client->events.changes != NULL)
             client->events.changes(client->events.arg, &client->changes);
         pthread_mutex_lock(&client->mutex);
-        learner_applied(client->learner, client_now_ms(), &entry, &result, &client->output);
+        learner_applied(client->learner, clock_boot_ms(), &entry, &result, &client->output);
         client_finish_call(client);
         if (client->changes.count > 0 && client->events.told != NULL)
             client->events.told(client->events.arg);
@@ -65,7 +67,7 @@ void client_show(struct client *client, struct state *loaded)
         client->events.resync(client->events.arg, before);
     state_free(before);
     pthread_mutex_lock(&client->mutex);
-    learner_loaded(client->learner, client_now_ms(), client->tree.state, &client->output);
+    learner_loaded(client->learner, clock_boot_ms(), client->tree.state, &client->output);
     client_finish_call(client);
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/client/client_internal.h"
+#include "replica/net/clock.h"
 
 /* --- opening --- */
 
@@ -82,7 +83,7 @@ static struct hold_wait *take_waits(struct client_view *view, uint64_t last_numb
 
 struct hold_wait *client_view_late(struct client *client, bool all)
 {
-    const uint64_t now_ms = client_now_ms();
+    const uint64_t now_ms = clock_boot_ms();
     const struct hold_wait *last = NULL;
     for (const struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         if (all || wait->until_ms <= now_ms)
@@ -105,7 +106,7 @@ void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
         wait->ask.number = ++view->asked;
-        wait->until_ms = client_now_ms() + client->op_timeout_ms;
+        wait->until_ms = clock_boot_ms() + client->op_timeout_ms;
         while (*end != NULL)
             end = &(*end)->next;
         *end = wait;
@@ -291,7 +292,7 @@ static void announce_step(struct client *client)
         entry.number = step->number;
         result = step->result;
     }
-    learner_applied(client->learner, client_now_ms(), &entry, &result, &client->output);
+    learner_applied(client->learner, clock_boot_ms(), &entry, &result, &client->output);
     client_finish_call(client);
     if (step->answer_count > 0)
         tell_answered(client, step->answers[step->answer_count - 1]);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "fs/client/client_internal.h"
+#include "replica/net/clock.h"
 
 enum {
     SERVER_QUIET_MS = 2500, /* that says nothing for so long is left for the next */
@@ -53,7 +54,7 @@ static void on_fetch_up(void *arg)
                                                .pid = (uint32_t)getpid()}};
     int code = encode_message(&message, &encoded);
     assert(code == ERR_OK);
-    fetch->heard_ms = client_now_ms();
+    fetch->heard_ms = clock_boot_ms();
     link_send(dial_link(fetch->dial), encoded.at, encoded.len, fetch->heard_ms);
     buffer_free(&encoded);
 }
@@ -102,7 +103,7 @@ static void on_fetch_message(void *arg, const void *at, size_t len)
     struct message message;
     if (fetch->over)
         return;
-    fetch->heard_ms = client_now_ms();
+    fetch->heard_ms = clock_boot_ms();
     arena_reset(fetch->arena);
     int code = decode_message((struct bytes){at, len}, fetch->arena, &message);
     if (code != ERR_OK)
@@ -122,7 +123,7 @@ static void on_fetch_message(void *arg, const void *at, size_t len)
 static void converse_until_over(struct fetch *fetch)
 {
     while (!fetch->over) {
-        uint64_t now_ms = client_now_ms(), due_ms = dial_run(fetch->dial, now_ms);
+        uint64_t now_ms = clock_boot_ms(), due_ms = dial_run(fetch->dial, now_ms);
         uint64_t late_ms = fetch->heard_ms + (fetch->commit == 0 ? SERVER_QUIET_MS : fetch->options->patience_ms);
         if (fetch->over)
             return;
@@ -153,7 +154,7 @@ static int fetch_from(const struct fetch_options *options, const char *address, 
                       size_t text_len)
 {
     struct fetch fetch = {
-        .options = options, .heard_ms = client_now_ms(), .arena = arena_new(), .text = text, .text_len = text_len};
+        .options = options, .heard_ms = clock_boot_ms(), .arena = arena_new(), .text = text, .text_len = text_len};
     const struct link_events events = {
         .arg = &fetch, .up = on_fetch_up, .down = on_fetch_down, .message = on_fetch_message};
     assert(fetch.arena != NULL);
@@ -187,17 +188,17 @@ int client_fetch(const struct fetch_options *options, struct state **state, char
     if (code != ERR_OK)
         return code;
     *text = '\0'; /* one unknown host of several is no error */
-    uint64_t until_ms = client_now_ms() + options->patience_ms;
+    uint64_t until_ms = clock_boot_ms() + options->patience_ms;
     size_t refusals = 0, attempts = 0;
     while (refusals < servers.count) {
         char why[256];
         code = fetch_from(options, servers_current(&servers)->address, state, why, sizeof why);
-        if (code == ERR_OK || (++attempts >= LEAST_ATTEMPTS && client_now_ms() >= until_ms))
+        if (code == ERR_OK || (++attempts >= LEAST_ATTEMPTS && clock_boot_ms() >= until_ms))
             break;
         refusals = lasts(code) ? refusals + 1 : 0;
         if (code == ERR_NO_NODE)
             snprintf(text, text_len, "%s", why);
-        servers_next(&servers, client_now_ms());
+        servers_next(&servers, clock_boot_ms());
         poll(NULL, 0, ANOTHER_TRY_MS);
     }
     return code;

@@ -6,6 +6,7 @@
 
 #include "proto/errors.h"
 #include "proto/quantity.h"
+#include "replica/net/clock.h"
 
 bool moment_is_relative(const char *text)
 {
@@ -15,12 +16,10 @@ bool moment_is_relative(const char *text)
 static int parse_age(const char *text, int64_t *ns)
 {
     const int64_t ns_per_ms = 1000000;
-    struct timespec now;
     uint64_t ago_ms;
     if (duration_parse(text, strlen(text), &ago_ms) != ERR_OK)
         return ERR_INVALID;
-    clock_gettime(CLOCK_REALTIME, &now);
-    const int64_t now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / ns_per_ms;
+    const int64_t now_ms = clock_wall_ns() / ns_per_ms;
     if (ago_ms >= (uint64_t)now_ms)
         return ERR_INVALID;
     *ns = (now_ms - (int64_t)ago_ms) * ns_per_ms;

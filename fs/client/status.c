@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fs/client/client_internal.h"
+#include "replica/net/clock.h"
 
 struct exchange {
     bool up, answered;
@@ -53,7 +54,7 @@ static void ask_status(struct dial *dial, uint64_t now_ms)
 static void converse(struct dial *dial, struct exchange *exchange, uint64_t until_ms)
 {
     bool asked = false;
-    for (uint64_t now_ms; (now_ms = client_now_ms()) < until_ms;) {
+    for (uint64_t now_ms; (now_ms = clock_boot_ms()) < until_ms;) {
         uint64_t due_ms = dial_run(dial, now_ms);
         if (exchange->answered || exchange->code == ERR_BAD_KEY || exchange->code == ERR_BAD_FORMAT)
             return;
@@ -76,7 +77,7 @@ int client_status(const char *address, const struct link_keys *keys, uint32_t ti
     int code = dial_open(address, keys, &events, &dial, text, text_len);
     if (code != ERR_OK)
         return code;
-    converse(dial, &exchange, client_now_ms() + timeout_ms);
+    converse(dial, &exchange, clock_boot_ms() + timeout_ms);
     dial_close(dial);
     if (exchange.answered)
         return ERR_OK;

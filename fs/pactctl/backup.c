@@ -9,6 +9,7 @@
 #include "fs/pactctl/output.h"
 #include "fs/pactctl/pactctl.h"
 #include "replica/backup/backup.h"
+#include "replica/net/clock.h"
 
 enum { TEXT_BYTES = 256 };
 
@@ -47,15 +48,12 @@ static int check_backup(const struct tool *tool, const char *name)
 /* The tree is fetched first and written then: whatever the file is on, no replica waits for it. */
 static int write_backup(struct tool *tool, struct output *output, struct backup_info *info)
 {
-    struct timespec now;
+    const int64_t now_ns = clock_wall_ns();
     struct state *state;
-    clock_gettime(CLOCK_REALTIME, &now);
     int code = tool_fetch(tool, NULL, &state);
     if (code != EXIT_DONE)
         return code;
-    *info = (struct backup_info){.zxid = state_zxid(state),
-                                 .nodes = state_nodes(state),
-                                 .taken_ns = (int64_t)now.tv_sec * 1000000000 + now.tv_nsec};
+    *info = (struct backup_info){.zxid = state_zxid(state), .nodes = state_nodes(state), .taken_ns = now_ns};
     memcpy(info->cluster, state_cluster(state), sizeof info->cluster);
     if (backup_write(state, info->taken_ns, output->file) != ERR_OK)
         code = fail("%s: %s", output->partial == NULL ? "the output" : output->partial, strerror(errno));

@@ -39,13 +39,6 @@ int need_version(const struct state *state, uint32_t version)
     return fail("the replicas or mounts are too old to take it: all must have this version");
 }
 
-uint64_t tool_now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 static struct progress loading = {.what = "reading the tree, znodes", .after_ms = 500};
 static _Atomic uint64_t loaded; /* znodes */
 

@@ -8,6 +8,7 @@
 #include "fs/client/lock_words.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/hold.h"
+#include "replica/net/clock.h"
 
 struct lock_call {
     struct hold hold;
@@ -62,7 +63,7 @@ static int parse_lock(struct lock_call *call, int count, char **words)
     if (command == NULL)
         return usage("lock takes a path and a command");
     call->hold.path = words[optind];
-    call->hold.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : tool_now_ms() + wait_ms;
+    call->hold.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
     call->at_once |= wait_ms == 0;
     call->command = command;
     return check_path(call->hold.path);

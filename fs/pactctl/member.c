@@ -6,6 +6,7 @@
 
 #include "fs/pactctl/pactctl.h"
 #include "proto/codec.h"
+#include "replica/net/clock.h"
 #include "replica/state/membership.h"
 
 enum {
@@ -115,10 +116,10 @@ static const char *reason(const struct wish *wish, int code)
 static int ask_for_change(struct tool *tool, const struct wish *wish, unsigned again_ms)
 {
     const struct request request = {.kind = OP_SET_MEMBERS, .set_members = wish->op};
-    const uint64_t until_ms = tool_now_ms() + BUSY_MS;
+    const uint64_t until_ms = clock_boot_ms() + BUSY_MS;
     struct result result;
     client_call(tool->client, &request, &result);
-    while (result.code == ERR_BUSY && tool_now_ms() < until_ms) {
+    while (result.code == ERR_BUSY && clock_boot_ms() < until_ms) {
         pause_ms(again_ms);
         client_call(tool->client, &request, &result);
     }
@@ -177,7 +178,7 @@ static int await(struct tool *tool, const struct wish *wish)
 {
     struct message message;
     char text[256] = "";
-    uint64_t seen_ms = tool_now_ms();
+    uint64_t seen_ms = clock_boot_ms();
     int code = EXIT_DONE;
     struct arena *arena = arena_new();
     assert(arena != NULL);
@@ -187,8 +188,8 @@ static int await(struct tool *tool, const struct wish *wish)
         if (code != EXIT_DONE || (member && is_there(wish, member)))
             break;
         if (member && !has_role(member, "unreachable"))
-            seen_ms = tool_now_ms();
-        if (tool_now_ms() - seen_ms > ABSENT_MS) {
+            seen_ms = clock_boot_ms();
+        if (clock_boot_ms() - seen_ms > ABSENT_MS) {
             code = fail("member %s: it is in the list, and takes its part once its pactd is there: it was not in the "
                         "last %d seconds",
                         wish->spec, ABSENT_MS / 1000);

@@ -61,8 +61,6 @@ int tool_call(struct tool *tool, const struct request *request, const char *what
 /* EXIT_DONE, or says that something in the ensemble is too old for what this state version began. */
 int need_version(const struct state *state, uint32_t version);
 
-uint64_t tool_now_ms(void); /* goes on while the machine is suspended, as sessions do */
-
 /* --- defaults.c --- */
 
 /* Sets what no option gave: the servers, then the keys. EXIT_DONE, or the exit code after a message. */

@@ -3,12 +3,13 @@
 #include <unistd.h>
 
 #include "fs/pactctl/pactctl.h"
+#include "replica/net/clock.h"
 
 enum { SHOW_EVERY_MS = 100 };
 
 void progress_show(struct progress *progress, uint64_t done, uint64_t of)
 {
-    uint64_t now_ms = tool_now_ms();
+    uint64_t now_ms = clock_boot_ms();
     if (progress->due_ms == 0)
         progress->due_ms = now_ms + progress->after_ms;
     if (now_ms < progress->due_ms || !isatty(STDERR_FILENO))

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/pactctl.h"
+#include "replica/net/clock.h"
 
 enum { GRACE_MS = 1000 }; /* less than the eighth of session_timeout that is left when a client gives up its session */
 
@@ -142,7 +143,7 @@ enum runner_event runner_wait(struct runner *runner, uint64_t until_ms)
             return take_signal(runner, &info);
         if (read(runner->wake, &count, sizeof count) == sizeof count)
             return RUNNER_WOKEN;
-        uint64_t now_ms = tool_now_ms();
+        uint64_t now_ms = clock_boot_ms();
         if (now_ms >= until_ms)
             return RUNNER_LATE;
         struct pollfd fds[] = {{.fd = runner->signals, .events = POLLIN}, {.fd = runner->wake, .events = POLLIN}};
@@ -192,7 +193,7 @@ int runner_start(struct runner *runner, char *const *command)
 
 void runner_stop(struct runner *runner)
 {
-    uint64_t until_ms = tool_now_ms() + GRACE_MS;
+    uint64_t until_ms = clock_boot_ms() + GRACE_MS;
     signal_below(getpid(), SIGTERM);
     while (reap(runner) && runner_wait(runner, until_ms) != RUNNER_LATE)
         ;

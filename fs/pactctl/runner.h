@@ -36,7 +36,7 @@ enum runner_event {
     RUNNER_CHILD,  /* the command has ended: runner->status */
     RUNNER_LATE
 };
-/* `until_ms`: as tool_now_ms, or NO_LIMIT_MS. */
+/* `until_ms`: as clock_boot_ms, or NO_LIMIT_MS. */
 enum runner_event runner_wait(struct runner *runner, uint64_t until_ms);
 
 /* Starts the command. EXIT_DONE, or EXIT_NOT_RUNNABLE or EXIT_NOT_FOUND after a message. */

@@ -46,6 +46,7 @@
 #include "fs/mount/view/log.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
+#include "replica/net/clock.h"
 
 enum {
     CRASHES = 5, /* within … */
@@ -69,13 +70,6 @@ struct supervisor {
     uint64_t crashes_ms[CRASHES]; /* the last ones, in a ring */
     size_t crashes;
 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 /* --- a worker's beginning --- */
 
@@ -273,7 +267,7 @@ static int wait_for_worker(struct supervisor *supervisor)
  * outside while it served did not. */
 static bool crashes_too_often(struct supervisor *supervisor, int signal)
 {
-    uint64_t now = now_ms(), *oldest = &supervisor->crashes_ms[supervisor->crashes % CRASHES];
+    uint64_t now = clock_ms(), *oldest = &supervisor->crashes_ms[supervisor->crashes % CRASHES];
     if (signal == SIGKILL && supervisor->answers)
         return false;
     bool often = supervisor->crashes >= CRASHES - 1 &&

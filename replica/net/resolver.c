@@ -9,6 +9,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "replica/net/clock.h"
+
 struct host { /* as long as the process: a thread may be asking for it */
     struct host *next;
     char name[RESOLVER_HOST_BYTES];
@@ -133,17 +135,16 @@ static void ask_again(struct host *host, time_t now_s)
 
 bool resolver_find(const char *name, struct places *places)
 {
-    struct timespec now;
     if (look_up(name, AI_NUMERICHOST, places))
         return true;
-    clock_gettime(CLOCK_MONOTONIC, &now);
+    const time_t now_s = (time_t)(clock_ms() / 1000);
     pthread_mutex_lock(&mutex);
     struct host *host = known(name);
     const bool first = host == NULL;
     if (first)
-        host = add(name, now.tv_sec);
+        host = add(name, now_s);
     else
-        ask_again(host, now.tv_sec);
+        ask_again(host, now_s);
     if (first) {
         pthread_mutex_unlock(&mutex);
         ask(host);

@@ -218,9 +218,7 @@ void page_print(struct page *page, const struct replica *replica, FILE *to)
 {
     struct message_member members[MEMBERS_MAX];
     struct message message;
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    const int64_t now_ns = (int64_t)now.tv_sec * NS_PER_SECOND + now.tv_nsec;
+    const int64_t now_ns = clock_wall_ns();
     status_fill(replica, members, &message);
     const struct message_status *status = &message.status;
     const struct verdict verdict = verdict_of(replica, status);

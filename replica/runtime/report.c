@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "replica/net/clock.h"
+
 static const char *const names[] = {"error", "warn", "info", "debug"};
 static atomic_int shown = REPORT_INFO;
 
@@ -39,9 +41,8 @@ void report(enum report_level level, const char *format, ...)
 {
     if ((int)level > atomic_load(&shown))
         return;
-    struct timespec now;
+    const struct timespec now = clock_wall();
     struct tm utc;
-    clock_gettime(CLOCK_REALTIME, &now);
     gmtime_r(&now.tv_sec, &utc);
     char line[1024];
     size_t len = strftime(line, sizeof line, "%Y-%m-%dT%H:%M:%S", &utc);

@@ -11,26 +11,9 @@ enum { DENIED_MS = 10000 }; /* what is refused is reported this often */
 
 /* --- time --- */
 
-static uint64_t read_clock_ns(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
-
-uint64_t clock_ns(void)
-{
-    return read_clock_ns(CLOCK_MONOTONIC);
-}
-
-uint64_t clock_ms(void)
-{
-    return clock_ns() / 1000000;
-}
-
 struct zab_clocks clocks(void)
 {
-    return (struct zab_clocks){(int64_t)read_clock_ns(CLOCK_REALTIME), clock_ns()};
+    return (struct zab_clocks){clock_wall_ns(), clock_ns()};
 }
 
 /* --- the loop --- */

@@ -18,6 +18,7 @@
 #include "proto/codec.h"
 #include "proto/figures.h"
 #include "proto/peer.h"
+#include "replica/net/clock.h"
 #include "replica/net/mesh.h"
 #include "replica/net/port.h"
 #include "replica/runtime/holds.h"
@@ -244,8 +245,6 @@ struct replica {
 
 /* --- runtime.c: for every part --- */
 
-uint64_t clock_ns(void); /* this and the next: monotonic */
-uint64_t clock_ms(void);
 struct zab_clocks clocks(void);
 
 /* A turn comes at that time (clock_ms); 0: soon. */

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/handover.h"
+#include "replica/net/clock.h"
 
 enum { DIRECTORY = 7, NEVER_LOOKED_AT = 8 };
 
@@ -82,7 +82,7 @@ static void one_that_the_kernel_does_not_have_goes(void **state)
     struct inodes *inodes = next_worker();
     inodes_count(inodes, DIRECTORY, 1);
     inodes_count(inodes, DIRECTORY, -4);
-    uint64_t doubted_ms = clock_now_ms();
+    uint64_t doubted_ms = clock_ms();
     assert_doubted(inodes, doubted_ms - 1, false);
     inodes_settle(inodes, DIRECTORY, doubted_ms - 1, false); /* the kernel was told of it since */
     assert_true(inodes_known(inodes, DIRECTORY));

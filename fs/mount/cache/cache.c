@@ -26,8 +26,8 @@
 
 #include "fs/mount/cache/cache_names.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/inode_attr.h"
+#include "replica/net/clock.h"
 
 /* So long after a local change of names in a directory none there is kept: the next change by another host would find
  * the kernel holding the directory. */
@@ -116,7 +116,7 @@ double cache_name_s(struct cache *cache, uint64_t parent, const struct node_stat
     uint64_t barred_ms = inodes_barred_ms(inodes, parent, BAR_NAMES_IN),
              its_ms = inodes_barred_ms(inodes, stat->id, BAR_NAME);
     uint64_t until_ms = its_ms > barred_ms ? its_ms : barred_ms;
-    if (!until_ms || clock_now_ms() >= until_ms)
+    if (!until_ms || clock_ms() >= until_ms)
         return inodes_set_cached(inodes, stat->id, false, true) ? CACHE_S : 0;
     inodes_take_name(inodes, stat->id);
     return 0;
@@ -125,7 +125,7 @@ double cache_name_s(struct cache *cache, uint64_t parent, const struct node_stat
 void cache_set_busy(struct cache *cache, uint64_t parent)
 {
     if (atomic_load(&cache->on))
-        inodes_bar(cache->mount->inodes, parent, BAR_NAMES_IN, clock_now_ms() + BUSY_MS);
+        inodes_bar(cache->mount->inodes, parent, BAR_NAMES_IN, clock_ms() + BUSY_MS);
 }
 
 bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name)
@@ -135,7 +135,7 @@ bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name)
     if (!atomic_load(&cache->on) || !cache->names || !mount_child(mount, parent, name, &stat) ||
         !inodes_has_name(mount->inodes, stat.id))
         return false;
-    inodes_bar(mount->inodes, stat.id, BAR_NAME, clock_now_ms() + ASKED_MS);
+    inodes_bar(mount->inodes, stat.id, BAR_NAME, clock_ms() + ASKED_MS);
     return true;
 }
 

@@ -21,9 +21,9 @@
 
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/submounts.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
+#include "replica/net/clock.h"
 
 enum {
     EXPIRE_MS = 1,
@@ -136,7 +136,7 @@ static void note_old_name(struct cache_names *names, const struct change *change
 /* Locked. */
 static bool wait_idle(struct cache_names *names, uint64_t ms)
 {
-    struct timespec until = clock_at_ms(clock_now_ms() + ms);
+    struct timespec until = clock_at_ms(clock_ms() + ms);
     while ((names->busy || names->list) && !pthread_cond_timedwait(&names->idle, &names->lock, &until))
         ;
     return !names->busy && !names->list;
@@ -240,7 +240,7 @@ void cache_names_free(struct cache_names *names)
     pthread_mutex_lock(&names->lock);
     names->stopping = true;
     pthread_cond_signal(&names->work);
-    struct timespec until = clock_at_ms(clock_now_ms() + STOP_MS);
+    struct timespec until = clock_at_ms(clock_ms() + STOP_MS);
     while (!names->ended && !pthread_cond_timedwait(&names->idle, &names->lock, &until))
         ;
     bool ended = names->ended;

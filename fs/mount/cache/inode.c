@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 #include <uthash.h>
 
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/mount.h"
+#include "replica/net/clock.h"
 
 struct inode {
     uint64_t id;
@@ -138,7 +138,7 @@ static void inode_drop(struct inodes *inodes, struct inode *inode)
 static void set_doubted(struct inodes *inodes, struct inode *inode)
 {
     inodes->doubts += !inode->doubted_ms;
-    inode->doubted_ms = clock_now_ms();
+    inode->doubted_ms = clock_ms();
 }
 
 /* The kernel forgets an inode at once, whatever its count is; a smaller number is an entry that it had no use for. Of
@@ -498,8 +498,7 @@ bool inodes_told_access(struct inodes *inodes, const struct node_stat *stat)
 
 void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int64_t *mtime_ns)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
+    const struct timespec now = clock_wall();
     pthread_mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
     if (inode) {

@@ -7,8 +7,8 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/inode_attr.h"
+#include "replica/net/clock.h"
 
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */
@@ -159,7 +159,7 @@ static void look_at_memory(struct mount *mount)
 /* What cannot be known otherwise the kernel says when it is told that attributes are void. */
 static void settle_doubts(struct mount *mount)
 {
-    uint64_t now_ms = clock_now_ms();
+    uint64_t now_ms = clock_ms();
     size_t count;
     if (now_ms < mount->unused->asked_ms + DOUBT_MS)
         return;

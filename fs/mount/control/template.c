@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/clock.h"
+#include "replica/net/clock.h"
 
 enum {
     SLOTS = 256,       /* templates remembered at once; the oldest goes first */
@@ -51,7 +51,7 @@ void templates_free(struct templates *templates)
 /* The last one made by this name (in this thread group, unless tgid is 0). */
 static struct slot *slot_find(struct templates *templates, uint64_t parent, const char *name, pid_t tgid)
 {
-    uint64_t now = clock_now_ms();
+    uint64_t now = clock_ms();
     for (size_t i = 1; i <= SLOTS; i++) {
         struct slot *slot = &templates->slots[(templates->next + SLOTS - i) % SLOTS];
         if (slot->id && slot->parent == parent && (!tgid || slot->tgid == tgid) && slot->until_ms > now &&
@@ -75,7 +75,7 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     slot->parent = parent;
     slot->id = id;
     slot->tgid = tgid;
-    slot->until_ms = clock_now_ms() + MOMENT_MS;
+    slot->until_ms = clock_ms() + MOMENT_MS;
     strcpy(slot->name, name);
     pthread_mutex_unlock(&templates->lock);
 }

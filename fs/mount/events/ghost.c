@@ -3,8 +3,8 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/processes/owner.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/control_ino.h"
+#include "replica/net/clock.h"
 
 static bool kernel_knows(struct mount *mount, uint64_t id)
 {
@@ -159,7 +159,7 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
 static void announce(struct ghosts *ghosts, push_function *to_queue, const struct changes *changes)
 {
     pthread_mutex_lock(&ghosts->lock);
-    ghost_queue_pass_time(ghosts->queue, clock_now_ns());
+    ghost_queue_pass_time(ghosts->queue, clock_ns());
     for (size_t i = 0; i < changes->count && !ghosts->stopping;)
         i += push_change(ghosts, to_queue, changes, i);
     if (changes->zxid > ghosts->zxid)

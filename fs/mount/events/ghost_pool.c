@@ -12,8 +12,8 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_place.h"
 #include "fs/mount/events/ghost_thread.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/log.h"
+#include "replica/net/clock.h"
 
 /* --- whose requests are ghosts' --- */
 
@@ -168,7 +168,7 @@ static void *ghost_main(void *arg)
     pthread_mutex_lock(&ghosts->lock);
     while (able && !ghosts->stopping) {
         if (ghost_queue_due_ns(ghosts->queue))
-            ghost_queue_pass_time(ghosts->queue, clock_now_ns());
+            ghost_queue_pass_time(ghosts->queue, clock_ns());
         struct ghost_job *job = ghost_queue_take(ghosts->queue);
         if (job) {
             perform(thread, job);
@@ -214,7 +214,7 @@ static bool start_thread(struct ghosts *ghosts)
 
 static struct timespec after_ms(uint64_t ms)
 {
-    return clock_at_ms(clock_now_ms() + ms);
+    return clock_at_ms(clock_ms() + ms);
 }
 
 static bool overloaded(struct ghosts *ghosts)

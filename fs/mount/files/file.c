@@ -5,8 +5,8 @@
 
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/inode_attr.h"
+#include "replica/net/clock.h"
 
 struct files *files_new(void)
 {

@@ -3,7 +3,7 @@
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
-#include "fs/mount/view/clock.h"
+#include "replica/net/clock.h"
 
 void file_set_queued(struct files *files, struct file *file, bool queued)
 {
@@ -47,7 +47,7 @@ void files_wait_closing(struct files *files, fuse_ino_t ino)
     pthread_mutex_lock(&files->lock);
     struct file *file = file_find(files, ino);
     if (file && file->closing && !file->overdue) {
-        struct timespec until = clock_at_ms(clock_now_ms() + UNBORN_WAIT_MS);
+        struct timespec until = clock_at_ms(clock_ms() + UNBORN_WAIT_MS);
         file = wait_for(files, ino, &until);
         if (file)
             file->overdue = true;
@@ -72,7 +72,7 @@ static struct turn *next_turn(struct files *files)
 static void wait_turn(struct files *files)
 {
     struct file *first = files->queue;
-    struct timespec until = clock_at_ms(clock_now_ms() + TURN_WAIT_MS);
+    struct timespec until = clock_at_ms(clock_ms() + TURN_WAIT_MS);
     int late = 0;
     while (!late && files->queue == first && !next_turn(files))
         late = pthread_cond_timedwait(&files->released, &files->lock, &until);

@@ -6,7 +6,7 @@
 #include <utlist.h>
 
 #include "fs/mount/files/handle.h"
-#include "fs/mount/view/clock.h"
+#include "replica/net/clock.h"
 
 struct writeback {
     void (*commit)(struct handle *handle);
@@ -43,7 +43,7 @@ void writeback_free(struct writeback *writeback)
 /* Under the lock: puts a handle behind all others. */
 static void queue_handle(struct writeback *writeback, struct handle *handle)
 {
-    handle->owing.due_ms = clock_now_ms() + writeback->after_ms;
+    handle->owing.due_ms = clock_ms() + writeback->after_ms;
     DL_APPEND2(writeback->owing, handle, owing.prev, owing.next);
 }
 
@@ -71,7 +71,7 @@ void writeback_remove(struct writeback *writeback, struct handle *handle)
 static struct handle *take_due(struct writeback *writeback)
 {
     struct handle *handle = writeback->owing;
-    if (!handle || handle->owing.due_ms > clock_now_ms())
+    if (!handle || handle->owing.due_ms > clock_ms())
         return NULL;
     DL_DELETE2(writeback->owing, handle, owing.prev, owing.next);
     queue_handle(writeback, handle);

@@ -36,19 +36,19 @@ static void *run_locks(void *arg)
     uint64_t tried_ms = 0;
     pthread_setname_np(pthread_self(), "pact-locks");
     for (;;) {
-        uint64_t due_ms = waits_run(locks, clock_now_ms());
+        uint64_t due_ms = waits_run(locks, clock_ms());
         pthread_mutex_lock(&locks->mutex);
         bool again = releases_wait(locks);
         if (again && tried_ms + RETRY_MS < due_ms)
             due_ms = tried_ms + RETRY_MS;
-        if (!locks->stopping && clock_now_ms() < due_ms)
+        if (!locks->stopping && clock_ms() < due_ms)
             sleep_until(locks, &locks->moved, due_ms);
         bool stopping = locks->stopping;
         pthread_mutex_unlock(&locks->mutex);
         if (stopping)
             return NULL;
-        if (again && clock_now_ms() >= tried_ms + RETRY_MS) {
-            tried_ms = clock_now_ms();
+        if (again && clock_ms() >= tried_ms + RETRY_MS) {
+            tried_ms = clock_ms();
             pthread_mutex_lock(&locks->order);
             releases_run(locks, 0);
             pthread_mutex_unlock(&locks->order);
@@ -173,7 +173,7 @@ void locks_wait_for_release(struct locks *locks, const struct handle *handle)
 {
     pthread_mutex_lock(&locks->mutex);
     uint64_t until_ms = claims_closing_ms(locks, handle), now_ms;
-    while ((now_ms = clock_now_ms()) < until_ms && claims_closing_ms(locks, handle) > now_ms)
+    while ((now_ms = clock_ms()) < until_ms && claims_closing_ms(locks, handle) > now_ms)
         sleep_until(locks, &locks->released, until_ms);
     pthread_mutex_unlock(&locks->mutex);
 }

@@ -188,7 +188,7 @@ void claims_flushed(struct locks *locks, const struct handle *handle)
         DL_FOREACH(node->claims, claim)
         {
             if (claim->handle == handle)
-                claim->flushed_ms = clock_now_ms();
+                claim->flushed_ms = clock_ms();
         }
 }
 

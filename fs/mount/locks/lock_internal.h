@@ -24,7 +24,7 @@
 #include <uthash.h>
 
 #include "fs/mount/locks/lock.h"
-#include "fs/mount/view/clock.h"
+#include "replica/net/clock.h"
 
 /* Who is fenced if a lock is lost: keys of holder.h. */
 struct lock_holders {

@@ -75,7 +75,7 @@ static void restore_lock(struct locks *locks, const struct lock_info *info)
     struct lock_holders holders = find_holders(locks, handle, info);
     pthread_mutex_lock(&locks->mutex);
     if (info->waiting)
-        wait_restore(locks, handle, &op, &holders, info->lock, clock_now_ms() + RESTORED_KEEP_MS);
+        wait_restore(locks, handle, &op, &holders, info->lock, clock_ms() + RESTORED_KEEP_MS);
     else
         claim_hold(locks, claim_get(lock_node_get(locks, info->id), handle, &op), &holders);
     pthread_mutex_unlock(&locks->mutex);

@@ -72,7 +72,7 @@ void wait_unlist(struct wait *wait)
 
 static void wait_keep(struct wait *wait)
 {
-    wait->until_ms = clock_now_ms() + LOCK_KEEP_MS;
+    wait->until_ms = clock_ms() + LOCK_KEEP_MS;
     pthread_cond_signal(&wait->locks->moved);
 }
 

@@ -6,8 +6,8 @@
 
 #include "fs/mount/control/calls.h"
 #include "fs/mount/processes/fence.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/request_id.h"
+#include "replica/net/clock.h"
 
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result))
 {
@@ -73,7 +73,7 @@ static void done(void *arg, const struct result *result)
     if (call->interruptible)
         fuse_req_interrupt_func(call->req, NULL, NULL);
     if (call->submitted_ns)
-        calls_wrote(call->mount->calls, clock_now_ns() - call->submitted_ns);
+        calls_wrote(call->mount->calls, clock_ns() - call->submitted_ns);
     bool again = call->owning.key && result->code == ERR_OUTCOME_UNKNOWN;
     request_set_unique(call->unique);
     call->finish(call, result);
@@ -118,7 +118,7 @@ void call_submit(struct call *call, const struct request *request)
         done(call, &(struct result){.code = code});
         return;
     }
-    call->submitted_ns = clock_now_ns();
+    call->submitted_ns = clock_ns();
     atomic_fetch_add(&call->refs, 1);
     if (call->interruptible)
         fuse_req_interrupt_func(call->req, on_interrupt, call);

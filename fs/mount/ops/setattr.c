@@ -17,6 +17,7 @@
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
+#include "replica/net/clock.h"
 
 /* What of the kernel's request is a change of attributes. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)
@@ -106,8 +107,7 @@ static void change_attr(const struct call *call, struct stat *attr)
 {
     const struct node_stat *to = &call->stat;
     int mask = call->finish_value;
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
+    const struct timespec now = clock_wall();
     if (mask & ATTR_MODE)
         attr->st_mode = (attr->st_mode & S_IFMT) | to->mode;
     if (mask & ATTR_UID)

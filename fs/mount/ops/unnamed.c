@@ -17,6 +17,7 @@
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/request_id.h"
 #include "fs/mount/view/unnamed.h"
+#include "replica/net/clock.h"
 
 /* --- open(O_TMPFILE) --- */
 
@@ -39,8 +40,7 @@ void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct
     struct mount *mount = mount_of(req);
     struct fuse_file_info opened = *fi;
     struct fuse_entry_param entry = {.ino = unnamed_new(mount->handover)};
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
+    const struct timespec now = clock_wall();
     entry.attr = (struct stat){.st_ino = entry.ino,
                                .st_mode = S_IFREG | (mode & 07777),
                                .st_uid = fuse_req_ctx(req)->uid,

@@ -9,9 +9,9 @@
 #include "fs/client/escape.h"
 #include "fs/client/moment.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
+#include "replica/net/clock.h"
 
 #define PAST_BIT (1ull << 62)
 
@@ -97,7 +97,7 @@ fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at)
 /* Anybody may look up anything, but not fill the log. */
 static bool may_say(struct pasts *pasts)
 {
-    const uint64_t now_ms = clock_now_ms(), since = (now_ms - pasts->reason_ms) / REASON_MS;
+    const uint64_t now_ms = clock_ms(), since = (now_ms - pasts->reason_ms) / REASON_MS;
     if (since) {
         pasts->reasons = since < pasts->reasons ? pasts->reasons - since : 0;
         pasts->reason_ms = now_ms;
@@ -157,7 +157,7 @@ static bool is_user(const struct handover_past *left, pid_t process)
  * it takes; who comes later sees a later one. */
 static bool is_meant(const struct handover_past *left, const char *name, pid_t process)
 {
-    const uint64_t now_ms = clock_now_ms();
+    const uint64_t now_ms = clock_ms();
     if (!atomic_load(&left->number) || strcmp(left->name, name) != 0)
         return false;
     return !moment_is_relative(name) || now_ms - left->made_ms < PAST_SHARED_MS ||
@@ -206,7 +206,7 @@ static int make_past(struct pasts *pasts, uint64_t directory, const char *name, 
     struct past *past = code ? NULL : find_room(pasts);
     if (!past)
         return code ? code : ERR_TOO_MANY;
-    const uint64_t now_ms = clock_now_ms(), made_ms = other ? other->left->made_ms : now_ms;
+    const uint64_t now_ms = clock_ms(), made_ms = other ? other->left->made_ms : now_ms;
     if (other)
         moment = other->left->moment;
     drop_tree(past);
@@ -226,7 +226,7 @@ static int make_past(struct pasts *pasts, uint64_t directory, const char *name, 
 /* What is kept without having been used for so long; true: there is still something. */
 static bool drop_unused(struct pasts *pasts)
 {
-    const uint64_t now_ms = clock_now_ms();
+    const uint64_t now_ms = clock_ms();
     bool kept = false;
     for (size_t i = 0; i < LIMIT_PASTS; i++) {
         struct past *past = &pasts->list[i];
@@ -366,7 +366,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
     struct waiting *waiting = past->waiting;
     struct past_tree *tree = code ? NULL : past_tree_ref(past->tree);
     past->waiting = NULL;
-    past->left->used_ms = clock_now_ms();
+    past->left->used_ms = clock_ms();
     memcpy(name, past->left->name, sizeof name);
     if (code && (error_errno(code) == ENOENT || !past->left->sum))
         atomic_store(&past->left->number, 0);
@@ -400,7 +400,7 @@ static void *run_pasts(void *arg)
         if ((past = next_wanted(pasts))) {
             serve_waiting(pasts, past);
         } else if (drop_unused(pasts) && !pasts->stopping) {
-            struct timespec until = clock_at_ms(clock_now_ms() + LOOK_MS);
+            struct timespec until = clock_at_ms(clock_ms() + LOOK_MS);
             pthread_cond_timedwait(&pasts->moved, &pasts->mutex, &until);
         } else if (pasts->client) {
             pthread_mutex_unlock(&pasts->mutex);
@@ -477,7 +477,7 @@ void pasts_answer(struct pasts *pasts, const struct past_call *call)
     pthread_mutex_lock(&pasts->mutex);
     struct past *past = find_number(pasts, number_of(call->ino));
     if (past) {
-        past->left->used_ms = clock_now_ms();
+        past->left->used_ms = clock_ms();
         tree = past->tree ? past_tree_ref(past->tree) : NULL;
     }
     pthread_mutex_unlock(&pasts->mutex);

@@ -11,8 +11,8 @@
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/handover.h"
+#include "replica/net/clock.h"
 
 enum { RETRY_MS = 50 };
 
@@ -206,7 +206,7 @@ static void put_back(struct owners *owners, const struct removal *removal, bool 
         owned->in_flight = false;
         owned->alone = owned->alone || alone;
     }
-    owners->retry_ms = clock_now_ms() + (alone ? 0 : RETRY_MS);
+    owners->retry_ms = clock_ms() + (alone ? 0 : RETRY_MS);
 }
 
 /* Nodes that were removed were taken out when the tree changed. */
@@ -312,7 +312,7 @@ bool owners_retry(struct mount *mount)
 {
     struct owners *owners = mount->owners;
     pthread_mutex_lock(&owners->lock);
-    bool waits = owners->retry_ms, due = waits && owners->retry_ms <= clock_now_ms();
+    bool waits = owners->retry_ms, due = waits && owners->retry_ms <= clock_ms();
     if (due)
         owners->retry_ms = 0;
     pthread_mutex_unlock(&owners->lock);

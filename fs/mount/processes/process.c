@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "proto/errors.h"
+#include "replica/net/clock.h"
 
 /* NULL: it can't be opened. */
 static FILE *open_text(pid_t pid, const char *name)
@@ -225,10 +226,7 @@ int process_open_noted(pid_t pid, uint64_t noted)
 
 uint64_t process_now(void)
 {
-    struct timespec now;
-    uint64_t ticks = (uint64_t)sysconf(_SC_CLK_TCK);
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return (uint64_t)now.tv_sec * ticks + (uint64_t)now.tv_nsec * ticks / 1000000000u;
+    return clock_boot_ms() * (uint64_t)sysconf(_SC_CLK_TCK) / 1000;
 }
 
 size_t process_file(pid_t pid, const char *name, char *to, size_t cap)

@@ -39,10 +39,10 @@
 #include "fs/mount/session/attach.h"
 #include "fs/mount/session/resend.h"
 #include "fs/mount/session/serving.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
 #include "fs/mount/view/recent_lookups.h"
+#include "replica/net/clock.h"
 
 enum {
     FUSE_THREADS = 4,
@@ -134,11 +134,7 @@ static void end_loop(struct serving *serving)
         return;
     fuse_session_exit(serving->mount.session);
     for (;;) {
-        struct timespec until;
-        clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_nsec += WAKE_MS * 1000000L;
-        until.tv_sec += until.tv_nsec / 1000000000L;
-        until.tv_nsec %= 1000000000L;
+        const struct timespec until = clock_at_ns((uint64_t)clock_wall_ns() + WAKE_MS * UINT64_C(1000000));
         pthread_kill(serving->loop, SIGUSR2);
         if (!pthread_timedjoin_np(serving->loop, NULL, &until))
             break;

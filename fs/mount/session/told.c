@@ -12,10 +12,10 @@
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/record.h"
 #include "fs/mount/session/serving.h"
-#include "fs/mount/view/clock.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/log.h"
+#include "replica/net/clock.h"
 
 static void drop_changed_pages(struct mount *mount, const struct changes *changes)
 {
@@ -189,7 +189,7 @@ static void on_progress(void *arg, uint64_t nodes, uint64_t of)
 {
     struct serving *serving = arg;
     static uint64_t said_s;
-    uint64_t now_s = clock_now_ms() / 1000;
+    uint64_t now_s = clock_ms() / 1000;
     atomic_store(&serving->copied, nodes);
     if (!said_s)
         said_s = now_s;
