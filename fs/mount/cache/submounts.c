@@ -3,57 +3,17 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 
 #include "fs/mount/view/mount.h"
 
-struct line {
-    unsigned long id, parent;
-    dev_t device;
-    char *root, *point;
-};
-
-/* The kernel writes blank, tab, newline and backslash as \ooo. */
-static void unescape(char *text)
-{
-    char *to = text;
-    while (*text) {
-        unsigned octal;
-        if (*text == '\\' && sscanf(text + 1, "%3o", &octal) == 1) {
-            *to++ = (char)octal;
-            text += 4;
-        } else {
-            *to++ = *text++;
-        }
-    }
-    *to = 0;
-}
-
-static bool parse_line(char *text, struct line *line)
-{
-    unsigned major_number, minor_number;
-    int at = 0;
-    if (sscanf(text, "%lu %lu %u:%u %n", &line->id, &line->parent, &major_number, &minor_number, &at) < 4 || !at)
-        return false;
-    char *save = NULL;
-    line->device = makedev(major_number, minor_number);
-    line->root = strtok_r(text + at, " ", &save);
-    line->point = strtok_r(NULL, " ", &save);
-    if (!line->root || !line->point)
-        return false;
-    unescape(line->root);
-    unescape(line->point);
-    return true;
-}
-
 /* A place where this file system is mounted: the mount itself, or a bind mount of a part of it. */
 struct mine {
-    unsigned long id;
+    long long id;
     char *root, *point;
     struct mine *next;
 };
 
-static void add_mine(struct mine **list, const struct line *line)
+static void add_mine(struct mine **list, const struct mountinfo *line)
 {
     struct mine *mine = calloc(1, sizeof *mine);
     if (!mine)
@@ -77,7 +37,7 @@ static void free_mine(struct mine *list)
 }
 
 /* What is mounted on a place of ours: its path from our root. */
-static void add_path(struct ghost_mounts *mounts, const struct mine *mine, const struct line *line)
+static void add_path(struct ghost_mounts *mounts, const struct mine *mine, const struct mountinfo *line)
 {
     size_t skip = mine->point ? strlen(mine->point) : 0;
     char **paths = realloc(mounts->paths, (mounts->count + 1) * sizeof *paths), *path = NULL;
@@ -102,37 +62,29 @@ static void forget_paths(struct ghost_mounts *mounts)
 
 static void read_table(struct ghost_mounts *mounts, dev_t device)
 {
+    struct mountinfo *table = &mounts->table;
     struct mine *list = NULL;
-    struct line line;
-    char *text = NULL;
-    size_t room = 0;
     forget_paths(mounts);
-    rewind(mounts->table);
-    while (getline(&text, &room, mounts->table) > 0)
-        if (parse_line(text, &line) && line.device == device)
-            add_mine(&list, &line);
-    rewind(mounts->table);
-    while (getline(&text, &room, mounts->table) > 0) {
-        if (!parse_line(text, &line) || line.device == device)
-            continue;
-        for (const struct mine *mine = list; mine; mine = mine->next)
-            if (mine->id == line.parent)
-                add_path(mounts, mine, &line);
-    }
-    free(text);
+    rewind(table->file);
+    while (mountinfo_next(table))
+        if (table->device == device)
+            add_mine(&list, table);
+    rewind(table->file);
+    while (mountinfo_next(table))
+        for (const struct mine *mine = list; mine && table->device != device; mine = mine->next)
+            if (mine->id == table->parent)
+                add_path(mounts, mine, table);
     free_mine(list);
 }
 
 void ghost_mounts_update(struct ghost_mounts *mounts, dev_t device)
 {
-    bool fresh = !mounts->table;
-    if (fresh)
-        mounts->table = fopen("/proc/self/mountinfo", "re");
-    if (!mounts->table) {
+    bool fresh = !mounts->table.file;
+    if (fresh && !mountinfo_open(&mounts->table, 0)) {
         mounts->unknown = true;
         return;
     }
-    struct pollfd changed = {.fd = fileno(mounts->table), .events = POLLPRI};
+    struct pollfd changed = {.fd = fileno(mounts->table.file), .events = POLLPRI};
     if (poll(&changed, 1, 0) > 0 || fresh)
         read_table(mounts, device);
 }
@@ -140,9 +92,7 @@ void ghost_mounts_update(struct ghost_mounts *mounts, dev_t device)
 void ghost_mounts_free(struct ghost_mounts *mounts)
 {
     forget_paths(mounts);
-    if (mounts->table)
-        fclose(mounts->table);
-    mounts->table = NULL;
+    mountinfo_close(&mounts->table);
 }
 
 /* Whether a znode is on the way from the mount's root along a path. */

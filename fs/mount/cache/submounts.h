@@ -6,16 +6,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
-#include <sys/types.h>
+
+#include "fs/mount/view/mountinfo.h"
 
 struct mount;
 
 struct ghost_mounts {
-    FILE *table;  /* /proc/self/mountinfo; NULL: not opened yet */
-    size_t count; /* paths */
-    char **paths; /* of the mount points, from the mount's root, without a leading '/' */
-    bool unknown; /* the table could not be read: there may be some anywhere */
+    struct mountinfo table; /* this process's; all zero: not opened yet */
+    size_t count;           /* paths */
+    char **paths;           /* of the mount points, from the mount's root, without a leading '/' */
+    bool unknown;           /* the table could not be read: there may be some anywhere */
 };
 
 /* Reads the table again if it has changed: 1 µs if not. In the ghost's thread: the descriptor is its own. */

@@ -1,21 +1,20 @@
 #include "fs/mount/events/ghost_place.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "fs/mount/view/mountinfo.h"
+
 /* How long the mount may outlive its last copy in another namespace. */
 enum { LOOK_MS = 200 };
-enum { PID_CHARS = 16 }; /* a process id as text, or "self", with its end */
 
 static bool is_of_device(int fd, dev_t device)
 {
@@ -46,22 +45,14 @@ void ghost_place_make_read_only(const char *mountpoint)
 enum sight { MOUNTED, NOT_MOUNTED, UNREADABLE };
 
 /* The table is opened anew each time: a stream that is rewound may show what it has read before. */
-static enum sight look_into_table(const char *pid, dev_t device)
+static enum sight look_into_table(pid_t pid, dev_t device)
 {
-    unsigned major_number, minor_number;
-    char path[64], *text = NULL;
-    size_t room = 0;
-    enum sight sight = NOT_MOUNTED;
-    snprintf(path, sizeof path, "/proc/%.*s/mountinfo", PID_CHARS, pid);
-    FILE *table = fopen(path, "re");
-    if (!table)
-        return UNREADABLE;
-    while (sight != MOUNTED && getline(&text, &room, table) > 0)
-        if (sscanf(text, "%*u %*u %u:%u", &major_number, &minor_number) == 2 &&
-            makedev(major_number, minor_number) == device)
+    struct mountinfo table;
+    enum sight sight = mountinfo_open(&table, pid) ? NOT_MOUNTED : UNREADABLE;
+    while (sight == NOT_MOUNTED && mountinfo_next(&table))
+        if (table.device == device)
             sight = MOUNTED;
-    free(text);
-    fclose(table);
+    mountinfo_close(&table);
     return sight;
 }
 
@@ -90,11 +81,11 @@ static void add_namespace(struct namespaces *namespaces, ino_t ino)
 
 /* Whether the mount is in the namespace of a process, if that is none of those `without` it; if not, it is one of them
  * from then on. A process that has ended meanwhile does not speak for its namespace. */
-static bool is_copy_at(const char *pid, dev_t device, struct namespaces *without)
+static bool is_copy_at(pid_t pid, dev_t device, struct namespaces *without)
 {
     char path[64];
     struct stat namespace;
-    snprintf(path, sizeof path, "/proc/%.*s/ns/mnt", PID_CHARS, pid);
+    snprintf(path, sizeof path, "/proc/%d/ns/mnt", pid);
     if (stat(path, &namespace) < 0 || has_namespace(without, namespace.st_ino))
         return false;
     enum sight sight = look_into_table(pid, device);
@@ -104,18 +95,19 @@ static bool is_copy_at(const char *pid, dev_t device, struct namespaces *without
 }
 
 /* Finds a process whose namespace has the mount: the one found before, if it still does. False: none has. */
-static bool find_copy(dev_t device, char holder[PID_CHARS])
+static bool find_copy(dev_t device, pid_t *holder)
 {
     struct namespaces without = {0};
     const struct dirent *entry;
-    if (*holder && look_into_table(holder, device) == MOUNTED)
+    if (*holder && look_into_table(*holder, device) == MOUNTED)
         return true;
     *holder = 0;
     DIR *processes = opendir("/proc");
-    while (processes && !*holder && (entry = readdir(processes)))
-        if (isdigit((unsigned char)*entry->d_name) && strlen(entry->d_name) < PID_CHARS &&
-            is_copy_at(entry->d_name, device, &without))
-            memcpy(holder, entry->d_name, strlen(entry->d_name) + 1);
+    while (processes && !*holder && (entry = readdir(processes))) {
+        const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (pid > 0 && is_copy_at(pid, device, &without))
+            *holder = pid;
+    }
     if (processes)
         closedir(processes);
     free(without.list);
@@ -132,13 +124,13 @@ void ghost_place_wait(dev_t device, int stop)
 {
     int table = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
     struct pollfd wait[2] = {{.fd = stop, .events = POLLIN}, {.fd = table, .events = POLLPRI}};
-    char holder[PID_CHARS] = "";
+    pid_t holder = 0;
     bool stopped = false;
-    while (!stopped && (table < 0 || look_into_table("self", device) != NOT_MOUNTED))
+    while (!stopped && (table < 0 || look_into_table(0, device) != NOT_MOUNTED))
         stopped = wait_for_change(wait, 2, -1);
     if (table >= 0)
         close(table);
     /* An open table would keep its namespace, and so the mount: those of others are looked at from time to time. */
-    while (!stopped && find_copy(device, holder))
+    while (!stopped && find_copy(device, &holder))
         stopped = wait_for_change(wait, 1, LOOK_MS);
 }

@@ -10,10 +10,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/mount/view/mountinfo.h"
 #include "proto/errors.h"
 #include "replica/net/clock.h"
 
@@ -100,22 +100,14 @@ bool process_in_group(pid_t tid, gid_t gid)
     return found;
 }
 
-/* mountinfo: "36 35 98:0 /root /mountpoint …". */
 bool process_mount_is_on(pid_t pid, int64_t mount_id, dev_t device)
 {
-    char *line = NULL;
-    size_t room = 0;
+    struct mountinfo table;
     bool found = false;
-    FILE *file = open_text(pid, "mountinfo");
-    while (file && !found && getline(&line, &room, file) > 0) {
-        long long id;
-        unsigned major_of, minor_of;
-        found = sscanf(line, "%lld %*d %u:%u ", &id, &major_of, &minor_of) == 3 && id == mount_id &&
-                makedev(major_of, minor_of) == device;
-    }
-    free(line);
-    if (file)
-        fclose(file);
+    mountinfo_open(&table, pid);
+    while (!found && mountinfo_next(&table))
+        found = table.id == mount_id && table.device == device;
+    mountinfo_close(&table);
     return found;
 }
 

@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
-#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,6 +20,7 @@
 #include "fs/mount/session/replace_dead.h"
 #include "fs/mount/session/start.h"
 #include "fs/mount/view/handover.h"
+#include "fs/mount/view/mountinfo.h"
 
 enum {
     /* libfuse 3.14 knows 32 flags only. An older kernel ignores them. */
@@ -143,35 +143,15 @@ int attach_mounted(struct fuse_session *session, int device)
     return fuse_session_mount(session, path);
 }
 
-/* The kernel writes blank, tab, newline and backslash as \ooo. */
-static bool is_escaped(const char *text, const char *path)
-{
-    for (; text && *path && *text; path++) {
-        unsigned octal = (unsigned char)*text;
-        bool escaped = *text == '\\' && sscanf(text + 1, "%3o", &octal) == 1;
-        text += escaped ? 4 : 1;
-        if (octal != (unsigned char)*path)
-            return false;
-    }
-    return text && !*path && !*text;
-}
-
 dev_t attach_device(const char *mountpoint)
 {
-    FILE *table = fopen("/proc/self/mountinfo", "re");
-    char *text = NULL;
-    size_t room = 0;
+    struct mountinfo table;
     dev_t device = 0;
-    while (table && getline(&text, &room, table) > 0) {
-        unsigned major_number, minor_number;
-        int at = 0;
-        if (sscanf(text, "%*u %*u %u:%u %*s %n", &major_number, &minor_number, &at) == 2 && at &&
-            is_escaped(strtok(text + at, " "), mountpoint))
-            device = makedev(major_number, minor_number); /* the last one is on top */
-    }
-    free(text);
-    if (table)
-        fclose(table);
+    mountinfo_open(&table, 0);
+    while (mountinfo_next(&table))
+        if (!strcmp(table.point, mountpoint))
+            device = table.device; /* The last one is on top. */
+    mountinfo_close(&table);
     return device;
 }
 

@@ -1,0 +1,25 @@
+/* mountinfo.h - reads the kernel's table of the mounts in a process's namespace (proc(5)). */
+#ifndef PACT_MOUNT_MOUNTINFO_H
+#define PACT_MOUNT_MOUNTINFO_H
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/types.h>
+
+/* A table that is being read, and its current line. */
+struct mountinfo {
+    FILE *file; /* NULL: the table cannot be read, and has no lines */
+    long long id, parent;
+    dev_t device;
+    char *root, *point; /* without escapes; valid until the next line */
+    char *text;
+    size_t room;
+};
+
+/* pid 0 is the caller. Returns false if the table cannot be read; it is to be closed either way. */
+bool mountinfo_open(struct mountinfo *table, pid_t pid);
+/* Goes to the next line. Returns false at the end. */
+bool mountinfo_next(struct mountinfo *table);
+void mountinfo_close(struct mountinfo *table);
+
+#endif
