@@ -55,7 +55,7 @@ void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info);
 /* Whether it is known what changed while there was no worker. Until then the kernel must keep all names that it has. */
 bool ghosts_caught_up(struct ghosts *ghosts);
 
-/* Is this request a ghost's? Cheap: called first in each handler below. NULL: no. */
+/* Is this request a ghost's? Cheap: it is asked of most requests (fs/mount/ops/ghost_route.h). NULL: no. */
 bool ghosts_own(const struct ghosts *ghosts, fuse_req_t req);
 
 /* The handlers for a ghost's requests: each replies. A ghost's open handles are marked in fh (GHOST_FH), as RELEASE

@@ -151,27 +151,20 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, struct mak
 
 void op_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 {
-    struct mount *mount = mount_of(req);
     struct making making = {.kind = KIND_DIRECTORY, .mode = mode};
-    if (mount_ghost(mount, req))
-        ghost_mkdir(mount, req, parent, name);
-    else
-        make(req, parent, name, &making);
+    make(req, parent, name, &making);
 }
 
 /* A regular file made so is complete: nobody holds a handle whose closing would give it birth. */
 void op_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t device)
 {
-    struct mount *mount = mount_of(req);
     struct making making = {.kind = KIND_FILE,
                             .mode = mode,
                             .special = S_ISFIFO(mode)   ? SPECIAL_FIFO
                                        : S_ISSOCK(mode) ? SPECIAL_SOCKET
                                                         : NULL};
     (void)device;
-    if (mount_ghost(mount, req))
-        ghost_mknod(mount, req, parent, name, mode);
-    else if (!S_ISREG(mode) && !making.special)
+    if (!S_ISREG(mode) && !making.special)
         reply_code(req, ERR_NOT_PERMITTED);
     else
         make(req, parent, name, &making);
@@ -179,12 +172,8 @@ void op_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, 
 
 void op_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
 {
-    struct mount *mount = mount_of(req);
     struct making making = {.kind = KIND_SYMLINK, .mode = 0777, .data = {target, strlen(target)}};
-    if (mount_ghost(mount, req))
-        ghost_symlink(mount, req, parent, name);
-    else
-        make(req, parent, name, &making);
+    make(req, parent, name, &making);
 }
 
 /* --- open(O_CREAT) --- */
@@ -234,13 +223,8 @@ static void finish_create(struct call *call, const struct result *result)
 
 void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi)
 {
-    struct mount *mount = mount_of(req);
     struct making making = {.kind = KIND_FILE, .mode = mode, .unborn = true, .open_existing = !(fi->flags & O_EXCL)};
     struct request request = {.kind = OP_CREATE};
-    if (mount_ghost(mount, req)) {
-        ghost_create(mount, req, parent, name, fi);
-        return;
-    }
     if (!strcmp(name, UNNAMED_NAME)) {
         unnamed_create(req, parent, mode, fi);
         return;

@@ -112,9 +112,7 @@ static void answer_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     struct mount *mount = mount_of(req);
     cache_begin_read(mount->cache);
-    if (mount_ghost(mount, req))
-        ghost_lookup(mount, req, parent, name);
-    else if (control_is(parent) || !strcmp(name, CONTROL_NAME))
+    if (control_is(parent) || !strcmp(name, CONTROL_NAME))
         lookup_control(mount, req, parent, name);
     else
         lookup_name(req, parent, name);
@@ -134,7 +132,7 @@ static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name)
                 control_named(mount, control_id(parent), name) == CONTROL_STAT;
     uint64_t id = control_is(parent) ? control_id(parent) : znode_of(mount, parent);
     enum need need = stat ? NEED_SUMS : NEED_NAMES;
-    if (mount_ghost(mount, req) || (control_is(parent) && !stat) || !hold_lacks(mount, id, need)) {
+    if ((control_is(parent) && !stat) || !hold_lacks(mount, id, need)) {
         answer_lookup(req, parent, name);
         return;
     }
@@ -157,7 +155,7 @@ void op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     struct mount *mount = mount_of(req);
     bool control = control_is(parent) || !strcmp(name, CONTROL_NAME);
-    if (!mount->linearizable || control || mount_ghost(mount, req)) {
+    if (!mount->linearizable || control) {
         lookup_now(req, parent, name);
         return;
     }
@@ -219,12 +217,6 @@ void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     bool stat = control_is(ino) && control_kind(ino) == CONTROL_STAT;
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
     enum need need = stat ? NEED_SUMS : NEED_NAMES;
-    if (mount_ghost(mount, req)) {
-        cache_begin_read(mount->cache);
-        ghost_getattr(mount, req, ino);
-        cache_end_read(mount->cache);
-        return;
-    }
     files_wait_closing(mount->files, ino);
     if (!hold_lacks(mount, id, need)) {
         get_attr(req, ino, fi);

@@ -258,10 +258,6 @@ static void open_judged(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_i
 void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
-    if (mount_ghost(mount, req)) {
-        ghost_open(mount, req, ino, fi);
-        return;
-    }
     if (control_is(ino) && control_asks(control_kind(ino)) && !is_write(fi->flags)) {
         open_asking(req, ino, fi);
         return;

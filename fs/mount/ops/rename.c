@@ -148,10 +148,6 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 {
     struct mount *mount = mount_of(req);
     struct request request = {.kind = OP_DELETE};
-    if (mount_ghost(mount, req)) {
-        ghost_remove(mount, req, parent, name);
-        return;
-    }
     int code = check_name(parent, name);
     if (!code)
         code = mount_may_change(req);
@@ -233,10 +229,6 @@ void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name
     struct mount *mount = mount_of(req);
     struct node_stat stat;
     char first_name[LIMIT_NAME_BYTES + 1];
-    if (mount_ghost(mount, req)) {
-        ghost_link(mount, req, parent, name);
-        return;
-    }
     if (unnamed_is(ino)) {
         unnamed_link(req, ino, parent, name);
         return;
@@ -337,10 +329,6 @@ void op_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t t
     struct request request = {.kind = OP_RENAME};
     struct token_name to;
     struct owning owning = {0};
-    if (mount_ghost(mount, req)) {
-        ghost_rename(mount, req, parent, name, to_parent, to_name);
-        return;
-    }
     request.rename = (struct op_rename){.from = {znode_of(mount, parent), {name, strlen(name)}},
                                         .to = {znode_of(mount, to_parent), {to_name, strlen(to_name)}}};
     int code = check_name(parent, name);

@@ -7,7 +7,6 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/control.h"
-#include "fs/mount/events/ghost.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/access.h"
 #include "fs/mount/ops/attr.h"
@@ -295,10 +294,6 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     int changes = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID | FUSE_SET_ATTR_SIZE |
                   FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW;
     int code = ERR_OK;
-    if (mount_ghost(mount, req)) {
-        ghost_setattr(mount, req, ino, fi);
-        return;
-    }
     bool through_handle = fi && (to_set & FUSE_SET_ATTR_SIZE);
     if (through_handle) {
         code = stage_size(req, fi->fh, (uint64_t)attr->st_size);

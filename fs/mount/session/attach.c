@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
 #include "fs/mount/session/replace_dead.h"
@@ -129,7 +130,9 @@ struct fuse_session *attach_session(const struct mount_options *options, struct 
 {
     char *list = join_options(options), *argv[] = {"pactfs", "-o", list, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(3, argv);
-    const struct fuse_lowlevel_ops routed = past_route(&operations);
+    static struct fuse_lowlevel_ops living;
+    living = ghost_route(&operations);
+    const struct fuse_lowlevel_ops routed = past_route(&living);
     struct fuse_session *session = fuse_session_new(&args, &routed, sizeof routed, mount);
     fuse_opt_free_args(&args);
     free(list);

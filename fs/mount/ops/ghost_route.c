@@ -1,0 +1,68 @@
+#include "fs/mount/ops/ghost_route.h"
+
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/events/ghost.h"
+#include "fs/mount/ops/rules.h"
+
+static const struct fuse_lowlevel_ops *real;
+
+/* What the kernel may keep is answered inside the gate of cache.h. */
+#define IN_GATE(answer) (cache_begin_read(mount->cache), answer, cache_end_read(mount->cache))
+
+#define ROUTE(op, answer, parameters, arguments)                                                                       \
+    static void route_##op parameters                                                                                  \
+    {                                                                                                                  \
+        struct mount *mount = mount_of(req);                                                                           \
+        if (mount_ghost(mount, req))                                                                                   \
+            answer;                                                                                                    \
+        else                                                                                                           \
+            real->op arguments;                                                                                        \
+    }
+
+ROUTE(lookup, IN_GATE(ghost_lookup(mount, req, parent, name)), (fuse_req_t req, fuse_ino_t parent, const char *name),
+      (req, parent, name))
+ROUTE(getattr, IN_GATE(ghost_getattr(mount, req, ino)), (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi),
+      (req, ino, fi))
+ROUTE(setattr, ghost_setattr(mount, req, ino, fi),
+      (fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi),
+      (req, ino, attr, to_set, fi))
+ROUTE(open, ghost_open(mount, req, ino, fi), (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi),
+      (req, ino, fi))
+ROUTE(create, ghost_create(mount, req, parent, name, fi),
+      (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi),
+      (req, parent, name, mode, fi))
+ROUTE(mkdir, ghost_mkdir(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode),
+      (req, parent, name, mode))
+ROUTE(mknod, ghost_mknod(mount, req, parent, name, mode),
+      (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t device),
+      (req, parent, name, mode, device))
+ROUTE(symlink, ghost_symlink(mount, req, parent, name),
+      (fuse_req_t req, const char *target, fuse_ino_t parent, const char *name), (req, target, parent, name))
+ROUTE(link, ghost_link(mount, req, parent, name), (fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name),
+      (req, ino, parent, name))
+ROUTE(unlink, ghost_remove(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name),
+      (req, parent, name))
+ROUTE(rmdir, ghost_remove(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name),
+      (req, parent, name))
+ROUTE(rename, ghost_rename(mount, req, parent, name, to, to_name),
+      (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to, const char *to_name, unsigned flags),
+      (req, parent, name, to, to_name, flags))
+
+struct fuse_lowlevel_ops ghost_route(const struct fuse_lowlevel_ops *operations)
+{
+    struct fuse_lowlevel_ops routed = *operations;
+    real = operations;
+    routed.lookup = route_lookup;
+    routed.getattr = route_getattr;
+    routed.setattr = route_setattr;
+    routed.open = route_open;
+    routed.create = route_create;
+    routed.mkdir = route_mkdir;
+    routed.mknod = route_mknod;
+    routed.symlink = route_symlink;
+    routed.link = route_link;
+    routed.unlink = route_unlink;
+    routed.rmdir = route_rmdir;
+    routed.rename = route_rename;
+    return routed;
+}
