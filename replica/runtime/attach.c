@@ -9,10 +9,10 @@
 
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/inquiries.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/past.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/principals.h"
-#include "replica/runtime/question.h"
 #include "replica/runtime/restore.h"
 #include "replica/runtime/views.h"
 #include "replica/runtime/zk.h"
@@ -68,13 +68,13 @@ static void start_stream(struct replica *replica, struct attachment *attachment,
 /* The session's newest link carries it; an older one is a leftover. */
 static void take_session(struct replica *replica, struct attachment *attachment, uint64_t id)
 {
-    struct roster_session *session = roster_find(&replica->roster, id);
+    struct live_session *session = session_table_find(&replica->session_table, id);
     assert(session);
     if (session->attachment)
         attachment_leave(replica, session->attachment);
     session->attachment = attachment;
     attachment->session = id;
-    roster_heard(&replica->roster, session);
+    session_table_heard(&replica->session_table, session);
     start_stream(replica, attachment, session->timeout_ms);
 }
 
@@ -97,7 +97,7 @@ static void resume_session(struct replica *replica, struct attachment *attachmen
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session's secret does not match");
     else if (info->principal != attachment->principal && !principal_may_all(replica->state, attachment->principal))
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session is another principal's");
-    else if (roster_find(&replica->roster, info->id)->closing)
+    else if (session_table_find(&replica->session_table, info->id)->closing)
         attachment_refuse(replica, attachment, ERR_SESSION_EXPIRED, "the session is being closed");
     else
         take_session(replica, attachment, info->id);
@@ -238,12 +238,12 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
         memcpy(attachment->host, attach->host.at, attach->host.len);
     attachment->asked.host.at = attachment->host;
     attachment->state = ASKING;
-    question_level(replica, attachment, 0, answer_level);
+    leader_query_level(replica, attachment, 0, answer_level);
 }
 
 void attach_detach(struct replica *replica, struct attachment *attachment)
 {
-    const struct roster_session *session = roster_find(&replica->roster, attachment->session);
+    const struct live_session *session = session_table_find(&replica->session_table, attachment->session);
     if (attachment->state != ATTACHED)
         return;
     if (!session)
@@ -257,10 +257,10 @@ void attach_detach(struct replica *replica, struct attachment *attachment)
 static void session_created(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     struct session_info info;
-    if (result->code == ERR_OK && !roster_find(&replica->roster, result->id)) {
+    if (result->code == ERR_OK && !session_table_find(&replica->session_table, result->id)) {
         bool known = state_session(replica->state, result->id, &info);
         assert(known);
-        roster_add(&replica->roster, result->id, info.timeout_ms);
+        session_table_add(&replica->session_table, result->id, info.timeout_ms);
         report(REPORT_INFO, "session %" PRIu64 ": opened by %s, pid %" PRIu32 ", timeout %" PRIu32 " ms", info.id,
                info.host, info.pid, info.timeout_ms);
     }
@@ -279,12 +279,12 @@ static void session_created(struct replica *replica, const struct entry *entry, 
 
 static void session_closed(struct replica *replica, const struct op_close_session *close)
 {
-    struct roster_session *session = roster_find(&replica->roster, close->session);
+    struct live_session *session = session_table_find(&replica->session_table, close->session);
     if (!session)
         return;
     struct attachment *attachment = session->attachment;
     session->attachment = NULL;
-    roster_remove(&replica->roster, session);
+    session_table_remove(&replica->session_table, session);
     report(REPORT_INFO, "session %" PRIu64 ": closed", close->session);
     if (!attachment)
         return;
@@ -303,7 +303,7 @@ void attach_applied(struct replica *replica, const struct entry *entry, const st
     else if (entry->request.kind == OP_CLOSE_SESSION && result->code == ERR_OK)
         session_closed(replica, &entry->request.close_session);
     else if (entry->request.kind == OP_TAKE_SESSION && result->code == ERR_OK)
-        roster_taken(&replica->roster, replica->state, entry->request.take_session.session);
+        session_table_taken(&replica->session_table, replica->state, entry->request.take_session.session);
     principals_applied(replica, entry, result);
 }
 
@@ -397,7 +397,7 @@ void attach_left(struct replica *replica, struct attachment *attachment)
 {
     stream_end(replica, &attachment->stream);
     views_end(replica, attachment);
-    questions_forget(replica, attachment);
+    leader_queries_forget(replica, attachment);
     inquiries_forget(attachment);
 }
 

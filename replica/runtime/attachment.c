@@ -17,7 +17,7 @@ void attachment_send(struct replica *replica, struct attachment *attachment, con
 
 void attachment_leave(struct replica *replica, struct attachment *attachment)
 {
-    struct roster_session *session = roster_find(&replica->roster, attachment->session);
+    struct live_session *session = session_table_find(&replica->session_table, attachment->session);
     if (session && session->attachment == attachment)
         session->attachment = NULL;
     attachment->state = CLOSING;

@@ -35,9 +35,9 @@ static bool propose_birth(void *arg, uint64_t id)
  * with its session. */
 static void propose_births(struct replica *replica)
 {
-    const struct roster *roster = &replica->roster;
-    for (const struct roster_session *session = roster->sessions; session; session = session->hh.next)
-        if (roster->now_ms - session->heard >= UNBORN_SILENCE_MS && session->timeout_ms > 2 * UNBORN_SILENCE_MS &&
+    const struct session_table *table = &replica->session_table;
+    for (const struct live_session *session = table->sessions; session; session = session->hh.next)
+        if (table->now_ms - session->heard >= UNBORN_SILENCE_MS && session->timeout_ms > 2 * UNBORN_SILENCE_MS &&
             !session->closing && !replica->full)
             state_each_unborn(replica->state, session->id, propose_birth, replica);
 }
@@ -54,7 +54,7 @@ void due_run(struct replica *replica, uint64_t now_ms)
 
 /* --- sessions --- */
 
-static void expire_session(struct replica *replica, struct roster_session *session)
+static void expire_session(struct replica *replica, struct live_session *session)
 {
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
     if (pipeline_propose_own(replica, &close) != ERR_OK)
@@ -66,17 +66,17 @@ static void expire_session(struct replica *replica, struct roster_session *sessi
 /* A session's deadline only moves on, so that no look is needed before the earliest one seen by the last look. */
 void due_expire(struct replica *replica)
 {
-    struct roster *roster = &replica->roster;
-    if (roster->now_ms < roster->expiry_ms || replica->full)
+    struct session_table *table = &replica->session_table;
+    if (table->now_ms < table->expiry_ms || replica->full)
         return;
-    roster->expiry_ms = UINT64_MAX;
-    for (struct roster_session *session = roster->sessions; session; session = session->hh.next) {
+    table->expiry_ms = UINT64_MAX;
+    for (struct live_session *session = table->sessions; session; session = session->hh.next) {
         uint64_t deadline_ms = session->heard + session->timeout_ms;
-        if (deadline_ms <= roster->now_ms && !session->closing)
+        if (deadline_ms <= table->now_ms && !session->closing)
             expire_session(replica, session);
-        else if (deadline_ms < roster->expiry_ms && !session->closing)
-            roster->expiry_ms = deadline_ms;
+        else if (deadline_ms < table->expiry_ms && !session->closing)
+            table->expiry_ms = deadline_ms;
     }
     if (replica->full) /* what was to expire is to be looked at again */
-        roster->expiry_ms = roster->now_ms;
+        table->expiry_ms = table->now_ms;
 }

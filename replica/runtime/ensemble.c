@@ -7,10 +7,10 @@
 
 #include "replica/runtime/attach.h"
 #include "replica/runtime/compare.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/priority.h"
-#include "replica/runtime/question.h"
 
 enum {
     MANY_ENTRIES = 10000,   /* which take a while: who lacks them stands back … */
@@ -76,7 +76,7 @@ static void raise_version(struct replica *replica)
     }
     if (version <= state_version(replica->state) || version == replica->raising)
         return;
-    if (HASH_COUNT(replica->roster.sessions) > 0 && clock_ms() - replica->agreed_ms < CLIENTS_COME_MS)
+    if (HASH_COUNT(replica->session_table.sessions) > 0 && clock_ms() - replica->agreed_ms < CLIENTS_COME_MS)
         return;
     struct request request = {.kind = OP_SET_STATE_VERSION, .state_version = version};
     if (pipeline_propose_own(replica, &request) == ERR_OK)
@@ -87,7 +87,7 @@ void ensemble_caught_up(struct replica *replica)
 {
     if (replica->taking_over) {
         replica->taking_over = false;
-        roster_number(&replica->roster, replica->state);
+        session_table_number(&replica->session_table, replica->state);
         replica->principals_changed = true; /* the leader before may not have come to it */
         name_cluster(replica);
         raise_version(replica);
@@ -107,8 +107,8 @@ static void begin_to_lead(struct replica *replica)
     replica->led_ms = clock_ms();
     replica->taking_over = true;
     const bool lags = pipeline_apply(replica);
-    roster_withdraw(&replica->roster, replica->state);
-    roster_hear_all(&replica->roster);
+    session_table_withdraw(&replica->session_table, replica->state);
+    session_table_hear_all(&replica->session_table);
     if (!lags)
         ensemble_caught_up(replica);
 }
@@ -146,10 +146,10 @@ static void on_role(struct replica *replica, const struct zab_action *action)
     if (!serves)
         install_abort(replica);
     if (action->role != ZAB_LEADING)
-        roster_withdraw(&replica->roster, replica->state);
+        session_table_withdraw(&replica->session_table, replica->state);
     if (action->role == ZAB_LEADING)
         begin_to_lead(replica);
-    questions_ask_anew(replica);
+    leader_queries_ask_anew(replica);
     attach_new_leader(replica);
 }
 
@@ -194,7 +194,7 @@ static void reset(struct replica *replica, struct member *member, int code)
 {
     report(REPORT_DEBUG, "the link to member %u is reset: %s", member->id, error_text(code));
     follower_unfeed(replica, member);
-    questions_forget_peer(replica, member->id);
+    leader_queries_forget_peer(replica, member->id);
     if (member->id == install_from(replica))
         install_abort(replica);
     member->up = member->greeted = false;
@@ -244,7 +244,7 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
         on_role(replica, action);
         break;
     case ZAB_BARRIER_DONE:
-        questions_led(replica, action->token, action->zxid);
+        leader_queries_led(replica, action->token, action->zxid);
         break;
     case ZAB_FATAL:
         replica_give_up(replica, action->code,

@@ -6,9 +6,9 @@
 #include <utlist.h>
 
 #include "replica/runtime/attachment.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/past.h"
 #include "replica/runtime/pipeline.h"
-#include "replica/runtime/question.h"
 #include "replica/state/tell.h"
 
 enum { ALIVE_MS = 1000 }; /* a client that waits for the past hears this often that it is being built */
@@ -81,7 +81,7 @@ void inquiries_add(struct replica *replica, struct attachment *attachment, const
     inquiry->query.at.path.at = inquiry->path;
     DL_APPEND(attachment->inquiries, inquiry);
     if (!asked->seen)
-        question_level(replica, attachment, asked->id, level_inquiry);
+        leader_query_level(replica, attachment, asked->id, level_inquiry);
 }
 
 void inquiries_send_away(struct replica *replica, struct attachment *attachment)

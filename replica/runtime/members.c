@@ -346,7 +346,7 @@ static void override(struct replica *replica, struct membership *members)
 void members_applied(struct replica *replica)
 {
     uint64_t zxid;
-    if (replica->overrides && store_set_seat(replica->store, replica->seat) != ERR_OK)
+    if (replica->overrides && store_set_member_ids(replica->store, replica->member_ids) != ERR_OK)
         replica_fail(replica, ERR_IO, "keeping which replica of which ensemble it is");
     replica->overrides = false;
     const struct bytes list = members_logged(replica, &zxid);

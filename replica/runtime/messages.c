@@ -6,10 +6,10 @@
 #include "replica/runtime/attach.h"
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/inquiries.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/principals.h"
-#include "replica/runtime/question.h"
 #include "replica/runtime/removed.h"
 #include "replica/runtime/submit.h"
 #include "replica/runtime/views.h"
@@ -39,7 +39,7 @@ static void on_heartbeat(struct replica *replica, struct attachment *attachment,
     attachment->applied = heartbeat->applied;
     if (pipeline_applied(replica) > heartbeat->applied)
         views_await(replica, attachment, pipeline_applied(replica));
-    question_heartbeat(replica, attachment, heartbeat);
+    leader_query_heartbeat(replica, attachment, heartbeat);
 }
 
 static void answer_sync(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
@@ -51,7 +51,7 @@ static void answer_sync(struct replica *replica, struct attachment *attachment, 
 static void on_sync(struct replica *replica, struct attachment *attachment, const struct message_sync *sync)
 {
     if (attachment->state == ATTACHED)
-        question_level(replica, attachment, sync->id, answer_sync);
+        leader_query_level(replica, attachment, sync->id, answer_sync);
 }
 
 void attach_tell_status(struct replica *replica, struct attachment *attachment)

@@ -10,8 +10,8 @@
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/compare.h"
 #include "replica/runtime/ensemble.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
-#include "replica/runtime/question.h"
 #include "replica/runtime/submit.h"
 #include "replica/runtime/zk.h"
 
@@ -181,7 +181,7 @@ static void on_resend(struct replica *replica, const struct peer_heartbeats *ses
 {
     bool clients = false;
     for (size_t i = 0; i < sessions->count; i++) {
-        const struct roster_session *session = roster_find(&replica->roster, sessions->sessions[i]);
+        const struct live_session *session = session_table_find(&replica->session_table, sessions->sessions[i]);
         if (session && session->attachment && session->attachment->state == ATTACHED)
             attachment_send(replica, session->attachment, &(struct message){.kind = MESSAGE_RESEND});
         else if (session && !session->attachment)
@@ -207,7 +207,7 @@ void peers_ask_again(struct replica *replica)
     assert(sessions);
     replica->turned_down = false;
     attach_resend(replica);
-    for (const struct roster_session *session = replica->roster.sessions; session; session = session->hh.next) {
+    for (const struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         if (session->attachment)
             continue;
         sessions[count++] = session->id;
@@ -319,19 +319,19 @@ static void dispatch(struct replica *replica, struct member *member, const struc
         break;
     case PEER_HEARTBEATS:
         if (leads)
-            question_sessions(replica, member->id, &message->heartbeats);
+            leader_query_sessions(replica, member->id, &message->heartbeats);
         break;
     case PEER_HEARTBEAT_ACKS:
         if (from_leader)
-            questions_acknowledged(replica, &message->heartbeats);
+            leader_queries_acknowledged(replica, &message->heartbeats);
         break;
     case PEER_BARRIER:
         if (leads)
-            question_barrier(replica, member->id, message->barrier.tag);
+            leader_query_barrier(replica, member->id, message->barrier.tag);
         break;
     case PEER_BARRIER_DONE:
         if (from_leader)
-            questions_answered(replica, &message->barrier);
+            leader_queries_answered(replica, &message->barrier);
         break;
     case PEER_STATUS:
         on_status(replica, member, message->chunk);
@@ -382,7 +382,7 @@ void peers_lose(struct replica *replica, struct member *member)
     if (member->id == install_from(replica))
         install_abort(replica);
     follower_unfeed(replica, member);
-    questions_forget_peer(replica, member->id);
+    leader_queries_forget_peer(replica, member->id);
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
 }
 

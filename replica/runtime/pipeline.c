@@ -22,7 +22,7 @@ static void disk_full(struct replica *replica)
     replica->retry_ms = clock_ms() + FULL_RETRY_MS;
     replica->pending_bytes = 0;
     recent_withdraw(&replica->recent, store_durable_zxid(replica->store));
-    roster_withdraw(&replica->roster, replica->state);
+    session_table_withdraw(&replica->session_table, replica->state);
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
 }
 

@@ -97,7 +97,7 @@ static bool may_nothing(const struct state *state, uint64_t principal)
     return !state_principal(state, principal, &info) || (!info.whole && info.grant_count == 0);
 }
 
-static void end_session(struct replica *replica, struct roster_session *session)
+static void end_session(struct replica *replica, struct live_session *session)
 {
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
     if (pipeline_propose_own(replica, &close) != ERR_OK) {
@@ -113,7 +113,7 @@ void principals_settle(struct replica *replica)
     if (!replica->principals_changed || !replica_leads(replica) || replica->full || pipeline_lags(replica))
         return;
     replica->principals_changed = false;
-    for (struct roster_session *session = replica->roster.sessions; session; session = session->hh.next) {
+    for (struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         struct session_info info;
         if (!session->closing && state_session(replica->state, session->id, &info) &&
             (!info.client || info.principal != PRINCIPAL_MOUNT) && may_nothing(replica->state, info.principal))
@@ -126,7 +126,7 @@ void principals_settle(struct replica *replica)
 /* Told by the replica that has the session's link; the others count it as well. */
 static void note_denied(struct replica *replica, uint64_t id)
 {
-    const struct roster_session *session = roster_find(&replica->roster, id);
+    const struct live_session *session = session_table_find(&replica->session_table, id);
     char who[LIMIT_PRINCIPAL_BYTES + LIMIT_HOST_BYTES + 32];
     struct session_info info;
     struct principal_info principal;

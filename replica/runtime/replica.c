@@ -15,11 +15,11 @@
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/http.h"
 #include "replica/runtime/key_file.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/principals.h"
 #include "replica/runtime/priority.h"
-#include "replica/runtime/question.h"
 #include "replica/runtime/removed.h"
 #include "replica/runtime/restore.h"
 #include "replica/runtime/retention.h"
@@ -48,7 +48,7 @@ static uint64_t receive(struct replica *replica)
 /* One turn: what arrived → to the followers → one sync → applied → streamed. */
 static void turn(struct replica *replica)
 {
-    roster_pass_time(&replica->roster, clock_ms());
+    session_table_pass_time(&replica->session_table, clock_ms());
     pipeline_allow_time(replica);
     uint64_t due_ms = receive(replica);
     zk_run(replica);
@@ -65,11 +65,11 @@ static void turn(struct replica *replica)
     ensemble_mind_others(replica);
     if (replica->failure != ERR_OK)
         return; /* what could not be made durable must not be seen */
-    questions_ask(replica);
+    leader_queries_ask(replica);
     ensemble_run(replica);
     more |= zk_run(replica);
     more |= attach_pump(replica);
-    more |= replica->event_count > 0 || (replica->serving && replica->questions.fresh);
+    more |= replica->event_count > 0 || (replica->serving && replica->leader_queries.fresh);
     more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* what answers led to */
     replica_wake(replica, more ? 0 : earlier(due_ms, zab_deadline(replica->zab)));
 }
@@ -258,32 +258,32 @@ static struct replica *new_replica(const struct replica_options *options)
     return replica;
 }
 
-static struct seat seat_of(const struct replica_options *options)
+static struct member_ids member_ids_of(const struct replica_options *options)
 {
-    struct seat seat = {.id = (uint8_t)options->id};
+    struct member_ids member_ids = {.id = (uint8_t)options->id};
     for (size_t i = 0; i < options->member_count && i < LIMIT_REPLICAS; i++)
-        seat.members[i] = (uint8_t)options->members[i].id;
-    return seat;
+        member_ids.members[i] = (uint8_t)options->members[i].id;
+    return member_ids;
 }
 
-static void say_seat(char *text, size_t text_len, struct seat seat)
+static void say_member_ids(char *text, size_t text_len, struct member_ids member_ids)
 {
-    size_t len = (size_t)snprintf(text, text_len, "replica %u of", seat.id);
-    for (size_t i = 0; i < LIMIT_REPLICAS && seat.members[i] != 0 && len < text_len; i++)
-        len += (size_t)snprintf(text + len, text_len - len, "%s %u", i ? "," : "", seat.members[i]);
+    size_t len = (size_t)snprintf(text, text_len, "replica %u of", member_ids.id);
+    for (size_t i = 0; i < LIMIT_REPLICAS && member_ids.members[i] != 0 && len < text_len; i++)
+        len += (size_t)snprintf(text + len, text_len - len, "%s %u", i ? "," : "", member_ids.members[i]);
 }
 
 /* Of the same ensemble, so that its own replica may miss it. */
-static bool is_exchanged(const struct seat *given, const struct seat *kept)
+static bool is_exchanged(const struct member_ids *given, const struct member_ids *kept)
 {
     return given->id != kept->id && memcmp(given->members, kept->members, sizeof given->members) == 0;
 }
 
 /* What a majority acknowledged is safe with the members that acknowledged it: not with a copy of one's data, nor with
  * one that is told that it is alone. Where the log has a list of members that says who they are, whatever is told. */
-static int take_seat(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
+static int take_member_ids(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
-    const struct seat given = replica->seat, kept = store_seat(replica->store);
+    const struct member_ids given = replica->member_ids, kept = store_member_ids(replica->store);
     char here[64], there[64];
     uint64_t zxid;
     if (state_membership(replica->state, &zxid).len == 0)
@@ -291,8 +291,8 @@ static int take_seat(struct replica *replica, const struct replica_options *opti
     const bool listed = kept.id == given.id && members_logged(replica, &zxid).len > 0;
     if (memcmp(&given, &kept, sizeof given) == 0 || listed)
         return ERR_OK;
-    say_seat(here, sizeof here, given);
-    say_seat(there, sizeof there, kept);
+    say_member_ids(here, sizeof here, given);
+    say_member_ids(there, sizeof there, kept);
     if (kept.id != 0 && !options->adopt) {
         snprintf(text, text_len, "it is the data of %s, and this is %s: %s", there, here,
                  is_exchanged(&given, &kept) ? "were the data directories exchanged? Each replica needs its own back"
@@ -303,7 +303,7 @@ static int take_seat(struct replica *replica, const struct replica_options *opti
         report(REPORT_WARN, "the data of %s is taken over by %s", there, here);
     if (replica->overrides)
         return ERR_OK; /* once its list is logged: members_applied */
-    int code = store_set_seat(replica->store, given);
+    int code = store_set_member_ids(replica->store, given);
     if (code != ERR_OK)
         snprintf(text, text_len, "%s", store_error(replica->store));
     return code;
@@ -345,9 +345,9 @@ static int load(struct replica *replica, const struct replica_options *options, 
         return code;
     if (*store_notice(replica->store))
         report(REPORT_WARN, "%s", store_notice(replica->store));
-    const struct seat kept = store_seat(replica->store);
-    replica->seat = seat_of(options);
-    replica->overrides = (options->adopt || kept.id == 0) && memcmp(&kept, &replica->seat, sizeof kept) != 0;
+    const struct member_ids kept = store_member_ids(replica->store);
+    replica->member_ids = member_ids_of(options);
+    replica->overrides = (options->adopt || kept.id == 0) && memcmp(&kept, &replica->member_ids, sizeof kept) != 0;
     if (options->restore)
         code = restore_backup(replica, options->restore, text, text_len);
     if (code == ERR_OK)
@@ -362,7 +362,7 @@ static int load(struct replica *replica, const struct replica_options *options, 
     if (code == ERR_OK && replica->checkpoint.retention)
         retention_note_snapshots(replica->checkpoint.retention, replica->store);
     priority_come_forward();
-    return code == ERR_OK ? take_seat(replica, options, text, text_len) : code;
+    return code == ERR_OK ? take_member_ids(replica, options, text, text_len) : code;
 }
 
 static const char *remedy(const struct replica *replica)
@@ -427,7 +427,7 @@ static void hang_up(struct replica *replica)
     replica->port = NULL;
     peers_close(replica);
     attach_free(replica);
-    questions_free(replica);
+    leader_queries_free(replica);
 }
 
 static void serve(struct replica *replica)
@@ -442,7 +442,7 @@ int replica_run(struct replica *replica)
 {
     uv_timer_start(&replica->tick_timer, on_tick, TICK_MS, TICK_MS);
     key_file_watch(replica);
-    replica->roster.clock_ms = clock_ms();
+    replica->session_table.clock_ms = clock_ms();
     turn(replica); /* alone, it leads from here */
     if (replica->failure == ERR_OK)
         serve(replica);
@@ -481,7 +481,7 @@ void replica_free(struct replica *replica)
     holds_free(replica->holds);
     removed_free(replica);
     changes_free(&replica->changes);
-    roster_free(&replica->roster);
+    session_table_free(&replica->session_table);
     if (replica->recent.ring)
         recent_free(&replica->recent);
     if (replica->zab)

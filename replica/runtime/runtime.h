@@ -24,7 +24,7 @@
 #include "replica/runtime/holds.h"
 #include "replica/runtime/recent.h"
 #include "replica/runtime/report.h"
-#include "replica/runtime/roster.h"
+#include "replica/runtime/session_table.h"
 #include "replica/runtime/slow.h"
 #include "replica/runtime/stream.h"
 #include "replica/state/membership.h"
@@ -83,9 +83,9 @@ struct compare_marks { /* the digest after each of the newest entries */
     size_t next;
 };
 
-/* What only the leader can answer (question.h). */
-struct questions {
-    struct question *list; /* a utlist */
+/* What only the leader can answer (leader_query.h). */
+struct leader_queries {
+    struct leader_query *list; /* a utlist */
     size_t count;
     uint64_t last_token;
     bool fresh; /* some are not asked yet */
@@ -153,7 +153,7 @@ struct replica {
     struct store *store;
     struct state *state;
     struct recent recent;
-    struct roster roster;
+    struct session_table session_table;
     struct checkpoint checkpoint;
     struct port *port;
     struct attachment *attachments; /* a utlist: who may be owed something */
@@ -185,7 +185,7 @@ struct replica {
     uint64_t proposed_zxid;                 /* the last list that this leader has logged */
     uint64_t confirmed_zxid;                /* the list that this leader has confirmed; 0: none */
     bool mesh_failed;                       /* that was reported */
-    struct seat seat;                       /* by the command line */
+    struct member_ids member_ids;           /* by the command line */
     bool overrides;                         /* --adopt: the command line's list holds, not the one that was logged */
     bool serving;                           /* leads or follows */
     int64_t lag;                            /* of this replica, as the leader last told; -1: not known */
@@ -199,7 +199,7 @@ struct replica {
     uint64_t agreed_ms;                     /* … and since when it is this one */
     bool taking_over;                       /* it leads, and has yet to apply what was in the log before */
     bool turned_down; /* requests came for which it was too early: the mounts are to send them again */
-    struct questions questions;
+    struct leader_queries leader_queries;
     struct compare_marks marks;
     struct install install;
     const struct peer_entries *entries_in_hand; /* ZAB_APPEND takes from these */

@@ -238,8 +238,8 @@ void start_over(struct replica *replica)
     if (replica->recent.ring)
         recent_free(&replica->recent);
     recent_start(&replica->recent, store_last_zxid(replica->store));
-    roster_free(&replica->roster);
-    roster_load(&replica->roster, replica->state);
+    session_table_free(&replica->session_table);
+    session_table_load(&replica->session_table, replica->state);
     if (replica->zab)
         zab_stamped(replica->zab, state_stamp_ns(replica->state), clocks().running_ns);
 }

@@ -27,7 +27,7 @@ static int propose_refused(struct replica *replica, const struct entry *place)
     return code;
 }
 
-static void propose(struct replica *replica, const struct peer_forward *from, struct roster_session *session,
+static void propose(struct replica *replica, const struct peer_forward *from, struct live_session *session,
                     bool acceptable)
 {
     struct entry place = {.session = session->id, .number = from->number, .awaited = from->awaited};
@@ -39,7 +39,7 @@ static void propose(struct replica *replica, const struct peer_forward *from, st
 }
 
 /* The leader's answer takes the request's place in the log, after the list that it led to. */
-static void propose_members(struct replica *replica, const struct peer_forward *from, struct roster_session *session,
+static void propose_members(struct replica *replica, const struct peer_forward *from, struct live_session *session,
                             const struct request *asked)
 {
     struct buffer encoded = {0};
@@ -66,7 +66,7 @@ static void ask_resend(struct replica *replica, uint64_t session, struct attachm
 
 /* A number that was proposed already is dropped: its result comes, or came, by the stream. After a gap the mount is
  * asked, once, to send again. */
-static bool is_next(struct replica *replica, struct roster_session *session, uint64_t number,
+static bool is_next(struct replica *replica, struct live_session *session, uint64_t number,
                     struct attachment *attachment, uint32_t peer)
 {
     if (number == session->number + 1) {
@@ -89,7 +89,7 @@ static bool opens_root(const struct request *request)
 /* A leader that has only begun does not know the session's numbers. */
 static int submit_take(struct replica *replica, const struct request *request, struct bytes encoded)
 {
-    struct roster_session *session = roster_find(&replica->roster, request->take_session.session);
+    struct live_session *session = session_table_find(&replica->session_table, request->take_session.session);
     if (replica->taking_over || (!session && pipeline_lags(replica))) {
         replica->turned_down = true;
         return ERR_OK;
@@ -97,7 +97,7 @@ static int submit_take(struct replica *replica, const struct request *request, s
     if (!session || session->closing || request_check(request) != ERR_OK || !state_knows(replica->state, request))
         return ERR_OK;
     if (pipeline_propose(replica, &(struct entry){0}, encoded) == ERR_OK)
-        roster_take(session);
+        session_table_take(session);
     return ERR_OK;
 }
 
@@ -121,7 +121,7 @@ static int submit_own(struct replica *replica, const struct peer_forward *from, 
         return submit_take(replica, request, from->request);
     const struct op_close_session *close = &request->close_session;
     bool closes = request->kind == OP_CLOSE_SESSION && close->reason == CLOSE_BY_OWNER;
-    struct roster_session *session = closes ? roster_find(&replica->roster, close->session) : NULL;
+    struct live_session *session = closes ? session_table_find(&replica->session_table, close->session) : NULL;
     if (request->kind != OP_CREATE_SESSION && !closes && !opens_root(request))
         return ERR_BAD_FORMAT;
     if (closes && !session && !pipeline_lags(replica))
@@ -135,7 +135,7 @@ static int submit_own(struct replica *replica, const struct peer_forward *from, 
 
 /* A leader that lags may not know a session yet that a follower knows; one that has only begun to lead does not know
  * the numbers of any. */
-static bool is_too_early(const struct replica *replica, const struct roster_session *session)
+static bool is_too_early(const struct replica *replica, const struct live_session *session)
 {
     return replica->taking_over || (!session && pipeline_lags(replica));
 }
@@ -160,14 +160,14 @@ int submit_request(struct replica *replica, const struct peer_forward *from, str
             peers_forward(replica, from);
         return ERR_OK;
     }
-    struct roster_session *session = roster_find(&replica->roster, from->session);
+    struct live_session *session = session_table_find(&replica->session_table, from->session);
     if (is_too_early(replica, session)) {
         replica->turned_down = true;
         return ERR_OK;
     }
     if (!session || session->closing)
         return ERR_OK;
-    roster_heard(&replica->roster, session);
+    session_table_heard(&replica->session_table, session);
     if (!is_next(replica, session, from->number, attachment, peer))
         return ERR_OK;
     const bool acceptable = request_check(&request) == ERR_OK && state_knows(replica->state, &request);

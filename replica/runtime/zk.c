@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "replica/net/address.h"
+#include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/options.h"
 #include "replica/runtime/pipeline.h"
-#include "replica/runtime/question.h"
 #include "replica/runtime/submit.h"
 #include "replica/runtime/zk_internal.h"
 #include "replica/zk/quota.h"
@@ -53,7 +53,7 @@ static void note_level(struct replica *replica, struct attachment *none, uint64_
 static uint64_t ask_level(void *arg)
 {
     const struct zk *zk = arg;
-    return question_shared_level(zk->replica, note_level);
+    return leader_query_shared_level(zk->replica, note_level);
 }
 
 static bool is_level(void *arg, uint64_t ticket)
@@ -161,9 +161,9 @@ static void on_heard(void *arg, const uint64_t *sessions, size_t count)
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        struct roster_session *session = roster_find(&replica->roster, sessions[i]);
+        struct live_session *session = session_table_find(&replica->session_table, sessions[i]);
         if (session)
-            roster_heard(&replica->roster, session);
+            session_table_heard(&replica->session_table, session);
     }
 }
 

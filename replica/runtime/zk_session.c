@@ -101,7 +101,7 @@ static void ask_to_take(struct zk *zk, struct zk_link *link)
 
 static bool may_have_session(const struct zk *zk, const struct zk_link *link)
 {
-    const struct roster_session *known = roster_find(&zk->replica->roster, link->session);
+    const struct live_session *known = session_table_find(&zk->replica->session_table, link->session);
     uint8_t hash[SESSION_HASH_BYTES];
     struct session_info info;
     hash_password(link->password, hash);

@@ -50,22 +50,22 @@ static struct epochs epochs_of(const struct page *page)
 }
 
 /* The field of the page, its lowest byte first: the id, then the members. */
-static_assert(sizeof(struct seat) == sizeof(uint64_t), "a seat fills one field of the page");
+static_assert(sizeof(struct member_ids) == sizeof(uint64_t), "a member ids fills one field of the page");
 
-static uint64_t seat_pack(struct seat seat)
+static uint64_t member_ids_pack(struct member_ids member_ids)
 {
-    uint64_t field = seat.id;
+    uint64_t field = member_ids.id;
     for (unsigned i = 0; i < LIMIT_REPLICAS; i++)
-        field |= (uint64_t)seat.members[i] << (8 + 8 * i);
+        field |= (uint64_t)member_ids.members[i] << (8 + 8 * i);
     return field;
 }
 
-static struct seat seat_of(uint64_t field)
+static struct member_ids member_ids_of(uint64_t field)
 {
-    struct seat seat = {.id = (uint8_t)field};
+    struct member_ids member_ids = {.id = (uint8_t)field};
     for (unsigned i = 0; i < LIMIT_REPLICAS; i++)
-        seat.members[i] = (uint8_t)(field >> (8 + 8 * i));
-    return seat;
+        member_ids.members[i] = (uint8_t)(field >> (8 + 8 * i));
+    return member_ids;
 }
 
 static int page_accept(struct store *store, const uint8_t *bytes, bool *begun)
@@ -85,7 +85,7 @@ static int page_accept(struct store *store, const uint8_t *bytes, bool *begun)
     memcpy(store->identity, page.identity, STORE_IDENTITY_BYTES);
     store->segment_sectors = page.field[META_SEGMENT_SECTORS];
     store->epochs = epochs_of(&page);
-    store->seat = seat_of(page.field[META_SEAT]);
+    store->member_ids = member_ids_of(page.field[META_SEAT]);
     *begun = page.field[META_BEGUN] != 0;
     return ERR_OK;
 }
@@ -136,7 +136,7 @@ int meta_save(struct store *store, bool begun, struct epochs epochs)
                                   [META_ACCEPTED] = epochs.accepted,
                                   [META_CURRENT] = epochs.current,
                                   [META_VOTER] = epochs.voter ? VOTER_YES : VOTER_NO,
-                                  [META_SEAT] = seat_pack(store->seat)}};
+                                  [META_SEAT] = member_ids_pack(store->member_ids)}};
     memcpy(page.identity, store->identity, STORE_IDENTITY_BYTES);
     uint8_t bytes[LOG_SECTOR_BYTES];
     page_seal(bytes, META_MAGIC, &page);
@@ -169,14 +169,14 @@ int store_set_epochs(struct store *store, struct epochs epochs)
     return code;
 }
 
-struct seat store_seat(const struct store *store)
+struct member_ids store_member_ids(const struct store *store)
 {
-    return store->seat;
+    return store->member_ids;
 }
 
-int store_set_seat(struct store *store, struct seat seat)
+int store_set_member_ids(struct store *store, struct member_ids member_ids)
 {
     int code = store_alive(store);
-    store->seat = seat;
+    store->member_ids = member_ids;
     return code == ERR_OK ? meta_save(store, true, store->epochs) : code;
 }

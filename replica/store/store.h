@@ -88,12 +88,12 @@ int store_set_epochs(struct store *store, struct epochs epochs); /* all of them 
 /* --- whose it is --- */
 
 /* The member of an ensemble that writes here, and all its members, in order; ids are 1 to 255, 0 behind the last. */
-struct seat {
+struct member_ids {
     uint8_t id, members[LIMIT_REPLICAS];
 };
 /* All zero in a new data directory, and in one from before this was kept. */
-struct seat store_seat(const struct store *store);
-int store_set_seat(struct store *store, struct seat seat); /* durable on ERR_OK */
+struct member_ids store_member_ids(const struct store *store);
+int store_set_member_ids(struct store *store, struct member_ids member_ids); /* durable on ERR_OK */
 
 /* --- snapshots --- */
 

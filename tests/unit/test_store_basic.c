@@ -250,19 +250,19 @@ static void test_epochs(void **state)
 }
 
 /* Whose directory it is stays beside the epochs, and neither touches the other. */
-static void test_seat(void **state)
+static void test_member_ids(void **state)
 {
     struct fixture *f = *state;
-    const struct seat none = {0}, full = {.id = 250, .members = {1, 2, 3, 4, 5, 250, 255}};
+    const struct member_ids none = {0}, full = {.id = 250, .members = {1, 2, 3, 4, 5, 250, 255}};
     open_store(f, &small);
-    struct seat seat = store_seat(f->store);
-    assert_memory_equal(&seat, &none, sizeof seat);
-    assert_int_equal(store_set_seat(f->store, full), ERR_OK);
+    struct member_ids member_ids = store_member_ids(f->store);
+    assert_memory_equal(&member_ids, &none, sizeof member_ids);
+    assert_int_equal(store_set_member_ids(f->store, full), ERR_OK);
     assert_int_equal(store_set_epochs(f->store, (struct epochs){.accepted = 7, .current = 6}), ERR_OK);
     close_store(f);
     open_store(f, &small);
-    seat = store_seat(f->store);
-    assert_memory_equal(&seat, &full, sizeof seat);
+    member_ids = store_member_ids(f->store);
+    assert_memory_equal(&member_ids, &full, sizeof member_ids);
     assert_int_equal(store_epochs(f->store).accepted, 7);
     close_store(f);
 }
@@ -404,7 +404,7 @@ int main(void)
         TEST(test_sizes),
         TEST(test_entry_larger_than_a_segment),
         TEST(test_epochs),
-        TEST(test_seat),
+        TEST(test_member_ids),
         TEST(test_truncate),
         TEST(test_truncate_between),
         TEST(test_snapshots_and_purge),

@@ -112,15 +112,15 @@ void files_stage(struct files *files, struct handle *handle);
  * answered, or something else is staged. */
 void files_commit(struct files *files, struct handle *handle);
 void files_end_commit(struct files *files, struct handle *handle);
-/* Puts a handle among the writers, until it is closed. False: the file is doomed. */
+/* Puts a handle among the writers, until it is closed. False: the file is being deleted. */
 bool files_add_writer(struct files *files, struct handle *handle);
 /* The file's writer with the next fh after this one (a count for the caller); NULL: there is none. */
 struct handle *files_next_writer(struct files *files, fuse_ino_t ino, uint64_t fh);
-/* The same among the other writers of a handle's file. NULL: the file is doomed from now on, and closing. */
+/* The same among the other writers of a handle's file. NULL: the file is being deleted from now on, and closing. */
 struct handle *files_next_of_writers(struct files *files, const struct handle *handle, uint64_t fh);
-/* Whether a file is doomed: who looks for its name is to make another, after the removal that is under way. */
+/* Whether a file is being deleted: who looks for its name is to make another, after the removal that is under way. */
 bool files_is_deleting(struct files *files, fuse_ino_t ino);
-/* The removal of a doomed file has ended, or failed. */
+/* The removal of such a file has ended, or failed. */
 void files_end_deleting(struct files *files, struct file *file);
 /* How many more times its opener has its file open for writing; and that it has closed this one. */
 unsigned files_other_writers(struct files *files, const struct handle *handle);

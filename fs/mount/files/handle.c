@@ -254,7 +254,7 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     handle->opener = left->identity;
     handle->staged.tgid = handle->writable ? left->tgid : 0;
     if (handle->writable)
-        (void)files_add_writer(mount->files, handle); /* nothing is doomed yet */
+        (void)files_add_writer(mount->files, handle); /* nothing is being deleted yet */
     handle->session = handle->unborn ? atomic_load(&mount->own_session) : 0;
     if (handle->unborn)
         writeback_add(mount->writeback, handle);

@@ -27,7 +27,7 @@ struct call {
     uint64_t parent;
     char *name;
     int finish_value;
-    bool sent_back;           /* the kernel has made this call before, and was told to look its names up anew */
+    bool retried;             /* the kernel has made this call before, and was told to look its names up anew */
     uint64_t key;             /* by which it is known when it comes again */
     struct owning owning;     /* of a create: the process that the new znode hangs on */
     bool was_unborn, appends; /* of a commit */

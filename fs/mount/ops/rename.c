@@ -103,7 +103,7 @@ static bool send_back(fuse_req_t req, uint64_t key, bool ask, bool *before)
 /* The name means another directory by now than the kernel has under it. */
 static void look_anew(const struct call *call)
 {
-    if (!call->sent_back)
+    if (!call->retried)
         estale_retry_note(&call->mount->handover->estale_retry, call->key);
     fuse_reply_err(call->req, ESTALE);
 }
@@ -132,12 +132,12 @@ static void finish_rmdir(struct call *call, const struct result *result)
     look_anew(call);
 }
 
-static void submit_rmdir(fuse_req_t req, struct request *request, const char *name, uint64_t key, bool sent_back)
+static void submit_rmdir(fuse_req_t req, struct request *request, const char *name, uint64_t key, bool retried)
 {
     struct call *call = call_new(req, finish_rmdir);
     call->parent = request->delete.at.id;
     call->key = key;
-    call->sent_back = sent_back;
+    call->retried = retried;
     call_set_name(call, name);
     if (mount_child(call->mount, call->parent, name, &call->stat))
         request->delete.expect_id = call->stat.id;
@@ -278,7 +278,7 @@ static void finish_replace(struct call *call, const struct result *result)
 /* A directory that takes the place of another: that one the kernel takes for dead, as with rmdir. So there is a
  * condition: that it can be moved onto itself. False: nothing is replaced, or no directory. */
 static bool replace_directory(fuse_req_t req, const struct request *request, const char *to_name, uint64_t key,
-                              bool sent_back)
+                              bool retried)
 {
     const struct op_rename *rename = &request->rename;
     struct node_stat there;
@@ -291,7 +291,7 @@ static bool replace_directory(fuse_req_t req, const struct request *request, con
     call->parent = rename->to.id;
     call->stat = there;
     call->key = key;
-    call->sent_back = sent_back;
+    call->retried = retried;
     call_set_name(call, to_name);
     call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = 2}});
     return true;

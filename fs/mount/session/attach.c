@@ -192,7 +192,7 @@ static void detach_dead(const char *mountpoint)
  */
 static int mount_over_dead(struct fuse_session *session, const struct mount_options *options)
 {
-    int device = geteuid() == 0 ? beneath_mount(options) : -1;
+    int device = geteuid() == 0 ? replace_dead_mount(options) : -1;
     if (device >= 0)
         return attach_mounted(session, device);
     detach_dead(options->mountpoint);

@@ -75,7 +75,7 @@ static bool replace_mount(int dead, int mount)
     return true;
 }
 
-int beneath_mount(const struct mount_options *options)
+int replace_dead_mount(const struct mount_options *options)
 {
     int device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
     int dead = open(options->mountpoint, O_PATH | O_CLOEXEC);

@@ -7,6 +7,6 @@ struct mount_options;
 /* Mounts beneath what is mounted at options->mountpoint, and then takes that away. As root. Returns the descriptor of
  * /dev/fuse, which is the caller's; -1: this kernel cannot (Linux 6.5 can), or may not there, and nothing has changed.
  */
-int beneath_mount(const struct mount_options *options);
+int replace_dead_mount(const struct mount_options *options);
 
 #endif

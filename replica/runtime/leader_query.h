@@ -1,0 +1,62 @@
+/* leader_query.h - what only the leader can answer, after a quorum has confirmed that it still leads: heartbeats of
+ * sessions (design §4), the commit point for `sync` and for mounts that attach (design §6 "Consistency").
+ *
+ * Queries that came in one turn are asked together: by a barrier of Zab if this replica leads, else by one message
+ * to the leader. A change of leader asks all anew; those of followers are then asked again by them. */
+#ifndef PACT_LEADER_QUERY_H
+#define PACT_LEADER_QUERY_H
+
+#include "proto/peer.h"
+
+struct attachment;
+struct replica;
+
+enum leader_query_kind {
+    LEADER_QUERY_HEARTBEAT, /* of a mount here: acknowledged if its session lives */
+    LEADER_QUERY_LEVEL,     /* of this replica: the commit point, for whoever has to be level with it */
+    LEADER_QUERY_SESSIONS,  /* of a follower: heartbeats of its mounts */
+    LEADER_QUERY_BARRIER,   /* of a follower: the commit point */
+};
+
+/* The leader's commit point was zxid after the query with this id had been asked. */
+typedef void leader_query_answer(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid);
+
+struct leader_query {
+    struct leader_query *prev, *next;
+    enum leader_query_kind kind;
+    uint64_t token; /* asked under it; 0: not yet */
+    struct attachment *attachment;
+    struct message_heartbeat heartbeat;
+    leader_query_answer *answer; /* LEVEL: is told, with the id */
+    uint64_t id;
+    uint32_t peer; /* the follower, and its tag */
+    uint64_t tag;
+    uint64_t *sessions; /* owned */
+    size_t session_count;
+};
+
+void leader_query_heartbeat(struct replica *replica, struct attachment *attachment,
+                            const struct message_heartbeat *heartbeat);
+/* `attachment`: for whom; it is forgotten with it. */
+void leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
+                        leader_query_answer *answer);
+/* For many at once, of no attachment: those who ask in one turn share a query. Returns its id. */
+uint64_t leader_query_shared_level(struct replica *replica, leader_query_answer *answer);
+void leader_query_sessions(struct replica *replica, uint32_t peer, const struct peer_heartbeats *heartbeats);
+void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag);
+
+/* Asks what was not asked yet; at the end of a turn. */
+void leader_queries_ask(struct replica *replica);
+/* Zab's barrier is done: this replica led, and that was the commit point. */
+void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid);
+/* The leader has answered this follower. */
+void leader_queries_acknowledged(struct replica *replica, const struct peer_heartbeats *acks);
+void leader_queries_answered(struct replica *replica, const struct peer_barrier *barrier);
+/* The leader is another one, or none. */
+void leader_queries_ask_anew(struct replica *replica);
+/* Forgets those of a mount, or of a follower. */
+void leader_queries_forget(struct replica *replica, const struct attachment *attachment);
+void leader_queries_forget_peer(struct replica *replica, uint32_t peer);
+void leader_queries_free(struct replica *replica);
+
+#endif

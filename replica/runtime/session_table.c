@@ -1,0 +1,106 @@
+#include "replica/runtime/session_table.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "replica/state/state.h"
+
+/* Longer between two turns of the loop, it was the machine's pause and not the mounts' silence. */
+enum { PAUSE_MS = 1000 };
+
+void session_table_load(struct session_table *table, const struct state *state)
+{
+    struct session_info info;
+    uint64_t id = 0;
+    while (state_next_session(state, &id, &info))
+        session_table_add(table, info.id, info.timeout_ms)->number = info.last_number;
+}
+
+void session_table_free(struct session_table *table)
+{
+    struct live_session *session, *next;
+    HASH_ITER(hh, table->sessions, session, next)
+    session_table_remove(table, session);
+}
+
+struct live_session *session_table_find(struct session_table *table, uint64_t id)
+{
+    struct live_session *session = NULL;
+    HASH_FIND(hh, table->sessions, &id, sizeof id, session);
+    return session;
+}
+
+struct live_session *session_table_add(struct session_table *table, uint64_t id, uint32_t timeout_ms)
+{
+    struct live_session *session = calloc(1, sizeof *session);
+    assert(session);
+    session->id = id;
+    session->timeout_ms = timeout_ms;
+    HASH_ADD(hh, table->sessions, id, sizeof session->id, session);
+    session_table_heard(table, session);
+    return session;
+}
+
+void session_table_remove(struct session_table *table, struct live_session *session)
+{
+    HASH_DELETE(hh, table->sessions, session);
+    free(session);
+}
+
+void session_table_heard(struct session_table *table, struct live_session *session)
+{
+    session->heard = table->now_ms;
+    if (session->heard + session->timeout_ms < table->expiry_ms)
+        table->expiry_ms = session->heard + session->timeout_ms;
+}
+
+void session_table_hear_all(struct session_table *table)
+{
+    table->expiry_ms = table->now_ms;
+    for (struct live_session *session = table->sessions; session; session = session->hh.next)
+        session->heard = table->now_ms;
+}
+
+void session_table_pass_time(struct session_table *table, uint64_t clock_ms)
+{
+    uint64_t elapsed_ms = clock_ms - table->clock_ms;
+    table->now_ms += elapsed_ms < PAUSE_MS ? elapsed_ms : PAUSE_MS;
+    table->clock_ms = clock_ms;
+}
+
+void session_table_take(struct live_session *session)
+{
+    session->number = session_number_taken(session->number);
+    session->asked_resend = false;
+}
+
+/* Of a leader that has not proposed it the number is still the old one. */
+void session_table_taken(struct session_table *table, const struct state *state, uint64_t id)
+{
+    struct live_session *session = session_table_find(table, id);
+    struct session_info info;
+    if (!session || !state_session(state, id, &info))
+        return;
+    session->timeout_ms = info.timeout_ms;
+    if (session->number < info.last_number)
+        session->number = info.last_number;
+    session_table_heard(table, session);
+}
+
+void session_table_number(struct session_table *table, const struct state *state)
+{
+    struct session_info info;
+    for (struct live_session *session = table->sessions; session; session = session->hh.next) {
+        bool known = state_session(state, session->id, &info);
+        assert(known); /* sessions come and go with apply */
+        session->number = info.last_number;
+        session->asked_resend = false;
+    }
+}
+
+void session_table_withdraw(struct session_table *table, const struct state *state)
+{
+    session_table_number(table, state);
+    for (struct live_session *session = table->sessions; session; session = session->hh.next)
+        session->closing = false;
+}

@@ -1,0 +1,51 @@
+/* session_table.h - the sessions as the leader must know them beside the state: when each was last heard of, and the
+ * number of its newest proposal. */
+#ifndef PACT_SESSION_TABLE_H
+#define PACT_SESSION_TABLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uthash.h>
+
+struct attachment;
+struct state;
+
+struct live_session {
+    uint64_t id;
+    uint64_t number; /* the newest proposed; the next must be one more */
+    uint64_t heard;  /* the table's now_ms of the last sign of life */
+    uint32_t timeout_ms;
+    bool closing;                  /* its close is proposed: no acknowledgement any more */
+    bool asked_resend;             /* after a gap in its numbers, once */
+    struct attachment *attachment; /* NULL: no link carries it */
+    UT_hash_handle hh;
+};
+
+struct session_table {
+    struct live_session *sessions;
+    uint64_t now_ms;    /* running time: pauses of this process do not count against the sessions */
+    uint64_t clock_ms;  /* when it was that */
+    uint64_t expiry_ms; /* no session expires before this running time */
+};
+
+/* All sessions of the state, each with its full timeout from now on. */
+void session_table_load(struct session_table *table, const struct state *state);
+void session_table_free(struct session_table *table);
+struct live_session *session_table_find(struct session_table *table, uint64_t id);
+struct live_session *session_table_add(struct session_table *table, uint64_t id, uint32_t timeout_ms);
+void session_table_remove(struct session_table *table, struct live_session *session);
+void session_table_heard(struct session_table *table, struct live_session *session);
+/* Every session has its full timeout from now on: a new leader has heard of none yet. */
+void session_table_hear_all(struct session_table *table);
+/* A client's session is about to be taken over: its next request has the number that OP_TAKE_SESSION gives it. And when
+ * that is applied. */
+void session_table_take(struct live_session *session);
+void session_table_taken(struct session_table *table, const struct state *state, uint64_t id);
+/* The numbers of the next proposals follow from the state: nothing else is proposed. */
+void session_table_number(struct session_table *table, const struct state *state);
+/* What was proposed and not applied never was. */
+void session_table_withdraw(struct session_table *table, const struct state *state);
+/* Lets running time pass: what is heard from now on is heard now. */
+void session_table_pass_time(struct session_table *table, uint64_t clock_ms);
+
+#endif
