@@ -300,7 +300,7 @@ static void check_servers(const char *servers, bool patient)
     struct servers list;
     char text[256];
     int code = servers_parse(&list, servers, 0, text, sizeof text);
-    if (code && !(code == ERR_UNREACHABLE && patient))
+    if (code != ERR_OK && !(code == ERR_UNREACHABLE && patient))
         usage_error("%s", text);
     if (*text)
         fprintf(stderr, "pactfs: %s\n", text);
@@ -360,7 +360,7 @@ void options_read(int argc, char **argv, struct options *options)
     if (options->replica.history.max_bytes && !options->replica.history.span_ms)
         usage_error("history_size=: it is for history=, which is missing");
     char text[512];
-    if (key_file && keys_read(key_file, &options->mount.keys, text, sizeof text))
+    if (key_file && keys_read(key_file, &options->mount.keys, text, sizeof text) != ERR_OK)
         usage_error("key=%s: %s", key_file, text);
     if (key_file)
         options->mount.key_file = absolute(key_file);

@@ -39,7 +39,7 @@ static void on_ended(void *arg)
 static void on_failed(void *arg, int code)
 {
     (void)arg;
-    atomic_store(&failure, code ? code : ERR_IO);
+    atomic_store(&failure, code != ERR_OK ? code : ERR_IO);
     kill(getpid(), SIGUSR1);
 }
 
@@ -153,15 +153,15 @@ int work(struct options *options, int control)
     options->mount.arg = options;
     options->mount.attach = ask_for_device;
     int code = descriptors_allow(text, sizeof text);
-    if (!code)
+    if (code == ERR_OK)
         code = find_servers(options, &embedded, text, sizeof text);
-    if (!code)
+    if (code == ERR_OK)
         code = mount_start(&options->mount, &mount, text, sizeof text);
-    if (code && (again || waits))
+    if (code != ERR_OK && (again || waits))
         log_line("%s", *text ? text : error_text(code));
-    else if (code)
+    else if (code != ERR_OK)
         complain_of_worker(*text ? text : error_text(code));
-    if (!code && say_answers(options, again))
+    if (code == ERR_OK && say_answers(options, again))
         wait_for_end();
     int failed = atomic_load(&failure);
     if (failed)
@@ -170,7 +170,7 @@ int work(struct options *options, int control)
         mount_stop(mount);
     if (embedded)
         embedded_stop(embedded);
-    char end[] = {SAY_ENDS, code || failed};
+    char end[] = {SAY_ENDS, code != ERR_OK || failed};
     if (send(supervisor, end, sizeof end, MSG_NOSIGNAL) < 0)
         log_line("the supervisor has gone: %s", strerror(errno));
     return end[1];

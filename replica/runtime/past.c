@@ -61,7 +61,7 @@ static int apply_slice(struct past *past)
 static void work_on_slice(uv_work_t *request)
 {
     struct past *past = request->data;
-    past->code = past->state == NULL ? load_slice(past) : apply_slice(past);
+    past->code = !past->state ? load_slice(past) : apply_slice(past);
 }
 
 /* --- in the loop --- */
@@ -73,7 +73,7 @@ static int read_entries(struct past *past)
     struct bytes entry;
     int code = ERR_OK;
     past->slice_len = 0;
-    if (past->log == NULL)
+    if (!past->log)
         code = log_reader_open(past->replica->store, state_zxid(past->state), &past->log);
     while (code == ERR_OK && past->slice_len < SLICE_BYTES) {
         code = log_reader_next(past->log, &zxid, &entry);
@@ -89,7 +89,7 @@ static int read_entries(struct past *past)
 
 static int read_slice(struct past *past)
 {
-    if (past->state != NULL)
+    if (past->state)
         return read_entries(past);
     return snapshot_reader_next(past->snapshot, past->slice, SLICE_BYTES, &past->slice_len);
 }
@@ -97,7 +97,7 @@ static int read_slice(struct past *past)
 static void past_free(struct past *past)
 {
     loader_free(past->loader);
-    if (past->state != NULL)
+    if (past->state)
         state_free(past->state);
     arena_free(past->arena);
     free(past->slice);
@@ -160,13 +160,13 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
         return ERR_TOO_MANY;
     }
     struct past *past = calloc(1, sizeof *past);
-    assert(past != NULL);
+    assert(past);
     past->replica = replica;
     past->until_zxid = zxid == 0 || zxid > applied ? applied : zxid;
     past->until_ns = ns;
     past->slice = malloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
     past->arena = arena_new();
-    assert(past->slice != NULL && past->arena != NULL);
+    assert(past->slice && past->arena);
     int code = open_snapshot(past);
     if (code == ERR_OK) {
         past->loader = loader_new();
@@ -201,7 +201,7 @@ struct state *past_state(struct past *past)
 
 void past_close(struct past *past)
 {
-    if (past == NULL)
+    if (!past)
         return;
     past->replica->has_past = false;
     snapshot_reader_close(past->snapshot);

@@ -260,9 +260,9 @@ int control_attr(struct mount *mount, fuse_ino_t ino, struct stat *attr)
     struct data *text = NULL;
     enum control kind = control_kind(ino);
     int code = mount_stat(mount, control_id(ino), &stat);
-    if (!code && !is_directory(kind))
+    if (code == ERR_OK && !is_directory(kind))
         code = control_text(mount, ino, &text);
-    if (code)
+    if (code != ERR_OK)
         return code;
     struct stat directory;
     inode_attr(mount, &stat, &directory);
@@ -276,7 +276,7 @@ void control_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 {
     struct fuse_entry_param entry = {.ino = ino};
     int code = control_attr(mount, ino, &entry.attr);
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         fuse_reply_entry(req, &entry);
@@ -354,7 +354,7 @@ static int check_quota(struct mount *mount, uint64_t id, const struct op_set_quo
 {
     struct node_stat stat;
     int code = mount_stat(mount, id, &stat);
-    if (code)
+    if (code != ERR_OK)
         return code;
     bool below = (quota->max_bytes && stat.subtree_bytes - stat.size > quota->max_bytes) ||
                  (quota->max_nodes && stat.subtree_nodes - 1 > quota->max_nodes);
@@ -366,7 +366,9 @@ int control_check(const struct handle *handle)
     char room[CONTROL_TEXT_BYTES];
     struct request request;
     int code = control_request(handle->control, handle->id, handle->stage.view, room, &request);
-    return code || handle->control != CONTROL_QUOTA ? code : check_quota(handle->mount, handle->id, &request.set_quota);
+    return code != ERR_OK || handle->control != CONTROL_QUOTA
+               ? code
+               : check_quota(handle->mount, handle->id, &request.set_quota);
 }
 
 bool control_reopen(struct handle *handle, struct data **text)
@@ -378,5 +380,5 @@ bool control_reopen(struct handle *handle, struct data **text)
     }
     if (handle->control != CONTROL_DATA)
         handle->check = control_check;
-    return !control_text(handle->mount, handle->ino, text);
+    return control_text(handle->mount, handle->ino, text) == ERR_OK;
 }

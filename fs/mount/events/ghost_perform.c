@@ -87,18 +87,18 @@ static int open_directory(const struct ghost_thread *thread, uint64_t id)
  * asked (lseek to the end, under a lock) is given the size of before. */
 static int modify_and_close(int fd)
 {
-    int code = result_of(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1));
+    int error = result_of(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1));
     close(fd);
-    return code;
+    return error;
 }
 
 /* --- one for each kind; each in the directory `at` --- */
 
 /* Nobody can open it for writing now: it runs as a program, or has a lease, whose holder is told at least; or it is a
  * socket, or a fifo that nobody reads. */
-static bool in_use(int code)
+static bool in_use(int error)
 {
-    return code == -ETXTBSY || code == -EAGAIN || code == -ENXIO;
+    return error == -ETXTBSY || error == -EAGAIN || error == -ENXIO;
 }
 
 /* Both times are ATTRIB. That of the modification alone is MODIFY, too, and a single request: a size would ask for the
@@ -117,9 +117,9 @@ static int touch_inode(const struct ghost_thread *thread, const struct ghost_cha
         return 0;
     if (fd < 0)
         return fd;
-    int code = touch_times(fd, change->kind);
+    int error = touch_times(fd, change->kind);
     close(fd);
-    return code;
+    return error;
 }
 
 /* Gives the file that the kernel has a further name. */
@@ -128,31 +128,31 @@ static int link_name(const struct ghost_thread *thread, const struct ghost_chang
     int fd = open_inode(ino_of(thread, change->id), O_PATH);
     if (fd < 0)
         return fd;
-    int code = result_of(linkat(fd, "", at, change->name, AT_EMPTY_PATH));
+    int error = result_of(linkat(fd, "", at, change->name, AT_EMPTY_PATH));
     close(fd);
-    return code;
+    return error;
 }
 
 /* The mount takes the type that it is. */
 static int make_special(const struct ghost_change *change, int at)
 {
-    int code = result_of(mknodat(at, change->name, S_IFIFO | 0600, 0));
-    return code == -EOPNOTSUPP ? result_of(mknodat(at, change->name, S_IFSOCK | 0600, 0)) : code;
+    int error = result_of(mknodat(at, change->name, S_IFIFO | 0600, 0));
+    return error == -EOPNOTSUPP ? result_of(mknodat(at, change->name, S_IFSOCK | 0600, 0)) : error;
 }
 
 static int perform_create(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
-    int code = change->name_id ? link_name(thread, change, at) : -ESTALE;
-    if (code != -ESTALE && code != -ENOENT) /* else the file is gone, or its other names: then it is made */
-        return code;
+    int error = change->name_id ? link_name(thread, change, at) : -ESTALE;
+    if (error != -ESTALE && error != -ENOENT) /* else the file is gone, or its other names: then it is made */
+        return error;
     if (change->node_kind == KIND_DIRECTORY)
         return result_of(mkdirat(at, change->name, 0755));
     if (change->node_kind == KIND_SYMLINK)
         return result_of(symlinkat(".", at, change->name));
     int fd = open_name(at, change->name, O_CREAT | O_EXCL | O_WRONLY | O_NONBLOCK, 0600);
     if (in_use(fd)) {
-        code = result_of(mknodat(at, change->name, S_IFREG | 0600, 0));
-        return code || !change->data ? code : touch_inode(thread, change);
+        error = result_of(mknodat(at, change->name, S_IFREG | 0600, 0));
+        return error || !change->data ? error : touch_inode(thread, change);
     }
     if (fd == -EOPNOTSUPP)
         return make_special(change, at);
@@ -175,13 +175,13 @@ static int attr(const struct ghost_thread *thread, const struct ghost_change *ch
     int fd = open_name(at, change->name, O_PATH, 0);
     if (fd < 0)
         return fd;
-    int code = result_of(statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &stat));
-    if (!code && stat.stx_ino != ino_of(thread, change->id))
-        code = -ESTALE; /* another has the name now: the old one's removal is announced next */
-    if (!code)
-        code = touch_times(fd, change->kind);
+    int error = result_of(statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &stat));
+    if (!error && stat.stx_ino != ino_of(thread, change->id))
+        error = -ESTALE; /* another has the name now: the old one's removal is announced next */
+    if (!error)
+        error = touch_times(fd, change->kind);
     close(fd);
-    return code;
+    return error;
 }
 
 static int data(const struct ghost_thread *thread, const struct ghost_change *change, int at)
@@ -214,19 +214,19 @@ static int touch_virtual(const struct ghost_change *change)
 
 static int in_directory(const struct ghost_thread *thread, const struct ghost_change *change)
 {
-    int at = open_directory(thread, change->parent), code = -EINVAL;
+    int at = open_directory(thread, change->parent), error = -EINVAL;
     if (at < 0)
         return at;
     if (change->kind == GHOST_CREATE)
-        code = perform_create(thread, change, at);
+        error = perform_create(thread, change, at);
     else if (change->kind == GHOST_DELETE)
-        code = remove_name(change, at);
+        error = remove_name(change, at);
     else if (change->kind == GHOST_DATA)
-        code = data(thread, change, at);
+        error = data(thread, change, at);
     else if (change->kind == GHOST_ATTR)
-        code = attr(thread, change, at);
+        error = attr(thread, change, at);
     close(at);
-    return code;
+    return error;
 }
 
 static int rename_between(const struct ghost_thread *thread, const struct ghost_change *change)
@@ -234,14 +234,14 @@ static int rename_between(const struct ghost_thread *thread, const struct ghost_
     int from = open_directory(thread, change->parent);
     if (from < 0)
         return from;
-    int to = open_directory(thread, change->to_parent), code = to;
+    int to = open_directory(thread, change->to_parent), error = to;
     if (to >= 0) {
         unsigned flags = change->kind == GHOST_EXCHANGE ? RENAME_EXCHANGE : 0;
-        code = result_of(renameat2(from, change->name, to, change->to_name, flags));
+        error = result_of(renameat2(from, change->name, to, change->to_name, flags));
         close(to);
     }
     close(from);
-    return code;
+    return error;
 }
 
 static int perform_once(const struct ghost_thread *thread, const struct ghost_change *change)
@@ -277,9 +277,9 @@ static void begin_change(struct ghost_thread *thread, const struct ghost_change 
 
 /* What another look may help: a name that is bound to something else, perhaps of another kind; a directory on the
  * move. */
-static bool worth_repeating(int code)
+static bool worth_repeating(int error)
 {
-    return code == -ENOENT || code == -ESTALE || code == -EEXIST || code == -EISDIR || code == -ENOTDIR;
+    return error == -ENOENT || error == -ESTALE || error == -EEXIST || error == -EISDIR || error == -ENOTDIR;
 }
 
 /* Makes the kernel ask what a name means, as it does for whoever would make it, even if it keeps the name. Nothing is
@@ -306,16 +306,16 @@ static void look_again(const struct ghost_thread *thread, const struct ghost_cha
 
 static int attempts(struct ghost_thread *thread, const struct ghost_change *change)
 {
-    int code = -EINVAL;
+    int error = -EINVAL;
     for (int i = 0; i < ATTEMPTS && !thread->ghosts->stopping; i++) {
         if (i)
             look_again(thread, change);
         begin_change(thread, change);
-        code = perform_once(thread, change);
-        if (!worth_repeating(code))
+        error = perform_once(thread, change);
+        if (!worth_repeating(error))
             break;
     }
-    return code;
+    return error;
 }
 
 /* Where the kernel cannot have a directory any more, or it is outside of root=/sub. What has moved there lives on, may
@@ -336,9 +336,9 @@ static int perform_hidden(struct ghost_thread *thread, const struct ghost_change
     half.kind = GHOST_CREATE;
     half.parent = change->to_parent;
     half.name = change->to_name;
-    int code = attempts(thread, &half);
-    if (code != -ESTALE)
-        return code;
+    int error = attempts(thread, &half);
+    if (error != -ESTALE)
+        return error;
     half = *change;
     half.to_parent = hidden;
     half.to_name = name;
@@ -349,12 +349,12 @@ static int perform_hidden(struct ghost_thread *thread, const struct ghost_change
 int ghost_perform(struct ghost_thread *thread, const struct ghost_change *change)
 {
     ghost_mounts_update(&thread->mounts, thread->ghosts->device);
-    int code = enter(thread->ghosts);
-    if (!code)
-        code = attempts(thread, change);
-    if (code == -ESTALE && (change->kind == GHOST_RENAME || change->kind == GHOST_DELETE))
-        code = perform_hidden(thread, change);
+    int error = enter(thread->ghosts);
+    if (!error)
+        error = attempts(thread, change);
+    if (error == -ESTALE && (change->kind == GHOST_RENAME || change->kind == GHOST_DELETE))
+        error = perform_hidden(thread, change);
     begin_change(thread, NULL);
     leave_mount(thread->ghosts);
-    return code;
+    return error;
 }

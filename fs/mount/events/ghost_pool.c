@@ -93,12 +93,12 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     if (next)
         pthread_cond_signal(next);
     wanted = wanted && ghosts_wanted(ghosts->mount, &job->change);
-    int code = wanted ? ghost_perform(thread, &job->change) : 0;
+    int error = wanted ? ghost_perform(thread, &job->change) : 0;
     pthread_mutex_lock(&ghosts->lock);
     thread->job = NULL;
-    wanted &= !job->is_void || !code;
-    ghosts->done += wanted && !code;
-    ghosts->failed += wanted && code;
+    wanted &= !job->is_void || !error;
+    ghosts->done += wanted && !error;
+    ghosts->failed += wanted && error;
     ghosts->skipped += !wanted;
     ghost_queue_done(ghosts->queue, job);
     ghosts_note_announced(ghosts);
@@ -277,7 +277,7 @@ static void *watch_main(void *arg)
 static uint64_t parent_of_znode(void *arg, uint64_t id)
 {
     struct node_stat stat;
-    return mount_stat(arg, id, &stat) ? 0 : stat.parent;
+    return mount_stat(arg, id, &stat) != ERR_OK ? 0 : stat.parent;
 }
 
 static struct ghosts *ghosts_new(struct mount *mount)

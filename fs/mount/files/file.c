@@ -283,7 +283,7 @@ int files_resize_removed(struct files *files, fuse_ino_t ino, uint64_t size)
     struct file *file = file_find(files, ino);
     if (file && file->removed) {
         code = data_edit(file->last, &cut, 1, &data);
-        if (!code) {
+        if (code == ERR_OK) {
             data_unref(file->last);
             file->last = data;
         }

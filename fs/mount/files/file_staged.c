@@ -224,7 +224,7 @@ bool files_look(struct mount *mount, fuse_ino_t ino, pid_t tid, struct looked *l
     pthread_mutex_unlock(&files->lock);
     if (!may)
         return false;
-    bool unborn = !mount_stat(mount, znode_of(mount, ino), &stat) && stat.unborn_of;
+    bool unborn = mount_stat(mount, znode_of(mount, ino), &stat) == ERR_OK && stat.unborn_of;
     struct by by;
     bool own = staged_for(mount, ino, tid, &by); /* reads /proc: only for files that are being written */
     if (!own)

@@ -219,7 +219,7 @@ static bool find_data(struct mount *mount, const struct handle *handle, struct d
 {
     struct node_stat stat;
     bool removed;
-    return !mount_data(mount, handle->id, &stat, data, &removed) && !removed;
+    return mount_data(mount, handle->id, &stat, data, &removed) == ERR_OK && !removed;
 }
 
 void handle_lose_lock(struct handle *handle)

@@ -136,7 +136,7 @@ int handle_may_stage(struct handle *handle, const struct data *base, uint64_t si
     if (files_removed(mount->files, handle->file, NULL))
         return size > LIMIT_DATA_BYTES ? ERR_TOO_BIG : ERR_OK;
     int code = mount_writable(mount);
-    if (code)
+    if (code != ERR_OK)
         return code;
     if (size > LIMIT_DATA_BYTES)
         return ERR_TOO_BIG;
@@ -175,9 +175,9 @@ static int truncate_to(struct handle *handle, uint64_t size)
     struct data *base = handle->stage.open ? data_ref(handle->stage.view) : handle_base(handle);
     uint64_t before = handle->stage.bytes;
     int code = handle_may_stage(handle, base, size, 0);
-    if (!code)
+    if (code == ERR_OK)
         code = stage_truncate(&handle->stage, base, size);
-    if (!code)
+    if (code == ERR_OK)
         has_staged(handle, before);
     data_unref(base);
     return code;
@@ -202,15 +202,15 @@ int handle_write(struct handle *handle, uint64_t offset, const void *at, size_t 
     struct data *base = handle->stage.open ? data_ref(handle->stage.view) : handle_base(handle);
     uint64_t before = handle->stage.bytes;
     int code = handle_may_stage(handle, base, offset + len, len);
-    if (!code)
+    if (code == ERR_OK)
         code = stage_write(&handle->stage, base, offset, at, len);
-    if (!code) {
+    if (code == ERR_OK) {
         handle->written = true;
         has_staged(handle, before);
     }
-    if (!code && handle->check) /* told at once, and again at the commit: it stays staged */
+    if (code == ERR_OK && handle->check) /* told at once, and again at the commit: it stays staged */
         code = handle->check(handle);
-    if (code && replaces(handle))
+    if (code != ERR_OK && replaces(handle))
         handle->error = code;
     data_unref(base);
     return code;
@@ -219,7 +219,7 @@ int handle_write(struct handle *handle, uint64_t offset, const void *at, size_t 
 int handle_truncate(struct handle *handle, uint64_t size)
 {
     int code = cut_anew(handle);
-    return code ? code : truncate_to(handle, size);
+    return code != ERR_OK ? code : truncate_to(handle, size);
 }
 
 int handle_resize(struct handle *handle, uint64_t size)
@@ -228,7 +228,7 @@ int handle_resize(struct handle *handle, uint64_t size)
     handle->sized = size;
     handle->written = true;
     int code = handle_truncate(handle, size);
-    if (code)
+    if (code != ERR_OK)
         handle->written = written;
     return code;
 }

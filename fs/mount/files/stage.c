@@ -79,7 +79,7 @@ static int view_edit(struct stage *stage, struct data *base, const struct edit *
 {
     struct data *view;
     int code = data_edit(stage->open ? stage->view : base, edit, 1, &view);
-    if (code)
+    if (code != ERR_OK)
         return code;
     data_unref(stage->view);
     stage->view = view;
@@ -94,7 +94,7 @@ int stage_write(struct stage *stage, struct data *base, uint64_t offset, const v
     if (offset > LIMIT_DATA_BYTES || len > LIMIT_DATA_BYTES - offset)
         return ERR_TOO_BIG;
     int code = view_edit(stage, base, &(struct edit){EDIT_PUT, offset, {at, len}});
-    if (!code)
+    if (code == ERR_OK)
         mark(stage, (struct range){offset, offset + len});
     return code;
 }
@@ -104,7 +104,7 @@ int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
     if (size > LIMIT_DATA_BYTES)
         return ERR_TOO_BIG;
     int code = view_edit(stage, base, &(struct edit){.kind = EDIT_TRUNCATE, .offset = size});
-    if (code)
+    if (code != ERR_OK)
         return code;
     cut_ranges(stage, size);
     stage->low = stage->truncated ? min(stage->low, size) : size;
@@ -153,7 +153,7 @@ void stage_apply(const struct stage *stage, struct data **data)
     void *bytes = NULL;
     assert(edits);
     int code = data_edit(*data, edits, stage_edits(stage, edits, &bytes), &after);
-    assert(!code); /* no edit reaches beyond what a file may have */
+    assert(code == ERR_OK); /* no edit reaches beyond what a file may have */
     data_unref(*data);
     *data = after;
     free(bytes);
@@ -170,7 +170,7 @@ void stage_resume(struct stage *stage, struct stage *older)
         int code = edits[i].kind == EDIT_TRUNCATE
                        ? stage_truncate(older, NULL, edits[i].offset)
                        : stage_write(older, NULL, edits[i].offset, edits[i].data.at, edits[i].data.len);
-        assert(!code); /* the view was as long before */
+        assert(code == ERR_OK); /* the view was as long before */
     }
     free(bytes);
     free(edits);

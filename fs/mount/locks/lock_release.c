@@ -130,7 +130,7 @@ void releases_run(struct locks *locks, uint64_t id)
         pthread_mutex_unlock(&locks->mutex);
         if (release)
             release_submit(release);
-    } while (release && !mount_writable(locks->mount));
+    } while (release && mount_writable(locks->mount) == ERR_OK);
 }
 
 bool releases_wait(const struct locks *locks)

@@ -154,7 +154,7 @@ void unnamed_lock(const struct handle *handle, fuse_req_t req, const struct op_l
     if (op->space == LOCK_FLOCK) /* it gives up the old one first: flock(2) */
         cut_range(locks, &asked);
     int code = find_conflict(locks, &asked) ? ERR_LOCKED : ERR_OK;
-    if (!code)
+    if (code == ERR_OK)
         hold_range(locks, &asked);
     else if (op->wait)
         code = fuse_req_interrupted(req) ? ERR_INTERRUPTED : ERR_LOCK_WAITS;
@@ -202,7 +202,7 @@ static void pass_on_held(struct locks *locks, struct handle *handle, const struc
 {
     struct lock_holders holders;
     struct op_lock op = lock_op_of(info);
-    if (lock_holders_note(locks, handle, (pid_t)info->pid, &holders))
+    if (lock_holders_note(locks, handle, (pid_t)info->pid, &holders) != ERR_OK)
         holders = (struct lock_holders){0};
     pthread_mutex_lock(&locks->mutex);
     claim_hold(locks, claim_get(lock_node_get(locks, info->id), handle, &op), &holders);

@@ -112,7 +112,7 @@ static fuse_req_t wait_note(struct wait *wait, uint64_t lock, int code)
         claim_hold(wait->locks, wait->claim, &wait->holders);
         before_got(wait);
     }
-    if (!waits && (withdrawn || req || code))
+    if (!waits && (withdrawn || req || code != ERR_OK))
         wait_unlist(wait);
     return req;
 }
@@ -212,7 +212,7 @@ static void finish_lock(void *arg, const struct result *result)
     }
     if (code == ERR_LOCK_WAITS)
         code = look_up_lock(locks, wait->op.id, result->zxid);
-    else if (!code && !result->id)
+    else if (code == ERR_OK && !result->id)
         code = ERR_INTERRUPTED; /* nothing was done */
     wait_settle(wait, result->zxid, code);
     pthread_mutex_lock(&locks->mutex);
@@ -318,7 +318,7 @@ void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, u
     struct lock_holders holders;
     bool is_new;
     int code = lock_holders_note(locks, handle, (pid_t)op->pid, &holders);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }

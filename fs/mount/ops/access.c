@@ -52,7 +52,7 @@ int access_check_owner(fuse_req_t req, const struct node_stat *stat)
 int access_allowed_remove(fuse_req_t req, const struct node_stat *parent, const struct node_stat *child)
 {
     int code = access_allowed(req, parent, W_OK | X_OK);
-    if (code || !(parent->mode & S_ISVTX))
+    if (code != ERR_OK || !(parent->mode & S_ISVTX))
         return code;
     return owns(req, parent) || owns(req, child) ? ERR_OK : ERR_NOT_PERMITTED;
 }

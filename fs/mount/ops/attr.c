@@ -30,9 +30,9 @@ int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat
     double s = 0;
     if (control_is(ino)) {
         int code = control_attr(mount, ino, attr);
-        if (code)
+        if (code != ERR_OK)
             return code;
-    } else if (!mount_stat(mount, znode_of(mount, ino), &stat)) {
+    } else if (mount_stat(mount, znode_of(mount, ino), &stat) == ERR_OK) {
         inode_attr(mount, &stat, attr);
         inodes_told(mount->inodes, stat.id, attr);
         s = keep_s ? cache_attr_s(mount->cache, &stat, files_in_flux(mount->files, ino)) : 0;

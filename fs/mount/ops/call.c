@@ -113,7 +113,7 @@ void call_submit(struct call *call, const struct request *request)
     if (is_resumed(call))
         return;
     int code = look_at_session(call, request, &terms.session);
-    if (code) {
+    if (code != ERR_OK) {
         call->interruptible = false;
         done(call, &(struct result){.code = code});
         return;

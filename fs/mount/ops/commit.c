@@ -81,19 +81,19 @@ static int settle_commit(struct call *call, int code)
         code = ERR_OK;
     }
     bool again = is_put_off(call, code);
-    if (code && !again && !call->appends)
+    if (code != ERR_OK && !again && !call->appends)
         handle->error = code;
-    if (code && call->was_unborn) {
+    if (code != ERR_OK && call->was_unborn) {
         handle->unborn = true;
         handle->discarded = !again;
     }
-    if (code && !again && !call->appends)
+    if (code != ERR_OK && !again && !call->appends)
         files_fail_lent(mount->files, handle, code);
     if (again) {
         handle_restage(handle, call->stage);
         writeback_add(mount->writeback, handle);
     }
-    if (!code && !handle->stage.open)
+    if (code == ERR_OK && !handle->stage.open)
         settle_left(handle);
     handle_settle(handle);
     if (handle->error && handle->kept) /* nobody else will */
@@ -119,7 +119,7 @@ static void finish_commit(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
     handle_unref(call->handle);
-    if (!code && call->finish_value >= 0)
+    if (code == ERR_OK && call->finish_value >= 0)
         fuse_reply_write(call->req, (size_t)call->finish_value);
     else
         reply_code(call->req, code);
@@ -138,7 +138,7 @@ static void finish_unlock(struct call *call, const struct result *result)
 static struct data *appended(const struct handle *handle, struct data *base, const struct edit *append)
 {
     struct data *data = handle->stage.open ? handle->stage.view : base, *longer;
-    return append && !data_edit(data, append, 1, &longer) ? longer : data_ref(data);
+    return append && data_edit(data, append, 1, &longer) == ERR_OK ? longer : data_ref(data);
 }
 
 /* A removed file: what is staged is its content from now on. */
@@ -173,7 +173,7 @@ static void attributes(const struct handle *handle, bool changes, struct op_set_
 {
     struct node_stat stat;
     *set = (struct op_set_attr){.at = {.id = handle->id}, .aversion = NO_VERSION_CHECK};
-    if (mount_stat(handle->mount, handle->id, &stat))
+    if (mount_stat(handle->mount, handle->id, &stat) != ERR_OK)
         return;
     if (files_staged_mtime(handle->mount->files, handle, &set->mtime_ns)) {
         set->mask |= ATTR_MTIME | ATTR_ATIME;
@@ -247,7 +247,7 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
 static void prepare_control(struct handle *handle, struct commit *commit)
 {
     commit->code = control_request(handle->control, handle->id, handle->stage.view, commit->room, &commit->request);
-    commit->sends = !commit->code;
+    commit->sends = commit->code == ERR_OK;
     handle_take(handle, NULL);
 }
 
@@ -257,15 +257,15 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
     const struct edit *append = call->appends ? &edit : NULL;
     struct data *last = NULL;
     commit->code = refusal(handle);
-    bool removed = !commit->code && files_removed(handle->mount->files, handle->file, &last);
+    bool removed = commit->code == ERR_OK && files_removed(handle->mount->files, handle->file, &last);
     if (removed)
         commit_removed(handle, last, append);
     data_unref(last);
     call->was_unborn = handle->unborn;
     call->interruptible = append && !handle->stage.open; /* what was staged must not be lost to a signal */
-    if (commit->code)
+    if (commit->code != ERR_OK)
         handle_discard(handle);
-    if (commit->code || removed || !(append || handle_owes(handle)))
+    if (commit->code != ERR_OK || removed || !(append || handle_owes(handle)))
         handle->in_flight = true; /* until `finish`, which follows at once */
     else if (handle->control == CONTROL_NONE || handle->control == CONTROL_DATA)
         prepare_data(handle, call, append, commit);
@@ -319,7 +319,7 @@ void commit_unnamed(struct mount *mount, fuse_ino_t ino)
         struct data *last = NULL;
         fh = writer->fh;
         handle_relock(writer);
-        if (writer->stage.open && !refusal(writer) && files_removed(mount->files, writer->file, &last)) {
+        if (writer->stage.open && refusal(writer) == ERR_OK && files_removed(mount->files, writer->file, &last)) {
             commit_removed(writer, last, NULL);
             settle_left(writer);
         }
@@ -353,7 +353,7 @@ static void finish_publish(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
     handle_unref(call->handle);
-    if (code)
+    if (code != ERR_OK)
         reply_code(call->req, code);
     else
         fuse_reply_err(call->req, ESTALE);
@@ -370,16 +370,16 @@ void commit_append(struct handle *handle, fuse_req_t req, const void *at, size_t
     uint64_t size = handle->stage.open ? data_size(handle->stage.view) : data_size(base);
     int code = handle->writable ? handle_may_stage(handle, base, size + len, len) : ERR_INVALID;
     data_unref(base);
-    if (!code && control_is(handle->ino) && handle->control != CONTROL_DATA) {
+    if (code == ERR_OK && control_is(handle->ino) && handle->control != CONTROL_DATA) {
         code = handle_write(handle, size, at, len);
         handle_unlock(handle);
-        if (code)
+        if (code != ERR_OK)
             reply_code(req, code);
         else
             fuse_reply_write(req, len);
         return;
     }
-    if (code) {
+    if (code != ERR_OK) {
         handle_unlock(handle);
         reply_code(req, code);
         return;
@@ -395,12 +395,12 @@ void commit_synced(struct handle *handle, fuse_req_t req, const void *at, size_t
 {
     bool done = commit_resumed(handle);
     int code = done ? ERR_OK : handle_write(handle, offset, at, len);
-    if (!done && !code) {
+    if (!done && code == ERR_OK) {
         begin_commit(handle, req, (int)len, finish_commit);
         return;
     }
     handle_unlock(handle);
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         fuse_reply_write(req, len);
@@ -421,7 +421,7 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
     }
     int code = handle->error;
     handle_unlock(handle);
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         op_fsyncdir(req, ino, datasync, fi);
@@ -440,7 +440,7 @@ void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_
 static void finish_due(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
-    if (code)
+    if (code != ERR_OK)
         log_line("what was written to inode %llu, which is still open, is lost: %s",
                  (unsigned long long)call->handle->ino, error_text(code));
     handle_unref(call->handle);
@@ -456,7 +456,7 @@ static bool is_due(const struct handle *handle)
 
 void commit_due(struct handle *handle)
 {
-    bool reachable = !mount_writable(handle->mount);
+    bool reachable = mount_writable(handle->mount) == ERR_OK;
     handle_relock(handle);
     if (reachable && handle->ended && handle->unborn) { /* the count that it was left with is given up */
         handle_unref(handle);

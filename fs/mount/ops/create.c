@@ -34,12 +34,12 @@ static int inherit(fuse_req_t req, uint64_t parent_id, struct making *making, st
         code = token_policy(node_policy(node), &policy);
     }
     client_unlock(mount->client);
-    if (!code)
+    if (code == ERR_OK)
         code = access_check(req, &parent, W_OK | X_OK);
-    if (code)
+    if (code != ERR_OK)
         return code;
     code = token_combine(&making->name.tokens, create->at.path.len, policy, making->kind);
-    if (code)
+    if (code != ERR_OK)
         return code;
     create->lifetime = making->name.tokens.lifetime;
     making->template = making->name.any || create->lifetime.sequential;
@@ -59,11 +59,11 @@ int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct m
                                              : mount_may_change(req);
     making->name.any = false;
     making->name.tokens = (struct tokens){0};
-    if (!code && mount->tokens)
+    if (code == ERR_OK && mount->tokens)
         code = token_parse(name, &making->name);
-    else if (!code && strlen(name) > LIMIT_NAME_BYTES)
+    else if (code == ERR_OK && strlen(name) > LIMIT_NAME_BYTES)
         code = ERR_NAME_TOO_LONG;
-    if (code)
+    if (code != ERR_OK)
         return code;
     if (making->name.any && !strcmp(making->name.name, CONTROL_NAME))
         return ERR_EXISTS;
@@ -81,7 +81,7 @@ int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct m
     cache_set_busy(mount->cache, create->at.id);
     making->owning.makes = true;
     code = inherit(req, create->at.id, making, create);
-    return code ? code : owner_find(req, &making->name.tokens, &making->owning);
+    return code != ERR_OK ? code : owner_find(req, &making->name.tokens, &making->owning);
 }
 
 /* What the reply says of a new znode: the tree knows, unless it is gone again already. */
@@ -114,7 +114,7 @@ struct call *create_call(fuse_req_t req, const char *name, const struct making *
 
 void create_finish(struct call *call, const struct result *result)
 {
-    if (result->code) {
+    if (result->code != ERR_OK) {
         reply_code(call->req, result->code);
         return;
     }
@@ -129,9 +129,9 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, struct mak
 {
     struct request request = {.kind = OP_CREATE};
     int code = create_prepare(req, parent, name, making, &request.create);
-    if (!code && making->special && request.create.lifetime.sequential)
+    if (code == ERR_OK && making->special && request.create.lifetime.sequential)
         code = ERR_INVALID; /* the attribute has to name it before it has its number */
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
@@ -189,7 +189,7 @@ static int open_made(struct call *call, const struct result *result)
 {
     bool made = made_now(call, result);
     int code = made ? ERR_OK : access_allowed(call->req, &call->stat, access_of_flags(call->fi.flags));
-    if (code)
+    if (code != ERR_OK)
         return code;
     return io_open(call->mount, call->req, inode_of(call->mount, result->id), &call->fi, made);
 }
@@ -198,13 +198,13 @@ static void finish_create(struct call *call, const struct result *result)
 {
     struct fuse_entry_param entry;
     int code = result->code;
-    if (!code) {
+    if (code == ERR_OK) {
         look_at_made(call, result);
         code = open_made(call, result);
     }
-    if (code) {
+    if (code != ERR_OK) {
         /* A symlink came there since the kernel looked, which it is to follow; or what was found is going. */
-        bool again = result->code ? code == ERR_EXISTS && !(call->fi.flags & O_EXCL) : code == ERR_NO_NODE;
+        bool again = result->code != ERR_OK ? code == ERR_EXISTS && !(call->fi.flags & O_EXCL) : code == ERR_NO_NODE;
         if (again)
             fuse_reply_err(call->req, ESTALE);
         else
@@ -230,7 +230,7 @@ void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
         return;
     }
     int code = create_prepare(req, parent, name, &making, &request.create);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }

@@ -89,13 +89,13 @@ static void open_listed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
     struct stat remains;
     int code = mount_stat(mount, control_is(ino) ? control_id(ino) : znode_of(mount, ino), &stat);
     inodes_used(mount->inodes, control_is(ino) ? control_id(ino) : znode_of(mount, ino));
-    if (!code)
+    if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
     else if (!control_is(ino) && inodes_remains(mount->inodes, ino, &remains))
         code = ERR_OK;
-    struct handle *handle = code ? NULL : handle_new(mount, ino, true, NULL);
+    struct handle *handle = code != ERR_OK ? NULL : handle_new(mount, ino, true, NULL);
     if (!handle) {
-        reply_code(req, code ? code : ERR_TOO_MANY);
+        reply_code(req, code != ERR_OK ? code : ERR_TOO_MANY);
         return;
     }
     fi->fh = handle->fh;
@@ -124,7 +124,7 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 
 static void finish_sync(struct call *call, const struct result *result)
 {
-    if (result->code)
+    if (result->code != ERR_OK)
         reply_code(call->req, result->code);
     else
         open_names(call->req, call->fi.fh, &call->fi);

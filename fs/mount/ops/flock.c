@@ -22,7 +22,7 @@ static int refusal(fuse_req_t req, const struct handle *handle)
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
     int code = mount_may_change(req);
-    if (code)
+    if (code != ERR_OK)
         return code;
     const struct state *state = client_lock(mount->client);
     bool known = state_version(state) >= STATE_VERSION_LOCKS;
@@ -51,7 +51,7 @@ static void give_birth(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
     struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
-    if (!mount_stat(mount, id, &stat) && stat.unborn_of)
+    if (mount_stat(mount, id, &stat) == ERR_OK && stat.unborn_of)
         client_submit(mount->client, &request, ignore, NULL);
 }
 
@@ -70,10 +70,10 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
         return;
     }
     int code = session ? refusal(req, handle) : client_writable(mount->client);
-    if (!session && !code)
+    if (!session && code == ERR_OK)
         code = ERR_SESSION_EXPIRED;
     pthread_mutex_unlock(&handle->lock);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
     } else {
         fence_sees(mount, fuse_req_ctx(req)->pid);

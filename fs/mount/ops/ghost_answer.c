@@ -80,7 +80,7 @@ static bool something_mounted(struct mount *mount, const struct asked *asked, ui
 static bool stat_or_remains(struct mount *mount, uint64_t id, enum node_kind kind, struct node_stat *stat)
 {
     struct stat attr;
-    if (!mount_stat(mount, id, stat))
+    if (mount_stat(mount, id, stat) == ERR_OK)
         return true;
     *stat = (struct node_stat){.id = id, .kind = kind, .mode = 0700};
     if (!inodes_remains(mount->inodes, id, &attr))
@@ -314,7 +314,7 @@ void ghost_getattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 {
     struct stat attr;
     double keep_s = 0;
-    if (lookup_attr(mount, req, ino, &attr, &keep_s)) {
+    if (lookup_attr(mount, req, ino, &attr, &keep_s) != ERR_OK) {
         struct node_stat stat = {.id = ino, .kind = KIND_DIRECTORY, .mode = 0700};
         inode_attr(mount, &stat, &attr);
     }
@@ -325,7 +325,7 @@ void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct f
 {
     struct stat attr;
     (void)fi;
-    if (lookup_attr(mount, req, ino, &attr, NULL))
+    if (lookup_attr(mount, req, ino, &attr, NULL) != ERR_OK)
         fuse_reply_err(req, ESTALE);
     else
         fuse_reply_attr(req, &attr, 0);

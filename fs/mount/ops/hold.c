@@ -24,7 +24,7 @@ bool hold_lacks(struct mount *mount, uint64_t id, enum need need)
 
 static void finish_hold(struct call *call, const struct result *result)
 {
-    if (result->code)
+    if (result->code != ERR_OK)
         reply_code(call->req, result->code);
     else
         call->again(call);

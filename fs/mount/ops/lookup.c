@@ -100,9 +100,9 @@ static void lookup_name(fuse_req_t req, fuse_ino_t parent, const char *name)
         by_name = false;
         code = id ? mount_stat(mount, id, &stat) : ERR_NO_NODE;
     }
-    if (!code && !mount_visible(mount, &stat))
+    if (code == ERR_OK && !mount_visible(mount, &stat))
         code = ERR_NO_NODE;
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         reply_found(req, parent_id, &stat, by_name);
@@ -144,7 +144,7 @@ static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 static void finish_sync(struct call *call, const struct result *result)
 {
-    if (result->code)
+    if (result->code != ERR_OK)
         reply_code(call->req, result->code);
     else
         lookup_now(call->req, call->parent, call->name);
@@ -193,11 +193,11 @@ static void get_attr(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info
     bool staged = fi && !(fi->fh & GHOST_FH) && handle_view(mount, fi->fh, &view); /* lseek(SEEK_END) comes with it */
     cache_begin_read(mount->cache);
     int code = lookup_attr(mount, req, ino, &attr, &keep_s);
-    if (!code && staged)
+    if (code == ERR_OK && staged)
         attr_set_size(&attr, view);
     else
         data_unref(view);
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         fuse_reply_attr(req, &attr, keep_s);
@@ -237,7 +237,7 @@ void op_readlink(fuse_req_t req, fuse_ino_t ino)
     cache_begin_read(mount->cache);
     int code = mount_data(mount, znode_of(mount, ino), &stat, &data, &removed);
     cache_end_read(mount->cache);
-    if (code) {
+    if (code != ERR_OK) {
         reply_inode_code(req, code);
         return;
     }
@@ -334,9 +334,9 @@ void op_access(fuse_req_t req, fuse_ino_t ino, int mask)
     struct mount *mount = mount_of(req);
     struct node_stat stat;
     int code = control_is(ino) ? ERR_OK : mount_stat(mount, znode_of(mount, ino), &stat);
-    if (!code && (mask & W_OK) && mount->read_only)
+    if (code == ERR_OK && (mask & W_OK) && mount->read_only)
         code = ERR_READ_ONLY;
-    if (!code && !control_is(ino))
+    if (code == ERR_OK && !control_is(ino))
         code = access_check(req, &stat, mask);
     reply_code(req, code);
 }

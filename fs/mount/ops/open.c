@@ -42,11 +42,11 @@ static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int
         return *removed ? ERR_OK : ERR_NO_NODE;
     }
     int code = mount_data(mount, znode_of(mount, ino), &stat, data, removed);
-    if (!code)
+    if (code == ERR_OK)
         code = *removed && is_write(flags) ? ERR_NO_NODE : access_check(req, &stat, access_of_flags(flags));
-    if (!code && stat.withheld && (flags & O_ACCMODE) != O_WRONLY)
+    if (code == ERR_OK && stat.withheld && (flags & O_ACCMODE) != O_WRONLY)
         code = ERR_ACCESS;
-    if (code) {
+    if (code != ERR_OK) {
         data_unref(*data);
         *data = NULL;
     }
@@ -69,14 +69,14 @@ static int open_anew(struct mount *mount, uint64_t fh, pid_t tid)
     struct handle *handle = handle_lock(mount, fh);
     bool shared = atomic_load(&handle->file->shared);
     int code = handle_may_stage(handle, NULL, 0, 0);
-    if (!code && !shared) {
+    if (code == ERR_OK && !shared) {
         drop_written(handle);
         handle = handle_lock(mount, fh);
         handle->anew = !handle->unborn;
     }
-    if (!code && shared)
+    if (code == ERR_OK && shared)
         handle = handle_sharing(handle);
-    if (!code)
+    if (code == ERR_OK)
         code = handle_truncate(handle, 0);
     handle->voider = tid;
     handle_unlock(handle);
@@ -124,7 +124,7 @@ static int make_handle(struct mount *mount, fuse_req_t req, fuse_ino_t ino, stru
         code = ERR_OK;
     fi->fh = handle->fh;
     fi->direct_io = 1;
-    if (code)
+    if (code != ERR_OK)
         io_close(mount, fi->fh);
     return code;
 }
@@ -134,11 +134,11 @@ int io_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_fil
     struct data *data = NULL;
     bool writes = is_write(fi->flags), removed = false;
     int code = writes && !unborn ? mount_may_change(req) : ERR_OK;
-    if (!code && writes && control_is(ino))
+    if (code == ERR_OK && writes && control_is(ino))
         code = control_writable(control_kind(ino)) ? ERR_OK : ERR_ACCESS;
-    if (!code)
+    if (code == ERR_OK)
         code = data_to_open(mount, req, ino, fi->flags, &data, &removed);
-    if (!code)
+    if (code == ERR_OK)
         code = make_handle(mount, req, ino, fi, data, removed, unborn);
     data_unref(data);
     return code;
@@ -162,7 +162,7 @@ static void open_now(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
     int code = io_open(mount, req, ino, fi, false);
-    if (code)
+    if (code != ERR_OK)
         reply_inode_code(req, code);
     else if (fuse_reply_open(req, fi))
         io_close(mount, fi->fh);
@@ -219,7 +219,7 @@ static void open_with_sums(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info
 
 static void finish_sync_open(struct call *call, const struct result *result)
 {
-    if (result->code)
+    if (result->code != ERR_OK)
         reply_code(call->req, result->code);
     else
         open_with_sums(call->req, call->fi.fh, &call->fi);
@@ -239,7 +239,7 @@ static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
 /* What was removed may still be open elsewhere, and be opened from there. */
 static void finish_judged(struct call *call, const struct result *result)
 {
-    if (result->code && result->code != ERR_NO_NODE)
+    if (result->code != ERR_OK && result->code != ERR_NO_NODE)
         reply_code(call->req, result->code);
     else
         open_now(call->req, call->fi.fh, &call->fi);
@@ -368,14 +368,14 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
         return;
     }
     int code = fence_check(req);
-    if (!code && (fi->flags & O_DSYNC) && !fi->writepage) { /* O_SYNC has this bit, too */
+    if (code == ERR_OK && (fi->flags & O_DSYNC) && !fi->writepage) { /* O_SYNC has this bit, too */
         commit_synced(handle, req, at, len, (uint64_t)offset);
         return;
     }
-    if (!code)
+    if (code == ERR_OK)
         code = handle_write(handle, (uint64_t)offset, at, len);
     handle_unlock(handle);
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         fuse_reply_write(req, len);

@@ -130,8 +130,8 @@ static void answer_lookup(const struct past_call *call, const struct past_tree *
         return;
     const int code = check_access(call->req, &told, X_OK);
     const fuse_ino_t ino = find_name(call, tree);
-    if (code || !ino)
-        reply_code(call->req, code ? code : ERR_NO_NODE);
+    if (code != ERR_OK || !ino)
+        reply_code(call->req, code != ERR_OK ? code : ERR_NO_NODE);
     else
         reply_name(call, tree, ino, KEEP_S);
 }
@@ -174,9 +174,9 @@ static void answer_open(const struct past_call *call, const struct past_tree *tr
     if (!get_told(call, tree, &told))
         return;
     int code = check_access(call->req, &told, R_OK);
-    if (!code && !told.node.has_content) /* its name may be seen, but not what is in it */
+    if (code == ERR_OK && !told.node.has_content) /* its name may be seen, but not what is in it */
         code = ERR_ACCESS;
-    if (code)
+    if (code != ERR_OK)
         reply_code(call->req, code);
     else
         fuse_reply_open(call->req, &fi);
@@ -238,13 +238,13 @@ static void answer_getxattr(const struct past_call *call, const struct past_tree
     if (!get_told(call, tree, &told))
         return;
     const int code = past_control(call->ino) ? ERR_NO_XATTR : check_access(call->req, &told, R_OK);
-    for (struct bytes left = told.node.xattrs; !code && told_xattr(&left, &name, &value);) {
+    for (struct bytes left = told.node.xattrs; code == ERR_OK && told_xattr(&left, &name, &value);) {
         if (name.len == strlen(call->name) && !memcmp(name.at, call->name, name.len)) {
             reply_sized(call, value.at, value.len);
             return;
         }
     }
-    reply_code(call->req, code ? code : ERR_NO_XATTR);
+    reply_code(call->req, code != ERR_OK ? code : ERR_NO_XATTR);
 }
 
 static void answer_listxattr(const struct past_call *call, const struct past_tree *tree)

@@ -82,7 +82,7 @@ static void abandon(struct handle *handle, fuse_req_t req)
 {
     struct mount *mount = handle->mount;
     struct node_stat stat;
-    bool unborn = handle->unborn && !mount_stat(mount, handle->id, &stat) &&
+    bool unborn = handle->unborn && mount_stat(mount, handle->id, &stat) == ERR_OK &&
                   stat.unborn_of == atomic_load(&mount->own_session) && stat.unborn_of;
     handle->unborn = false;
     pthread_mutex_unlock(&handle->lock);
@@ -130,7 +130,7 @@ static void end_release(struct handle *handle, fuse_req_t req)
 static void finish_release(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
-    if (code)
+    if (code != ERR_OK)
         log_line("a write at the last close of inode %llu was not done: %s", (unsigned long long)call->handle->ino,
                  error_text(code));
     handle_unref(call->handle);

@@ -30,7 +30,7 @@ static int check_remove(fuse_req_t req, uint64_t parent_id, const char *name)
     bool named = mount_child(mount, parent_id, name, &child);
     if (mount->kernel_permissions && !(named && !mount_visible(mount, &child)))
         return ERR_OK;
-    if (mount_stat(mount, parent_id, &parent))
+    if (mount_stat(mount, parent_id, &parent) != ERR_OK)
         return ERR_OK;
     return named ? access_allowed_remove(req, &parent, &child) : access_check(req, &parent, W_OK | X_OK);
 }
@@ -121,7 +121,7 @@ static void finish_rmdir(struct call *call, const struct result *result)
         reply_code(call->req, result->code);
         return;
     }
-    if (mount_stat(call->mount, call->stat.id, &there)) { /* it is dead */
+    if (mount_stat(call->mount, call->stat.id, &there) != ERR_OK) { /* it is dead */
         struct request request = {.kind = OP_DELETE};
         request.delete = (struct op_delete){.at = {call->parent, {call->name, strlen(call->name)}},
                                             .type = DELETE_DIRECTORY,
@@ -149,11 +149,11 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
     struct mount *mount = mount_of(req);
     struct request request = {.kind = OP_DELETE};
     int code = check_name(parent, name);
-    if (!code)
+    if (code == ERR_OK)
         code = mount_may_change(req);
-    if (!code)
+    if (code == ERR_OK)
         code = check_remove(req, znode_of(mount, parent), name);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
@@ -183,9 +183,10 @@ void op_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 static void finish_link(struct call *call, const struct result *result)
 {
-    if (!result->code)
-        result = mount_stat(call->mount, result->id, &call->stat) ? &(struct result){.code = ERR_NO_NODE} : result;
-    if (result->code)
+    if (result->code == ERR_OK)
+        result =
+            mount_stat(call->mount, result->id, &call->stat) != ERR_OK ? &(struct result){.code = ERR_NO_NODE} : result;
+    if (result->code != ERR_OK)
         reply_code(call->req, result->code);
     else
         reply_entry(call->req, &call->stat);
@@ -200,13 +201,13 @@ static int prepare_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const
     struct token_name token = {0};
     struct node_stat directory = {0};
     int code = control_is(ino) ? ERR_NOT_PERMITTED : check_name(parent, name);
-    if (!code)
+    if (code == ERR_OK)
         code = mount_may_change(req);
-    if (!code && mount->tokens)
+    if (code == ERR_OK && mount->tokens)
         code = token_parse(name, &token);
-    if (!code && token.any)
+    if (code == ERR_OK && token.any)
         code = ERR_INVALID;
-    if (code)
+    if (code != ERR_OK)
         return code;
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_node(state, ino), *to = state_node(state, znode_of(mount, parent));
@@ -214,13 +215,13 @@ static int prepare_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const
         code = ERR_NOT_PERMITTED;
     if (!node || !to)
         code = ERR_NO_NODE;
-    if (!code) {
+    if (code == ERR_OK) {
         node_stat(node, stat);
         node_stat(to, &directory);
         memcpy(first_name, node_name(node).at, node_name(node).len + 1);
     }
     client_unlock(mount->client);
-    return code ? code : access_check(req, &directory, W_OK | X_OK);
+    return code != ERR_OK ? code : access_check(req, &directory, W_OK | X_OK);
 }
 
 /* A new file that is still being written is shown as it is by now, as all see its other name. */
@@ -234,7 +235,7 @@ void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name
         return;
     }
     int code = prepare_link(req, ino, parent, name, &stat, first_name);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
@@ -260,7 +261,7 @@ static void finish_rename(struct call *call, const struct result *result)
 {
     struct ghosts *ghosts = atomic_load(&call->mount->ghosts);
     reply_code(call->req, result->code);
-    if (!result->code && call->name && ghosts)
+    if (result->code == ERR_OK && call->name && ghosts)
         ghosts_rename_template(ghosts, call->parent, call->name, result->name, result->id);
 }
 
@@ -306,9 +307,9 @@ static int prepare_rename(fuse_req_t req, struct op_rename *rename, const char *
     if (flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE))
         return ERR_INVALID;
     int code = mount_may_change(req);
-    if (!code && mount->tokens && !(flags & RENAME_EXCHANGE))
+    if (code == ERR_OK && mount->tokens && !(flags & RENAME_EXCHANGE))
         code = token_parse(to_name, to);
-    if (code)
+    if (code != ERR_OK)
         return code;
     if (to->any) {
         rename->to.path = (struct bytes){to->name, to->len};
@@ -332,13 +333,13 @@ void op_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t t
     request.rename = (struct op_rename){.from = {znode_of(mount, parent), {name, strlen(name)}},
                                         .to = {znode_of(mount, to_parent), {to_name, strlen(to_name)}}};
     int code = check_name(parent, name);
-    if (!code)
+    if (code == ERR_OK)
         code = check_name(to_parent, to_name);
-    if (!code)
+    if (code == ERR_OK)
         code = check_remove(req, request.rename.from.id, name);
-    if (!code)
+    if (code == ERR_OK)
         code = check_remove(req, request.rename.to.id, to_name);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
@@ -349,7 +350,7 @@ void op_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t t
     if (published(req, &request.rename, name, to_name, flags, key) || send_back(req, key, ask, &before))
         return;
     code = prepare_rename(req, &request.rename, to_name, flags, &to, &owning);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }

@@ -18,7 +18,7 @@ int mount_may_change(fuse_req_t req)
 {
     struct mount *mount = mount_of(req);
     int code = mount->read_only ? ERR_READ_ONLY : fence_check(req);
-    return code ? code : client_writable(mount->client);
+    return code != ERR_OK ? code : client_writable(mount->client);
 }
 
 bool mount_visible(struct mount *mount, const struct node_stat *stat)
@@ -40,7 +40,7 @@ static void tell_end(struct mount *mount, uint64_t id)
     char last;
     struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last);
     bytes.buf[0].mem = &last;
-    if (!mount_data(mount, id, &stat, &data, &removed) && data_size(data) &&
+    if (mount_data(mount, id, &stat, &data, &removed) == ERR_OK && data_size(data) &&
         !files_in_flux(mount->files, inode_of(mount, id))) {
         data_read(data, data_size(data) - 1, &last, sizeof last);
         fuse_lowlevel_notify_store(mount->session, inode_of(mount, id), (off_t)data_size(data) - 1, &bytes, 0);

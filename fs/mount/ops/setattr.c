@@ -67,16 +67,16 @@ static int check(fuse_req_t req, uint64_t id, int to_set)
     struct node_stat stat;
     int owner = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID;
     int code = mount_may_change(req);
-    if (code)
+    if (code != ERR_OK)
         return code;
     code = mount_stat(mount, id, &stat);
-    if (code && !find_remains(mount, id, &stat))
+    if (code != ERR_OK && !find_remains(mount, id, &stat))
         return mount->kernel_permissions ? ERR_OK : code;
     bool given = (to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) &&
                  !(to_set & (FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW | FUSE_SET_ATTR_SIZE));
     if ((to_set & owner) || given)
         return access_check_owner(req, &stat);
-    return access_check_owner(req, &stat) ? access_check(req, &stat, W_OK) : ERR_OK;
+    return access_check_owner(req, &stat) != ERR_OK ? access_check(req, &stat, W_OK) : ERR_OK;
 }
 
 /* Not to be kept: the kernel takes what SETATTR is answered also if it was told since that this is no longer so. */
@@ -84,7 +84,7 @@ static void reply_attr(fuse_req_t req, fuse_ino_t ino)
 {
     struct stat attr;
     int code = lookup_attr(mount_of(req), req, ino, &attr, NULL);
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else
         fuse_reply_attr(req, &attr, 0);
@@ -151,7 +151,7 @@ static void finish_setattr(struct call *call, const struct result *result)
     bool removed = result->code == ERR_NO_NODE && files_is_open(call->mount->files, ino);
     if (result->code == ERR_NO_NODE && !removed && change_found(call))
         return;
-    if (result->code && !removed) {
+    if (result->code != ERR_OK && !removed) {
         if (call->finish_value & ATTR_MTIME)
             files_drop_mtime(call->mount->files, ino, call->stat.mtime_ns);
         reply_inode_code(call->req, result->code);
@@ -170,9 +170,9 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
     handle = handle_sharing(handle);
     int code = fence_check(req);
     handle->writer = fuse_req_ctx(req)->pid;
-    if (!code)
+    if (code == ERR_OK)
         code = handle_resize(handle, size);
-    handle->written |= !code;
+    handle->written |= code == ERR_OK;
     handle_unlock(handle);
     return code;
 }
@@ -239,7 +239,7 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
 
 static void finish_control(struct call *call, const struct result *result)
 {
-    if (result->code)
+    if (result->code != ERR_OK)
         reply_inode_code(call->req, result->code);
     else
         reply_attr(call->req, call->fi.fh);
@@ -251,10 +251,10 @@ static int cut_text(struct mount *mount, fuse_ino_t ino, uint64_t size, char roo
 {
     struct data *text, *cut = NULL;
     int code = control_text(mount, ino, &text);
-    if (code)
+    if (code != ERR_OK)
         return code;
     code = data_edit(text, &(struct edit){.kind = EDIT_TRUNCATE, .offset = size}, 1, &cut);
-    if (!code)
+    if (code == ERR_OK)
         code = control_request(control_kind(ino), control_id(ino), cut, room, request);
     data_unref(text);
     data_unref(cut);
@@ -270,13 +270,13 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     struct edit edits[2];
     struct request request;
     int code = to_set & FUSE_SET_ATTR_SIZE ? ERR_OK : ERR_NOT_PERMITTED;
-    if (!code)
+    if (code == ERR_OK)
         code = control_writable(kind) ? check(req, id, FUSE_SET_ATTR_SIZE) : ERR_ACCESS;
-    if (!code && size > LIMIT_DATA_BYTES)
+    if (code == ERR_OK && size > LIMIT_DATA_BYTES)
         code = ERR_TOO_BIG;
-    if (!code && kind != CONTROL_DATA)
+    if (code == ERR_OK && kind != CONTROL_DATA)
         code = cut_text(mount_of(req), ino, size, room, &request);
-    if (code) {
+    if (code != ERR_OK) {
         reply_inode_code(req, code);
         return;
     }
@@ -299,16 +299,16 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
         code = stage_size(req, fi->fh, (uint64_t)attr->st_size);
         to_set &= ~FUSE_SET_ATTR_SIZE;
     }
-    if (control_is(ino) && !code && !through_handle) {
+    if (control_is(ino) && code == ERR_OK && !through_handle) {
         set_control(req, ino, attr, to_set);
         return;
     }
     bool submits = (to_set & changes) && !control_is(ino);
-    if (!code && submits)
+    if (code == ERR_OK && submits)
         code = check(req, id, to_set);
-    if (!code && (to_set & FUSE_SET_ATTR_SIZE) && attr->st_size > (off_t)LIMIT_DATA_BYTES)
+    if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && attr->st_size > (off_t)LIMIT_DATA_BYTES)
         code = ERR_TOO_BIG;
-    if (code)
+    if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)
         submit_attr(req, ino, attr, to_set);

@@ -27,9 +27,9 @@ static int judge_directory(fuse_req_t req, fuse_ino_t ino, gid_t *gid)
     struct mount *mount = mount_of(req);
     struct node_stat directory;
     int code = control_is(ino) ? ERR_NOT_PERMITTED : mount_may_change(req);
-    if (!code)
+    if (code == ERR_OK)
         code = mount_stat(mount, znode_of(mount, ino), &directory);
-    if (code)
+    if (code != ERR_OK)
         return code;
     *gid = directory.mode & S_ISGID ? directory.gid : fuse_req_ctx(req)->gid;
     return access_check(req, &directory, W_OK | X_OK);
@@ -49,9 +49,9 @@ void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct
                                .st_mtim = now,
                                .st_ctim = now};
     int code = judge_directory(req, parent, &entry.attr.st_gid);
-    if (!code)
+    if (code == ERR_OK)
         code = io_open_unnamed(mount, req, entry.ino, &opened);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
@@ -92,7 +92,7 @@ static void finish_naming(struct call *call, const struct result *result)
     struct mount *mount = call->mount;
     const fuse_ino_t ino = call->fi.fh;
     struct data *last = NULL;
-    if (!result->code && unnamed_name(mount->locks, ino, result->id, &last)) {
+    if (result->code == ERR_OK && unnamed_name(mount->locks, ino, result->id, &last)) {
         inodes_set_named(mount->inodes, ino, result->id);
         if (last != call->linked)
             write_rest(mount, result->id, last);
@@ -176,7 +176,7 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
     assert(bytes);
     making.data = (struct bytes){bytes, data_read(data, 0, bytes, data_size(data))};
     int code = create_prepare(req, parent, name, &making, &create);
-    if (code) {
+    if (code != ERR_OK) {
         reply_code(req, code);
         data_unref(data);
     } else {

@@ -115,9 +115,9 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
         get_unnamed(mount, req, ino, name, size);
         return;
     }
-    if (!code)
+    if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
-    if (code) {
+    if (code != ERR_OK) {
         reply_inode_code(req, code);
         return;
     }
@@ -256,9 +256,9 @@ static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
     if (has_prefix(name, VIRTUAL) || !strcmp(name, SPECIAL_XATTR) || control_is(ino))
         return ERR_NOT_PERMITTED;
     int code = mount_may_change(req);
-    if (!code)
+    if (code == ERR_OK)
         code = find_readable(req, ino, &stat);
-    return code ? code : access_check(req, &stat, W_OK);
+    return code != ERR_OK ? code : access_check(req, &stat, W_OK);
 }
 
 /* Both flags at once: what must be there and must not, is never set. */
@@ -309,11 +309,11 @@ void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *v
     };
     int code = check_change(req, ino, name);
     bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
-    if ((!code || unnamed) && (flags & XATTR_CREATE) && (flags & XATTR_REPLACE))
+    if ((code == ERR_OK || unnamed) && (flags & XATTR_CREATE) && (flags & XATTR_REPLACE))
         code = refuse_both(mount, ino, request.xattr.name);
     else if (unnamed)
         code = files_set_xattr(mount->files, ino, &request.xattr);
-    if (code || unnamed)
+    if (code != ERR_OK || unnamed)
         reply_changed(req, znode_of(mount, ino), code);
     else
         submit_xattr(req, znode_of(mount, ino), &request);
@@ -328,7 +328,7 @@ void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
     bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
     if (unnamed)
         code = files_remove_xattr(mount->files, ino, request.xattr.name);
-    if (code || unnamed)
+    if (code != ERR_OK || unnamed)
         reply_changed(req, znode_of(mount, ino), code);
     else
         submit_xattr(req, znode_of(mount, ino), &request);

@@ -203,9 +203,9 @@ static int make_past(struct pasts *pasts, uint64_t directory, const char *name, 
     const struct past *other = find_moment(pasts, 0, name, process);
     struct moment moment;
     int code = other ? ERR_OK : moment_parse(name, &moment);
-    struct past *past = code ? NULL : find_room(pasts);
+    struct past *past = code != ERR_OK ? NULL : find_room(pasts);
     if (!past)
-        return code ? code : ERR_TOO_MANY;
+        return code != ERR_OK ? code : ERR_TOO_MANY;
     const uint64_t now_ms = clock_ms(), made_ms = other ? other->left->made_ms : now_ms;
     if (other)
         moment = other->left->moment;
@@ -262,7 +262,7 @@ static void take_answer(void *arg, const struct client_answer *answer)
 {
     struct pasts *pasts = arg;
     struct past_tree *tree = NULL;
-    int code = answer->code ? answer->code : past_tree_new(answer->records, &tree);
+    int code = answer->code != ERR_OK ? answer->code : past_tree_new(answer->records, &tree);
     pthread_mutex_lock(&pasts->mutex);
     pasts->fetched = true;
     pasts->code = code;
@@ -294,17 +294,17 @@ static int ask_for_past(struct pasts *pasts, const struct handover_past *left)
     pthread_mutex_unlock(&pasts->mutex);
     if (!pasts->client)
         code = client_open(&pasts->options, &pasts->client, text, sizeof text);
-    if (!code)
+    if (code == ERR_OK)
         client_query(pasts->client, &query, take_answer, pasts);
     pthread_mutex_lock(&pasts->mutex);
-    while (!code && !pasts->fetched && !pasts->stopping)
+    while (code == ERR_OK && !pasts->fetched && !pasts->stopping)
         pthread_cond_wait(&pasts->moved, &pasts->mutex);
-    if (!code && !pasts->fetched) {
+    if (code == ERR_OK && !pasts->fetched) {
         pthread_mutex_unlock(&pasts->mutex);
         close_client(pasts); /* it answers all that it was asked */
         pthread_mutex_lock(&pasts->mutex);
     }
-    return code ? code : pasts->code;
+    return code != ERR_OK ? code : pasts->code;
 }
 
 /* Meanwhile its place may have been given to another, or what this mount may see may have changed. */
@@ -319,7 +319,7 @@ static int fetch(struct pasts *pasts, struct past *past)
         past_tree_unref(tree);
         return ERR_BUSY;
     }
-    if (code)
+    if (code != ERR_OK)
         return code;
     if (left->sum && left->sum != past_tree_sum(tree)) { /* renamed, or other rights: the numbers of names are others */
         past_tree_unref(tree);
@@ -349,7 +349,7 @@ static void reply_refused(const struct past_call *call, int code)
 static void reply_waiting(struct waiting *waiting, const struct past_tree *tree, int code)
 {
     fuse_req_interrupt_func(waiting->call.req, NULL, NULL); /* waits for one that is running */
-    if (code)
+    if (code != ERR_OK)
         reply_refused(&waiting->call, code);
     else
         waiting->call.answer(&waiting->call, tree);
@@ -364,14 +364,14 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
     if (code == ERR_BUSY && !pasts->stopping) /* whoever still waits is served next */
         return;
     struct waiting *waiting = past->waiting;
-    struct past_tree *tree = code ? NULL : past_tree_ref(past->tree);
+    struct past_tree *tree = code != ERR_OK ? NULL : past_tree_ref(past->tree);
     past->waiting = NULL;
     past->left->used_ms = clock_ms();
     memcpy(name, past->left->name, sizeof name);
-    if (code && (error_errno(code) == ENOENT || !past->left->sum))
+    if (code != ERR_OK && (error_errno(code) == ENOENT || !past->left->sum))
         atomic_store(&past->left->number, 0);
     pthread_mutex_unlock(&pasts->mutex);
-    if (code && !pasts->stopping)
+    if (code != ERR_OK && !pasts->stopping)
         say_why(pasts, name, code);
     while (waiting) {
         struct waiting *next = waiting->next;
@@ -459,13 +459,13 @@ static void await(struct pasts *pasts, const struct past_call *call)
                : waiting->interrupted ? ERR_INTERRUPTED
                : start_asking(pasts)  ? ERR_OK
                                       : ERR_TOO_MANY;
-    if (!code) {
+    if (code == ERR_OK) {
         waiting->next = past->waiting;
         past->waiting = waiting;
         pthread_cond_broadcast(&pasts->moved);
     }
     pthread_mutex_unlock(&pasts->mutex);
-    if (code)
+    if (code != ERR_OK)
         reply_waiting(waiting, NULL, code);
 }
 
@@ -497,17 +497,17 @@ void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_ca
     top.is_lookup = true;
     int code = strlen(call->name) < HANDOVER_PAST_NAME ? ERR_OK : ERR_INVALID;
     pthread_mutex_lock(&pasts->mutex);
-    struct past *past = code ? NULL : find_moment(pasts, directory, call->name, process);
-    if (!code && !past)
+    struct past *past = code != ERR_OK ? NULL : find_moment(pasts, directory, call->name, process);
+    if (code == ERR_OK && !past)
         code = make_past(pasts, directory, call->name, process, &past);
-    if (!code) {
+    if (code == ERR_OK) {
         struct handover_past *left = past->left;
         if (!is_user(left, process))
             left->users[left->next_user++ % LIMIT_PAST_USERS] = process;
         top.ino = top_of(atomic_load(&left->number));
     }
     pthread_mutex_unlock(&pasts->mutex);
-    if (!code) {
+    if (code == ERR_OK) {
         pasts_answer(pasts, &top);
         return;
     }

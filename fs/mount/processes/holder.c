@@ -110,9 +110,9 @@ static int holder_add(struct holders *holders, const struct process *process, in
 {
     struct epoll_event event = {.events = EPOLLIN, .data.u64 = holders->last_key + 1};
     int code = process_ended(pidfd) ? ERR_INVALID : ERR_OK;
-    if (!code && epoll_ctl(holders->epoll, EPOLL_CTL_ADD, pidfd, &event))
+    if (code == ERR_OK && epoll_ctl(holders->epoll, EPOLL_CTL_ADD, pidfd, &event))
         code = ERR_TOO_MANY;
-    if (code) {
+    if (code != ERR_OK) {
         close(pidfd);
         return code;
     }
@@ -181,7 +181,7 @@ int holders_note_process(struct mount *mount, const struct process *process, int
         code = holder_add(holders, process, pidfd, &holder);
     else
         close(pidfd);
-    if (!code)
+    if (code == ERR_OK)
         code = holder_note(holders, holder, holding, key);
     pthread_mutex_unlock(&holders->lock);
     return code;

@@ -216,7 +216,7 @@ static void finish_removal(void *arg, const struct result *result)
     struct mount *mount = removal->mount;
     if (result->code == ERR_NO_NODE && removal->count == 1) {
         owned_forget(mount, removal->ids[0]);
-    } else if (result->code) {
+    } else if (result->code != ERR_OK) {
         bool alone = result->code == ERR_NO_NODE;
         pthread_mutex_lock(&mount->owners->lock);
         put_back(mount->owners, removal, alone);
@@ -342,13 +342,13 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
     }
     struct process process;
     code = process_open_ancestor(tid, tokens->owner_number, &pid, &pidfd);
-    if (code)
+    if (code != ERR_OK)
         return code;
     code = process_read(pid, &process) && !process_ended(pidfd) ? ERR_OK : ERR_INVALID;
     uid_t uid = fuse_req_ctx(req)->uid;
-    if (!code && uid != 0 && uid != process.uid)
+    if (code == ERR_OK && uid != 0 && uid != process.uid)
         code = ERR_NOT_PERMITTED; /* it would be fenced, with all that descends from it */
-    if (code) {
+    if (code != ERR_OK) {
         close(pidfd);
         return code;
     }
@@ -359,8 +359,8 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
 static bool gave_life(struct mount *mount, const struct owning *owning, const struct result *result)
 {
     struct node_stat stat;
-    return !result->code && result->id && !mount_stat(mount, result->id, &stat) && stat.ephemeral_owner &&
-           (!owning->makes || stat.czxid == result->zxid);
+    return result->code == ERR_OK && result->id && mount_stat(mount, result->id, &stat) == ERR_OK &&
+           stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
 }
 
 /* A node that a rename gave to another process hangs on that alone. */
@@ -394,7 +394,7 @@ void owner_settle(struct mount *mount, struct owning *owning, const struct resul
 static bool is_ours(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
-    return !mount_stat(mount, id, &stat) && stat.ephemeral_owner &&
+    return mount_stat(mount, id, &stat) == ERR_OK && stat.ephemeral_owner &&
            stat.ephemeral_owner == atomic_load(&mount->own_session);
 }
 

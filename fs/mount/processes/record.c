@@ -242,7 +242,7 @@ static int open_file(struct record *record)
         fd = open(record->path, O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
         if (fd < 0)
             return -1;
-        if (lock_file(fd)) {
+        if (lock_file(fd) != ERR_OK) {
             log_line("who holds locks is not recorded: another pactfs is at %s", record->mountpoint);
             record->path[0] = 0;
             close(fd);

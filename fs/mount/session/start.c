@@ -94,7 +94,7 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
     struct mount *mount = &serving->mount;
     static const struct fuse_custom_io io = {.writev = send_reply, .read = receive_request};
     int code = attach_mount(serving, text, text_len);
-    if (code)
+    if (code != ERR_OK)
         return code;
     mount->session = attach_session(serving->options, mount);
     if (mount->session && attach_mounted(mount->session, serving->device)) {
@@ -156,7 +156,7 @@ static int wait_a_while(struct serving *serving, char *text, size_t text_len)
         copied = atomic_load(&serving->copied);
         code = client_wait_ready(serving->mount.client, wait_ms);
     } while ((code == ERR_UNREACHABLE || code == ERR_NO_QUORUM) && atomic_load(&serving->copied) != copied);
-    if (code)
+    if (code != ERR_OK)
         snprintf(text, text_len, "%s: %s", serving->options->name, client_ready_text(&serving->options->keys, code));
     return code;
 }
@@ -167,7 +167,7 @@ static int mount_early(struct serving *serving, char *text, size_t text_len)
     char why[512];
     snprintf(why, sizeof why, "%s", text);
     int code = attach_mount(serving, text, text_len);
-    if (code)
+    if (code != ERR_OK)
         return code;
     serving->early = true;
     log_line("%s; the mount at %s waits", why, serving->options->mountpoint);
@@ -181,7 +181,7 @@ static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
 {
     bool there = serving->device >= 0;
     int code = wait_a_while(serving, text, text_len);
-    if (!code || serving->options->embedded)
+    if (code == ERR_OK || serving->options->embedded)
         return code;
     if (there) {
         log_line("%s; the mount at %s waits", text, serving->options->mountpoint);
@@ -189,7 +189,7 @@ static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
         bool passes = code == ERR_UNREACHABLE || code == ERR_NO_QUORUM;
         if (serving->options->patient && passes)
             code = mount_early(serving, text, text_len);
-        if (code)
+        if (code != ERR_OK)
             return code;
     }
     client_await_ready(serving->mount.client);
@@ -234,7 +234,7 @@ static int open_client(struct serving *serving, char *text, size_t text_len)
     };
     int code = client_open(&client, &serving->mount.client, text, text_len);
     free(known);
-    return code ? code : wait_for_tree(serving, text, text_len);
+    return code != ERR_OK ? code : wait_for_tree(serving, text, text_len);
 }
 
 /* The znode of root=/sub. */
@@ -248,7 +248,7 @@ static int look_up_root(const struct state *state, const char *path, uint64_t *i
         len--;
     const struct node *node = state_find(state, (struct where){ROOT_ID, {path, len}}, &code);
     if (!node)
-        return code ? code : ERR_NO_NODE;
+        return code != ERR_OK ? code : ERR_NO_NODE;
     node_stat(node, &stat);
     *id = stat.id;
     return stat.kind == KIND_DIRECTORY ? ERR_OK : ERR_NOT_DIR;
@@ -263,7 +263,7 @@ static int begin_root(struct serving *serving, char *text, size_t text_len)
     int code = look_up_root(state, serving->options->root, &mount->handover->root);
     atomic_store(&mount->handover->announced, state_zxid(state));
     client_unlock(mount->client);
-    if (code)
+    if (code != ERR_OK)
         snprintf(text, text_len, "root=%s: %s", serving->options->root, error_text(code));
     return code;
 }
@@ -274,7 +274,7 @@ static int find_root(struct serving *serving, char *text, size_t text_len)
     struct mount *mount = &serving->mount;
     struct client_info info;
     int code = handover_left(mount->handover) ? ERR_OK : begin_root(serving, text, text_len);
-    if (code)
+    if (code != ERR_OK)
         return code;
     mount->root = mount->handover->root;
     inodes_count(mount->inodes, mount->root, 1);
@@ -320,12 +320,12 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         return ERR_TOO_MANY;
     }
     int code = await_init(serving, text, text_len);
-    if (code)
+    if (code != ERR_OK)
         return code;
     if (!mount->resumed)
         cache_start(mount->cache);
     code = ghosts_start(mount, &ghosts);
-    if (code)
+    if (code != ERR_OK)
         snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
     else
         atomic_store(&mount->ghosts, ghosts);
@@ -393,7 +393,7 @@ static void own_tree(struct mount *mount)
             .at = {.id = ROOT_ID}, .aversion = 0, .mask = ATTR_UID | ATTR_GID, .uid = geteuid(), .gid = getegid()}};
     struct node_stat root;
     struct result result;
-    if (!mount_stat(mount, ROOT_ID, &root) && !root.aversion)
+    if (mount_stat(mount, ROOT_ID, &root) == ERR_OK && !root.aversion)
         client_call(mount->client, &request, &result);
 }
 
@@ -407,24 +407,24 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
     bool left = handover_left(options->handover);
     uint64_t session = atomic_load(&options->handover->client.session);
-    if (!code && !left)
+    if (code == ERR_OK && !left)
         fence_previous(&serving->mount);
-    if (!code)
+    if (code == ERR_OK)
         code = open_client(serving, text, text_len);
-    if (!code && options->embedded && geteuid())
+    if (code == ERR_OK && options->embedded && geteuid())
         own_tree(&serving->mount);
-    if (!code)
+    if (code == ERR_OK)
         code = holders_start(serving->mount.holders);
-    if (!code)
+    if (code == ERR_OK)
         code = find_root(serving, text, text_len);
-    if (!code && left)
+    if (code == ERR_OK && left)
         take_over(&serving->mount, session);
-    if (!code)
+    if (code == ERR_OK)
         code = open_session(serving, text, text_len);
-    if (!code)
+    if (code == ERR_OK)
         code = start_loop(serving, text, text_len);
-    serving->stays = code && (left || serving->early);
-    if (code)
+    serving->stays = code != ERR_OK && (left || serving->early);
+    if (code != ERR_OK)
         mount_stop(&serving->mount);
     else
         *mount = &serving->mount;

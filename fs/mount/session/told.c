@@ -165,7 +165,7 @@ static void on_session_state(void *arg, enum client_state state, uint64_t sessio
 static bool is_unreadable(const char *key_file, char *text, size_t text_len)
 {
     struct link_keys keys;
-    bool unreadable = key_file && keys_read(key_file, &keys, text, text_len);
+    bool unreadable = key_file && keys_read(key_file, &keys, text, text_len) != ERR_OK;
     explicit_bzero(&keys, sizeof keys);
     return unreadable;
 }

@@ -52,7 +52,7 @@ int mount_data(struct mount *mount, uint64_t id, struct node_stat *stat, struct 
 
 void reply_code(fuse_req_t req, int code)
 {
-    fuse_reply_err(req, code ? error_errno(code) : 0);
+    fuse_reply_err(req, code != ERR_OK ? error_errno(code) : 0);
 }
 
 void reply_inode_code(fuse_req_t req, int code)

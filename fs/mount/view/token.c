@@ -83,7 +83,7 @@ static int take_token(const struct token *token, bool by_policy, struct tokens *
         if (!token->value || lifetime->ttl_ms)
             return ERR_INVALID;
         int code = duration_parse(token->value, token->value_len, &lifetime->ttl_ms);
-        return code ? code : lifetime->ttl_ms > LIMIT_TTL_MS ? ERR_INVALID : ERR_OK;
+        return code != ERR_OK ? code : lifetime->ttl_ms > LIMIT_TTL_MS ? ERR_INVALID : ERR_OK;
     }
     bool *flag = token->word == WORD_SEQ         ? &lifetime->sequential
                  : token->word == WORD_EPHEMERAL ? &lifetime->ephemeral
@@ -126,13 +126,13 @@ int token_parse(const char *name, struct token_name *to)
     while (left) {
         struct token token;
         int code = token_at(name, left, &token);
-        if (!code && token.word != WORD_NONE) {
+        if (code == ERR_OK && token.word != WORD_NONE) {
             to->any = true;
             code = take_token(&token, false, &to->tokens);
             if (token.word == WORD_SEQ)
                 to->tokens.lifetime.sequence_at = (uint32_t)to->len;
         }
-        if (code)
+        if (code != ERR_OK)
             return code;
         size_t step = token.word == WORD_NONE ? 1 : token.len;
         if (token.word == WORD_NONE)
@@ -142,7 +142,7 @@ int token_parse(const char *name, struct token_name *to)
     }
     to->name[to->len] = 0;
     int code = settle_lifetime(&to->tokens);
-    return code ? code : check_final(to);
+    return code != ERR_OK ? code : check_final(to);
 }
 
 int token_policy(struct bytes policy, struct tokens *tokens)
@@ -155,10 +155,10 @@ int token_policy(struct bytes policy, struct tokens *tokens)
         int code = ERR_OK;
         if (!isspace((unsigned char)*at)) {
             code = token_at(at, left, &token);
-            if (!code)
+            if (code == ERR_OK)
                 code = token.word == WORD_NONE ? ERR_INVALID : take_token(&token, true, tokens);
         }
-        if (code)
+        if (code != ERR_OK)
             return code;
         at += token.len;
         left -= token.len;
