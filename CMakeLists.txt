@@ -12,7 +12,7 @@ foreach(type RELEASE RELWITHDEBINFO MINSIZEREL)
   string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_${type} "${CMAKE_C_FLAGS_${type}}")
 endforeach()
 
-option(PACT_TESTS "build the tests" ON)
+option(PACT_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PACT_WERROR "treat warnings as errors" OFF)
 option(PACT_COVERAGE "measure the tests' coverage (gcov)" OFF)
 option(PACT_FUZZ "build the libFuzzer programs (clang)" OFF)
@@ -173,4 +173,7 @@ if(PACT_TESTS)
   add_subdirectory(tests)
 endif()
 
-include(.package/package.cmake)
+# A project that has this one as a part makes its own packages.
+if(PROJECT_IS_TOP_LEVEL)
+  include(.package/package.cmake)
+endif()

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The Debian package in a system of its own (this one, with what is written to it kept apart): installed, used, upgraded,
-# removed, purged. And `cmake --install` to another place.
+# removed, purged.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/mount/package.common

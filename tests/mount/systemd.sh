@@ -5,7 +5,7 @@
 
 prefix=$WORK/usr
 echo "# installed"
-check "cmake --install" cmake --install "$PACT_BIN" --prefix "$prefix"
+check "cmake --install" flock "$PACT_BIN" cmake --install "$PACT_BIN" --prefix "$prefix"
 unit=$prefix/lib/systemd/system/pactfs.service
 check "the unit is a file to read" test "$(stat -c %a "$unit")" == 644
 check "it names the program that was installed" grep -q "^ExecStart=$prefix/bin/pactfs " "$unit"
