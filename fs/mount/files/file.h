@@ -129,7 +129,7 @@ void files_set_left(struct files *files, struct handle *handle);
 bool files_in_flux(struct files *files, fuse_ino_t ino);
 /* A file as a thread sees it, where that is not what all see: with what its process or an ancestor of it has staged, or
  * it wrote through another's descriptor, until that is committed. An unborn, removed or shared file with what anybody
- * has. looked->view is a count for the caller. False: it sees what all see. */
+ * has. looked->view is a count for the caller. False: it sees what all see. tid -1 is a stranger to all. */
 bool files_look(struct mount *mount, fuse_ino_t ino, pid_t tid, struct looked *looked);
 /* Whether a file is shared from now on, as a page of the kernel's cache is filled for a thread, through this handle.
  * The kernel has one set of pages and one size for all who map a file here, or copy it by sendfile(2). So from the

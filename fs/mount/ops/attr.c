@@ -4,6 +4,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/ops/rules.h"
 #include "fs/mount/view/inode_attr.h"
 
 void attr_set_size(struct stat *attr, struct data *view)
@@ -16,7 +17,8 @@ void attr_set_size(struct stat *attr, struct data *view)
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr)
 {
     struct looked looked;
-    if (!files_look(mount, ino, fuse_req_ctx(req)->pid, &looked))
+    /* A ghost is nobody's descendant: to find that out from /proc would cost more than the rest of its request. */
+    if (!files_look(mount, ino, mount_ghost(mount, req) ? -1 : fuse_req_ctx(req)->pid, &looked))
         return false;
     attr_set_size(attr, looked.view);
     if (looked.clears_set_id)
