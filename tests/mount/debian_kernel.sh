@@ -1,7 +1,8 @@
 #!/bin/bash
 # The mount on Debian 12's own kernel, 6.1, whatever kernel this machine has: QEMU boots that kernel on the machine's files,
-# which it cannot change, with a /tmp and a /run of its own and no network but loopback, and tests of this folder run there:
-# debian_kernel.sh [NAME...]. Without /dev/kvm everything takes two to five times as long in it, hence the choice below.
+# which it cannot change, with a /tmp and a /run of its own and no network but loopback, and ctest runs there:
+# debian_kernel.sh [PATTERN], with the tests whose names match it; `.` is all but the long runs. Without /dev/kvm everything
+# takes many times as long in it, hence the choice below.
 here=$(cd "$(dirname "$0")" && pwd)
 
 # In there this script is init. The kernel hands on NAME=VALUE of its command line as the environment.
@@ -19,15 +20,11 @@ be_init() {
     mount -t tmpfs -o mode=1777 shm /dev/shm
     ln -s /proc/self/fd /dev/fd
     ip link set lo up
-    export PACT_BIN=/run/host$PACT_BIN PACT_TESTS=/run/host$PACT_TESTS
+    local place
+    for place in "${here%/tests/mount}" "$PACT_BIN"; do mkdir -p "$place" && mount --bind "/run/host$place" "$place"; done
     echo "boots $(uname -r)"
-    local name started
-    for name in ${NAMES//,/ }; do
-        started=$SECONDS
-        echo "begins $name"
-        "/run/host$here/$name.sh" </dev/null 2>&1
-        echo "ended $? $name $((SECONDS - started)) s"
-    done
+    ctest --test-dir "$PACT_BIN" -j2 -R "$PATTERN" -E debian_kernel -LE soak --output-on-failure --no-tests=error </dev/null 2>&1 | cat
+    echo "ended ${PIPESTATUS[0]}"
     echo o >/proc/sysrq-trigger # power off
     sleep 60
 }
@@ -35,7 +32,7 @@ be_init() {
 
 # shellcheck source=tests/mount/lib.sh
 . "$here/lib.sh"
-(($#)) || set -- unborn tmpfile fanotify special
+pattern=${1:-'^mount[.](unborn|tmpfile|fanotify|special)$'}
 [[ $(uname -m) == x86_64 ]] || skip "the kernel is run on x86-64 only"
 command -v qemu-system-x86_64 busybox >/dev/null || skip "the packages qemu-system-x86 and busybox-static are not installed"
 
@@ -74,12 +71,10 @@ setpriv --pdeathsig KILL qemu-system-x86_64 -accel kvm -accel tcg,thread=multi -
     -fsdev local,id=files,path=/,security_model=none,readonly=on,multidevs=remap \
     -device virtio-9p-pci,fsdev=files,mount_tag=machine -device virtio-rng-pci \
     -append "console=ttyS0 quiet panic=-1 mitigations=off SCRIPT=$here/debian_kernel.sh PACT_BIN=$PACT_BIN \
-PACT_TESTS=$PACT_TESTS KERNEL=$WORK/kernel NAMES=$(IFS=, && echo "$*")" </dev/null >"$WORK/qemu.log" 2>&1 &
+KERNEL=$WORK/kernel PATTERN=$pattern" </dev/null >"$WORK/qemu.log" 2>&1 &
 machine=$!
 tail -f --pid=$machine "$WORK/console" | tr -d '\r' | sed -un '/^boots/,$s/^/    /p'
 wait $machine
 grep -q '^boots' "$WORK/console" || { sed 's/^/# /' "$WORK/console" "$WORK/qemu.log" && skip "QEMU does not start here"; }
-for name; do
-    check "$name on Linux $version" grep -qE "^ended (0|77) $name " "$WORK/console"
-done
+check "the tests pass on Linux $version" grep -q '^ended 0' "$WORK/console"
 finish
