@@ -31,6 +31,7 @@ static Pact__Attach *pack_attach(struct arena *arena, const struct message_attac
     to->past_zxid = from->past_zxid;
     to->past_ns = from->past_ns;
     to->knows_withheld = from->knows_withheld;
+    to->knows_principal = from->knows_principal;
     return to;
 }
 
@@ -294,6 +295,7 @@ static bool unpack_attach(const Pact__Attach *from, struct message_attach *to)
     to->past_zxid = from->past_zxid;
     to->past_ns = from->past_ns;
     to->knows_withheld = from->knows_withheld;
+    to->knows_principal = from->knows_principal;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) &&
            unpack_fixed(from->nonce, to->nonce, sizeof to->nonce) &&
            unpack_fixed(from->secret, to->secret, sizeof to->secret);

@@ -58,9 +58,10 @@ struct message_attach {
     uint32_t timeout_ms;
     struct bytes host;
     uint32_t pid;
-    bool knows_withheld; /* it can be told that the content of a file is withheld; else that one is shown empty */
-    bool view;           /* it wants to be told only of what it holds … */
-    bool reads;          /* … and to read, also from a replica without a leader, as none has one */
+    bool knows_withheld;  /* it can be told that the content of a file is withheld; else that one is shown empty */
+    bool knows_principal; /* its view can be told what its own principal may do */
+    bool view;            /* it wants to be told only of what it holds … */
+    bool reads;           /* … and to read, also from a replica without a leader, as none has one */
     /* Not both 0: an observer gets the tree as it was, after no later zxid and no later time (ns since 1970). Who does
      * not know these fields sends the tree of now. */
     uint64_t past_zxid;

@@ -53,6 +53,8 @@ void holder_free(struct holds *holds, struct holder *holder);
  * holds LIMIT_HOLDS, or has asked for so much that is not listed yet. */
 int holder_ask(struct holds *holds, struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number);
 void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);
+/* Tells it the grants of its own principal, if that has any. They hold for as long as its link does. */
+void holder_tell_principal(struct holds *holds, struct holder *holder, const struct state *state, uint64_t principal);
 /* Tells it where the state is, if it does not know. */
 void holder_tell_position(struct holds *holds, struct holder *holder, const struct state *state);
 /* Lists what was asked for, as far as there is room. True: there is more to list. */

@@ -287,6 +287,15 @@ void holder_tell_position(struct holds *holds, struct holder *holder, const stru
     holds_end_steps(holds, state, 0, 0);
 }
 
+void holder_tell_principal(struct holds *holds, struct holder *holder, const struct state *state, uint64_t principal)
+{
+    struct principal_info info;
+    if (!state_principal(state, principal, &info) || !info.grant_count)
+        return;
+    view_write_principal(holder_step(holds, holder), &info);
+    holds_end_steps(holds, state, 0, 0);
+}
+
 /* --- what a mount knows --- */
 
 bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,

@@ -31,6 +31,8 @@ static void begin_holding(struct replica *replica, struct attachment *attachment
     attachment->holder = holder_new(replica->holds, replica->state, session, wake_owed, attachment);
     if (is_limited(replica, attachment))
         holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
+    if (attachment->asked.knows_principal)
+        holder_tell_principal(replica->holds, attachment->holder, replica->state, attachment->principal);
 }
 
 void views_begin(struct replica *replica, struct attachment *attachment)

@@ -12,24 +12,26 @@
 #ifndef PACT_VIEW_H
 #define PACT_VIEW_H
 
+#include "replica/state/principal.h"
 #include "replica/state/state.h"
 
 enum view_record {
-    VIEW_GLOBALS = 1,  /* first: as a snapshot's, without its magic */
-    VIEW_SESSION = 2,  /* whose view it is: as a snapshot's */
-    VIEW_NODE = 3,     /* a znode, or a further name, as it is now: u8 enum view_content, u32 names … */
-    VIEW_LIFT = 4,     /* u64 id: leaves its place, and gets another one in this step */
-    VIEW_GONE = 5,     /* u64 id: the name, with all below it */
-    VIEW_LISTED = 6,   /* u64 id: from now on the directory is not partial */
-    VIEW_LEFT = 7,     /* u64 id, u64 ids …: it is partial again, and of its names only these stay */
-    VIEW_SUMS = 8,     /* u64 id, subtree_bytes, subtree_nodes: of a directory, which nothing else tells */
-    VIEW_LOCK = 9,     /* a lock enters: u64 session, u32 pid, u8 length, host, record_lock */
-    VIEW_UNLOCK = 10,  /* a lock leaves: u64 znode, u64 name, u64 start, u8 space */
-    VIEW_CHANGE = 11,  /* a struct change */
-    VIEW_RESULT = 12,  /* of a request of the view's own session: record_result */
-    VIEW_ANSWER = 13,  /* u64 number: what was asked for under it is here */
-    VIEW_ENDED = 14,   /* u64 session: it is closed */
-    VIEW_POSITION = 15 /* u32 state version, u64 zxid, i64 stamp, u64 session and number of the request: ends a step */
+    VIEW_GLOBALS = 1,   /* first: as a snapshot's, without its magic */
+    VIEW_SESSION = 2,   /* whose view it is: as a snapshot's */
+    VIEW_NODE = 3,      /* a znode, or a further name, as it is now: u8 enum view_content, u32 names … */
+    VIEW_LIFT = 4,      /* u64 id: leaves its place, and gets another one in this step */
+    VIEW_GONE = 5,      /* u64 id: the name, with all below it */
+    VIEW_LISTED = 6,    /* u64 id: from now on the directory is not partial */
+    VIEW_LEFT = 7,      /* u64 id, u64 ids …: it is partial again, and of its names only these stay */
+    VIEW_SUMS = 8,      /* u64 id, subtree_bytes, subtree_nodes: of a directory, which nothing else tells */
+    VIEW_LOCK = 9,      /* a lock enters: u64 session, u32 pid, u8 length, host, record_lock */
+    VIEW_UNLOCK = 10,   /* a lock leaves: u64 znode, u64 name, u64 start, u8 space */
+    VIEW_CHANGE = 11,   /* a struct change */
+    VIEW_RESULT = 12,   /* of a request of the view's own session: record_result */
+    VIEW_ANSWER = 13,   /* u64 number: what was asked for under it is here */
+    VIEW_ENDED = 14,    /* u64 session: it is closed */
+    VIEW_POSITION = 15, /* u32 state version, u64 zxid, i64 stamp, u64 session and number of the request: ends a step */
+    VIEW_PRINCIPAL = 16 /* whose view it is, as a snapshot has it but without keys; only to who says that he knows it */
 };
 
 enum { VIEW_POSITION_BYTES = 36 }; /* its payload */
@@ -93,6 +95,7 @@ bool node_has_names(const struct node *node); /* it is a directory */
 
 void view_write_globals(struct view_bytes *to, const struct state *state);
 void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id);
+void view_write_principal(struct view_bytes *to, const struct principal_info *info);
 /* `content`: VIEW_PATCHED needs `before`, and is VIEW_WHOLE where that is shorter. */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before);

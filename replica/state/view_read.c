@@ -431,6 +431,8 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
         return take_globals(view, &in);
     case VIEW_SESSION:
         return take_own_session(view, payload);
+    case VIEW_PRINCIPAL:
+        return record_read_principal(payload, view);
     case VIEW_NODE:
         return take_node(view, &in);
     case VIEW_LIFT:

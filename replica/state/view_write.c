@@ -67,6 +67,15 @@ void view_write_session(struct view_bytes *to, const struct state *state, uint64
     end_record(to, &out);
 }
 
+void view_write_principal(struct view_bytes *to, const struct principal_info *info)
+{
+    struct principal_info shown = *info;
+    struct writer out = begin_record(to, VIEW_PRINCIPAL, RECORD_HEAD_MAX_BYTES);
+    shown.key_count = 0;
+    out.at += record_principal(&shown, out.at);
+    end_record(to, &out);
+}
+
 /* --- znodes --- */
 
 enum { PATCH_HEAD_BYTES = 12 }; /* u64 offset, u32 length */

@@ -20,6 +20,8 @@ gives() { # ERRNO CALL ARGUMENT...
     pass "$*: $wanted"
 }
 
+refuses_to_open() { [[ $("$PACT_TESTS/op" openw "$1") == EACCES ]]; }
+
 # with KEY ARGUMENT...: pactctl with another key
 with() {
     local key=$1
@@ -55,6 +57,13 @@ gives EACCES rename web/file other/given
 gives EACCES rmdir web/../other
 gives EACCES openw other/file
 gives OK openw web/file
+written_at() { echo mine >web/file && getfattr --only-values -n user.pact.mzxid web/file; }
+before=$(written_at)
+check "a write is one entry of the log, as with any key" test $(($(written_at) - before)) == 1
+ctl grant team /web r
+eventually refuses_to_open web/file || fail "the mount goes by a grant that has ended"
+ctl grant team /web rw
+eventually not refuses_to_open web/file || fail "the mount does not go by its new grant"
 [[ $(cat "$WORK/mnt/other/file") == theirs ]] || fail "it was written"
 check "what is refused is logged" grep -q 'warn team at .*may not make' "$WORK"/replica-1.log
 check "the list says who may what" grep -qE '^team +1 - +rw +/web$' <(ctl principals)

@@ -351,6 +351,8 @@ void sample_request(struct sample *sample, enum op_kind kind, struct request *to
 static void sample_attach(struct sample *sample, struct message_attach *to)
 {
     to->view = coin(sample);
+    to->knows_withheld = coin(sample);
+    to->knows_principal = coin(sample);
     to->reads = coin(sample);
     to->state_version_min = small(sample);
     to->state_version_max = small(sample);

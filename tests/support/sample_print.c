@@ -283,6 +283,8 @@ void sample_print_request(FILE *to, const struct request *from)
 static void print_attach(FILE *to, const struct message_attach *from)
 {
     PRINT(view);
+    PRINT(knows_withheld);
+    PRINT(knows_principal);
     PRINT(reads);
     PRINT(state_version_min);
     PRINT(state_version_max);

@@ -23,6 +23,8 @@
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
+#include "replica/state/acl.h"
+#include "replica/state/principal.h"
 
 static bool is_write(int flags)
 {
@@ -227,13 +229,29 @@ static void finish_sync_open(struct call *call, const struct result *result)
 
 /* --- writing where the replicas judge as well --- */
 
+/* Whether the grants that this mount was told of let it write the file. An older replica tells none. */
+static bool is_granted_writing(const struct mount *mount, fuse_ino_t ino)
+{
+    struct session_info session;
+    struct principal_info principal;
+    const struct state *state = client_lock(mount->client);
+    const struct node *node = state_node(state, znode_of(mount, ino));
+    const bool granted = node && state_session(state, atomic_load(&mount->own_session), &session) &&
+                         state_principal(state, session.principal, &principal) && principal.grant_count &&
+                         principal_may(state, session.principal, node, ACL_WRITE);
+    client_unlock(mount->client);
+    return granted;
+}
+
+/* Whether the replicas have to be asked. Grants change with a new link, so those of a link that is gone do not count.
+ */
 static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
 {
     struct client_info info;
     if (control_is(ino) || unnamed_is(ino) || mount->read_only)
         return false;
     client_info(mount->client, &info);
-    return info.judged;
+    return info.judged && !(info.state == CLIENT_CONNECTED && is_granted_writing(mount, ino));
 }
 
 /* What was removed may still be open elsewhere, and be opened from there. */
