@@ -23,7 +23,7 @@ be_init() {
     local place
     for place in "${here%/tests/mount}" "$PACT_BIN"; do mkdir -p "$place" && mount --bind "/run/host$place" "$place"; done
     echo "boots $(uname -r)"
-    ctest --test-dir "$PACT_BIN" -j2 -R "$PATTERN" -E debian_kernel -LE soak --output-on-failure --no-tests=error </dev/null 2>&1 | cat
+    ctest --test-dir "$PACT_BIN" -j2 -R "$CHOSEN" -E debian_kernel -LE soak --output-on-failure --no-tests=error </dev/null 2>&1 | cat
     echo "ended ${PIPESTATUS[0]}"
     echo o >/proc/sysrq-trigger # power off
     sleep 60
@@ -71,7 +71,7 @@ setpriv --pdeathsig KILL qemu-system-x86_64 -accel kvm -accel tcg,thread=multi -
     -fsdev local,id=files,path=/,security_model=none,readonly=on,multidevs=remap \
     -device virtio-9p-pci,fsdev=files,mount_tag=machine -device virtio-rng-pci \
     -append "console=ttyS0 quiet panic=-1 mitigations=off SCRIPT=$here/debian_kernel.sh PACT_BIN=$PACT_BIN \
-KERNEL=$WORK/kernel PATTERN=$pattern" </dev/null >"$WORK/qemu.log" 2>&1 &
+KERNEL=$WORK/kernel CHOSEN=$pattern" </dev/null >"$WORK/qemu.log" 2>&1 &
 machine=$!
 tail -f --pid=$machine "$WORK/console" | tr -d '\r' | sed -un '/^boots/,$s/^/    /p'
 wait $machine

@@ -11,6 +11,7 @@ git -C "$WORK/checkout" checkout -qB main
 mkdir "$WORK/project"
 {
     printf 'cmake_minimum_required(VERSION 3.25)\nproject(other C)\n'
+    # shellcheck disable=SC2016 # These are the marks of a block of code.
     sed -n '/^```cmake$/,/^```$/{/^```/!p}' "$source/examples/README.md"
 } >"$WORK/project/CMakeLists.txt"
 check "it is fetched" cmake -S "$WORK/project" -B "$WORK/build" -G Ninja -DPACTFS_URL="file://$WORK/checkout"
