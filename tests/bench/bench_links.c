@@ -20,6 +20,7 @@
 enum {
     OPEN_WAIT_MS = 60000,
     SETTLE_US = 500000,
+    SETTLE_TIMES = 30,
     CLIENTS_EACH = 200, /* of one process: nanomsg has 512 sockets at most */
 };
 
@@ -105,6 +106,14 @@ static uint64_t write_for(struct client *client, double seconds)
     return count;
 }
 
+/* The processor time that the replica takes meanwhile. */
+static double idle_for(const char *pid, double seconds)
+{
+    const double from_us = processor_us(pid);
+    usleep((useconds_t)(seconds * 1e6));
+    return processor_us(pid) - from_us;
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 6)
@@ -121,10 +130,10 @@ int main(int argc, char **argv)
     open_mounts(argv[1], view, count);
     struct client *writer = open_client(argv[1], "/held");
     usleep(SETTLE_US);
-    double from_us = processor_us(pid);
-    usleep((useconds_t)(seconds * 1e6));
-    const double idle_us = processor_us(pid) - from_us;
-    from_us = processor_us(pid);
+    double idle_us = idle_for(pid, seconds);
+    for (int i = 0; i < SETTLE_TIMES && idle_us > seconds * 1e6 / 4; i++) /* It still sends them their trees. */
+        idle_us = idle_for(pid, seconds);
+    const double from_us = processor_us(pid);
     const uint64_t writes = write_for(writer, seconds);
     printf("%.1f µs a write, %" PRIu64 " writes, idle %.2f %%\n",
            (processor_us(pid) - from_us - idle_us) / (double)writes, writes, idle_us / seconds / 1e4);
