@@ -1,6 +1,6 @@
 /* request.h - what can be asked of the replicated state machine, as plain structs.
  *
- * A request is what a client asks; an entry is a request as the leader stamped and logged it (design §2: the log
+ * A request is what a client asks; an entry is a request as the leader stamped and logged it (the log
  * holds requests, not effects). proto/codec turns both into bytes and back.
  *
  * Ownership: `struct bytes` and the arrays borrow. A decoded request borrows from its codec arena; a request that a
@@ -29,7 +29,7 @@ struct where {
     struct bytes path;
 };
 
-/* How a created (or renamed-to) znode lives; the tokens of design §3. With `sequential` the last component may be
+/* How a created (or renamed-to) znode lives; what the tokens in names say. With `sequential` the last component may be
  * what no other name may: empty ("q/", or an empty path), "." or "..". */
 struct lifetime {
     bool sequential;      /* insert the parent's next counter value, ten digits, at `sequence_at` of the name; numbers
@@ -87,7 +87,7 @@ struct op_create {
     uint32_t mode; /* permission bits, 07777 */
     uint32_t uid, gid;
     struct lifetime lifetime;
-    bool unborn;        /* files: hidden from other sessions until the first OP_WRITE (design §3) */
+    bool unborn;        /* files: hidden from other sessions until the first OP_WRITE */
     bool open_existing; /* files: a file of that name is no error: the result names it, nothing changes, but that an
                            unborn file goes over to this session. A directory: IS_DIR; a symlink: EXISTS */
     struct bytes data;  /* a file's or directory's data, a symlink's target (1..4095 bytes) */
@@ -325,7 +325,7 @@ struct op_set_members {
 /* flock(2) and fcntl(2) locks do not see each other. */
 enum lock_space { LOCK_FLOCK = 1, LOCK_POSIX = 2 };
 
-/* Locks a file or directory, or a range of it, for (session, space, owner); first come, first served (design §4). The
+/* Locks a file or directory, or a range of it, for (session, space, owner); first come, first served. The
  * result's code: OK, it is held; LOCK_WAITS, it waits in the queue (`wait`), and a CHANGE_LOCK tells of the grant;
  * LOCKED, somebody else has it or was first; DEADLOCK (POSIX only); NO_LOCKS, too many; NO_NODE. A lock is named by the
  * zxid of the entry that asked for it (result.zxid). A znode that was deleted is locked like any other (state version

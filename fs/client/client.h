@@ -1,5 +1,5 @@
 /* client.h - the learner: a session with the replicas, a copy of the tree fed by one replica's stream of committed
- * entries, and numbered requests whose results are learnt by applying them (design §1, §2 "Exactly once", §4).
+ * entries, and numbered requests whose results are learnt by applying them.
  *
  * One thread of its own (the client thread) does all receiving and applying. The other functions may be called from
  * any thread, callbacks included. The protocol half is pure and stands in learner.h. */

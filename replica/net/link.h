@@ -1,5 +1,5 @@
 /* link.h - a link between a client and a replica: ordered, gapless, sealed messages over a carrier that loses,
- * duplicates and reorders (design §6 "Links over nanomsg" and "Sealing").
+ * duplicates and reorders.
  *
  * Pure of sockets and clocks: frames and the time come in by calls, frames go out by a callback; so a test can put
  * anything between two ends. One thread per link (the caller locks).
@@ -26,7 +26,7 @@ enum { LINK_KEY_BYTES = 32 };
 enum { KEY_OF_MOUNT = 0, KEY_OF_REPLICA = 1 };
 
 /* What one end must hold. `present` false: no key; both ends must then have none. The mount's key file has `psk` and
- * the replicas' static public key; the replicas' file has the seed of everything (design §6). A principal's file has a
+ * the replicas' static public key; the replicas' file has the seed of everything. A principal's file has a
  * secret key of its own, of which the replicas know the public half: its psk is what the two static keys make. */
 struct link_keys {
     bool present;

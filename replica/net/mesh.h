@@ -1,4 +1,4 @@
-/* mesh.h - links between the replicas of an ensemble, over one-way nanomsg mailboxes (design §6 "Links over nanomsg").
+/* mesh.h - links between the replicas of an ensemble, over one-way nanomsg mailboxes.
  *
  * Each replica listens as one PULL (sp.h) and connects one of nanomsg's PUSH sockets to each peer; a frame carries its
  * sender's id in front. On each pair runs one link of link.h; the replica with the lower id opens it. Peers prove that

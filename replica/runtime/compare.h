@@ -1,4 +1,4 @@
-/* compare.h - whether the members' states are the same at the same zxid (design §2): memory that went bad, or an apply
+/* compare.h - whether the members' states are the same at the same zxid: memory that went bad, or an apply
  * that did not do the same everywhere, must not be served.
  *
  * Every follower tells the leader its zxid and digest now and then; the leader looks up what its own digest was there.

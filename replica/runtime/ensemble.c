@@ -64,7 +64,7 @@ static uint32_t known_to_all(const struct replica *replica)
     return version;
 }
 
-/* The semantics of a newer version begin when everybody knows them (design §2), in one entry. In a new ensemble it
+/* The semantics of a newer version begin when everybody knows them, in one entry. In a new ensemble it
  * comes before the first session, so that nobody meets the old semantics. Where there are sessions, a mount that is
  * older may be on its way from one replica to another: it has time to come. */
 static void raise_version(struct replica *replica)
@@ -98,7 +98,7 @@ void ensemble_caught_up(struct replica *replica)
         peers_ask_again(replica);
 }
 
-/* Everything in the log is committed; the sessions have their full timeouts from here (design §4). Mostly all of it is
+/* Everything in the log is committed; the sessions have their full timeouts from here. Mostly all of it is
  * applied, too, or nearly; else that goes on in the next turns, and requests have to wait for it. */
 static void begin_to_lead(struct replica *replica)
 {

@@ -1,5 +1,5 @@
 /* leader_query.h - what only the leader can answer, after a quorum has confirmed that it still leads: heartbeats of
- * sessions (design §4), the commit point for `sync` and for mounts that attach (design §6 "Consistency").
+ * sessions, the commit point for `sync` and for mounts that attach.
  *
  * Queries that came in one turn are asked together: by a barrier of Zab if this replica leads, else by one message
  * to the leader. A change of leader asks all anew; those of followers are then asked again by them. */

@@ -177,7 +177,7 @@ static size_t voters_of(const struct replica *replica, struct zab_peer_status me
     return count;
 }
 
-/* Enough members are here, but not enough votes: who lost its data has none (design §6). */
+/* Enough members are here, but not enough votes: who lost its data has none. */
 static void explain(const struct replica *replica, char *to, size_t to_len)
 {
     struct zab_peer_status members[MEMBERS_MAX];

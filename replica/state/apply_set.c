@@ -26,7 +26,7 @@ static int find_directory(struct apply *apply, struct where at, struct node **no
 
 /* --- data --- */
 
-/* The first write ends a file's being unborn (design §3): its name appears. */
+/* The first write ends a file's being unborn: its name appears. */
 static void give_birth(struct apply *apply, struct node *node)
 {
     if (node->more == NULL || node->more->attr.unborn_of == 0)

@@ -1,4 +1,4 @@
-/* state.h - the replicated state machine: the tree, sessions and their results (design §2).
+/* state.h - the replicated state machine: the tree, sessions and their results.
  *
  * Pure and deterministic: no clock, file, socket, thread or random. The same entries in the same order give the same
  * state, results and changes on every replica and every mount. Memory exhaustion ends the process (asserted): the

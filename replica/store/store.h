@@ -1,4 +1,4 @@
-/* store.h - durable things of a replica: the log of entries, snapshots, epochs (design §6 "Disk").
+/* store.h - durable things of a replica: the log of entries, snapshots, epochs.
  *
  * One thread, but for snapshot_writer functions, which may run in another one (one writer at a time).
  * Errors: ERR_OK or a code of errors.h; store_error then has one line that names file, offset and cause

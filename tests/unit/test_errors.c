@@ -37,7 +37,7 @@ static void names_differ(void **state)
             assert_string_not_equal(error_name(i), error_name(j));
 }
 
-/* What a program sees is part of the interface (design §3). */
+/* What a program sees is part of the interface. */
 static void errno_is_what_a_program_expects(void **state)
 {
     (void)state;

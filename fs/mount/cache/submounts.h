@@ -1,5 +1,5 @@
 /* submounts.h - other file systems mounted inside the mount. The kernel detaches them when a name above them is
- * found to mean something else, so a ghost must not say so (design §5: never touched). */
+ * found to mean something else, so a ghost must not say so (never touched). */
 #ifndef PACT_SUBMOUNTS_H
 #define PACT_SUBMOUNTS_H
 

@@ -1,4 +1,4 @@
-/* control.h - the hidden .pact directory of every directory (design §3 "`.pact`"): texts about the directory, its
+/* control.h - the hidden .pact directory of every directory: texts about the directory, its
  * policy, quota and own data. Their inode numbers: control_ino.h. */
 #ifndef PACT_CONTROL_H
 #define PACT_CONTROL_H

@@ -1,4 +1,4 @@
-/* ghost.h - inotify events for what other hosts did (design §5).
+/* ghost.h - inotify events for what other hosts did.
  *
  * The client thread announces what an entry changed; ghost threads then perform the same operations on this very
  * mount, by directory handle; the kernel asks the daemon, the daemon recognises the ghost by its thread id, changes

@@ -1,5 +1,5 @@
 /* ghost_diff.h - the difference between the announced tree and the current one, kept when too much is pending for
- * every step to be announced (design §5). Pure.
+ * every step to be announced. Pure.
  *
  * One record for each znode that is now elsewhere, gone, new or changed; a name that came and went in between leaves
  * none. So it is no larger than the two trees together. ghost_diff_next gives changes in an order that can be carried

@@ -1,4 +1,4 @@
-/* ghost_queue.h - what is still to be announced, in order (design §5). Pure: no thread, no kernel, no tree; the caller
+/* ghost_queue.h - what is still to be announced, in order. Pure: no thread, no kernel, no tree; the caller
  * locks.
  *
  * Each directory is a lane. The jobs of a lane are handed out one at a time, in the order of commits; lanes do not
@@ -13,7 +13,7 @@
  *
  * Content that this mount itself committed rests for GHOST_REST_MS first, unless something else waits behind it in its
  * lane: one announcement does for a file that is written again and again, and none is made of one that is gone again.
- * Who waits for the end of a write has the kernel's CLOSE_WRITE (design §5: only MODIFY comes before the commit).
+ * Who waits for the end of a write has the kernel's CLOSE_WRITE (only MODIFY comes before the commit).
  *
  * What is done through this mount the kernel tells its watchers at once, before what waits for the same names. So that
  * they are told the right thing last, it is announced once more after that; and of a node that is made and was not told

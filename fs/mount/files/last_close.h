@@ -1,5 +1,5 @@
 /* last_close.h - what /proc tells of the process behind a request: its thread group, and whether a FLUSH is the last
- * close of a writer (design §3 "When to commit").
+ * close of a writer.
  *
  * FLUSH comes for each close of each duplicate of a descriptor, and its pid is a thread's. So the opener's descriptor
  * table is asked whether it still has the file open for writing. */

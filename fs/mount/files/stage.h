@@ -1,4 +1,4 @@
-/* stage.h - what has been written through one open and not yet committed (design §3 "Staged writes").
+/* stage.h - what has been written through one open and not yet committed.
  *
  * Pure. A stage is the file as its writer sees it (`view`: what was there at the first write, with the writer's own
  * changes) and a note of which parts are the writer's. A commit carries only those, and apply puts them on what is

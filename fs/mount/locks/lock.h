@@ -1,5 +1,4 @@
-/* lock.h - advisory locks through the mount: flock, fcntl and open file description locks are the cluster's (design
- * §4).
+/* lock.h - advisory locks through the mount: flock, fcntl and open file description locks are the cluster's.
  *
  * Locks are replicated state (replica/state, OP_LOCK): whoever asks submits an entry, a waiter is granted within the
  * entry that releases, and this mount learns it by applying that. Here is what ties them to the kernel: who waits for a

@@ -1,4 +1,4 @@
-/* commit.h - from staged writes to transactions (design §3 "Staged writes").
+/* commit.h - from staged writes to transactions.
  *
  * A writer's handle, from open to release:
  *

@@ -1,5 +1,5 @@
 /* token.h - tokens in names and in a directory's policy for its children: {seq} {ephemeral} {owner=PID} {ttl=30s}
- * {container} (design §3).
+ * {container}.
  *
  * Pure. A token is '{', a token's word, and '}' or '='; any other brace is a part of the name as it stands. Tokens
  * combine and are taken out of the name; {seq} marks where the ten digits go. */

@@ -1,4 +1,4 @@
-/* model.h - what a file on pactfs holds and what each of its handles reads, in memory: staged writes (design §3) as
+/* model.h - what a file on pactfs holds and what each of its handles reads, in memory: staged writes as
  * rules of a page. Of one process and of up to two mounts, each of which shows every commit when the next call begins.
  *
  * 1. What is written or cut is staged, for all handles of a mount together: the process sees one file through them,
