@@ -30,6 +30,7 @@ static void on_member_up(void *arg)
     const struct mesh_events *events = &member->mesh->events;
     member->up = true;
     member->unanswered = 0;
+    member->idle_ms = 0; /* The link may be down again before connect_anew has seen it up. */
     member->doubted = false;
     member->connections = socket_connections(member->socket); /* what changed earlier is no concern of this link */
     events->up(events->arg, member->id);
