@@ -18,9 +18,13 @@ void session_table_load(struct session_table *table, const struct state *state)
 
 void session_table_free(struct session_table *table)
 {
-    struct live_session *session, *next;
-    HASH_ITER(hh, table->sessions, session, next)
-    session_table_remove(table, session);
+    struct live_session *session = table->sessions;
+    HASH_CLEAR(hh, table->sessions);
+    while (session) {
+        struct live_session *next = session->hh.next;
+        free(session);
+        session = next;
+    }
 }
 
 struct live_session *session_table_find(struct session_table *table, uint64_t id)

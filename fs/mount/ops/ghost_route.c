@@ -14,7 +14,7 @@ static const struct fuse_lowlevel_ops *real;
     {                                                                                                                  \
         struct mount *mount = mount_of(req);                                                                           \
         if (mount_ghost(mount, req))                                                                                   \
-            answer;                                                                                                    \
+            (answer);                                                                                                  \
         else                                                                                                           \
             real->op arguments;                                                                                        \
     }
