@@ -26,6 +26,7 @@ static const char *no_quorum(const struct replica *replica)
 /* --- attaching --- */
 
 static const char another_history[] = "the mount has seen another history of this cluster";
+static const char later_history[] = "the mount has seen a later history than this replica has";
 
 /* It applies the entries itself, so it has to know what they mean; a view is told what came of them. */
 static bool applies_only(const struct attachment *attachment, uint32_t version)
@@ -148,6 +149,11 @@ static bool saw_another(struct replica *replica, const struct message_attach *at
     return stamp_ns != 0 && stamp_ns != attach->stamp_ns;
 }
 
+static bool has_seen_later(const struct replica *replica, const struct message_attach *attach)
+{
+    return attach->applied > pipeline_applied(replica) || attach->seen > pipeline_applied(replica);
+}
+
 /* Whether this client can follow this history at all. */
 static bool check_attach(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
 {
@@ -162,9 +168,8 @@ static bool check_attach(struct replica *replica, struct attachment *attachment,
         attachment_refuse(replica, attachment, ERR_OTHER_CLUSTER, "the mount belongs to another cluster");
         return false;
     }
-    if (attach->applied > pipeline_applied(replica) || attach->seen > pipeline_applied(replica)) {
-        attachment_refuse(replica, attachment, ERR_OTHER_CLUSTER,
-                          "the mount has seen a later history than this replica has");
+    if (has_seen_later(replica, attach)) {
+        attachment_refuse(replica, attachment, ERR_OTHER_CLUSTER, later_history);
         return false;
     }
     if (!stream_knows(replica, attach->applied) || !stream_knows(replica, attach->seen) ||
@@ -229,6 +234,8 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
         if (!attach->view || !attach->reads || !views_can_read(replica) ||
             !may_read_alone(replica, attachment, session))
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
+        else if (has_seen_later(replica, attach)) /* Without a leader that only shows that this replica is behind. */
+            attachment_refuse(replica, attachment, ERR_NO_QUORUM, later_history);
         else if (check_attach(replica, attachment, attach))
             views_begin_reading(replica, attachment, attach, session);
         return;
