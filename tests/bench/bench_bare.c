@@ -222,7 +222,7 @@ static void send_batch(struct client *client, struct window *window, int first, 
 static int populate(const char *servers, int count)
 {
     static struct window window;
-    struct client *client = open_client(servers, NULL);
+    struct client *client = open_client(servers, &(struct client_events){0}); /* Its whole tree is what is weighed. */
     sem_init(&window.room, 0, 16);
     size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
     if (make(client, "many", KIND_DIRECTORY) != ERR_OK)

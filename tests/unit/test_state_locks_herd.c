@@ -11,7 +11,7 @@
 
 #include "replica/state/state.h"
 
-enum { SESSIONS = 4, READERS = 300 /* before the writer, and as many after it */, TIMES = 20 };
+enum { SESSIONS = 4, READERS = 400 /* before the writer, and as many after it */, TIMES = 20 };
 enum { FILE_ID = 2, OTHER_ID = 3 };
 
 struct herd {
