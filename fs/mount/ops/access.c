@@ -6,7 +6,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/processes/process.h"
 
-/* Not fuse_req_getgroups, which in libfuse 3.14 searches memory that it has not written. */
+/* Avoids fuse_req_getgroups, which in libfuse 3.14 searches uninitialized memory. */
 static bool in_group(fuse_req_t req, gid_t gid)
 {
     const struct fuse_ctx *ctx = fuse_req_ctx(req);
@@ -26,7 +26,8 @@ int access_allowed(fuse_req_t req, const struct node_stat *stat, int mask)
     return ((unsigned)mask & ~bits & 7) ? ERR_ACCESS : ERR_OK;
 }
 
-/* It judges by what it was told; who calls may have seen here since that this is no longer so. */
+/* The kernel checks against the attributes it was last told. The caller may since have seen on this mount that they
+ * have changed. */
 static bool kernel_has_judged(fuse_req_t req, const struct node_stat *stat)
 {
     const struct mount *mount = mount_of(req);

@@ -7,18 +7,19 @@
 
 #include "fs/mount/view/mount.h"
 
-/* Whether the caller may access a znode so (R_OK, W_OK, X_OK). ERR_OK or ERR_ACCESS. */
+/* Returns ERR_OK if the caller may access the znode as `mask` asks (R_OK, W_OK, X_OK), else ERR_ACCESS. */
 int access_allowed(fuse_req_t req, const struct node_stat *stat, int mask);
-/* Whether the caller may take a name out of a directory: ERR_OK, ERR_ACCESS, or by its sticky bit ERR_NOT_PERMITTED. */
+/* Checks that the caller may remove a name from a directory. Returns ERR_OK, ERR_ACCESS, or ERR_NOT_PERMITTED if the
+ * sticky bit forbids it. */
 int access_allowed_remove(fuse_req_t req, const struct node_stat *parent, const struct node_stat *child);
 
-/* As access_allowed, but always ERR_OK where the kernel has checked (mount.kernel_permissions), by the mode and owner
- * that the znode has now. */
+/* Works like access_allowed, but returns ERR_OK if the kernel has already checked (mount.kernel_permissions) against
+ * the znode's current mode and owner. */
 int access_check(fuse_req_t req, const struct node_stat *stat, int mask);
-/* Whether the caller may change mode, owner or times: it is the owner or root. ERR_OK or ERR_NOT_PERMITTED. */
+/* Returns ERR_OK if the caller may change mode, owner or times (it is the owner or root), else ERR_NOT_PERMITTED. */
 int access_check_owner(fuse_req_t req, const struct node_stat *stat);
 
-/* The mask an open asks for. */
+/* Returns the access mask that these open(2) flags require. */
 int access_of_flags(int flags);
 
 #endif

@@ -11,7 +11,7 @@ static const struct {
     char letter;
 } letters[] = {{ACL_CREATE, 'c'}, {ACL_DELETE, 'd'}, {ACL_READ, 'r'}, {ACL_WRITE, 'w'}, {ACL_ADMIN, 'a'}};
 
-/* Up to the second ':', which ends the user's name. */
+/* Returns the length of a digest id through the second ':', which ends the user name. Other ids count in full. */
 static int len_of_user(struct bytes id)
 {
     static const char digest[] = "digest:";

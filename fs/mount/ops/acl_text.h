@@ -6,8 +6,9 @@
 
 #include "proto/request.h"
 
-/* "world:anyone:r,digest:bob:x:cdrwa" with a NUL, in memory that the caller frees. `is_masked`: a digest's hash, with
- * which one could try passwords, is an x, as ZooKeeper has it for who may not change the list. */
+/* Returns a string such as "world:anyone:r,digest:bob:x:cdrwa", which the caller frees. With `is_masked`, an x replaces
+ * a digest's hash, which would allow guessing passwords. ZooKeeper does the same for clients that may not change the
+ * list. */
 char *acl_text(struct bytes acl, bool is_masked);
 
 #endif

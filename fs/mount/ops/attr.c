@@ -17,7 +17,7 @@ void attr_set_size(struct stat *attr, struct data *view)
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr)
 {
     struct looked looked;
-    /* A ghost is nobody's descendant: to find that out from /proc would cost more than the rest of its request. */
+    /* A ghost descends from no writer, and learning that from /proc would cost more than the rest of its request. */
     if (!files_look(mount, ino, mount_ghost(mount, req) ? -1 : fuse_req_ctx(req)->pid, &looked))
         return false;
     attr_set_size(attr, looked.view);

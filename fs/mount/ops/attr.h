@@ -1,4 +1,4 @@
-/* attr.h - attributes as the caller sees them: who writes a file sees what it has staged. */
+/* attr.h - attributes as the caller sees them: a process that writes a file sees what it has staged. */
 #ifndef PACT_ATTR_H
 #define PACT_ATTR_H
 
@@ -6,13 +6,14 @@
 
 #include "fs/mount/view/mount.h"
 
-/* An inode's attributes for the caller: the staged size for the writer, the remains of what was removed. The kernel
- * may keep them for *keep_s, if told before the tree changes (cache.h); NULL: it is not to keep them. */
+/* Gets an inode's attributes for the caller: a writer sees the staged size, and a removed file keeps its last
+ * attributes. The kernel may cache them for *keep_s seconds if it gets the reply before the tree changes (cache.h).
+ * Pass NULL for keep_s if it must not cache them. */
 int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr, double *keep_s);
 
-/* Size and mode as the caller sees them; whether that is not as all do. */
+/* Sets size and mode as the caller sees them. Returns true if the caller's view is not the common one. */
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr);
-/* The size by a view, whose count is taken over. */
+/* Sets the size from `view` and takes over the reference to it. */
 void attr_set_size(struct stat *attr, struct data *view);
 
 #endif

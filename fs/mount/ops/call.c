@@ -64,7 +64,7 @@ static void on_interrupt(fuse_req_t req, void *arg)
 static void done(void *arg, const struct result *result)
 {
     struct call *call = arg;
-    if (call->answered) { /* after "outcome unknown": a node made after all goes with its process, too */
+    if (call->answered) { /* after "outcome unknown": a node created after all must still end with its process */
         owner_settle(call->mount, &call->owning, result);
         unref(call);
         return;
@@ -85,7 +85,8 @@ static void done(void *arg, const struct result *result)
     unref(call);
 }
 
-/* Whether a request may go, and under which session. What gives up locks may always. */
+/* Checks that a request may be sent, and sets the session to send it under. Unlocks pass even if the caller is
+ * fenced. */
 static int look_at_session(const struct call *call, const struct request *request, uint64_t *session)
 {
     *session = atomic_load(&call->mount->own_session);
@@ -94,7 +95,8 @@ static int look_at_session(const struct call *call, const struct request *reques
     return request->kind == OP_UNLOCK || !call->req ? ERR_OK : fence_check(call->req);
 }
 
-/* The kernel sent the call again, and the worker before had made a request for it: that is not done twice. */
+/* Returns true, and finishes the call, if the kernel resent it and the previous worker had already submitted it. The
+ * request must not run twice. */
 static bool is_resumed(struct call *call)
 {
     struct result result;
@@ -123,7 +125,7 @@ void call_submit(struct call *call, const struct request *request)
     if (call->interruptible)
         fuse_req_interrupt_func(call->req, on_interrupt, call);
     uint64_t ticket = client_submit_on(call->mount->client, request, &terms, done, call);
-    /* An interrupt that came before the ticket was known is made up for here. */
+    /* Handles an interrupt that arrived before the ticket was known. */
     atomic_store(&call->ticket, ticket);
     if (atomic_load(&call->interrupted))
         client_withdraw(call->mount->client, ticket);

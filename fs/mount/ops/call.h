@@ -16,24 +16,24 @@ struct call {
     uint64_t unique; /* the kernel's number; 0: made outside of a handler */
     /* Replies. In the client thread, or in the handler's if the request is refused at once. Must not wait. */
     void (*finish)(struct call *call, const struct result *result);
-    void (*again)(struct call *call); /* hold.h: what goes on */
+    void (*again)(struct call *call); /* continues the call after a hold (hold.h) */
     bool interruptible;               /* a signal withdraws the request as long as it is unsent */
 
     /* What finish may need; freed with the call: name, copy, stage. */
     struct handle *handle;
-    struct handle *closed; /* a FLUSH: the handle that it is for, counted; another may have what is to be committed */
+    struct handle *closed; /* of a FLUSH: its handle, counted; another handle may hold the data to commit */
     struct fuse_file_info fi;
     struct node_stat stat; /* of the znode concerned, as far as it is known beforehand */
     uint64_t parent;
     char *name;
     int finish_value;
     bool retried;             /* the kernel has made this call before, and was told to look its names up anew */
-    uint64_t key;             /* by which it is known when it comes again */
-    struct owning owning;     /* of a create: the process that the new znode hangs on */
+    uint64_t key;             /* identifies the call when the kernel retries it */
+    struct owning owning;     /* of a create: the process that owns the new znode */
     bool was_unborn, appends; /* of a commit */
-    struct stage *stage; /* of a periodic commit: what it carries, to be staged again if it is not known to be done */
-    struct data *linked; /* what an open file had when it was asked to get a name: owned */
-    struct bytes append; /* if `appends`: borrowed from the kernel's request, or `copy` */
+    struct stage *stage;      /* of a periodic commit: its data, staged again unless the commit is known to be done */
+    struct data *linked;      /* owned: an unnamed file's data when the link was requested */
+    struct bytes append;      /* if `appends`: borrowed from the kernel's request, or `copy` */
     void *copy;
     struct call *next;       /* the next that waits */
     struct turn turn;        /* of a RELEASE */
@@ -48,20 +48,21 @@ struct call {
     _Atomic uint64_t ticket;
 };
 
-/* Never NULL. Interruptible. */
+/* Returns a new, interruptible call; never NULL. */
 struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const struct result *result));
-/* The same for what the mount does by itself. */
+/* Returns a new call that the mount makes on its own, without a kernel request. */
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
 void call_set_name(struct call *call, const char *name);
 void call_free(struct call *call); /* one that was not submitted */
 
-/* Each takes the call over; it may be gone on return, and req with it. A fenced caller's request is refused
- * (SESSION_EXPIRED), and one that was looked at before the session was lost never goes under the next. */
+/* Each of these takes over the call, which may be freed on return, together with req. A fenced caller's request is
+ * refused (SESSION_EXPIRED). A request that was checked before the session was lost is never sent under the next
+ * session. */
 void call_submit(struct call *call, const struct request *request);
-void call_hold(struct call *call, enum hold_kind kind, uint64_t id); /* finish comes once that is here: client_hold */
+void call_hold(struct call *call, enum hold_kind kind, uint64_t id); /* finish runs once client_hold is done */
 void call_sync(struct call *call); /* finish comes when this mount shows all that was committed before */
 
-/* A finish that replies with the code and nothing else. */
+/* Serves as a `finish` that replies with the result code only. */
 void call_reply_code(struct call *call, const struct result *result);
 
 #endif

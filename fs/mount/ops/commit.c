@@ -25,7 +25,7 @@ static void commit_owed(struct handle *handle, struct call *call);
 
 /* --- the end of a commit: in the client thread --- */
 
-/* Nothing is lost any more if this process is killed. */
+/* Records that nothing would be lost if this process were killed now. */
 static void settle_left(struct handle *handle)
 {
     handle_mark(handle, HANDOVER_STAGED, false);
@@ -34,8 +34,8 @@ static void settle_left(struct handle *handle)
     files_settle_lent(handle->mount->files, handle);
 }
 
-/* What this very call had under way when the worker before was killed: not all that it staged is lost. True: it was
- * committed. */
+/* If the previous worker was killed during this same call, its commit may have succeeded, and then the staged data is
+ * not lost. Returns true in that case. */
 bool commit_resumed(struct handle *handle)
 {
     struct result result;
@@ -61,15 +61,15 @@ static void begin_waiting(struct handle *handle, struct call *calls)
     }
 }
 
-/* Whether a commit is to be made again: nobody was told of a periodic one, and it has no appends, so that it does no
- * harm if it was done after all. A log that stays open outlives an outage so. */
+/* Returns whether a failed commit should be retried. Nobody was told of a periodic commit, and it has no appends, so
+ * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. */
 static bool is_put_off(const struct call *call, int code)
 {
     return call->stage && (code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN);
 }
 
-/* Under the handle's lock. A commit that failed breaks the handle: were a later fsync to succeed, its caller would take
- * for written what was dropped here. */
+/* Runs under the handle's lock. A failed commit breaks the handle: if a later fsync succeeded, its caller would believe
+ * that the data dropped here was written. */
 static int settle_commit(struct call *call, int code)
 {
     struct handle *handle = call->handle;
@@ -134,14 +134,14 @@ static void finish_unlock(struct call *call, const struct result *result)
 
 /* --- the start --- */
 
-/* The file as its writer sees it after an append (a count for the caller), where `base` is what it was. */
+/* Returns a new reference to the file as its writer sees it after an append. `base` is the content before. */
 static struct data *appended(const struct handle *handle, struct data *base, const struct edit *append)
 {
     struct data *data = handle->stage.open ? handle->stage.view : base, *longer;
     return append && data_edit(data, append, 1, &longer) == ERR_OK ? longer : data_ref(data);
 }
 
-/* A removed file: what is staged is its content from now on. */
+/* Commits to a removed file: the staged data becomes its content. */
 static void commit_removed(struct handle *handle, struct data *last, const struct edit *append)
 {
     struct mount *mount = handle->mount;
@@ -157,7 +157,7 @@ static void commit_removed(struct handle *handle, struct data *last, const struc
     handle_settle(handle);
 }
 
-/* Why a commit can't even be tried. */
+/* Returns the error that rules out even trying a commit, or ERR_OK. */
 static int refusal(const struct handle *handle)
 {
     if (handle->error)
@@ -167,8 +167,8 @@ static int refusal(const struct handle *handle)
     return fenced || lost ? ERR_SESSION_EXPIRED : ERR_OK;
 }
 
-/* What goes with the data: the times that were given while it was staged, bits that a write takes away. `changes`: the
- * data is not just what it was made with. */
+/* Fills in the attribute changes that go with the data: times set while it was staged, and the set-ID bits that a write
+ * clears. `changes` says that the data differs from what the file was created with. */
 static void attributes(const struct handle *handle, bool changes, struct op_set_attr *set)
 {
     struct node_stat stat;
@@ -184,7 +184,8 @@ static void attributes(const struct handle *handle, bool changes, struct op_set_
         set->mask |= ATTR_MODE;
 }
 
-/* As handle_take; an append is shown, too, and kept if the file is removed just before. */
+/* Works like handle_take, but also makes an append visible, and keeps it if the file is removed just before the
+ * commit. */
 static void take_staged(struct handle *handle, const struct edit *append, struct stage *stage)
 {
     struct data *base = append ? handle_base(handle) : NULL, *shown = appended(handle, base, append);
@@ -211,7 +212,7 @@ struct commit {
     int code;
 };
 
-/* The three below under the handle's lock. */
+/* The next three functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
     struct edit *edits = malloc(LIMIT_EDITS * sizeof *edits);
@@ -219,8 +220,8 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     size_t count = 0;
     assert(edits);
     bool made_empty = handle->unborn && !handle->written; /* with O_TRUNC or without: it is empty already */
-    /* Who made the file to write it began with nothing: what another process or host has put there since it does not
-     * write on. Who also reads it shares it with them (a database). */
+    /* A write-only creator started from an empty file, so it replaces what another process or host has written since. A
+     * creator that also reads, such as a database, shares the file with them. */
     bool anew = handle->unborn && handle->write_only && handle->written && !files_joined(handle->mount->files, handle);
     if (files_take_emptied(handle->mount->files, handle->ino, handle) || anew)
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE};
@@ -273,7 +274,7 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
         prepare_control(handle, commit);
 }
 
-/* The call goes on when what is in flight is committed. Under the handle's lock. */
+/* Queues the call until the commit in flight ends. The caller holds the handle's lock. */
 static void wait_for_commit(struct handle *handle, struct call *call)
 {
     if (call->appends && !call->copy) {
@@ -285,11 +286,9 @@ static void wait_for_commit(struct handle *handle, struct call *call)
     LL_APPEND(handle->waiting, call);
 }
 
-/* Commits what a handle owes, which is locked and counted: both are taken over. call->append and finish_value are set.
- *
- * One commit of a handle at a time: what was written later must not be overtaken by what was written before, also if
- * that has to be sent again. And a call that has nothing to commit itself ends when what is in flight is committed: the
- * caller may have written that. */
+/* Commits what a handle owes, and takes over its lock and count. The caller has set call->append and finish_value. A
+ * handle has one commit in flight at a time, so that an earlier write never lands after a later one, even if it has to
+ * be resent. A call with nothing to commit also waits for the commit in flight, which may carry its caller's writes. */
 static void commit_owed(struct handle *handle, struct call *call)
 {
     struct commit commit = {0};
@@ -348,7 +347,7 @@ void commit_then_unlock(struct handle *handle, fuse_req_t req, const struct op_u
     commit_begin(handle, call);
 }
 
-/* The kernel takes ESTALE for names that it does not know right, and sends the call again. */
+/* On ESTALE the kernel assumes that its cached names are stale, and sends the call again. */
 static void finish_publish(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
@@ -446,7 +445,7 @@ static void finish_due(struct call *call, const struct result *result)
     handle_unref(call->handle);
 }
 
-/* What was only cut to nothing waits for what takes its place; the text of a control file for its end. */
+/* A file that was only truncated to zero waits for its new content. A control file waits until its text is complete. */
 static bool is_due(const struct handle *handle)
 {
     bool data = handle->control == CONTROL_NONE || handle->control == CONTROL_DATA;
@@ -458,7 +457,7 @@ void commit_due(struct handle *handle)
 {
     bool reachable = mount_writable(handle->mount) == ERR_OK;
     handle_relock(handle);
-    if (reachable && handle->ended && handle->unborn) { /* the count that it was left with is given up */
+    if (reachable && handle->ended && handle->unborn) { /* drops the count that was kept for this retry */
         handle_unref(handle);
         release_again(handle);
         return;

@@ -17,34 +17,34 @@
 
 #include "fs/mount/files/handle.h"
 
-/* One write(2) on an O_APPEND handle: one transaction, with what was staged before it. Takes over the handle's lock
- * and count; replies when it is committed. */
+/* Commits one write(2) on an O_APPEND handle, with what was staged before it, as one transaction, and then replies.
+ * Takes over the handle's lock and count. */
 void commit_append(struct handle *handle, fuse_req_t req, const void *at, size_t len);
 
-/* One write(2) on an O_SYNC or O_DSYNC handle: committed, with what was staged before it, when it is replied to. Takes
- * over the handle's lock and count. */
+/* Commits one write(2) on an O_SYNC or O_DSYNC handle, with what was staged before it, and then replies. Takes over the
+ * handle's lock and count. */
 void commit_synced(struct handle *handle, fuse_req_t req, const void *at, size_t len, uint64_t offset);
 
-/* What is written so far of an unborn file, and its birth. Replies ESTALE when it is done: the call is to be sent
+/* Publishes an unborn file with what has been written so far. Then replies ESTALE, so that the kernel sends the call
  * again. Takes over the handle's lock and count. */
 void commit_publish(struct handle *handle, fuse_req_t req);
 
-/* All that is staged of an open file without a name becomes what it is now. */
+/* Makes everything staged for an open, unnamed file its current content. */
 void commit_unnamed(struct mount *mount, fuse_ino_t ino);
 
-/* An unlock, replied to when it is done, after a commit of what was written: in this order others see it. Takes over
- * the handle's lock and count. */
+/* Commits what was written, then unlocks, then replies, so that others see the data before the unlock. Takes over the
+ * handle's lock and count. */
 void commit_then_unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op);
 
 /* --- for release.c --- */
 
-/* Commits what a handle owes, if anything, and has `call` finish, which begins with commit_end. Takes over the handle's
- * lock and count, and the call. */
+/* Commits what a handle owes, if anything, then runs the call's `finish`, which must begin with commit_end. Takes over
+ * the handle's lock and count, and the call. */
 void commit_begin(struct handle *handle, struct call *call);
 /* Brings the handle up to date; returns the result's code, or ERR_OK where nothing is lost. */
 int commit_end(struct call *call, const struct result *result);
-/* What the call under way had in flight when the worker before was killed: not all that the handle had staged is lost.
- * True: it was committed. Under the handle's lock. */
+/* Recovers the commit that the current call had in flight when the previous worker was killed, so the staged data may
+ * not be lost. Returns true if it was committed. The caller holds the handle's lock. */
 bool commit_resumed(struct handle *handle);
 
 /* --- for writeback.h --- */

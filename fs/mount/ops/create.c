@@ -20,7 +20,8 @@
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
 
-/* The parent's part: permissions, the group and set-group-ID bit handed down, the children's policy. */
+/* Checks the parent's permissions, and applies what it hands down: group, set-group-ID bit and its policy for
+ * children. */
 static int inherit(fuse_req_t req, uint64_t parent_id, struct making *making, struct op_create *create)
 {
     struct mount *mount = mount_of(req);
@@ -84,14 +85,14 @@ int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct m
     return code != ERR_OK ? code : owner_find(req, &making->name.tokens, &making->owning);
 }
 
-/* What the reply says of a new znode: the tree knows, unless it is gone again already. */
+/* Gets the new znode's attributes for the reply from the tree, unless the znode is already gone again. */
 static void look_at_made(struct call *call, const struct result *result)
 {
     call->stat.id = result->id;
     mount_stat(call->mount, result->id, &call->stat);
 }
 
-/* After the reply: the kernel has the node under the name with tokens. */
+/* Runs after the reply. The kernel knows the node by the name with tokens, so a ghost renames it to its real name. */
 static void announce(struct call *call, const struct result *result)
 {
     struct ghosts *ghosts = atomic_load(&call->mount->ghosts);
@@ -130,7 +131,7 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, struct mak
     struct request request = {.kind = OP_CREATE};
     int code = create_prepare(req, parent, name, making, &request.create);
     if (code == ERR_OK && making->special && request.create.lifetime.sequential)
-        code = ERR_INVALID; /* the attribute has to name it before it has its number */
+        code = ERR_INVALID; /* the xattr operation needs the name, whose number is not known yet */
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
@@ -155,7 +156,7 @@ void op_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
     make(req, parent, name, &making);
 }
 
-/* A regular file made so is complete: nobody holds a handle whose closing would give it birth. */
+/* A regular file made by mknod is born at once: it has no handle whose close would publish it. */
 void op_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t device)
 {
     struct making making = {.kind = KIND_FILE,
@@ -183,8 +184,8 @@ static bool made_now(const struct call *call, const struct result *result)
     return call->stat.czxid == result->zxid;
 }
 
-/* Opens what the create made, or found: another host may have been first, and then no permission was checked. O_TRUNC
- * counts also for what was made: somebody else may write to it before this one's first commit. */
+/* Opens the file that the create made or found. If another host made it first, no permission has been checked yet.
+ * O_TRUNC also applies to a new file, because someone else may write to it before this handle's first commit. */
 static int open_made(struct call *call, const struct result *result)
 {
     bool made = made_now(call, result);
@@ -203,7 +204,8 @@ static void finish_create(struct call *call, const struct result *result)
         code = open_made(call, result);
     }
     if (code != ERR_OK) {
-        /* A symlink came there since the kernel looked, which it is to follow; or what was found is going. */
+        /* The kernel must retry if a symlink, which it should follow, has appeared since its lookup, or if the file
+         * found is being removed. */
         bool again = result->code != ERR_OK ? code == ERR_EXISTS && !(call->fi.flags & O_EXCL) : code == ERR_NO_NODE;
         if (again)
             fuse_reply_err(call->req, ESTALE);

@@ -16,11 +16,11 @@ struct making {
     struct owning owning;
 };
 
-/* Fills the operation, which borrows from `name` and `making`. Where names are literal, all of one is taken as it is.
- */
+/* Fills the operation, which borrows from `name` and `making`. On a mount without tokens the whole name is taken
+ * literally. */
 int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct making *making,
                    struct op_create *create);
-/* A call for it. Never NULL. */
+/* Returns a new call for the prepared operation; never NULL. */
 struct call *create_call(fuse_req_t req, const char *name, const struct making *making, const struct op_create *create,
                          void (*finish)(struct call *call, const struct result *result));
 /* Replies with the new name, or the error. */

@@ -45,7 +45,7 @@ static void list_moment(void *arg, const char *name, fuse_ino_t ino)
     listing_add(arg, name, ino, S_IFDIR);
 }
 
-/* All names of a directory as they are now; NULL if it is gone. */
+/* Returns a listing of the directory's current names, or NULL if the directory is gone. */
 static struct listing *list_directory(struct mount *mount, fuse_ino_t ino)
 {
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
@@ -81,7 +81,7 @@ static void drop_handle(struct mount *mount, uint64_t fh)
     }
 }
 
-/* A removed one can still be opened by those who are in it, and is empty. */
+/* Processes inside a removed directory can still open it, and find it empty. */
 static void open_listed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);

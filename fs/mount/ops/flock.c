@@ -13,7 +13,8 @@
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/unnamed.h"
 
-/* Why nothing can be locked through a handle; ERR_OK: it can. A directory's data stands for the directory. */
+/* Returns the error that rules out locking through this handle, or ERR_OK. Locking a directory's data file locks the
+ * directory. */
 static int refusal(fuse_req_t req, const struct handle *handle)
 {
     struct mount *mount = handle->mount;
@@ -30,7 +31,7 @@ static int refusal(fuse_req_t req, const struct handle *handle)
     return known ? ERR_OK : ERR_NOT_SUPPORTED;
 }
 
-/* The handle of a request, locked; NULL: it was answered. */
+/* Returns the request's handle, locked, or NULL after replying with an error. */
 static struct handle *handle_of(fuse_req_t req, const struct fuse_file_info *fi)
 {
     struct handle *handle = fi->fh & GHOST_FH ? NULL : handle_lock(mount_of(req), fi->fh);
@@ -45,8 +46,8 @@ static void ignore(void *arg, const struct result *result)
     (void)result;
 }
 
-/* An unborn file would go with the session of whoever opened it last, and the next one of its name would be another
- * file: what is locked is there for all. */
+/* Publishes an unborn file, so that everyone locks the same file. Otherwise it would vanish with the session of its
+ * last opener, and the next file of that name would be a different one. */
 static void give_birth(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
@@ -85,7 +86,7 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     handle_unref(handle);
 }
 
-/* What was written under the lock is committed before it is given up: the next holder must see it. */
+/* Commits what was written under the lock before releasing the lock, because the next holder must see it. */
 static void unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op)
 {
     bool lost = atomic_load(&handle->lock_lost);
@@ -128,7 +129,7 @@ void op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int ope
         ask_lock(handle, req, &op);
 }
 
-/* To the end of the file: INT64_MAX. */
+/* Converts a struct flock. A range that runs to the end of the file ends at INT64_MAX. */
 static struct op_lock range_of(const struct handle *handle, const struct fuse_file_info *fi, const struct flock *lock)
 {
     uint64_t start = (uint64_t)lock->l_start;
@@ -167,7 +168,7 @@ static bool conflicts(const struct lock_info *info, const struct op_lock *op, ui
            (info->exclusive || op->exclusive);
 }
 
-/* The holder that is in the way and begins first. */
+/* Finds the conflicting held lock with the lowest start. Returns false if there is none. */
 static bool find_holder(struct mount *mount, const struct op_lock *op, struct lock_info *found)
 {
     uint64_t session = atomic_load(&mount->own_session);
@@ -187,7 +188,7 @@ static void finish_getlk(struct call *call, const struct result *result)
 {
     struct lock_info info = {0};
     struct flock lock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
-    (void)result; /* without a quorum: what was known last */
+    (void)result; /* without a quorum, the last known state answers */
     bool unnamed = unnamed_is(call->lock.id);
     if (unnamed ? unnamed_conflict(call->mount->locks, &call->lock, &info)
                 : find_holder(call->mount, &call->lock, &info)) {
@@ -209,5 +210,5 @@ void op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct 
     struct call *call = call_new(req, finish_getlk);
     call->lock = range_of(handle, fi, lock);
     handle_unlock(handle);
-    call_sync(call); /* a lock that was got elsewhere before must show */
+    call_sync(call); /* a lock acquired earlier on another host must be visible */
 }

@@ -1,6 +1,7 @@
-/* The daemon's side of a ghost: nothing is changed, the kernel is told that it was done. Before the operation a
- * ghost's name means what it meant before the change; every other name, and everybody else, sees the tree as it is.
- * Names come with timeouts of 0, for what a ghost is told of them must not linger; attributes are everybody's. */
+/* Answers a ghost's requests: nothing is changed, but the kernel is told that the operation succeeded. Until then, the
+ * names in a ghost's job resolve as they did before the change; other names, and other callers, see the current tree.
+ * Entries have a timeout of 0, so that what a ghost is told of a name does not linger. Attributes are the same for all
+ * callers. */
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,16 +15,17 @@
 #include "fs/mount/ops/attr.h"
 #include "fs/mount/view/inode_attr.h"
 
-/* What a thread performs, as far as an answer needs it; the names stay behind. */
+/* Holds the parts of a ghost thread's job that a reply needs. The names are not copied. */
 struct asked {
     struct ghost_thread *thread;
     enum ghost_kind kind;
     uint64_t id;
     enum node_kind node_kind;
     bool met;
-    /* What (parent, name) of the question meant before: `named` says whether it is one of the job's names. */
+    /* These say what the request's (parent, name) referred to before the change. `named` says whether it is one of the
+     * job's names. */
     bool named;
-    bool leaves;     /* and is taken away from that */
+    bool leaves;     /* the change takes the name away from `before` */
     uint64_t before; /* 0: nothing */
     enum node_kind before_kind;
 };
@@ -45,8 +47,8 @@ static void set_before(struct asked *asked, const struct ghost_change *change, u
     }
 }
 
-/* False: no job is under way, and the request has been refused: as interrupted, for then the kernel keeps the name that
- * a ghost of the worker before has looked up, and what became of it can be told (ghost_catch_up.c). */
+/* Fills `asked` from the ghost's job. If there is none, replies EINTR and returns false. On EINTR the kernel keeps a
+ * name that a ghost of the previous worker looked up, so its fate can still be reported (ghost_catch_up.c). */
 static bool ask_ghost_job(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name, struct asked *asked)
 {
     struct ghost_thread *thread = ghosts_thread(mount->ghosts, req);
@@ -76,7 +78,8 @@ static bool something_mounted(struct mount *mount, const struct asked *asked, ui
     return below;
 }
 
-/* The znode as the tree has it; or, if it is gone already, as the kernel was told last. Whether it is there. */
+/* Gets the znode's stat from the tree or, if it is gone, as the kernel was last told. Returns whether the znode
+ * exists. */
 static bool stat_or_remains(struct mount *mount, uint64_t id, enum node_kind kind, struct node_stat *stat)
 {
     struct stat attr;
@@ -97,8 +100,8 @@ static bool stat_or_remains(struct mount *mount, uint64_t id, enum node_kind kin
     return false;
 }
 
-/* What a name means now; 0: nothing. "." is asked for a directory that the kernel's cache has dropped: one outside of
- * root=/sub must not get in. */
+/* Returns the id that a name refers to now, or 0. The kernel looks up "." for a directory that its cache has dropped; a
+ * directory outside root=/sub must not be found that way. */
 static uint64_t current(struct mount *mount, uint64_t parent_id, const char *name)
 {
     struct node_stat stat = {0};
@@ -134,11 +137,11 @@ static void fill_entry(struct mount *mount, uint64_t id, enum node_kind kind, bo
     entry->attr_timeout = there ? cache_attr_s(mount->cache, &stat, files_in_flux(mount->files, entry->ino)) : 0;
 }
 
-/* What a name that is asked for by a ghost has to do with it. */
+/* Says what the ghost's job does to the name in the request. */
 enum role {
     ROLE_NONE,
-    ROLE_MADE,  /* not to be kept, as the kernel takes it also if it was told since that this is no longer so */
-    ROLE_LEAVES /* the kernel counts it off the file's names, and takes a file without any for dead */
+    ROLE_MADE,  /* not cached: the kernel would accept the reply even after an invalidation */
+    ROLE_LEAVES /* the kernel decrements the link count, and treats a file without links as dead */
 };
 
 static void reply_node(struct mount *mount, fuse_req_t req, uint64_t id, enum node_kind kind, enum role role)
@@ -168,8 +171,8 @@ void ghost_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
             fuse_reply_err(req, ENOENT);
         return;
     }
-    /* The kernel drops what it has under a name that means something else, with all that is mounted below it; not if
-     * the lookup was interrupted. */
+    /* If a name now resolves to another node, the kernel drops its entry and everything mounted below it, unless the
+     * lookup was interrupted. */
     if (now && now != asked.before && something_mounted(mount, &asked, now)) {
         fuse_reply_err(req, EINTR);
         return;
@@ -184,7 +187,7 @@ void ghost_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
     reply_node(mount, req, asked.before, asked.before_kind, asked.leaves ? ROLE_LEAVES : ROLE_NONE);
 }
 
-/* Another request than the job's can come from a ghost only by a mistake here, or by somebody's reused thread id. */
+/* A ghost's request can differ from its job only through a bug here or a reused thread id. */
 static bool expect(fuse_req_t req, bool right)
 {
     if (!right)
@@ -192,7 +195,8 @@ static bool expect(fuse_req_t req, bool right)
     return right;
 }
 
-/* The request comes with its directory locked, so that whatever was done here in it has been noted. */
+/* The kernel holds the directory's lock during the request, so every local change in the directory has been
+ * recorded. */
 static bool tell_outcome(fuse_req_t req, const struct asked *asked)
 {
     bool told = ghost_tell(asked->thread);
@@ -201,7 +205,7 @@ static bool tell_outcome(fuse_req_t req, const struct asked *asked)
     return told;
 }
 
-/* A ghost cannot tell a fifo or a socket from a file, so it tries. */
+/* A ghost cannot tell a fifo or a socket from a file, so it tries a type, and a wrong one gets EOPNOTSUPP. */
 static bool is_of_type(struct mount *mount, fuse_req_t req, uint64_t id, enum node_kind kind, mode_t type)
 {
     struct node_stat stat;
@@ -252,7 +256,7 @@ void ghost_symlink(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const
     reply_made(mount, req, parent, name, KIND_SYMLINK, S_IFLNK);
 }
 
-/* No FLUSH: ghosts hold no locks that it would have to release. */
+/* Ghosts need no FLUSH, because they hold no locks for it to release. */
 static void set_ghost_handle(struct fuse_file_info *fi)
 {
     fi->fh = GHOST_FH;
@@ -277,8 +281,8 @@ void ghost_create(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
     cache_end_read(mount->cache);
 }
 
-/* A name that the kernel has not looked up for this removal may be bound to a newer node, whose watches the events
- * would hit: ENOENT makes it drop the name, and the ghost tries again. EBUSY leaves it, for the sake of what is
+/* If the kernel has not looked the name up for this removal, it may be bound to a newer node, whose watches would get
+ * the events. ENOENT makes the kernel drop the name, and the ghost retries. EBUSY keeps the name, to preserve what is
  * mounted there. */
 static void reply_removed(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name,
                           const struct asked *asked)

@@ -6,7 +6,7 @@
 
 static const struct fuse_lowlevel_ops *real;
 
-/* What the kernel may keep is answered inside the gate of cache.h. */
+/* Replies that the kernel may cache are sent inside the gate of cache.h. */
 #define IN_GATE(answer) (cache_begin_read(mount->cache), answer, cache_end_read(mount->cache))
 
 #define ROUTE(op, answer, parameters, arguments)                                                                       \

@@ -5,7 +5,7 @@
 
 #include "fs/mount/view/mount.h"
 
-/* Returns the handlers of `operations`, with a look at who asks in front. `operations` outlives the mount. */
+/* Returns `operations` wrapped in a check for whether the caller is a ghost. `operations` outlives the mount. */
 struct fuse_lowlevel_ops ghost_route(const struct fuse_lowlevel_ops *operations);
 
 #endif

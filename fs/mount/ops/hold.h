@@ -1,6 +1,6 @@
-/* hold.h - a mount is told only of what is used there. A call on what it has not yet waits until that has come: without
- * a thread, a lock, or the gate of cache.h. After NO_LEADER_GRACE_MS without a replica it gets ETIMEDOUT, never ENOENT
- * or an empty list. Ghosts never wait. */
+/* hold.h - a mount receives only the parts of the tree that are used on it. A call that needs a missing part waits for
+ * it without occupying a thread, a lock, or the gate of cache.h. After NO_LEADER_GRACE_MS without a replica the call
+ * gets ETIMEDOUT, never ENOENT or an empty list. Ghosts never wait. */
 #ifndef PACT_HOLD_H
 #define PACT_HOLD_H
 
@@ -13,10 +13,10 @@ enum need {
     NEED_ROOM,  /* the same, but only if there is a quota */
 };
 
-/* Whether that is not here. */
+/* Returns true if this mount has to fetch what `need` names for the znode. */
 bool hold_lacks(struct mount *mount, uint64_t id, enum need need);
-/* A call that goes on with `again` once it is, in the client thread; the caller fills in what that needs, then submits
- * it. */
+/* Returns a call that continues with `again`, in the client thread, once the missing part has arrived. The caller fills
+ * in what `again` needs, then calls hold_submit. */
 struct call *hold_call(fuse_req_t req, void (*again)(struct call *call));
 void hold_submit(struct call *call, uint64_t id, enum need need);
 

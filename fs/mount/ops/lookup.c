@@ -1,4 +1,4 @@
-/* What only reads: answered at once from the tree. */
+/* Read-only requests, which are answered at once from the tree. */
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -22,7 +22,7 @@
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/recent_lookups.h"
 
-/* A name in a directory: "." and ".." come when the kernel finds a directory again by its handle. */
+/* Finds a name in a directory. The kernel asks for "." and ".." when it finds a directory again by its file handle. */
 static const struct node *child(const struct mount *mount, const struct state *state, const struct node *parent,
                                 const char *name)
 {
@@ -71,7 +71,7 @@ static void lookup_control(struct mount *mount, fuse_req_t req, fuse_ino_t paren
         control_lookup(mount, req, control_ino(kind, control_id(parent)));
 }
 
-/* What may be kept is what the tree says of the name itself. */
+/* The kernel may cache the entry only if the tree has the node under this very name (`by_name`). */
 static void reply_found(fuse_req_t req, uint64_t parent_id, const struct node_stat *stat, bool by_name)
 {
     struct mount *mount = mount_of(req); /* the reply frees req */
@@ -124,7 +124,7 @@ static void answer_held_lookup(struct call *call)
     answer_lookup(call->req, call->parent, call->name);
 }
 
-/* The first look into a directory asks for its names. Of its control files one tells how much is below it. */
+/* The first lookup in a directory fetches its names. The stat control file needs the subtree sums instead. */
 static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     struct mount *mount = mount_of(req);
@@ -209,8 +209,8 @@ static void get_attr_held(struct call *call)
     get_attr(call->req, call->parent, NULL);
 }
 
-/* Of a directory that was just found the kernel asks this before it lets anybody watch it: so whoever does misses
- * nothing from then on. */
+/* The kernel sends GETATTR for a newly found directory before it lets anyone watch it. Fetching the names here ensures
+ * that a watcher misses nothing. */
 void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
@@ -262,7 +262,7 @@ static uint64_t space_free(const struct space *space)
     return space->max > space->used ? space->max - space->used : 0;
 }
 
-/* Of several quotas that counts of which least is left. */
+/* Of several quotas, the one with the least room left applies. */
 static void limit(struct space *space, uint64_t max, uint64_t used)
 {
     struct space found = {max, used, true};
@@ -270,7 +270,7 @@ static void limit(struct space *space, uint64_t max, uint64_t used)
         *space = found;
 }
 
-/* From the directory up to the state's root, whose use counts if there is no quota at all. */
+/* Runs for each node from the directory up to the state's root. Without any quota, the root's usage is reported. */
 static void limit_space(const struct node *node, struct space *bytes, struct space *nodes)
 {
     struct node_stat stat;

@@ -31,7 +31,8 @@ static bool is_write(int flags)
     return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC);
 }
 
-/* The data to open with, and whether it may be: a count for the caller. A removed file can still be read. */
+/* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be
+ * read. */
 static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int flags, struct data **data,
                         bool *removed)
 {
@@ -39,7 +40,7 @@ static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int
     *removed = false;
     if (control_is(ino))
         return control_text(mount, ino, data);
-    if (unnamed_is(ino)) { /* by /proc/PID/fd/N: the kernel has asked whether it may */
+    if (unnamed_is(ino)) { /* via /proc/PID/fd/N: the kernel has checked permission */
         *removed = files_is_unnamed(mount->files, ino, data);
         return *removed ? ERR_OK : ERR_NO_NODE;
     }
@@ -55,7 +56,7 @@ static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int
     return code;
 }
 
-/* What the process that opens a file anew has written to it before goes. Takes over the handle's lock and count. */
+/* Discards what the process that reopens a file had staged for it before. Takes over the handle's lock and count. */
 static void drop_written(struct handle *handle)
 {
     uint64_t fh = handle->fh;
@@ -65,7 +66,8 @@ static void drop_written(struct handle *handle)
     handle_unlock(handle);
 }
 
-/* O_TRUNC: what takes the place of a file that was there is a version of its own, but where all see one file. */
+/* Handles O_TRUNC. The content that replaces an existing file is a separate version, unless all handles share one view
+ * of the file. */
 static int open_anew(struct mount *mount, uint64_t fh, pid_t tid)
 {
     struct handle *handle = handle_lock(mount, fh);
@@ -85,7 +87,7 @@ static int open_anew(struct mount *mount, uint64_t fh, pid_t tid)
     return code;
 }
 
-/* A handle of what was found, which may have no name: `removed`. */
+/* Makes a handle for the file that was found. `removed` says that the file has no name. */
 static int make_handle(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
                        struct data *data, bool removed, bool unborn)
 {
@@ -122,7 +124,7 @@ static int make_handle(struct mount *mount, fuse_req_t req, fuse_ino_t ino, stru
     handle_mark(handle, HANDOVER_UNBORN, unborn);
     if (fi->flags & O_TRUNC)
         code = open_anew(mount, handle->fh, fuse_req_ctx(req)->pid);
-    if (unborn) /* it is there, and empty: a refusal would say that it was not made */
+    if (unborn) /* the empty file exists: an error would imply that it was not created */
         code = ERR_OK;
     fi->fh = handle->fh;
     fi->direct_io = 1;
@@ -187,7 +189,7 @@ static void finish_ask(void *arg, const struct message_status *status)
     call_free(call);
 }
 
-/* What it says is asked at each open. */
+/* Opens a control file whose text is requested anew at each open. */
 static void open_asking(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
     struct call *call = call_new(req, NULL);
@@ -201,7 +203,7 @@ static void open_held(struct call *call)
     open_now(call->req, call->fi.fh, &call->fi);
 }
 
-/* What is judged by quotas, or tells how much there is, needs that of now. */
+/* Fetches current subtree sums first if quotas apply to the open, or if the file reports usage. */
 static void open_with_sums(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
@@ -229,7 +231,7 @@ static void finish_sync_open(struct call *call, const struct result *result)
 
 /* --- writing where the replicas judge as well --- */
 
-/* Whether the grants that this mount was told of let it write the file. An older replica tells none. */
+/* Returns whether the grants known to this mount let it write the file. An older replica reports no grants. */
 static bool is_granted_writing(const struct mount *mount, fuse_ino_t ino)
 {
     struct session_info session;
@@ -243,8 +245,8 @@ static bool is_granted_writing(const struct mount *mount, fuse_ino_t ino)
     return granted;
 }
 
-/* Whether the replicas have to be asked. Grants change with a new link, so those of a link that is gone do not count.
- */
+/* Returns whether the replicas must be asked. Grants can change with a new connection, so those of a lost connection do
+ * not count. */
 static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
 {
     struct client_info info;
@@ -254,7 +256,7 @@ static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
     return info.judged && !(info.state == CLIENT_CONNECTED && is_granted_writing(mount, ino));
 }
 
-/* What was removed may still be open elsewhere, and be opened from there. */
+/* A removed file may still be open elsewhere and be reopened through that descriptor. */
 static void finish_judged(struct call *call, const struct result *result)
 {
     if (result->code != ERR_OK && result->code != ERR_NO_NODE)
@@ -263,7 +265,7 @@ static void finish_judged(struct call *call, const struct result *result)
         open_now(call->req, call->fi.fh, &call->fi);
 }
 
-/* Programs seldom look at what close(2) says: whether the file may be written is asked before. */
+/* Programs seldom check the result of close(2), so ask the replicas at open whether the file may be written. */
 static void open_judged(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
     const struct op_set_attr nothing = {.at = {.id = znode_of(mount_of(req), ino)}, .aversion = NO_VERSION_CHECK};
@@ -297,8 +299,8 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 /* --- reading --- */
 
-/* Fills pages of the page cache, for a mapping or a copy within the kernel: they get the newest version, and what is
- * staged where the caller sees that. */
+/* Returns the data that fills the page cache, for a mapping or an in-kernel copy: the newest version, with staged data
+ * if the caller sees it. */
 static struct data *page_version(struct handle *handle, pid_t tid)
 {
     if (!control_is(handle->ino))
@@ -311,7 +313,7 @@ static struct data *page_version(struct handle *handle, pid_t tid)
     return handle->stage.open ? data_ref(handle->stage.view) : handle_base(handle);
 }
 
-/* What a read(2) is answered from. */
+/* Returns a reference to the version that answers a read(2). */
 static struct data *read_version(struct handle *handle, uint64_t offset, pid_t tid)
 {
     struct cache *cache = handle->mount->cache;
@@ -341,7 +343,7 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
         reply_code(req, ERR_SESSION_EXPIRED);
         return;
     }
-    /* Only read(2) comes with an owner; what fills the page cache has none. */
+    /* Only read(2) carries a lock owner; reads that fill the page cache have none. */
     bool pages = !fi->lock_owner;
     struct data *data = pages ? page_version(handle, fuse_req_ctx(req)->pid)
                               : read_version(handle, (uint64_t)offset, fuse_req_ctx(req)->pid);
@@ -399,7 +401,7 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
         fuse_reply_write(req, len);
 }
 
-/* A hole is zeros within the file: there are no blocks to give back. */
+/* Writes zeros within the file, since there are no blocks to free. */
 static int punch_hole(struct handle *handle, uint64_t size, uint64_t offset, uint64_t end)
 {
     if (end > size)
@@ -413,7 +415,7 @@ static int punch_hole(struct handle *handle, uint64_t size, uint64_t offset, uin
     return code;
 }
 
-/* There are no blocks to reserve: what is left of it is to grow, and to punch holes. */
+/* There are no blocks to reserve, so fallocate only grows the file or punches holes. */
 static int allocate_range(struct handle *handle, int mode, uint64_t offset, uint64_t end)
 {
     struct data *base = handle_base(handle);

@@ -40,9 +40,10 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi);
 void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset, struct fuse_file_info *fi);
 void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi);
-/* A handle for a file that may be opened so; fi->fh is it. ERR_OK, or an error and no handle. */
+/* Opens a handle if the file may be opened with fi->flags, and stores it in fi->fh. Returns ERR_OK, or an error and no
+ * handle. */
 int io_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, bool unborn);
-/* The first one of a file that has no name. */
+/* Opens the first handle of an unnamed file. */
 int io_open_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void io_close(struct mount *mount, uint64_t fh); /* of a handle that the kernel never saw */
 

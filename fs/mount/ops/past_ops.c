@@ -12,14 +12,15 @@
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 
-/* What the kernel may keep: it never changes, but a key may be taken away. */
+/* The kernel may cache for this many seconds: a past never changes, but a key may be taken away. */
 #define KEEP_S 1.0
 
 static const struct fuse_lowlevel_ops *living;
 
 /* --- what is there --- */
 
-/* Of a call's inode; false, after a reply: another worker knew more names there. */
+/* Gets the node of the call's inode. Replies with an error and returns false if the inode came from another worker that
+ * knew more names in this past. */
 static bool get_told(const struct past_call *call, const struct past_tree *tree, struct told *told)
 {
     const bool found = past_at(call->ino) < past_tree_names(tree);
@@ -30,13 +31,13 @@ static bool get_told(const struct past_call *call, const struct past_tree *tree,
     return found;
 }
 
-/* Where the kernel does not check, this does. */
+/* Checks permissions if the kernel does not. */
 static int check_access(fuse_req_t req, const struct told *told, int mask)
 {
     return mount_of(req)->kernel_permissions ? ERR_OK : access_allowed(req, &told->node.stat, mask);
 }
 
-/* What a file has to read. The text of one in a .pact may be in `room`. */
+/* Returns a file's content. The text of a file in .pact may be stored in `room`. */
 static struct bytes content_of(fuse_ino_t ino, const struct told *told, char room[CONTROL_TEXT_BYTES])
 {
     const enum control kind = past_control(ino);
@@ -45,7 +46,7 @@ static struct bytes content_of(fuse_ino_t ino, const struct told *told, char roo
     return (struct bytes){room, control_node_text(kind, told->node.policy, &told->node.stat, room)};
 }
 
-/* `ino`: of the same past as the call's. */
+/* `ino` must belong to the same past as the call's inode. */
 static void get_attr_of(const struct past_call *call, const struct past_tree *tree, fuse_ino_t ino, struct stat *attr)
 {
     struct told told;
@@ -68,8 +69,8 @@ static fuse_ino_t ino_at(const struct past_call *call, const struct past_tree *t
     return past_sibling(call->ino, past_tree_node(tree, at));
 }
 
-/* What a directory lists, one after the other: "." and ".." come first; in a .pact what the znode of then says. NULL:
- * there are no more. */
+/* Returns the name of a directory's entry `i`, or NULL after the last. "." and ".." come first. A .pact lists the
+ * control files that describe the past znode. */
 static const char *entry_at(const struct past_call *call, const struct past_tree *tree, uint64_t i, fuse_ino_t *ino)
 {
     struct told told;
@@ -92,7 +93,7 @@ static const char *entry_at(const struct past_call *call, const struct past_tree
     return told.node.name.at;
 }
 
-/* 0: there is none of that name. */
+/* Returns the inode of call->name, or 0 if there is none. */
 static fuse_ino_t find_name(const struct past_call *call, const struct past_tree *tree)
 {
     fuse_ino_t ino = 0;
@@ -117,7 +118,7 @@ static void reply_name(const struct past_call *call, const struct past_tree *tre
     fuse_reply_entry(call->req, &entry);
 }
 
-/* A moment such as -10m may be another one the next time. */
+/* The entry is not cached, because a name such as -10m may mean another moment next time. */
 static void answer_moment(const struct past_call *call, const struct past_tree *tree)
 {
     reply_name(call, tree, past_sibling(call->ino, 0), 0);
@@ -375,7 +376,7 @@ static void route_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
         living->listxattr(req, ino, size);
 }
 
-/* What never changes can be locked for reading by all at once. */
+/* A past never changes, so every read lock is granted and write locks are refused. */
 static void route_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
 {
     if (past_is(ino))

@@ -5,7 +5,7 @@
 
 #include "fs/mount/view/mount.h"
 
-/* The handlers `living`, but for such requests. `living` outlives the mount. */
+/* Returns `living` wrapped so that requests on a past are answered here. `living` outlives the mount. */
 struct fuse_lowlevel_ops past_route(const struct fuse_lowlevel_ops *living);
 
 #endif

@@ -17,7 +17,8 @@
 
 /* --- an unborn file that goes without commit --- */
 
-/* Who else writes to it gives birth to it now. False: nobody does, nor can before its removal has ended. */
+/* Lets another handle that is writing this unborn file publish it. Returns false if there is none; then none can open
+ * the file until its removal has ended. */
 static bool pass_on(const struct handle *handle)
 {
     struct files *files = handle->mount->files;
@@ -50,8 +51,8 @@ static void reply_released(struct handle *handle, fuse_req_t req)
         reply_code(req, ERR_OK);
 }
 
-/* Whoever waits is answered, but the name is taken for as long as the file is there: the handle stays, without an fh,
- * and the removal is tried again (commit_due). */
+/* Replies to the waiting request, if any. The name stays taken while the file exists, so the handle lives on without an
+ * fh and commit_due retries the removal. */
 static void abandon_later(const struct abandoned *abandoned)
 {
     struct handle *handle = abandoned->handle;
@@ -63,7 +64,7 @@ static void abandon_later(const struct abandoned *abandoned)
         reply_code(abandoned->req, ERR_OK);
 }
 
-/* Another host may have given birth to it just before: then it is gone from here, too. */
+/* Another host may have published the file just before. This mount is then done with it, too. */
 static void finish_abandon(void *arg, const struct result *result)
 {
     struct abandoned abandoned = *(struct abandoned *)arg;
@@ -76,8 +77,8 @@ static void finish_abandon(void *arg, const struct result *result)
         reply_released(abandoned.handle, abandoned.req);
 }
 
-/* Takes over a handle's lock and count, and replies if there is a request. An unborn file that nobody else writes to
- * is removed; here, or elsewhere: then it is the other host's by now. */
+/* Removes an unborn file that nobody else on this mount is writing. If another host is writing it, the file belongs to
+ * that host by now and stays. Takes over the handle's lock and count, and replies if there is a request. */
 static void abandon(struct handle *handle, fuse_req_t req)
 {
     struct mount *mount = handle->mount;
@@ -139,7 +140,7 @@ static void finish_release(struct call *call, const struct result *result)
 
 /* --- closing --- */
 
-/* The last close of a writer; then its process's POSIX locks go. */
+/* Finishes a writer's last close, then releases its process's POSIX locks. */
 static void finish_flush(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
@@ -148,9 +149,8 @@ static void finish_flush(struct call *call, const struct result *result)
     handle_unref(call->handle);
 }
 
-/* Whether the process that opened the file is the one that closes it. Where the kernel cannot name processes to us
- * (they live in another pid namespace, and all have number 0) the first descriptor table to close it counts as the
- * opener's. */
+/* Returns whether the closing process is the one that opened the file. If the kernel cannot name processes to us (those
+ * in another pid namespace all have pid 0), the first descriptor table to close the file counts as the opener's. */
 static bool opener_closes(struct handle *handle, pid_t flusher, uint64_t table)
 {
     if (handle->staged.tgid)
@@ -160,8 +160,8 @@ static bool opener_closes(struct handle *handle, pid_t flusher, uint64_t table)
     return handle->opener_table == table;
 }
 
-/* What a FLUSH of a writer, by this thread and descriptor table, means. As long as the opener has the file open,
- * others' closes mean nothing: they have the descriptor from it. */
+/* Decides what a FLUSH of a writer's handle by this thread and descriptor table means. While the opener has the file
+ * open, closes by other processes are ignored: they got the descriptor from it. */
 static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t table)
 {
     struct mount *mount = handle->mount;
@@ -180,13 +180,14 @@ static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t t
     return closing;
 }
 
-/* Nothing written may mean: by others than the opener, who have the descriptor from it. They end it with RELEASE. */
+/* Returns whether the content is complete. If nothing is written yet, processes that got the descriptor from the opener
+ * may still write; RELEASE then ends the file. */
 static bool is_all(const struct handle *handle)
 {
     return handle->written || closing_alone(handle->staged.tgid, handle->ino, handle->mount->device);
 }
 
-/* The process that closes a handle was killed: what it alone has staged is not committed. */
+/* Discards the staged data of a closing process that was killed, if no other process has contributed to it. */
 static void discard_killed(struct handle *handle, const struct handle *closed)
 {
     if (!handle_owes(handle) || handle->mixed || handle->tgid != closed->tgid)
@@ -229,14 +230,14 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     handle_unref(closed);
 }
 
-/* Whether a commit comes before the end of a handle: of what it owes, or one that is under way and may fail. */
+/* Returns whether a commit must precede the handle's end: it owes data, or a commit is in flight and may fail. */
 static bool has_to_commit(const struct handle *handle)
 {
     return (handle_owes(handle) || handle->writing_back) && !handle->discarded && !handle->error;
 }
 
-/* What else the handle owed may have gone with another's commit by now. What a mapping stored last may be staged
- * through a handle that was released before: nobody else commits that at once. */
+/* Another handle's commit may by now have carried what this one owed. A mapping's last stores may be staged on a handle
+ * that was released earlier, and nobody else would commit them promptly. */
 static void release_now(void *arg)
 {
     struct call *call = arg;

@@ -1,4 +1,4 @@
-/* Names that go or move, and further names of a file: unlink, rmdir, rename, link. */
+/* Removing, moving and adding names: unlink, rmdir, rename, link. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,14 +15,14 @@
 #include "fs/mount/view/token.h"
 #include "fs/mount/view/unnamed.h"
 
-/* Whether a name may be touched: not .pact nor what is in it. */
+/* Refuses changes to .pact and to the names in it. */
 static int check_name(fuse_ino_t parent, const char *name)
 {
     return control_is(parent) || !strcmp(name, CONTROL_NAME) ? ERR_NOT_PERMITTED : ERR_OK;
 }
 
-/* Permission to take a name out of a directory, where the daemon checks it: also of a name that the kernel does not
- * see, for another host is still writing the file. */
+/* Checks permission to remove a name where the kernel has not. That includes a name hidden from the kernel because
+ * another host is still writing the file. */
 static int check_remove(fuse_req_t req, uint64_t parent_id, const char *name)
 {
     struct mount *mount = mount_of(req);
@@ -35,7 +35,8 @@ static int check_remove(fuse_req_t req, uint64_t parent_id, const char *name)
     return named ? access_allowed_remove(req, &parent, &child) : access_check(req, &parent, W_OK | X_OK);
 }
 
-/* The handle that is to give birth to the file of this name, locked and counted; NULL: it is born, or none of ours. */
+/* Returns the handle that will publish this unborn file, locked and counted. Returns NULL if the file is born or is not
+ * being written here. */
 static struct handle *unborn_writer_of(struct mount *mount, const struct node_stat *stat)
 {
     struct handle *writer;
@@ -56,14 +57,14 @@ static struct handle *unborn_writer(struct mount *mount, uint64_t parent_id, con
     return mount_child(mount, parent_id, name, &stat) ? unborn_writer_of(mount, &stat) : NULL;
 }
 
-/* A call as it is known when it comes again. */
+/* Returns the key that identifies a call when the kernel retries it. */
 static uint64_t key_of(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent, const char *to_name)
 {
     return estale_retry_key((uint32_t)fuse_req_ctx(req)->pid, parent, name, to_parent, to_name);
 }
 
-/* A new file that takes another's place while it is being written is shown as it is by now, as on any file system: the
- * name must not be nobody's for all others. The kernel then calls again. */
+/* If an unborn file is renamed over another, publishes it as written so far, as any file system would show it.
+ * Otherwise the name would vanish for everyone else. Returns true if so; the kernel then sends the call again. */
 static bool published(fuse_req_t req, const struct op_rename *rename, const char *name, const char *to_name,
                       unsigned flags, uint64_t key)
 {
@@ -81,14 +82,15 @@ static bool published(fuse_req_t req, const struct op_rename *rename, const char
     return true;
 }
 
-/* Whether the kernel should look a name up anew before it goes from here. */
+/* Returns whether the kernel should look a name up again before this mount removes it. */
 static bool must_ask(struct mount *mount, uint64_t parent, const char *name)
 {
     cache_set_busy(mount->cache, parent);
     return cache_must_ask(mount->cache, parent, name);
 }
 
-/* Sends a call back, unless that was done already: `*before`. */
+/* If `ask` is set, replies ESTALE so that the kernel retries, and returns true. A call is sent back only once:
+ * `*before` says whether this is already the retry. */
 static bool send_back(fuse_req_t req, uint64_t key, bool ask, bool *before)
 {
     struct estale_retry *back = &mount_of(req)->handover->estale_retry;
@@ -100,7 +102,7 @@ static bool send_back(fuse_req_t req, uint64_t key, bool ask, bool *before)
     return true;
 }
 
-/* The name means another directory by now than the kernel has under it. */
+/* Replies ESTALE, because the name now refers to another directory than the one the kernel has cached. */
 static void look_anew(const struct call *call)
 {
     if (!call->retried)
@@ -110,10 +112,10 @@ static void look_anew(const struct call *call)
 
 /* --- unlink, rmdir --- */
 
-/* Once rmdir of a name has succeeded, the kernel takes the directory that it has under this name for dead ever after:
- * nobody here who is in it could make anything in it again. So only that one is removed. Where others have moved it
- * away meanwhile, and put another in its place, the kernel is to look again; if it has done so already, the caller is
- * told. */
+/* After a successful rmdir the kernel treats the directory that it has cached under the name as dead for good: no local
+ * process inside it could create anything there again. So only that directory is removed. If others have moved it away
+ * and put another in its place, the kernel must look the name up again; if it already has, the caller gets the
+ * error. */
 static void finish_rmdir(struct call *call, const struct result *result)
 {
     struct node_stat there;
@@ -192,8 +194,8 @@ static void finish_link(struct call *call, const struct result *result)
         reply_entry(call->req, &call->stat);
 }
 
-/* Whether a file may get this name: a literal one, as the file lives as it does already. Finds the file, and where the
- * kernel may have its name from. */
+/* Checks that the file may get this name, which must have no tokens because the file's lifetime is already set. Fills
+ * in the file's stat and the name under which the kernel may have cached it. */
 static int prepare_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name, struct node_stat *stat,
                         char first_name[LIMIT_NAME_BYTES + 1])
 {
@@ -224,7 +226,7 @@ static int prepare_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const
     return code != ERR_OK ? code : access_check(req, &directory, W_OK | X_OK);
 }
 
-/* A new file that is still being written is shown as it is by now, as all see its other name. */
+/* An unborn file is first published as written so far, because everyone will see its new name. */
 void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name)
 {
     struct mount *mount = mount_of(req);
@@ -276,8 +278,8 @@ static void finish_replace(struct call *call, const struct result *result)
         reply_code(call->req, result->code);
 }
 
-/* A directory that takes the place of another: that one the kernel takes for dead, as with rmdir. So there is a
- * condition: that it can be moved onto itself. False: nothing is replaced, or no directory. */
+/* Submits a rename that replaces a directory. As with rmdir, the kernel treats the replaced one as dead, so the
+ * transaction first checks its identity by renaming it onto itself. Returns false if no directory is replaced. */
 static bool replace_directory(fuse_req_t req, const struct request *request, const char *to_name, uint64_t key,
                               bool retried)
 {

@@ -30,8 +30,8 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat)
     return stat->unborn_of == atomic_load(&mount->own_session) || files_is_open(mount->files, stat->id);
 }
 
-/* Beyond the end that the kernel knows a mapping answers SIGBUS, and asks nothing. The last byte moves that end; but it
- * would undo what a writer stores there. */
+/* Past the end of file that the kernel knows, a mapping raises SIGBUS without asking us. Storing the last byte moves
+ * that end, but would undo a writer's store to that byte, so files in flux are skipped. */
 static void tell_end(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;

@@ -1,4 +1,5 @@
-/* rules.h - what all handlers of requests hold to: who may change, what is shown, and what the kernel may keep. */
+/* rules.h - rules that all request handlers follow: who may make changes, what is shown, and what the kernel may
+ * cache. */
 #ifndef PACT_RULES_H
 #define PACT_RULES_H
 
@@ -6,25 +7,25 @@
 
 /* Is this request a ghost's? */
 bool mount_ghost(struct mount *mount, fuse_req_t req);
-/* Whether a modifying call of this caller would be refused now: as mount_writable, and SESSION_EXPIRED if it is fenced
- * (fence.h). What it then submits by call_submit
- * goes under the session that was looked at, or not at all. */
+/* Returns the error that a modifying call of this caller would get now: as mount_writable, and SESSION_EXPIRED if the
+ * caller is fenced (fence.h). What it then passes to call_submit is sent under the session that was checked, or not at
+ * all. */
 int mount_may_change(fuse_req_t req);
 
-/* Whether this mount shows a znode: an unborn file is shown only where it is being written,
- * and not while it is being removed. */
+/* Returns whether this mount shows a znode. An unborn file is shown only where it is being written, and not while it is
+ * being removed. */
 bool mount_visible(struct mount *mount, const struct node_stat *stat);
 
-/* Drops the kernel's pages of a file whose data changed, if it has any, and tells it of an end that is further on. Not
- * under a lock: the kernel may come back with a request to write a mapped page. */
+/* Drops the kernel's cached pages of a file whose data changed, and tells the kernel if the file has grown. Hold no
+ * lock: the kernel may come back with a request to write a mapped page. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
 
-/* Whether a call has found its file gone, though the kernel has looked the name up anew already: others replace it all
- * the time. Then it is as if it had come just before, on what was found (recent_lookups.h; false as well: that is not
- * known). */
+/* Returns true if a call finds its file gone even after the kernel has looked the name up again, as happens when others
+ * keep replacing the file. The call then acts as if it had come just before, on the file in `found` (recent_lookups.h).
+ * Returns false, too, if that lookup is not remembered. */
 bool mount_came_late(fuse_req_t req, uint64_t id, struct node_stat *found);
 
-/* Replies with an entry, counting the lookup, that the kernel is not to keep. */
+/* Replies with an entry that the kernel must not cache, and counts the lookup. */
 void reply_entry(fuse_req_t req, const struct node_stat *stat);
 
 #endif

@@ -18,7 +18,7 @@
 #include "fs/mount/view/unnamed.h"
 #include "replica/net/clock.h"
 
-/* What of the kernel's request is a change of attributes. */
+/* Extracts the attribute changes from the kernel's request. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)
 {
     static const struct {
@@ -50,7 +50,7 @@ static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int t
     return op;
 }
 
-/* Of a file that is open and has no name: whose it is. */
+/* Gets the mode and owner of an open file without a name. Returns false for any other file. */
 static bool find_remains(struct mount *mount, uint64_t id, struct node_stat *stat)
 {
     struct stat attr;
@@ -60,7 +60,8 @@ static bool find_remains(struct mount *mount, uint64_t id, struct node_stat *sta
     return true;
 }
 
-/* chmod, chown and times are the owner's; "now" and the size whoever's may write. */
+/* Only the owner may chmod, chown or set explicit times. Anyone who may write may set the size, or the times to
+ * "now". */
 static int check(fuse_req_t req, uint64_t id, int to_set)
 {
     struct mount *mount = mount_of(req);
@@ -79,7 +80,8 @@ static int check(fuse_req_t req, uint64_t id, int to_set)
     return access_check_owner(req, &stat) != ERR_OK ? access_check(req, &stat, W_OK) : ERR_OK;
 }
 
-/* Not to be kept: the kernel takes what SETATTR is answered also if it was told since that this is no longer so. */
+/* Replies with a timeout of 0: the kernel accepts a SETATTR reply even if it has since been told that the attributes
+ * changed. */
 static void reply_attr(fuse_req_t req, fuse_ino_t ino)
 {
     struct stat attr;
@@ -90,7 +92,7 @@ static void reply_attr(fuse_req_t req, fuse_ino_t ino)
         fuse_reply_attr(req, &attr, 0);
 }
 
-/* The same where nothing was changed, in a handler. */
+/* Works like reply_attr, for a handler that has changed nothing. */
 static void reply_attr_unchanged(fuse_req_t req, fuse_ino_t ino)
 {
     struct cache *cache = mount_of(req)->cache;
@@ -101,7 +103,7 @@ static void reply_attr_unchanged(fuse_req_t req, fuse_ino_t ino)
 
 enum { RESIZES = 1 << 30 }; /* beside the ATTR_… of a call's finish_value: it sets the size, too */
 
-/* What the call would have made of the attributes. */
+/* Applies the call's changes to `attr`. */
 static void change_attr(const struct call *call, struct stat *attr)
 {
     const struct node_stat *to = &call->stat;
@@ -120,7 +122,7 @@ static void change_attr(const struct call *call, struct stat *attr)
     attr->st_ctim = now;
 }
 
-/* Of an open file without a name nobody but those who have it open will ever see the attributes. */
+/* Changes an open file without a name locally: only processes that have it open will ever see its attributes. */
 static void change_remains(const struct call *call, fuse_ino_t ino)
 {
     struct stat attr;
@@ -132,7 +134,8 @@ static void change_remains(const struct call *call, fuse_ino_t ino)
     inodes_told(call->mount->inodes, ino, &attr);
 }
 
-/* Of a file that was replaced or removed between the look-up and now, as on any filesystem; false: it is not known. */
+/* Replies with success for a file that was replaced or removed since the lookup, as any file system would. Returns
+ * false, without a reply, if mount_came_late does. */
 static bool change_found(const struct call *call)
 {
     struct node_stat found;
@@ -193,7 +196,8 @@ static void cut_staged(fuse_req_t req, fuse_ino_t ino, uint64_t size)
     }
 }
 
-/* A new size of an inode that has the data of znode `id`; `edits` has room for 2, and the request borrows from them. */
+/* Returns the request that resizes an inode with the data of znode `id`. The request borrows `edits`, which has room
+ * for 2. */
 static struct request resize(fuse_req_t req, fuse_ino_t ino, uint64_t id, uint64_t size, struct edit *edits)
 {
     size_t count = 0;
@@ -205,7 +209,7 @@ static struct request resize(fuse_req_t req, fuse_ino_t ino, uint64_t id, uint64
                             .write = {.at = {.id = id}, .version = NO_VERSION_CHECK, .edits = edits, .count = count}};
 }
 
-/* The transaction: the size, the attributes, or both at once. */
+/* Submits the size, the attributes, or both, as one transaction. */
 static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set)
 {
     uint64_t id = znode_of(mount_of(req), ino);
@@ -226,7 +230,7 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
         call->stat.size = (uint64_t)attr->st_size;
         call->finish_value |= RESIZES;
     }
-    /* What is staged by now may be committed right after this, before it is answered. */
+    /* Data that is already staged may be committed right after this request, before its answer arrives. */
     if (set.mask & ATTR_MTIME)
         files_set_mtime(call->mount->files, ino, set.mtime_ns);
     if (!unnamed_is(ino)) {
@@ -245,7 +249,8 @@ static void finish_control(struct call *call, const struct result *result)
         reply_attr(call->req, call->fi.fh);
 }
 
-/* A policy or a quota is rewritten as one whose text is that long: EINVAL, if what is left does not read as one. */
+/* Builds the request that cuts a policy's or quota's text to `size`. The call gets EINVAL if the remaining text does
+ * not parse. */
 static int cut_text(struct mount *mount, fuse_ino_t ino, uint64_t size, char room[CONTROL_TEXT_BYTES],
                     struct request *request)
 {
@@ -261,7 +266,7 @@ static int cut_text(struct mount *mount, fuse_ino_t ino, uint64_t size, char roo
     return code;
 }
 
-/* A control file: its size can be set where it can be written, everything else is the directory's and stays. */
+/* Sets the size of a writable control file. Its other attributes are the directory's and cannot be changed here. */
 static void set_control(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set)
 {
     enum control kind = control_kind(ino);

@@ -21,7 +21,7 @@
 
 /* --- open(O_TMPFILE) --- */
 
-/* Whether the caller may make files in a directory; and the group that it hands down to them. */
+/* Checks that the caller may create files in a directory, and sets *gid to the group that they get. */
 static int judge_directory(fuse_req_t req, fuse_ino_t ino, gid_t *gid)
 {
     struct mount *mount = mount_of(req);
@@ -71,7 +71,7 @@ static void ignore_result(void *arg, const struct result *result)
     (void)result;
 }
 
-/* What was committed to the file while it got its name: the new znode has what was there before. */
+/* Writes what was committed while the file was being linked: the new znode has only the earlier content. */
 static void write_rest(struct mount *mount, uint64_t id, const struct data *last)
 {
     const size_t size = data_size(last);
@@ -86,7 +86,7 @@ static void write_rest(struct mount *mount, uint64_t id, const struct data *last
     free(bytes);
 }
 
-/* The kernel holds the directory until it is answered: nobody here has opened the file by its name yet. */
+/* The kernel keeps the directory locked until the reply, so no local process has opened the file by name yet. */
 static void finish_naming(struct call *call, const struct result *result)
 {
     struct mount *mount = call->mount;
@@ -101,13 +101,14 @@ static void finish_naming(struct call *call, const struct result *result)
     create_finish(call, result);
 }
 
-/* The operations that make a znode of what an open file is: `size` at least 2 and its attributes. Returns how many. */
+/* Fills `ops` with the operations that turn an open file into a znode, and returns their number. `ops` has room for 2
+ * plus one per xattr. */
 static size_t describe(const struct op_create *create, const struct stat *attr, struct xattr *const *xattrs,
                        struct request *ops)
 {
     size_t count = 0;
     ops[count++] = (struct request){.kind = OP_CREATE, .create = *create};
-    if (create->lifetime.sequential) /* what follows has to name it before it has its number */
+    if (create->lifetime.sequential) /* later operations need the name, whose number is not known yet */
         return count;
     ops[count++] = (struct request){.kind = OP_SET_ATTR,
                                     .set_attr = {.at = create->at,
@@ -121,7 +122,7 @@ static size_t describe(const struct op_create *create, const struct stat *attr, 
     return count;
 }
 
-/* The attributes of an open file, with a NULL behind the last; the caller frees each, and the array. */
+/* Returns a NULL-terminated copy of an open file's xattrs. The caller frees each one, and the array. */
 static struct xattr **copy_xattrs(struct files *files, fuse_ino_t ino, size_t *count)
 {
     struct xattr **list = NULL;
@@ -147,7 +148,8 @@ static void submit_naming(struct call *call, const struct op_create *create, con
     free(ops);
 }
 
-/* The kernel has sent the call again, and the worker before had carried it out: the file itself went with that one. */
+/* Returns true, and replies, if the kernel resent a link that the previous worker had carried out. The unnamed file
+ * itself was lost with that worker. */
 static bool is_named_already(fuse_req_t req, fuse_ino_t ino)
 {
     struct result result;

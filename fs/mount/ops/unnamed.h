@@ -4,9 +4,9 @@
 
 #include "fs/mount/view/mount.h"
 
-/* A file that nobody else sees, and that ends with its last descriptor. */
+/* Creates a file that nobody else sees and that ends with its last descriptor. */
 void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct fuse_file_info *fi);
-/* Makes a znode of it, whole, in one transaction. */
+/* Turns the whole unnamed file into a znode in one transaction. */
 void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name);
 
 #endif

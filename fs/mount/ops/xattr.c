@@ -46,7 +46,7 @@ static bool has_prefix(const char *name, const char *prefix)
     return !strncmp(name, prefix, strlen(prefix));
 }
 
-/* The value of a virtual attribute as decimal text; its length, 0 if there is none of that name. */
+/* Formats a virtual attribute as decimal text. Returns its length, or 0 if there is no such attribute. */
 static size_t virtual_value(struct mount *mount, const struct node_stat *stat, const char *name, char to[32])
 {
     if (!strcmp(name, LOCK_ZXID)) {
@@ -74,14 +74,14 @@ static void reply_bytes(fuse_req_t req, const void *at, size_t len, size_t size)
         fuse_reply_buf(req, at, len);
 }
 
-/* The stat of the znode, if it is one and the caller may read it. */
+/* Gets the znode's stat, or returns ERR_NO_XATTR for a control file. It does not check permissions. */
 static int find_readable(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat)
 {
     struct mount *mount = mount_of(req);
     return control_is(ino) ? ERR_NO_XATTR : mount_stat(mount, znode_of(mount, ino), stat);
 }
 
-/* Of an open file without a name. */
+/* Replies with an xattr of an open file without a name. */
 static void get_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct xattr *xattr = files_xattr(mount->files, ino, (struct bytes){name, strlen(name)});
@@ -149,7 +149,7 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
 static void read_xattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct mount *mount = mount_of(req);
-    cache_begin_read(mount->cache); /* who has seen a version must not be shown the size of the one before */
+    cache_begin_read(mount->cache); /* a caller that has seen a version must not then get an older size */
     get_xattr(mount, req, ino, name, size);
     cache_end_read(mount->cache);
 }
@@ -176,11 +176,11 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
     hold_submit(call, id, NEED_NAMES);
 }
 
-/* Appends names, each with its NUL, as far as they fit into LIMIT_XATTRS_BYTES and the virtual ones' room. */
+/* A list of names, each with its NUL, may take LIMIT_XATTRS_BYTES plus room for the virtual names. */
 enum { LIST_BYTES = LIMIT_XATTRS_BYTES + 4096 };
 
-/* None of a symlink, fifo or socket: the kernel lets nobody read its user.* attributes, and who copies it would
- * complain. */
+/* Writes the names to `to` and returns their length. A symlink, fifo or socket lists none: the kernel lets nobody read
+ * its user.* attributes, so programs that copy it would complain. */
 static size_t list_names(const struct node *node, char *to)
 {
     struct bytes name, value;
@@ -245,7 +245,7 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
     free(names);
 }
 
-/* Whether the caller may change an attribute of this name. */
+/* Checks that the caller may change an attribute of this name. */
 static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
     struct node_stat stat;
@@ -261,7 +261,7 @@ static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
     return code != ERR_OK ? code : access_check(req, &stat, W_OK);
 }
 
-/* Both flags at once: what must be there and must not, is never set. */
+/* Returns the error for XATTR_CREATE together with XATTR_REPLACE, which can never both be met. */
 static int refuse_both(struct mount *mount, fuse_ino_t ino, struct bytes name)
 {
     struct bytes value;
@@ -294,7 +294,7 @@ static void submit_xattr(fuse_req_t req, uint64_t id, const struct request *requ
     call_submit(call, request);
 }
 
-/* An open file without a name has its attributes for itself. */
+/* An open file without a name keeps its xattrs on this mount only. */
 void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value, size_t size, int flags)
 {
     struct mount *mount = mount_of(req);
