@@ -28,14 +28,15 @@ static const char *no_quorum(const struct replica *replica)
 static const char another_history[] = "the mount has seen another history of this cluster";
 static const char later_history[] = "the mount has seen a later history than this replica has";
 
-/* It applies the entries itself, so it has to know what they mean; a view is told what came of them. */
+/* Returns whether the client applies entries itself and knows only versions before `version`. A view receives only the
+ * results of entries, so its version does not matter. */
 static bool applies_only(const struct attachment *attachment, uint32_t version)
 {
     bool follows = attachment->state != FRESH && attachment->state != CLOSING && !attachment->asked.view;
     return follows && attachment->asked.state_version_max < version;
 }
 
-/* For who wonders why the ensemble does not go on to what its replicas know. */
+/* Logs a client that keeps the ensemble from moving to a state version that its replicas know. */
 static void name_older(const struct replica *replica, const struct attachment *attachment)
 {
     const struct message_attach *asked = &attachment->asked;
@@ -48,7 +49,7 @@ static void name_older(const struct replica *replica, const struct attachment *a
            (int)asked->host.len, (const char *)asked->host.at, asked->pid, asked->state_version_max);
 }
 
-/* The mount goes on from where it is: tells it so; its stream is pumped at the end of the turn. */
+/* Tells the mount that it is attached and continues from its position. Its stream is pumped at the end of the turn. */
 static void start_stream(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms)
 {
     bool view = attachment->asked.view;
@@ -66,7 +67,7 @@ static void start_stream(struct replica *replica, struct attachment *attachment,
 
 /* --- sessions --- */
 
-/* The session's newest link carries it; an older one is a leftover. */
+/* Moves the session to this link, its newest, and closes any older link. */
 static void take_session(struct replica *replica, struct attachment *attachment, uint64_t id)
 {
     struct live_session *session = session_table_find(&replica->session_table, id);
@@ -113,7 +114,7 @@ static uint32_t clamp_timeout(uint32_t timeout_ms)
     return timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS ? LIMIT_SESSION_TIMEOUT_MAX_MS : timeout_ms;
 }
 
-/* Idempotent by the mount's nonce: after a change of leader it is simply asked for again. */
+/* The mount's nonce makes the request idempotent, so it is simply proposed again after a change of leader. */
 static void create_session(struct replica *replica, struct attachment *attachment)
 {
     const struct message_attach *asked = &attachment->asked;
@@ -141,7 +142,7 @@ static void close_session(struct replica *replica, struct attachment *attachment
         attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
 }
 
-/* The newest entry of the client's tree, or of the one before, is another one here. */
+/* Returns whether the newest entry of the client's tree, or of its previous tree, has a different timestamp here. */
 static bool saw_another(struct replica *replica, const struct message_attach *attach)
 {
     const uint64_t newest = attach->applied != 0 ? attach->applied : attach->seen;
@@ -154,7 +155,7 @@ static bool has_seen_later(const struct replica *replica, const struct message_a
     return attach->applied > pipeline_applied(replica) || attach->seen > pipeline_applied(replica);
 }
 
-/* Whether this client can follow this history at all. */
+/* Returns whether the client can follow this history, and refuses the client if not. */
 static bool check_attach(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
 {
     static const uint8_t none[CLUSTER_ID_BYTES];
@@ -180,7 +181,7 @@ static bool check_attach(struct replica *replica, struct attachment *attachment,
     return true;
 }
 
-/* This replica is level with what the leader had when the mount asked. */
+/* Answers ATTACH once this replica has applied all that the leader had committed when the mount asked. */
 static void answer_attach(struct replica *replica, struct attachment *attachment)
 {
     const struct message_attach *asked = &attachment->asked;
@@ -200,15 +201,15 @@ static void answer_attach(struct replica *replica, struct attachment *attachment
         create_session(replica, attachment);
 }
 
-/* The session that this client names, if its secret shows that it is the client's own, else 0. */
+/* Returns the session that the client names if the client's secret matches, else 0. */
 static uint64_t proven_session(const struct replica *replica, const struct message_attach *attach)
 {
     struct session_info info;
     return state_session(replica->state, attach->session, &info) && secret_matches(attach, &info) ? info.id : 0;
 }
 
-/* A key that was granted may have been revoked where there is a leader. Without one it counts for the mounts alone that
- * were there before, so that these can go on reading: they show it by their session. */
+/* The part of the ensemble that has a leader may have revoked a granted key. Without a leader, such a key is accepted
+ * only from mounts that prove an existing session, so that they can go on reading. */
 static bool may_read_alone(const struct replica *replica, const struct attachment *attachment, uint64_t session)
 {
     const bool is_granted = attachment->principal != PRINCIPAL_MOUNT && attachment->principal != PRINCIPAL_REPLICA;
@@ -416,7 +417,7 @@ static void remove_attachment(struct replica *replica, struct attachment *attach
     free(attachment);
 }
 
-/* The next turn begins with this one. */
+/* Rotates the list so that the next turn begins with `next`. */
 static void go_on_with(struct replica *replica, const struct attachment *next)
 {
     while (replica->attachments != next) {

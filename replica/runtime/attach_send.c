@@ -1,4 +1,4 @@
-/* What a mount is sent: messages, the tree from where the mount is, or a tree of the past. */
+/* Sends a mount its messages, the stream from its position on, or a past tree. */
 #include <assert.h>
 #include <string.h>
 
@@ -37,7 +37,7 @@ static void sink_snapshot_end(struct replica *replica, void *to)
     attachment_send(replica, to, &(struct message){.kind = MESSAGE_SNAPSHOT_END});
 }
 
-/* Mounts that are up to date all need the same message. */
+/* The encoded message is cached, since all mounts that are up to date need the same one. */
 static void sink_entries(struct replica *replica, void *to, const struct batch *batch)
 {
     struct stream_cache *cache = &replica->mount_cache;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <utlist.h>
 
-/* An acknowledged heartbeat does not wait for others' credit. */
+/* A heartbeat's acknowledgement is urgent: it does not wait for credit behind other messages. */
 void attachment_send(struct replica *replica, struct attachment *attachment, const struct message *message)
 {
     if (!attachment->peer)

@@ -1,17 +1,17 @@
-/* attachment.h - one mount's link: what all who deal with mounts may do to it. */
+/* attachment.h - the operations on one mount's link, shared by all modules that deal with mounts. */
 #ifndef PACT_REPLICA_ATTACHMENT_H
 #define PACT_REPLICA_ATTACHMENT_H
 
 #include "replica/runtime/runtime.h"
 
-/* Errors show as the link going down. */
+/* Sends a message. An error shows as the link going down. */
 void attachment_send(struct replica *replica, struct attachment *attachment, const struct message *message);
-/* Says why, and leaves. */
+/* Sends the reason for the refusal, and closes the link. */
 void attachment_refuse(struct replica *replica, struct attachment *attachment, int code, const char *text);
-/* Nothing more is heard from it; what is queued still goes out. */
+/* Closes the link: no more messages are read, but queued ones are still sent. */
 void attachment_leave(struct replica *replica, struct attachment *attachment);
 
-/* It may be owed something. */
+/* Moves a resting attachment back to the active list, because there may be something to send to it. */
 void attachment_wake(struct replica *replica, struct attachment *attachment);
 void attachment_wake_all(struct replica *replica);
 

@@ -23,7 +23,7 @@ static void end(struct checkpoint *checkpoint)
     checkpoint->slice = NULL;
 }
 
-/* The log is still there: nothing is lost but the shorter start. */
+/* Abandons the snapshot and retries later. The log is still there, so the only cost is a slower start. */
 static void give_up(struct replica *replica, int code)
 {
     const char *cause = store_writer_error(replica->store);
@@ -33,7 +33,7 @@ static void give_up(struct replica *replica, int code)
     end(&replica->checkpoint);
 }
 
-/* Settles what the purge after the next snapshot leaves. */
+/* Decides what the purge after the next snapshot keeps. */
 static void plan_history(struct replica *replica)
 {
     struct checkpoint *checkpoint = &replica->checkpoint;
@@ -64,7 +64,7 @@ static void finish(struct replica *replica)
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = store_base_zxid(replica->store)});
 }
 
-/* In the worker. */
+/* Runs in a worker thread. */
 static void work(uv_work_t *request)
 {
     struct checkpoint *checkpoint = request->data;
@@ -103,13 +103,14 @@ static void next_slice(struct replica *replica)
     assert(checkpoint->working);
 }
 
-/* After a start the tree has all that the log has: a snapshot may hold only what is committed. */
+/* A snapshot may contain only committed entries, but after a start the tree includes the whole log. */
 static bool is_committed(const struct replica *replica)
 {
     return state_zxid(replica->state) <= zab_committed(replica->zab);
 }
 
-/* A start reads all of the log that is kept, up to twice this: the smaller the tree, the more often a snapshot pays. */
+/* Returns how many bytes of log make a snapshot due. A start reads all retained log, up to twice this amount, so the
+ * smaller the tree, the more often a snapshot pays. */
 static uint64_t due_bytes(const struct replica *replica)
 {
     enum { LEAST_BYTES = 32 * 1024 * 1024, BYTES_PER_NODE = 150 };
@@ -136,7 +137,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
         return;
     checkpoint->cursor = snapshot_begin(replica->state);
     if (!checkpoint->cursor)
-        return; /* all are taken; one is kept free, so this is a moment's matter */
+        return; /* all cursors are in use; one is kept free, so this does not last */
     checkpoint->begun_ms = now_ms;
     checkpoint->slice = malloc(SLICE_BYTES);
     assert(checkpoint->slice);
@@ -155,13 +156,13 @@ void checkpoint_stop(struct replica *replica)
     checkpoint->stopping = true;
     while (checkpoint->working)
         uv_run(&replica->loop, UV_RUN_ONCE);
-    checkpoint->stopping = false; /* the next one, of the state that comes then, is to be finished */
+    checkpoint->stopping = false; /* a later snapshot, of the next state, must run to its end */
 }
 
 /* --- the last one --- */
 
-/* Does the log since the last snapshot take long to replay, beside what the snapshot takes to load? Its record of a
- * change has some 150 bytes. */
+/* Returns whether replaying the log since the last snapshot is slow compared with loading a snapshot. The log record of
+ * a change has about 150 bytes. */
 static bool worthwhile(const struct replica *replica)
 {
     enum { LITTLE_BYTES = 512 * 1024, BYTES_PER_NODE = 15 };

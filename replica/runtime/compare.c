@@ -27,7 +27,7 @@ void compare_applied(struct replica *replica)
     marks->ring[at].digest = state_digest(replica->state);
 }
 
-/* False: it was not applied here lately. */
+/* Looks up our digest at `zxid`. Returns false if that entry was not applied here recently. */
 static bool digest_at(const struct compare_marks *marks, uint64_t zxid, uint64_t *digest)
 {
     for (size_t back = 1; back <= COMPARE_MARKS && back <= marks->next; back++) {
@@ -74,7 +74,7 @@ static void carry_out_verdict(struct replica *replica, enum compare_verdict verd
         replica_give_up(replica, ERR_CORRUPT, "this replica's state is not that of the others");
 }
 
-/* From which zxid on somebody's state is another one. */
+/* Returns the first zxid at which a member's digest differs from ours, or UINT64_MAX if none does. */
 static uint64_t first_difference(const struct replica *replica)
 {
     uint64_t first = UINT64_MAX;
@@ -86,7 +86,7 @@ static uint64_t first_difference(const struct replica *replica)
     return first;
 }
 
-/* That a member was the same before the difference says nothing. */
+/* A member whose digest matched only before the first difference counts as unheard. */
 static enum compare_verdict judge(const struct replica *replica)
 {
     size_t same = 0, other = 0, unheard = 0;

@@ -20,14 +20,14 @@ enum compare_verdict {
     COMPARE_ALL,    /* no majority */
 };
 
-/* Of `members` replicas, the leader and `same` others agree, `other` have another state (taken for one and the same),
- * and `unheard` are there but were not compared. Pure. */
+/* Returns the verdict for `members` replicas: `same` others agree with the leader, `other` differ (and are assumed to
+ * agree among themselves), and `unheard` are connected but not compared yet. It has no side effects. */
 enum compare_verdict compare_judge(size_t members, size_t same, size_t other, size_t unheard);
 
-/* After each apply. */
+/* Records the state's zxid and digest after each apply. */
 void compare_applied(struct replica *replica);
-/* A follower tells its leader. */
+/* Sends this follower's status, with its zxid and digest, to the leader. */
 void compare_tell(struct replica *replica);
-/* The leader has been told. */
+/* Compares a follower's digest with the leader's, and carries out the verdict. */
 void compare_told(struct replica *replica, struct member *member, const struct message_status *status);
 #endif

@@ -2,12 +2,11 @@
 
 #include "replica/runtime/pipeline.h"
 
-/* A look goes through every znode that may become due: with a million of them it takes its time, and is then done
- * less often. */
+/* A scan visits every znode that may become due. With a million of them it is slow, and then runs less often. */
 enum {
-    DUE_AT_ONCE = 1024, /* deletions proposed in one look; the rest follows in the next */
-    DUE_SHARE = 50,     /* looking takes at most this part of the time … */
-    DUE_MAX_MS = 1000,  /* … but is done at least this often */
+    DUE_AT_ONCE = 1024, /* deletions proposed in one scan; the rest follow in the next */
+    DUE_SHARE = 50,     /* scans take at most 1/DUE_SHARE of the time … */
+    DUE_MAX_MS = 1000,  /* … but run at least this often */
 };
 
 static void propose_due(struct replica *replica, int64_t now_ns)
@@ -23,16 +22,16 @@ static void propose_due(struct replica *replica, int64_t now_ns)
     }
 }
 
-/* A write of nothing gives birth. */
+/* An empty write publishes an unborn file. */
 static bool propose_birth(void *arg, uint64_t id)
 {
     const struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
     return pipeline_propose_own(arg, &request) == ERR_OK;
 }
 
-/* New files of hosts that were cut off as they made them: nobody else sees them, so their names must not stay taken.
- * They are shown as they are, empty, and whoever makes them goes on when his host is back. What is about to expire goes
- * with its session. */
+/* Publishes the new files of hosts that were cut off while creating them: nobody else sees these files, so they must
+ * not keep blocking their names. They appear empty, and their writers continue when the host is back. Files of a
+ * session that is about to expire go with that session. */
 static void propose_births(struct replica *replica)
 {
     const struct session_table *table = &replica->session_table;
@@ -58,12 +57,12 @@ static void expire_session(struct replica *replica, struct live_session *session
 {
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
     if (pipeline_propose_own(replica, &close) != ERR_OK)
-        return; /* a full disk: again when there is space */
+        return; /* the disk is full: retry when there is space */
     session->closing = true;
     report(REPORT_INFO, "session %" PRIu64 ": expired, silent for %u ms", session->id, session->timeout_ms);
 }
 
-/* A session's deadline only moves on, so that no look is needed before the earliest one seen by the last look. */
+/* A session's deadline only moves forward, so no scan is needed before the earliest deadline that the last scan saw. */
 void due_expire(struct replica *replica)
 {
     struct session_table *table = &replica->session_table;
@@ -77,6 +76,6 @@ void due_expire(struct replica *replica)
         else if (deadline_ms < table->expiry_ms && !session->closing)
             table->expiry_ms = deadline_ms;
     }
-    if (replica->full) /* what was to expire is to be looked at again */
+    if (replica->full) /* the sessions that could not be expired need another scan */
         table->expiry_ms = table->now_ms;
 }

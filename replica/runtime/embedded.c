@@ -73,8 +73,8 @@ static bool says(const char *path, const char *line)
     return same;
 }
 
-/* Other processes read it at any time: it is replaced whole. After a kill it mostly says so already, and a sync less is
- * waited for. */
+/* Replaces the file atomically, since other processes may read it at any time. After a kill the file usually has the
+ * line already, and skipping the write saves a sync. */
 static int write_line(const char *directory, const char *name, const char *line, char *text, size_t text_len)
 {
     char path[PATH_MAX], fresh[PATH_MAX + 4];
@@ -93,7 +93,7 @@ static int write_line(const char *directory, const char *name, const char *line,
     return ERR_OK;
 }
 
-/* The port stays there for the next start, the address for as long as somebody listens. */
+/* Writes `port`, which stays for the next start, and `address`, which stays only while the replica listens. */
 static int write_address(const char *directory, uint16_t port, char *text, size_t text_len)
 {
     char line[32];
@@ -149,7 +149,7 @@ static bool is_free(uint16_t port)
     return bound;
 }
 
-/* The one it had, which other mounts know, if it can be had again; else 0, for any. */
+/* Returns the previous port, which other mounts know, if it is free; else 0, which means any port. */
 static uint16_t previous_port(const char *directory)
 {
     char path[PATH_MAX], text[64];
@@ -175,7 +175,7 @@ static void on_ready(void *arg, uint16_t port)
     pthread_mutex_unlock(&embedded->lock);
 }
 
-/* It ended: whoever waits for it to be ready is told; later it is a failure of what was ready. */
+/* Wakes start_thread when the replica ends. If the replica was already serving, an error goes to `failed`. */
 static void on_end(struct embedded *embedded, int code)
 {
     pthread_mutex_lock(&embedded->lock);
@@ -188,7 +188,7 @@ static void on_end(struct embedded *embedded, int code)
         embedded->failed(embedded->arg, code);
 }
 
-/* Signals are the process's main thread's. */
+/* Blocks all signals, which are left to the process's main thread. */
 static void *run(void *arg)
 {
     struct embedded *embedded = arg;
@@ -199,7 +199,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* ERR_OK: it serves. Otherwise the thread has ended. */
+/* Returns ERR_OK once the replica serves. On an error the thread has ended. */
 static int start_thread(struct embedded *embedded, char *text, size_t text_len)
 {
     int failed = pthread_create(&embedded->thread, NULL, run, embedded);
@@ -218,7 +218,8 @@ static int start_thread(struct embedded *embedded, char *text, size_t text_len)
 
 /* --- starting and stopping --- */
 
-/* A pactd keeps its data in the directory itself: below it an empty namespace would begin unnoticed. */
+/* Refuses a pactd's directory: pactd keeps its data in DIR itself, so DIR/data would silently start an empty
+ * namespace. */
 static int refuse_pactd(const char *directory, const char *data, char *text, size_t text_len)
 {
     if (store_is_in(data) || !store_is_in(directory))
@@ -309,6 +310,6 @@ void embedded_stop(struct embedded *embedded)
 {
     replica_stop(embedded->replica);
     pthread_join(embedded->thread, NULL);
-    remove_address(embedded->directory); /* before the directory is given up: the next one's must stay */
+    remove_address(embedded->directory); /* while we own the directory, so a successor's address stays */
     free_embedded(embedded);
 }

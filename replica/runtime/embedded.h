@@ -15,16 +15,16 @@ struct embedded_options {
     struct replica_history history;
 };
 
-/* Its data is kept in DIR/data. Refused where DIR itself holds
- * a replica's, and nothing is made then. Returns when it serves. address gets what to give client_open, keys what it
- * needs there. `failed` is called (in the replica's thread) if the replica can't go on. */
+/* Starts a replica with its data in DIR/data, and returns once it serves. If DIR itself holds a replica's data, it
+ * fails with ERR_EXISTS and creates nothing. `address` and `keys` receive what client_open needs. `failed` is called in
+ * the replica's thread if the replica cannot go on. */
 int embedded_start(const char *directory, const struct embedded_options *options, void (*failed)(void *arg, int code),
                    void *arg, struct embedded **embedded, char *address, size_t address_len, struct link_keys *keys,
                    char *text, size_t text_len);
 void embedded_stop(struct embedded *embedded);
 
-/* Where the replica of a directory listens, for another process: address and the mount key. ERR_NO_NODE if none
- * has ever run there. */
+/* Reads the address and mount key of a directory's replica, for another process. Returns ERR_NO_NODE if there is no
+ * address file: no replica has run there, or the last one stopped cleanly. */
 int embedded_find(const char *directory, char *address, size_t address_len, struct link_keys *keys, char *text,
                   size_t text_len);
 

@@ -13,9 +13,9 @@
 #include "replica/runtime/priority.h"
 
 enum {
-    MANY_ENTRIES = 10000,   /* which take a while: who lacks them stands back … */
-    STAND_BACK_MS = 30000,  /* … so long: where the processors are always taken it would never be level */
-    CLIENTS_COME_MS = 3000, /* a client that lost its replica is at another one by then, and has said what it knows */
+    MANY_ENTRIES = 10000,   /* a replica that lacks this many lowers its priority … */
+    STAND_BACK_MS = 30000,  /* … for at most this long, or on a busy host it would never catch up */
+    CLIENTS_COME_MS = 3000, /* by then a client that lost its replica has told another its version */
 };
 
 /* --- roles --- */
@@ -50,8 +50,8 @@ static uint32_t lower_of(uint32_t version, uint32_t other)
     return other != 0 && other < version ? other : version;
 }
 
-/* The newest state version that all members know, and all clients that apply entries themselves; 0: somebody is not
- * there to say. */
+/* Returns the newest state version known to all members and to all clients that apply entries themselves, or 0 if a
+ * member is not connected. */
 static uint32_t known_to_all(const struct replica *replica)
 {
     uint32_t version = lower_of(replica->state_version_max, attach_clients_version(replica));
@@ -64,9 +64,9 @@ static uint32_t known_to_all(const struct replica *replica)
     return version;
 }
 
-/* The semantics of a newer version begin when everybody knows them, in one entry. In a new ensemble it
- * comes before the first session, so that nobody meets the old semantics. Where there are sessions, a mount that is
- * older may be on its way from one replica to another: it has time to come. */
+/* One entry switches to a newer state version once everybody knows it. In a new ensemble that entry precedes the first
+ * session, so nobody meets the old semantics. If there are sessions, the leader waits CLIENTS_COME_MS, since an older
+ * mount may be moving between replicas. */
 static void raise_version(struct replica *replica)
 {
     uint32_t version = known_to_all(replica);
@@ -88,7 +88,7 @@ void ensemble_caught_up(struct replica *replica)
     if (replica->taking_over) {
         replica->taking_over = false;
         session_table_number(&replica->session_table, replica->state);
-        replica->principals_changed = true; /* the leader before may not have come to it */
+        replica->principals_changed = true; /* the previous leader may not have handled it */
         name_cluster(replica);
         raise_version(replica);
         replica->confirmed_zxid = replica->proposed_zxid = 0;
@@ -98,8 +98,8 @@ void ensemble_caught_up(struct replica *replica)
         peers_ask_again(replica);
 }
 
-/* Everything in the log is committed; the sessions have their full timeouts from here. Mostly all of it is
- * applied, too, or nearly; else that goes on in the next turns, and requests have to wait for it. */
+/* The whole log is committed, and the sessions' timeouts restart now. Usually all or nearly all of the log is applied
+ * too; otherwise applying continues in the next turns, and requests wait for it. */
 static void begin_to_lead(struct replica *replica)
 {
     pipeline_sync(replica);
@@ -133,7 +133,7 @@ static void on_role(struct replica *replica, const struct zab_action *action)
         replica->alone_ms = clock_ms();
     replica->serving = serves;
     replica->elections += serves;
-    replica->taking_over = replica->turned_down = false; /* its next leader has all sent again */
+    replica->taking_over = replica->turned_down = false; /* the next leader has all requests resent */
     priority_come_forward();
     replica->back_until_ms = 0;
     peers_untell(replica);
@@ -305,7 +305,8 @@ uint64_t ensemble_tick(struct replica *replica)
 
 /* --- now and then --- */
 
-/* As on ZAB_FOLLOWER_NEW: then the state's version may have been too old, or the entry was lost with a full disk. */
+/* Retries the naming done on ZAB_FOLLOWER_NEW: the state version may have been too old then, or a full disk may have
+ * lost the entry. */
 static void name_learners(struct replica *replica)
 {
     struct zab_peer_status peers[MEMBERS_MAX];
@@ -317,7 +318,8 @@ static void name_learners(struct replica *replica)
     }
 }
 
-/* Only what is committed counts: a replica that starts has applied more. */
+/* Tells Zab once a committed entry names this replica. A starting replica may have applied uncommitted entries, which
+ * do not count. */
 static void see_own_name(struct replica *replica)
 {
     if (zab_voter(replica->zab) || state_zxid(replica->state) > zab_committed(replica->zab))

@@ -5,53 +5,54 @@
 
 #include "replica/runtime/runtime.h"
 
-/* Hands Zab what waits for it, and carries out what follows, until nothing waits. Not from within that. */
+/* Passes the queued events to Zab and carries out its actions until the queue is empty. It is not reentrant. */
 void ensemble_run(struct replica *replica);
 /* Resets a link, and tells Zab. */
 void ensemble_drop(struct replica *replica, struct member *member, int code);
-/* A follower's snapshot has begun, at zxid. */
+/* Tells Zab that a snapshot at `zxid` has begun for a follower. */
 void ensemble_snapshot_begun(struct replica *replica, uint32_t peer, uint64_t zxid);
-/* What is overdue of Zab's; when it wants to be called next. */
+/* Runs Zab's overdue timers, and returns its next deadline in the time of clock_ms(). */
 uint64_t ensemble_tick(struct replica *replica);
-/* Every TICK_MS: what a leader sees to, and mounts of a replica that has been alone for too long. */
+/* Runs every TICK_MS: does the leader's periodic work, and sends mounts away if this replica has been alone too
+ * long. */
 void ensemble_look(struct replica *replica, uint64_t now_ms);
-/* After each apply: names of members. */
+/* Runs after each apply: handles entries that name members or set the state version. */
 void ensemble_applied(struct replica *replica, const struct entry *entry, const struct result *result);
-/* While it lacks much of what the others have, they come first. */
+/* Lowers this replica's priority while it is far behind, so that the others run first. */
 void ensemble_mind_others(struct replica *replica);
-/* All that is committed is applied: a leader can do now for what it was too early. */
+/* Runs once all committed entries are applied: a leader now does the work that it had to postpone. */
 void ensemble_caught_up(struct replica *replica);
 
 /* --- peers.c --- */
 
-/* Another member, without a link yet. All is copied; it is the replica's. */
+/* Adds another member, without a link yet. The strings are copied, and the replica owns the result. */
 struct member *peers_new(struct replica *replica, uint32_t id, const char *address, const char *peer_address);
 int peers_open(struct replica *replica, char *text, size_t text_len);
 bool peers_begin(struct replica *replica); /* the same, of one that was alone until now */
-/* The link is gone: nothing of it is left. */
+/* Clears all state of a lost link. */
 void peers_lose(struct replica *replica, struct member *member);
 void peers_close(struct replica *replica);
-/* All mounts, and those of the followers, send again what is not answered: some of it came too early. */
+/* Has all mounts, including the followers', resend their unanswered requests, because some came too early. */
 void peers_ask_again(struct replica *replica);
-/* The leader tells all who is what: `status` says it on each. And a replica whose disk is full tells that. */
+/* The leader sends all members' roles to each member, for `status`. A replica whose disk is full reports that. */
 void peers_tell(struct replica *replica);
-/* What was told counts for its leader's term only. */
+/* Forgets what peers_tell reported, which is valid only for one leader's term. */
 void peers_untell(struct replica *replica);
 
 /* --- follower.c: the leader's side of a follower --- */
 
 void follower_feed(struct replica *replica, struct member *member, uint64_t after, bool snapshot);
 void follower_unfeed(struct replica *replica, struct member *member);
-/* Sends each what it can take; true: there may be more, in another turn. */
+/* Sends each follower as much as it can take. Returns true if more may be left for another turn. */
 bool followers_pump(struct replica *replica);
 
 /* --- install.c: the follower's side of a snapshot --- */
 
-/* `peer` says that one follows, of this zxid. */
+/* Notes that `peer` has announced a snapshot at `zxid`. */
 void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid);
-/* From whom it comes; 0: none does. */
+/* Returns the peer that sends the snapshot, or 0 if there is none. */
 uint32_t install_from(const struct replica *replica);
-/* A piece of a snapshot, of any length, to a loader: loader_feed, giving way in between. */
+/* Feeds snapshot bytes of any length to loader_feed in small pieces, and gives way between them. */
 int install_feed(struct snapshot_loader *loader, const uint8_t *at, size_t len);
 void install_chunk(struct replica *replica, struct bytes chunk);
 void install_end(struct replica *replica);

@@ -1,4 +1,4 @@
-/* The leader's side of a follower: it is fed from the log, as mounts are, but with everything that is appended. */
+/* The leader feeds a follower from the log as it feeds mounts, but sends every appended entry, committed or not. */
 #include <assert.h>
 
 #include "replica/runtime/ensemble.h"
@@ -48,7 +48,8 @@ static uint32_t epoch_of(const struct batch *batch, size_t index, struct arena *
     return (uint32_t)(entry.zxid >> 32);
 }
 
-/* A message has entries of one epoch. Counters have no gaps: only a batch whose ends differ must be looked into. */
+/* Returns how many entries from `from` on share an epoch, since a message holds only one epoch. Counters have no gaps,
+ * so only a batch whose ends differ in epoch needs a scan. */
 static size_t of_one_epoch(struct replica *replica, const struct batch *batch, size_t from)
 {
     uint32_t epoch = epoch_of(batch, from, replica->request_arena);
@@ -67,7 +68,7 @@ static void encode(struct zab_message zab, const struct bytes *list, struct buff
     assert(code == ERR_OK);
 }
 
-/* Followers that are level all need the same message. */
+/* The encoded message is cached, since all followers that are up to date need the same one. */
 static void sink_entries(struct replica *replica, void *to, const struct batch *batch)
 {
     struct stream_cache *cache = &replica->follower_cache;
@@ -91,7 +92,7 @@ static void sink_entries(struct replica *replica, void *to, const struct batch *
     }
 }
 
-/* It comes anew, and Zab then has a snapshot sent to it. */
+/* Drops the link. The follower reconnects, and Zab then has a snapshot sent to it. */
 static void sink_missing(struct replica *replica, void *to, int code)
 {
     uint64_t begins = code == ERR_NO_NODE ? store_base_zxid(replica->store) : state_zxid(replica->state);
@@ -113,7 +114,7 @@ static const struct stream_sink follower_sink = {
 void follower_feed(struct replica *replica, struct member *member, uint64_t after, bool snapshot)
 {
     follower_unfeed(replica, member);
-    replica->follower_cache.last = 0; /* it says the term: a new one must not send what an old one has made */
+    replica->follower_cache.last = 0; /* the cached message names the term, so a new term must not reuse it */
     if (stream_start(replica, &member->stream, &follower_sink, member, after, snapshot) == ERR_OK &&
         member->stream.snapshot == snapshot)
         return;

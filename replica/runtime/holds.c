@@ -1,5 +1,5 @@
-/* holds.c - the steps that each entry makes of what the mounts hold: see holds.h. holds_table.c has who holds what,
- * holds_list.c the listings. */
+/* holds.c - turns each entry into steps for the mounts whose holds it concerns: see holds.h. holds_table.c tracks who
+ * holds what, and holds_list.c writes the listings. */
 #include "replica/runtime/holds_internal.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@ static uint64_t parent_of(const struct node *node)
     return stat.parent;
 }
 
-/* Each holder is told of a node once, whatever it is held by. */
+/* Adds a holder to the current span only once, however many of its holds cover the node. */
 static struct told *add_told(struct holds *holds, struct holder *holder)
 {
     if (holder->serial == holds->serial)
@@ -53,8 +53,8 @@ static void tell_holders(struct holds *holds, uint64_t id, enum hold_kind least,
     }
 }
 
-/* Tells whoever holds all of a directory or of one above it. What was seen before the entry is judged by where the
- * directories were then: the same entry may have moved or removed them. */
+/* Adds the holders with HOLD_ALL on a directory or an ancestor. For the sight before the entry it follows the old
+ * parents, since the same entry may have moved or removed the directories. */
 static void tell_those_above(struct holds *holds, const struct state *state, uint64_t id, struct sight sight)
 {
     while (holds->all && id) {
@@ -101,8 +101,8 @@ static struct span begin_span(struct holds *holds)
     return (struct span){.from = holds->told_count};
 }
 
-/* A directory that leaves a tree of which all is held is held like that by itself from this entry on. That is settled
- * before anything is told, as the same entry may change what is in it. */
+/* A directory that moves out of a HOLD_ALL tree gets its own HOLD_ALL from this entry on. This happens before any
+ * record is written, since the same entry may change the directory's contents. */
 static void hold_moved_trees(struct holds *holds, const struct state *state)
 {
     for (size_t i = 0; holds->all && i < holds->touches.count; i++) {
@@ -169,7 +169,7 @@ static void put_in_order(struct holds *holds, const struct touched *touched)
     holds->order[holds->ordered++] = (size_t)(touched - holds->touches.list);
 }
 
-/* The same bytes for all who need the same. */
+/* Encodes a node's record once, and reuses it for holders that need the same content. */
 static void write_shared(struct holds *holds, struct holder *holder, const struct node *node, enum view_content content,
                          const struct touched *touched)
 {
@@ -182,8 +182,8 @@ static void write_shared(struct holds *holds, struct holder *holder, const struc
     view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
 }
 
-/* Of a directory that was made now, whether its names are told as well: whoever makes one mostly goes on in it. Names
- * that the same entry has put there were told only to those who hold all above it. */
+/* Marks a new directory as listed if the holder covers it or created it: a creator usually goes on working in it. Names
+ * that the same entry put there were sent only to holders with HOLD_ALL above it. */
 static void tell_new_names(struct holds *holds, struct holder *holder, const struct node *node, bool covered, bool own)
 {
     if (!covered && (!own || node_first_child(node) || holder->count >= LIMIT_HOLDS / 2))
@@ -193,8 +193,8 @@ static void tell_new_names(struct holds *holds, struct holder *holder, const str
     view_write_id(holder_step(holds, holder), VIEW_LISTED, node_own_id(node));
 }
 
-/* Of a directory that has come from elsewhere, what is below it. As long as a listing is under way, that was perhaps to
- * be listed where it was, and is over where it is now. */
+/* Queues a listing of a moved directory's subtree if the holder may lack it. A listing under way may not have reached
+ * the old place yet, and may already have passed the new one. */
 static void tell_moved_tree(const struct told *told, uint64_t id, bool covered)
 {
     if (told->all ? told->holder->jobs != NULL : covered)
@@ -209,7 +209,8 @@ static enum view_content content_for(const struct state *state, const struct tol
     return !has ? VIEW_WHOLE : touched->written ? VIEW_PATCHED : VIEW_KEPT;
 }
 
-/* A name in a directory that it may not list, and that does not lead to what it was granted. */
+/* Returns whether the node is in a directory that the holder may not list, is not held, and leads to none of its
+ * grants. */
 static bool is_unlisted(const struct holder *holder, const struct state *state, const struct node *node)
 {
     const struct node *parent = node_parent(state, node);
@@ -235,7 +236,7 @@ static void write_arrival(struct holds *holds, const struct state *state, const 
     if (arrives && hold_find(holder, touched->id))
         holder_make_known(holds, holder, state, node_parent(state, node));
     else if (arrives && touched->was && holder->jobs && holder_covers(holds, state, holder, node_parent(state, node)))
-        /* The listing may not have come there yet. The view would drop the znode, and with it names that are listed. */
+        /* The listing may not have got there yet. The view would then drop the znode and its listed names. */
         holder_write_way(holds, holder, state, node_parent(state, node));
     if (further && (!told->before || holder->jobs)) /* A listing may not have come to where the name was. */
         holder_write_target(holds, holder, state, node);
@@ -287,7 +288,7 @@ static void forget_gone(struct holds *holds)
 
 /* --- locks, changes, results --- */
 
-/* Whoever sees a znode. One that is seen by another of its names is held itself. */
+/* Finds the holders that see a znode. A znode that is seen through another of its names has its own hold. */
 static struct span find_watchers(struct holds *holds, const struct state *state, uint64_t id, uint64_t session)
 {
     struct span span = begin_span(holds);
@@ -359,7 +360,7 @@ static void write_changes(struct holds *holds, const struct state *state, const 
     }
 }
 
-/* Where a quota is above, the next write is judged before it is sent: by what is used now. */
+/* Writes the current usage if a quota covers the node, so that the mount can check its next write before sending it. */
 static void write_room(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
 {
     struct node_stat stat;
@@ -386,7 +387,7 @@ static void write_result(struct holds *holds, const struct state *state, const s
         write_room(holds, holder, state, result->id);
 }
 
-/* Whether a directory is by now one that others may read, or not any more. */
+/* Notes whether the entry changed who may read a directory. */
 static void note_access(struct holds *holds, const struct state *state)
 {
     const struct touches *touches = &holds->touches;
@@ -407,8 +408,8 @@ void holds_applied(struct holds *holds, const struct state *state, const struct 
     hold_moved_trees(holds, state);
     find_audiences(holds, state);
     if (holds->told_count) {
-        /* First everything leaves its place, so that each finds its new one free. What stays leaves before what goes,
-         * which may be the directory that it was in. */
+        /* All nodes leave their old places first, so that their new places are free. Moved nodes leave before removed
+         * ones, since a removed node may be the directory they were in. */
         write_departures(holds, VIEW_LIFT);
         write_departures(holds, VIEW_GONE);
         write_arrivals(holds, state, entry->session);

@@ -24,10 +24,10 @@ struct held {
     UT_hash_handle hh;
 };
 
-/* What is to be listed. */
+/* A pending listing. */
 struct job {
     struct job *prev, *next;
-    enum hold_kind kind; /* 0: all before it is listed, `number` is answered */
+    enum hold_kind kind; /* 0: only answers `number`, after the jobs before it */
     uint64_t id, number;
     uint64_t after; /* the child listed last; 0: none yet */
     bool begun;
@@ -57,21 +57,21 @@ struct holder {
     UT_hash_handle hh;
 };
 
-/* Whom an entry's change of one node concerns. */
+/* A holder that an entry's change of one node concerns. */
 struct told {
     struct holder *holder;
-    bool before, after; /* it is told of the node where that was, and where that is; neither: it is the owner */
-    bool all;           /* it was told of everything below where that was */
+    bool before, after; /* it sees the node's old place, its new place; neither: it is the owner */
+    bool all;           /* it held the whole subtree at the old place */
 };
 
-/* Those of one node: `count` in holds.told. */
+/* The holders that one node concerns: `count` elements of holds.told, starting at `from`. */
 struct span {
     size_t from, count;
     bool ordered;
 };
 
 struct holds {
-    bool opened;               /* by the last entry a directory changed whom it lets read */
+    bool opened;               /* the last entry changed who may read a directory */
     struct held *nodes;        /* by id */
     struct holder *by_session; /* those that have one */
     size_t holders, count;     /* of holds, of all holders together … */
@@ -86,7 +86,7 @@ struct holds {
     uint64_t serial; /* counts spans */
     struct holder **stepping;
     size_t stepping_count, stepping_capacity;
-    struct view_bytes record; /* made for one holder, which the next one needs as well */
+    struct view_bytes record; /* encoded for one holder, and reused for the next */
     const struct touched *record_of;
     enum view_content record_content;
 };
@@ -98,42 +98,44 @@ struct hold *hold_find(const struct holder *holder, uint64_t id); /* NULL: it ha
 void hold_add(struct holds *holds, struct holder *holder, uint64_t id, enum hold_kind kind);
 void hold_remove(struct holds *holds, struct hold *hold);
 
-/* Where to write what belongs to its present step, which begins with the first call. */
+/* Returns the buffer for the holder's current step. The first call begins the step. */
 struct view_bytes *holder_step(struct holds *holds, struct holder *holder);
 void holds_end_steps(struct holds *holds, const struct state *state, uint64_t session, uint64_t number);
-/* Whether it is told of everything below a directory; and of all names in it. */
+/* holder_covers returns whether the holder is told of everything below a directory; holder_told_below, whether it is
+ * told of all names in it. */
 bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,
                    const struct node *directory);
 bool holder_told_below(const struct holds *holds, const struct state *state, const struct holder *holder,
                        const struct node *directory);
-/* This directory and all above it are held, at least themselves; the mount gets their records, if it has them not. So
- * what is above something held is never let go. */
+/* Ensures at least a node hold on the directory and all its ancestors, and writes the records that the mount lacks. So
+ * the ancestors of a held node are never let go. */
 void holder_make_known(struct holds *holds, struct holder *holder, const struct state *state,
                        const struct node *directory);
 
-/* Whether it may know the name at most. */
-/* It acts as a user: what is in a directory, and in a file, it may read as their modes say. */
+/* Returns whether the holder acts as a user, who may read directories and files only as their modes allow. */
 bool holder_is_user(const struct holder *holder, const struct state *state);
+/* Returns whether the holder may know at most the node's name. */
 bool holder_may_not_read(const struct holder *holder, const struct state *state, const struct node *node);
 
 /* --- holds_list.c --- */
 
-/* `first`: before all that waits. */
+/* Queues a copy of the job; with `first`, at the front of the queue. */
 void holder_add_job(struct holder *holder, const struct job *job, bool first);
 void holder_drop_jobs(struct holder *holder);
-/* A node has left its place. If a listing was to go on behind it, that begins anew. */
+/* Notes that a node has left its place. A listing that was to continue after that node starts over. */
 void holder_note_departure(struct holder *holder, uint64_t id);
-/* A node with all its data and, of a znode, its locks. */
+/* Writes a node with all its data and, for a znode, its locks. */
 void holder_write_whole(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
-/* The records of a directory and of all above it, as long as a listing is under way: they may not have come yet. */
+/* Writes the records of a directory and its ancestors while a listing is under way, since the mount may not have them
+ * yet. */
 void holder_write_way(struct holds *holds, struct holder *holder, const struct state *state,
                       const struct node *directory);
-/* The znode that a further name means, with the way to it. */
+/* Writes the znode that a further name (a hard link) refers to, and the path to it. */
 void holder_write_target(struct holds *holds, struct holder *holder, const struct state *state,
                          const struct node *name);
-/* A file that the mount has for the sake of another of its names is held itself: that name may go. */
+/* Adds a hold on a file that the mount sees through another of its names, because that name may be removed. */
 void holder_keep_named(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
-/* How much is below the directories above a node, as far as the mount has them. */
+/* Writes the subtree sums of a node, if it is a directory, and of its ancestors, as far as the holder may read them. */
 void holder_write_sums(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
 
 #endif

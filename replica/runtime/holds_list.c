@@ -1,4 +1,4 @@
-/* holds_list.c - what a mount asks for is listed, in slices, between the steps that the entries make: see holds.h. */
+/* holds_list.c - lists what a mount asks for, in slices between the entries' steps: see holds.h. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -45,7 +45,7 @@ int holder_ask(struct holds *holds, struct holder *holder, enum hold_kind kind, 
 
 /* --- records --- */
 
-/* Where a symbolic link leads is no secret to who sees it. */
+/* Only a file's content is withheld: a holder that sees a symbolic link may know its target. */
 static bool hides_content(const struct holder *holder, const struct state *state, const struct node *node)
 {
     struct node_stat stat;
@@ -122,7 +122,8 @@ static bool has_room(const struct holder *holder)
     return holder->owed.len - holder->sent < HOLDER_SLICE_BYTES;
 }
 
-/* Only the first job has begun. A name that is moved becomes the last of its directory, even of the same one. */
+/* Only the first job can have begun. A moved name becomes the last in its directory, even if it stays in the same
+ * one. */
 void holder_note_departure(struct holder *holder, uint64_t id)
 {
     if (holder->jobs && holder->jobs->after == id)
@@ -135,7 +136,7 @@ static const struct node *next_child(const struct state *state, const struct nod
     return last && node_parent(state, last) == directory ? node_next_sibling(last) : node_first_child(directory);
 }
 
-/* True: all children are listed. */
+/* Returns true once all children are listed. */
 static bool list_children(struct holds *holds, struct holder *holder, const struct state *state,
                           const struct node *directory, struct job *job)
 {
@@ -147,7 +148,7 @@ static bool list_children(struct holds *holds, struct holder *holder, const stru
     return !child;
 }
 
-/* Of a mount that is told of everything no single holds are needed. */
+/* Drops all holds but `id`: a mount that holds the whole tree needs no others. */
 static void drop_other_holds(struct holds *holds, struct holder *holder, uint64_t id)
 {
     struct hold *hold, *next;
@@ -168,7 +169,7 @@ static void begin_listing(struct holds *holds, struct holder *holder, const stru
         drop_other_holds(holds, holder, job->id);
 }
 
-/* What is below is listed next: all, or as much as will probably be looked at. */
+/* Queues the subdirectories: all of them for HOLD_ALL, otherwise as many as the look-ahead allows. */
 static void go_on_below(struct holder *holder, const struct node *directory, const struct job *job)
 {
     const struct node *child = node_first_child(directory);
@@ -193,7 +194,8 @@ static bool is_on_way(const struct state *state, const struct holder *holder, co
     return node_has_names(node) && principal_next_grant(state, holder->principal, node, &index);
 }
 
-/* Names are listed as far as they lead to a granted directory; all that is asked for is all below those. */
+/* Lists only the names that lead to a granted directory. HOLD_ALL then covers everything below the granted
+ * directories. */
 static void list_passages(struct holds *holds, struct holder *holder, const struct state *state,
                           const struct node *directory, struct job *job)
 {
@@ -228,7 +230,7 @@ static bool write_node_itself(struct holds *holds, struct holder *holder, const 
     return true;
 }
 
-/* True: it is done. */
+/* Returns true when the job is done. */
 static bool list_names(struct holds *holds, struct holder *holder, const struct state *state, struct job *job)
 {
     const struct node *node = state_node(state, job->id);
@@ -253,7 +255,7 @@ static bool list_names(struct holds *holds, struct holder *holder, const struct 
     view_write_id(holder_step(holds, holder), VIEW_LISTED, job->id);
     go_on_below(holder, node, job);
     if (job->kind == HOLD_ALL)
-        job->number = 0; /* it is answered behind what is below */
+        job->number = 0; /* the answer follows the listings of the subdirectories */
     return true;
 }
 
@@ -282,7 +284,7 @@ bool holder_work(struct holds *holds, struct holder *holder, const struct state 
 
 /* --- letting go --- */
 
-/* Whether the mount sees a file by another of its names. */
+/* Returns whether the mount sees a file through another of its names. */
 static bool is_seen_elsewhere(const struct holds *holds, const struct state *state, const struct holder *holder,
                               const struct node *node)
 {
@@ -293,7 +295,7 @@ static bool is_seen_elsewhere(const struct holds *holds, const struct state *sta
     return false;
 }
 
-/* Of the children of a directory that is let go those that stay, and are held themselves; the caller frees them. */
+/* Returns the ids of the children that keep their own holds when a directory is let go. The caller frees the array. */
 static uint64_t *keep_children(struct holds *holds, struct holder *holder, const struct state *state,
                                const struct node *directory, size_t *count)
 {
@@ -317,15 +319,15 @@ static uint64_t *keep_children(struct holds *holds, struct holder *holder, const
     return ids;
 }
 
-/* In a directory of which it knows nothing but the way to what it may read, that way is all there is, and it was told
- * so: nobody would ask for it again. */
+/* Returns whether the node leads through an unreadable directory to a grant. The mount was told that such names are all
+ * the directory has, so it would never ask for the node again. */
 static bool is_passage(const struct state *state, const struct holder *holder, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
     return above && holder_may_not_read(holder, state, above) && is_on_way(state, holder, node);
 }
 
-/* What is above something else that is held stays known. */
+/* A directory above another held node stays known to the mount. */
 void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
 {
     const struct node *node = state_node(state, id), *above = node ? node_parent(state, node) : NULL;

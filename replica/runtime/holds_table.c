@@ -152,13 +152,13 @@ static bool moves(const struct change *change)
     return change->kind == CHANGE_RENAME && change->parent != change->to_parent;
 }
 
-/* It removes a name of a file that has others. */
+/* Returns whether the change removes one name of a file that has others. */
 static bool unlinks(const struct change *change)
 {
     return change->kind == CHANGE_DELETE && change->linked;
 }
 
-/* It removes a directory that somebody was granted. */
+/* Returns whether the change removes a directory that is granted to a principal. */
 static bool ends_grant(const struct state *state, const struct change *change)
 {
     struct principal_info who;
@@ -185,7 +185,8 @@ static bool sees(const struct holder *holder, const struct state *state, uint64_
     return node && principal_may_read(state, holder->principal, node);
 }
 
-/* Of what moves between directories of which it knows at most the name, only the way to what it may read counts. */
+/* Returns whether a move crosses the border of what the holder may read. A move between two unreadable directories
+ * counts only if the moved node leads to one of the holder's grants. */
 static bool is_crossed_by(const struct holder *holder, const struct state *state, const struct change *change)
 {
     const struct node *moved = state_node(state, change->id);
@@ -195,7 +196,8 @@ static bool is_crossed_by(const struct holder *holder, const struct state *state
            (!saw && moved && principal_next_grant(state, holder->principal, moved, &index));
 }
 
-/* The name by which it saw a file is gone, or perhaps gone with its directory; the others it does not see. */
+/* Returns whether the holder saw a file by the removed name (or may have, if the directory is gone too) and sees none
+ * of its other names. */
 static bool is_left_by(const struct holder *holder, const struct state *state, const struct change *change)
 {
     const struct node *file = state_node(state, change->id);
@@ -321,7 +323,7 @@ void holder_make_known(struct holds *holds, struct holder *holder, const struct 
 {
     if (!directory || hold_find(holder, node_own_id(directory)))
         return;
-    /* One who acts as a user is not told of what is in a directory that he may not list, whatever he holds. */
+    /* A holder that acts as a user is not told the contents of a directory it may not list, whatever it holds. */
     const bool user = holder_is_user(holder, state);
     if (!user && holder_covers(holds, state, holder, directory)) {
         holder_write_way(holds, holder, state, directory);

@@ -5,7 +5,7 @@
 
 enum { KEEP_BITS = 6, MOST_BYTES = 4 };
 
-/* The length of the character at `at`, which is in UTF-8 and not longer than needed; 0: it is none. */
+/* Returns the length in bytes of the UTF-8 character at `at`, or 0 if it is invalid or overlong. */
 static size_t read_character(const uint8_t *at, size_t len, uint32_t *character)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
@@ -27,7 +27,7 @@ static size_t read_character(const uint8_t *at, size_t len, uint32_t *character)
     return *character < least[bytes] || *character > 0x10ffff || is_surrogate ? 0 : bytes;
 }
 
-/* Controls, marks of direction, and what has no width. */
+/* Returns whether the character is a control, a direction mark, or has no width. */
 static bool is_unseen(uint32_t character)
 {
     static const struct {

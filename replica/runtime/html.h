@@ -1,4 +1,4 @@
-/* html.h - other people's text on a page: names, hosts and commands stay text there, whatever is in them. */
+/* html.h - escapes untrusted text for a page: names, hosts and commands stay plain text, whatever they contain. */
 #ifndef PACT_HTML_H
 #define PACT_HTML_H
 
@@ -6,8 +6,8 @@
 
 #include "proto/request.h"
 
-/* At most so many of its bytes; then an ellipsis. Bytes that are no UTF-8, and characters that nobody sees or that
- * change the order of others, are told as \ooo, and so is the backslash. */
+/* Prints at most `most` bytes of the text, and an ellipsis if there are more. Invalid UTF-8, invisible characters,
+ * characters that reorder others, and the backslash are printed as \ooo. */
 void html_print(FILE *to, struct bytes text, size_t most);
 
 /* 1234567 → 1,234,567 */

@@ -29,13 +29,13 @@ struct answer {
     bool (*is_well)(const struct replica *replica); /* NULL: always */
 };
 
-/* It can go on by itself. */
+/* Returns whether the replica can go on without intervention. */
 static bool is_healthy(const struct replica *replica)
 {
     return replica->failure == ERR_OK && !replica->full;
 }
 
-/* It serves mounts and clients. */
+/* Returns whether the replica serves mounts and clients. */
 static bool is_ready(const struct replica *replica)
 {
     return is_healthy(replica) && replica->serving;
@@ -132,7 +132,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
 
 static void on_timer(uv_timer_t *timer);
 
-/* Serves what has come; what is left, and connections that say nothing, have their turn by the timer. */
+/* Serves the requests that have arrived. The timer takes care of remaining work and of idle connections. */
 static void run_http(struct http *http)
 {
     unsigned long long wait_ms = 0;

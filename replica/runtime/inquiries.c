@@ -93,7 +93,7 @@ void inquiries_send_away(struct replica *replica, struct attachment *attachment)
     }
 }
 
-/* The tree has all that it must have, and nothing that is not known to be committed. */
+/* Returns whether the tree has reached the inquiry's zxid and contains only entries known to be committed. */
 static bool can_answer(const struct replica *replica, const struct inquiry *inquiry)
 {
     uint64_t applied = pipeline_applied(replica);
@@ -103,7 +103,7 @@ static bool can_answer(const struct replica *replica, const struct inquiry *inqu
 
 /* --- the past --- */
 
-/* Who may not even see what is there now has no state built for him. */
+/* No past state is built for a client that may not even see the present one. */
 static int begin_past(struct replica *replica, const struct attachment *attachment, struct inquiry *inquiry)
 {
     const struct moment *moment = &inquiry->query.moment;
@@ -119,7 +119,8 @@ static int begin_past(struct replica *replica, const struct attachment *attachme
     return code == ERR_NO_NODE ? ERR_TOO_EARLY : code;
 }
 
-/* Whether the state is there that the query is about; false: not yet, or *code says why it never will be. */
+/* Returns whether the state that the query is about is available. If not, *code is ERR_OK while it may still come, or
+ * says why it never will. */
 static bool has_state(struct replica *replica, const struct attachment *attachment, struct inquiry *inquiry, int *code)
 {
     *code = ERR_OK;
@@ -142,7 +143,8 @@ static void say_alive(struct replica *replica, struct attachment *attachment, st
     send_part(replica, attachment, &(struct message_answer){.id = inquiry->id});
 }
 
-/* False: it is not there. */
+/* Returns false if the state is not available. The client is then kept waiting, or refused if the state never will
+ * be. */
 static bool await_state(struct replica *replica, struct attachment *attachment, struct inquiry *inquiry)
 {
     int code;

@@ -2,9 +2,8 @@
  *
  *   ASKED ──commit point known──► WAITING ──applied here──► ANSWERING ──last part taken──► forgotten
  *
- * Those of a link are answered one after the other, a part in a turn, and no more than a little ahead of what the
- * client has acknowledged. So one that asks for much, or takes nothing, costs its LIMIT_QUERIES paths and one znode's
- * data.
+ * A link's inquiries are answered in order, one part per turn, and only a little ahead of what the client has
+ * acknowledged. So a client that asks for much, or reads nothing, costs LIMIT_QUERIES paths and one znode's data.
  *
  * A QUERY_PAST waits before ANSWERING until the state of that moment has been built (past.h), one at a time. */
 #ifndef PACT_INQUIRIES_H
@@ -16,9 +15,10 @@ struct attachment;
 struct replica;
 
 void inquiries_add(struct replica *replica, struct attachment *attachment, const struct message_query *asked);
-/* Sends the next part, if there is one and the client can take it. True: there may be more, in another turn. */
+/* Sends the next part, if there is one and the client can take it. Returns true if more may be left for another
+ * turn. */
 bool inquiries_pump(struct replica *replica, struct attachment *attachment);
-/* Answers all with NO_QUORUM: they are to be asked elsewhere. */
+/* Answers all inquiries with ERR_NO_QUORUM, so that the client asks another replica. */
 void inquiries_send_away(struct replica *replica, struct attachment *attachment);
 void inquiries_forget(struct attachment *attachment);
 

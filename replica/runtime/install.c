@@ -1,5 +1,5 @@
-/* The follower's side of a snapshot: each chunk goes to disk and into a new tree; the old tree serves nobody meanwhile.
- * Only when all of it is durable does it take the old one's place, on disk and in memory: a part of it never counts. */
+/* The follower writes each chunk of a snapshot to disk and loads it into a new tree; the old tree serves nobody
+ * meanwhile. The snapshot replaces the old state, on disk and in memory, only when all of it is durable. */
 #include <assert.h>
 #include <inttypes.h>
 
@@ -44,7 +44,7 @@ uint32_t install_from(const struct replica *replica)
     return replica->install.peer;
 }
 
-/* What the disk says goes for the process; what the leader sent wrong, for its link. */
+/* A disk error stops the replica. Bad data from the leader, or a full disk, only resets the link. */
 static void failed(struct replica *replica, int code)
 {
     bool disk = code != ERR_CORRUPT && code != ERR_BAD_FORMAT;
@@ -82,7 +82,7 @@ void install_chunk(struct replica *replica, struct bytes chunk)
         failed(replica, code);
 }
 
-/* Disk first, then memory. */
+/* Replaces the old state with the snapshot, first on disk and then in memory. */
 static int exchange(struct replica *replica, struct state *state)
 {
     struct install *install = &replica->install;

@@ -2,7 +2,7 @@
 
 #include <sodium.h>
 
-enum { KEY_LOOK_MS = 1000 }; /* a file system need not tell of changes, nor a symbolic link of what is behind it */
+enum { KEY_LOOK_MS = 1000 }; /* polled, as changes may go unreported, also behind a symbolic link */
 
 static bool share_a_key(const struct link_keys *one, const struct link_keys *other)
 {

@@ -7,8 +7,8 @@
 
 #include "replica/runtime/attachment.h"
 
-/* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; of
- * followers' queries there is one of each kind a turn. Beyond, a query is lost, which its asker survives. */
+/* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; a follower
+ * sends one query of each kind per turn. Beyond this limit a query is dropped, which its sender tolerates. */
 enum { QUESTIONS_MAX = 65536 };
 
 static struct leader_query *add(struct replica *replica, enum leader_query_kind kind, struct attachment *attachment)
@@ -36,7 +36,7 @@ static void forget(struct leader_queries *queries, struct leader_query *query)
 
 /* --- what may be asked --- */
 
-/* Only its newest heartbeat counts: what acknowledges that one acknowledges all. */
+/* Only a mount's newest heartbeat counts: acknowledging it acknowledges all earlier ones. */
 void leader_query_heartbeat(struct replica *replica, struct attachment *attachment,
                             const struct message_heartbeat *heartbeat)
 {
@@ -159,7 +159,8 @@ void leader_queries_ask_anew(struct replica *replica)
 
 /* --- answering --- */
 
-/* Never once the session's close is proposed: it would count on its session for too long. */
+/* Returns whether the session lives, and if so notes that it was heard. It returns false once the close is proposed, or
+ * the mount would rely on its session for too long. */
 static bool session_lives(struct replica *replica, uint64_t id)
 {
     struct live_session *session = session_table_find(&replica->session_table, id);
@@ -176,7 +177,7 @@ static void acknowledge(struct replica *replica, const struct leader_query *quer
     attachment_send(replica, query->attachment, &ack);
 }
 
-/* Those of the follower's sessions that live. */
+/* Tells the follower which of its sessions are alive. */
 static void answer_sessions(struct replica *replica, const struct leader_query *query)
 {
     struct peer_message acks = {.kind = PEER_HEARTBEAT_ACKS};
@@ -209,7 +210,8 @@ static void answer(struct replica *replica, struct leader_query *query, uint64_t
     }
 }
 
-/* Takes out the first query that has this token and is a heartbeat or is not; NULL: there is none. */
+/* Unlinks and returns the first query with this token that is a heartbeat or is not, as `heartbeat` says; NULL if
+ * none. */
 static struct leader_query *take(struct leader_queries *queries, uint64_t token, bool heartbeat)
 {
     struct leader_query *query;

@@ -2,7 +2,7 @@
  * sessions, the commit point for `sync` and for mounts that attach.
  *
  * Queries that came in one turn are asked together: by a barrier of Zab if this replica leads, else by one message
- * to the leader. A change of leader asks all anew; those of followers are then asked again by them. */
+ * to the leader. After a change of leader all are asked again; followers resend their own queries. */
 #ifndef PACT_LEADER_QUERY_H
 #define PACT_LEADER_QUERY_H
 
@@ -18,7 +18,7 @@ enum leader_query_kind {
     LEADER_QUERY_BARRIER,   /* of a follower: the commit point */
 };
 
-/* The leader's commit point was zxid after the query with this id had been asked. */
+/* Receives `zxid`, the leader's commit point at a time after the query with this id was asked. */
 typedef void leader_query_answer(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid);
 
 struct leader_query {
@@ -37,24 +37,24 @@ struct leader_query {
 
 void leader_query_heartbeat(struct replica *replica, struct attachment *attachment,
                             const struct message_heartbeat *heartbeat);
-/* `attachment`: for whom; it is forgotten with it. */
+/* Asks for the leader's commit point on behalf of `attachment`. The query is dropped when the attachment leaves. */
 void leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
                         leader_query_answer *answer);
-/* For many at once, of no attachment: those who ask in one turn share a query. Returns its id. */
+/* Asks for the commit point without an attachment; all callers in one turn share one query. Returns the query's id. */
 uint64_t leader_query_shared_level(struct replica *replica, leader_query_answer *answer);
 void leader_query_sessions(struct replica *replica, uint32_t peer, const struct peer_heartbeats *heartbeats);
 void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag);
 
-/* Asks what was not asked yet; at the end of a turn. */
+/* Sends the queries that were not sent yet. It runs at the end of a turn. */
 void leader_queries_ask(struct replica *replica);
-/* Zab's barrier is done: this replica led, and that was the commit point. */
+/* Answers the queries of `token` when Zab's barrier confirms that this replica led, with `zxid` as the commit point. */
 void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid);
-/* The leader has answered this follower. */
+/* These two handle the leader's answers to this follower. */
 void leader_queries_acknowledged(struct replica *replica, const struct peer_heartbeats *acks);
 void leader_queries_answered(struct replica *replica, const struct peer_barrier *barrier);
-/* The leader is another one, or none. */
+/* Marks this replica's queries as unsent, and drops the followers', when the leader changes or is lost. */
 void leader_queries_ask_anew(struct replica *replica);
-/* Forgets those of a mount, or of a follower. */
+/* These drop the queries of a mount, or of a follower. */
 void leader_queries_forget(struct replica *replica, const struct attachment *attachment);
 void leader_queries_forget_peer(struct replica *replica, uint32_t peer);
 void leader_queries_free(struct replica *replica);

@@ -1,6 +1,6 @@
-/* Links to the other members follow the list. A replica may have an old one: it was away while others moved, or came.
- * So a peer that knows a newer list tells it when it greets; and who is without a leader also tries the list of the
- * command line, and the one from before a change that may not hold. */
+/* Links to the other members follow the member list. A replica's list may be stale if it was away while others moved or
+ * joined, so a peer with a newer list sends it in its greeting. A replica without a leader also tries the command
+ * line's list. The list from before a change is tried as long as that change may not last. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +13,8 @@
 
 enum {
     SOURCES = 4,
-    LEAVE_MS = 500, /* who leaves the list is to hear that it is committed */
-    TRY_MS = 1000,  /* a member that may be at several places is looked for at each so long */
+    LEAVE_MS = 500, /* time for a removed member to hear that its removal is committed */
+    TRY_MS = 1000,  /* time spent on each of a member's possible addresses */
 };
 
 /* Where members may be, the likeliest first. */
@@ -76,7 +76,8 @@ static void remove_member(struct replica *replica, size_t index)
     replica->members[index] = replica->members[--replica->member_count];
 }
 
-/* One that is up stays where it is, if that is one of its places; one that is not is looked for at the next. */
+/* Returns whether the link can stay. A connected member may be at any of its addresses; one that is down must be at the
+ * address whose turn it is. */
 static bool is_placed(const struct member *member, const struct member_place *const *places, size_t count, size_t turn)
 {
     if (count > 0 && !member->up)
@@ -93,7 +94,7 @@ static void drop_members(struct replica *replica, struct sources *sources, bool 
         const struct member_place *places[SOURCES];
         struct member *member = replica->members[i];
         size_t count = places_of(sources, member->id, places);
-        if (news && member->up && !member->greeted) { /* its list was another one; now it may fit: it greets anew */
+        if (news && member->up && !member->greeted) { /* its list differed and may match now: greet again */
             remove_member(replica, i);
             continue;
         }
@@ -138,7 +139,7 @@ static void add_members(struct replica *replica, struct sources *sources, uint64
         }
 }
 
-/* Others call it as the list does. */
+/* Takes this replica's own address from the list, because the others know it by that address. */
 static void name_self(struct replica *replica, struct membership *members)
 {
     char address[MEMBER_PLACE_BYTES];
