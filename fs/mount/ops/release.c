@@ -1,4 +1,4 @@
-/* What ends a descriptor: FLUSH, fsync, RELEASE; and new files that end without a commit. */
+/* Ends descriptors (FLUSH, RELEASE), and new files that end without a commit. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -17,8 +17,8 @@
 
 /* --- an unborn file that goes without commit --- */
 
-/* Lets another handle that is writing this unborn file publish it. Returns false if there is none; then none can open
- * the file until its removal has ended. */
+/* Lets another handle that is writing this unborn file publish it. Returns false if there is none; then no writer can
+ * be added until the file's removal has ended. */
 static bool pass_on(const struct handle *handle)
 {
     struct files *files = handle->mount->files;
