@@ -76,7 +76,7 @@ bool files_add_writer(struct files *files, struct handle *handle)
     return may;
 }
 
-/* Under the lock: the writer of the lowest fh above this one; NULL: there is none. */
+/* Returns the writer other than `than` with the lowest fh above `fh`, or NULL. The caller holds the lock. */
 static struct handle *lowest_writer(const struct file *file, const struct handle *than, uint64_t fh)
 {
     struct handle *writer, *lowest = NULL;
@@ -88,7 +88,7 @@ static struct handle *lowest_writer(const struct file *file, const struct handle
     return lowest;
 }
 
-/* The same, counted: one that has no count any more is about to be freed. */
+/* Does the same and takes a reference. It skips writers without references, which are about to be freed. */
 static struct handle *next_writer(const struct file *file, const struct handle *than, uint64_t fh)
 {
     struct handle *writer = lowest_writer(file, than, fh);
@@ -178,7 +178,7 @@ bool files_is_open(struct files *files, fuse_ino_t ino)
 
 /* --- following the tree --- */
 
-/* Takes over a newer version; `there` false: the znode is gone. */
+/* Stores a newer version of an open file, or marks the file as removed if `there` is false. */
 static void follow(struct files *files, fuse_ino_t ino, bool there, struct data *data, bool lost)
 {
     pthread_mutex_lock(&files->lock);
@@ -206,7 +206,7 @@ static void fetch(struct mount *mount, fuse_ino_t ino, bool lost)
     data_unref(data);
 }
 
-/* The inodes that are open, in an array that the caller frees. */
+/* Returns the open inodes in an array that the caller frees. */
 static fuse_ino_t *open_inodes(struct files *files, size_t *count)
 {
     pthread_mutex_lock(&files->lock);
@@ -222,7 +222,7 @@ static fuse_ino_t *open_inodes(struct files *files, size_t *count)
     return inodes;
 }
 
-/* Whether a session ends with these. */
+/* Returns whether these changes close a session. */
 static bool ends_session(const struct changes *changes)
 {
     for (size_t i = 0; i < changes->count; i++)

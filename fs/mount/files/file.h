@@ -61,7 +61,7 @@ struct staged {
     struct handle *writer_prev, *writer_next;
 };
 
-/* A file, as not all see it. */
+/* A file as one thread sees it, when that differs from the committed version. */
 struct looked {
     struct data *view;
     bool clears_set_id;
@@ -70,118 +70,125 @@ struct looked {
 struct files *files_new(void);
 void files_free(struct files *files);
 
-/* Counts a handle; `last` is the data now (borrowed). Never NULL. */
+/* Counts one more handle of the inode and returns its file, never NULL. `last` is the current data (borrowed). */
 struct file *files_open(struct files *files, fuse_ino_t ino, uint64_t id, struct data *last);
 void files_close(struct files *files, struct handle *handle);
 /* Whether any handle of this inode is open. */
 bool files_is_open(struct files *files, fuse_ino_t ino);
 
-/* From the client thread: follows the changes of an entry, or of a resynchronisation (changes NULL). */
+/* Applies the changes of an entry, or of a resynchronisation (`changes` NULL). The client thread calls it. */
 void files_changed(struct mount *mount, const struct changes *changes);
 /* Whether a file was removed; *last is then its data (a count for the caller), if asked for. */
 bool files_removed(struct files *files, const struct file *file, struct data **last);
 void files_set_removed(struct files *files, struct file *file);
-/* Whether it was removed by nobody, but with a session, before it was born: what is written to it is lost. */
+/* Returns whether the file vanished with a session while it was unborn. Writes to such a file are lost. */
 bool files_lost(struct files *files, const struct file *file);
 /* Gives a removed file new data (a count is taken). */
 void files_set_last(struct files *files, struct file *file, struct data *last);
-/* Gives a removed file, open as it is, another size. ERR_OK, or ERR_TOO_BIG. */
+/* Resizes a file that is removed but still open. Returns ERR_OK or ERR_TOO_BIG. */
 int files_resize_removed(struct files *files, fuse_ino_t ino, uint64_t size);
 
 /* --- extended attributes of a file without a name --- */
 
 /* Whether a file is open and has no name; *last is then its data (a count for the caller), if asked for. */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
-/* The two below do it as the state machine does for znodes. ERR_NO_NODE: it is not open, or has a name. */
+/* The next two follow the state machine's rules for znodes. They return ERR_NO_NODE if the file is not open or has a
+ * name. */
 int files_set_xattr(struct files *files, fuse_ino_t ino, const struct op_xattr *op);
 int files_remove_xattr(struct files *files, fuse_ino_t ino, struct bytes name);
-/* The attribute `index`, or that of a name if there is one; a copy that the caller frees. False: there is none. */
+/* files_xattr finds an attribute by name, files_xattr_at by index. Both return a copy that the caller frees, or
+ * NULL. */
 struct xattr {
     struct bytes name, value; /* behind the struct */
     struct xattr *next;
 };
 struct xattr *files_xattr(struct files *files, fuse_ino_t ino, struct bytes name);
 struct xattr *files_xattr_at(struct files *files, fuse_ino_t ino, size_t index);
-/* It is the znode `id` from now on, and has a name (handles_name). *last is the data that it had until now (a count for
- * the caller). False: it is not open any more. */
+/* Turns an unnamed file into the znode `id` (handles_name). *last is its data so far (a reference for the caller).
+ * Returns false if the file is no longer open. */
 bool files_name(struct files *files, fuse_ino_t ino, uint64_t id, struct data **last);
 
 /* Notes what a handle has staged by now. */
 void files_stage(struct files *files, struct handle *handle);
-/* The commit of what is noted begins: it is shown to those who saw it, though it is staged no more; until that is
- * answered, or something else is staged. */
+/* Marks the handle's staged writes as in flight. Those who saw them keep seeing them until the commit is answered or
+ * the handle stages something else. */
 void files_commit(struct files *files, struct handle *handle);
 void files_end_commit(struct files *files, struct handle *handle);
 /* Puts a handle among the writers, until it is closed. False: the file is being deleted. */
 bool files_add_writer(struct files *files, struct handle *handle);
-/* The file's writer with the next fh after this one (a count for the caller); NULL: there is none. */
+/* Returns the file's writer with the next fh after `fh` (a reference for the caller), or NULL. */
 struct handle *files_next_writer(struct files *files, fuse_ino_t ino, uint64_t fh);
-/* The same among the other writers of a handle's file. NULL: the file is being deleted from now on, and closing. */
+/* Does the same among the other writers of the handle's file. If there is none, it marks the file as deleting and
+ * closing, and returns NULL. */
 struct handle *files_next_of_writers(struct files *files, const struct handle *handle, uint64_t fh);
-/* Whether a file is being deleted: who looks for its name is to make another, after the removal that is under way. */
+/* Returns whether the file is being deleted. A caller that looks up its name must create a new file after the
+ * removal. */
 bool files_is_deleting(struct files *files, fuse_ino_t ino);
-/* The removal of such a file has ended, or failed. */
+/* Notes that the removal of such a file has ended or failed. */
 void files_end_deleting(struct files *files, struct file *file);
-/* How many more times its opener has its file open for writing; and that it has closed this one. */
+/* files_other_writers counts the opener's other handles that write to the file. files_set_left notes that the opener
+ * has closed this handle. */
 unsigned files_other_writers(struct files *files, const struct handle *handle);
 void files_set_left(struct files *files, struct handle *handle);
-/* Whether a file's attributes may change from here at any time: somebody has it open for writing. */
+/* Returns whether the file is open for writing here, so that its attributes may change at any time. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
-/* A file as a thread sees it, where that is not what all see: with what its process or an ancestor of it has staged, or
- * it wrote through another's descriptor, until that is committed. An unborn, removed or shared file with what anybody
- * has. looked->view is a count for the caller. False: it sees what all see. tid -1 is a stranger to all. */
+/* Returns whether thread `tid` sees more than the committed file, and if so fills *looked (its view is a reference for
+ * the caller). A thread sees what its process or an ancestor has staged, and what it wrote through another's
+ * descriptor. In an unborn, removed or shared file it sees anybody's staged writes. tid -1 matches no writer. */
 bool files_look(struct mount *mount, fuse_ino_t ino, pid_t tid, struct looked *looked);
-/* Whether a file is shared from now on, as a page of the kernel's cache is filled for a thread, through this handle.
- * The kernel has one set of pages and one size for all who map a file here, or copy it by sendfile(2). So from the
- * first page on that shows what is staged, or that a writer maps meanwhile, all here see one file. What is being
- * written anew is shown to others only when its own writer maps it. The caller then calls handles_share. */
+/* Returns whether the file becomes shared now that the kernel fills a page for thread `tid` through this handle. If so,
+ * the caller calls handles_share. The kernel has one set of pages and one size for all who map a file here or copy it
+ * by sendfile(2). So all processes here see one file from the first page that shows staged writes, or that a writer
+ * maps meanwhile. A file that is being rewritten from nothing is shown to others only when its own writer maps it. */
 bool files_begins_sharing(struct mount *mount, const struct handle *handle, pid_t tid);
 
-/* --- those who see one file: all who have a shared one open, else each process what it writes in place --- */
+/* --- handles that see one file: all of a shared file's, else those by which a process writes in place --- */
 
-/* The handle through which a locked handle's writes are staged, itself or another (a count for the caller). Always the
- * same one as long as it lives, so that there is one stage. */
+/* Returns the carrier (a reference for the caller): the handle that stages the writes of the locked `handle`, which may
+ * be `handle` itself. The carrier stays the same as long as it lives, so that there is one stage. */
 struct handle *files_carrier(struct files *files, struct handle *handle);
-/* Nothing can be written through this one any more: the next to write takes its place. */
+/* Retires a carrier that can take no more writes. The next handle that writes takes its place. */
 void files_end_carrying(struct files *files, struct handle *handle);
-/* What was written through a handle is lost with the carrier's commit: each that lent it something fails, too. */
+/* Passes the error of the carrier's failed commit on to each handle that wrote through it. */
 void files_fail_lent(struct files *files, const struct handle *carrier, int code);
-/* Or it is committed: they have lost nothing if this process is killed. */
+/* Notes that the carrier has committed: the handles that wrote through it lose nothing if this process is killed. */
 void files_settle_lent(struct files *files, const struct handle *carrier);
-/* Whether a commit elsewhere may have what was written through a handle. */
+/* Returns whether another handle's commit may carry this handle's writes. */
 bool files_has_lent(struct files *files, const struct handle *handle);
-/* What those who see one file with a handle have staged, or in flight (a count for the caller). False: nothing. */
+/* Sets *view to what the handles that see one file with this one have staged or in flight (a reference for the caller).
+ * Returns false if there is nothing. */
 bool files_view(struct mount *mount, const struct handle *handle, struct data **view);
-/* The handle that has it (a count for the caller); NULL: nothing is staged, nor in flight. */
+/* Returns the handle that has that view (a reference for the caller), or NULL if nothing is staged or in flight. */
 struct handle *files_committing(struct mount *mount, const struct handle *handle);
-/* A handle has nothing staged: while its commit is in flight it shows `view`. */
+/* Notes that a handle has nothing staged. If its commit is in flight, it shows `view` until that ends. */
 void files_show(struct files *files, struct handle *handle, struct data *view);
 /* The file is shared from now on, and `carrier` has all that is staged (NULL: nothing is). */
 void files_share(struct files *files, struct file *file, struct handle *carrier);
-/* Whether what a handle has staged shows: what was cut to nothing does not, over what others committed since. */
+/* Returns whether the handle's stage is visible. A truncation to zero is hidden once others have committed after it. */
 bool files_shows(struct files *files, const struct handle *handle);
 
-/* The fh of the next handle after `fh` through which a thread's process has staged something; 0: none. */
+/* Returns the next fh after `fh` through which the thread's process has staged something, or 0. */
 uint64_t files_next_staged(struct mount *mount, fuse_ino_t ino, pid_t tid, uint64_t fh);
-/* What has only been cut to nothing, through handles of this file other than this one (NULL: any), goes with the commit
- * that the caller is about to make and not with a later one: it was done before. Returns whether there is any. */
+/* Takes over the stages of the file's other handles (all, if `handle` is NULL) that only truncate it to zero. They came
+ * first, so they go with the commit that the caller is about to make. Returns whether there were any. */
 bool files_take_emptied(struct files *files, fuse_ino_t ino, const struct handle *handle);
-/* Whether its process has committed to its file through another handle since it was opened: each commit, with
- * files_take_emptied, notes it with the others' handles. */
+/* Returns whether the handle's process has committed to the file through another handle since this one was opened.
+ * files_take_emptied notes that at each commit. */
 bool files_joined(struct files *files, const struct handle *handle);
-/* Whether what a handle has staged was taken so. */
+/* Returns whether files_take_emptied took this handle's stage. */
 bool files_taken(struct files *files, const struct handle *handle);
 
-/* utimes on a file with staged writes (cp -p, tar, rsync): what is staged by now is committed with this time. */
+/* Handles utimes on a file with staged writes (cp -p, tar, rsync): what is staged so far is committed with this
+ * time. */
 void files_set_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns);
-/* That was refused. */
+/* Undoes files_set_mtime after the utimes was refused. */
 void files_drop_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns);
-/* The mtime with which a handle's staged writes are to be committed; false: that of the commit. */
+/* Gets the mtime for the commit of the handle's staged writes. Returns false if the time of the commit applies. */
 bool files_staged_mtime(struct files *files, const struct handle *handle, int64_t *mtime_ns);
 
 void files_set_closing(struct files *files, struct file *file, bool closing);
-/* Waits, at most UNBORN_WAIT_MS, for a RELEASE under way. If it does not come, somebody else still holds the handle,
- * and nobody waits again. */
+/* Waits at most UNBORN_WAIT_MS for a RELEASE under way. If none comes, another process still holds the handle, and
+ * later calls do not wait. */
 void files_wait_closing(struct files *files, fuse_ino_t ino);
 /* A RELEASE whose commit is to be submitted. */
 struct turn {
@@ -190,11 +197,10 @@ struct turn {
     struct turn *prev, *next;
 };
 
-/* Has `go` called for a RELEASE when what was closed before its file is submitted: the kernel sends them in the order
- * of close(), but the threads that take them overtake each other, and what they commit would appear in another order
- * than it was made. One thread stays and calls it for all, the others return at once, lest all wait for a RELEASE that
- * none is left to read. It waits for each file's for TURN_WAIT_MS at most: somebody else may hold it open.
- * files_end_turn, in `go`: it is submitted. */
+/* Calls `go` for a RELEASE once the commits of all files closed earlier are submitted. The kernel sends RELEASEs in the
+ * order of close(), but our threads overtake each other and would reorder the commits. One thread stays and calls `go`
+ * for all; the others return at once, so that threads remain to read the missing RELEASE. The wait for each file lasts
+ * TURN_WAIT_MS at most, as another process may hold it open. `go` calls files_end_turn when it has submitted. */
 void files_take_turns(struct files *files, struct turn *turn, void (*go)(void *arg));
 void files_end_turn(struct files *files, struct file *file);
 

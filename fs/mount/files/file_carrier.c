@@ -1,16 +1,16 @@
-/* Through which handle the writes of those are staged who see one file (file.h). */
+/* Chooses the carrier: the one handle that stages the writes of all handles that see one file (file.h). */
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
 
-/* Whether what is written through a handle is a version of its own, or the text of a control file. */
+/* Returns whether the handle writes a version of its own, or the text of a control file. */
 static bool is_apart(const struct handle *handle)
 {
     return handle->check || handle->staged.anew || handle->staged.taken_by_other;
 }
 
-/* Whether who writes through one handle sees what is staged through the other. */
+/* Returns whether a writer through `handle` sees what is staged through `other`. */
 static bool is_joined(const struct handle *handle, const struct handle *other)
 {
     if (handle == other || handle->file->shared)
@@ -18,8 +18,8 @@ static bool is_joined(const struct handle *handle, const struct handle *other)
     return handle->tgid && handle->tgid == other->tgid && !is_apart(handle) && !is_apart(other);
 }
 
-/* Under the lock: counted; NULL: there is none. One that was closed only has what is staged or in flight there already:
- * its RELEASE would commit at once what is written to it now. */
+/* Returns the carrier with a reference, or NULL. A closed handle qualifies only while it has writes staged or in
+ * flight: otherwise its RELEASE would commit the new writes at once. The caller holds the lock. */
 static struct handle *find_carrier(const struct handle *handle)
 {
     struct handle *other;
@@ -85,8 +85,8 @@ bool files_has_lent(struct files *files, const struct handle *handle)
     return lent;
 }
 
-/* Under the lock: the last one to have begun. What was cut to nothing shows what others have committed since, but for a
- * process that has done so by ftruncate(2). */
+/* Returns the joined handle that began to stage last. A truncation to zero gives way to what others have committed
+ * since, except for a process that truncated by ftruncate(2). The caller holds the lock. */
 static struct handle *find_staged(const struct handle *handle, uint64_t session)
 {
     struct handle *other, *last = NULL;

@@ -15,9 +15,9 @@ struct files {
     bool taking;        /* a thread takes them */
 };
 
-/* All under the lock. NULL: it is not open. */
+/* The caller of each function below holds the lock. file_find returns NULL if the inode is not open. */
 struct file *file_find(struct files *files, fuse_ino_t ino);
-/* Whether what a handle has staged shows. */
+/* Returns whether a handle's stage is visible (files_shows). */
 bool staged_shows(const struct file *file, const struct staged *staged);
 /* Puts a handle in its file's list of those with something staged, or takes it out. */
 void staged_set_listed(struct handle *handle, bool listed);

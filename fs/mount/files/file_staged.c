@@ -1,4 +1,4 @@
-/* Who has staged what, and how a file looks to whom. */
+/* Tracks what each handle has staged, and decides which version of a file a thread sees. */
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
@@ -48,7 +48,7 @@ void files_stage(struct files *files, struct handle *handle)
     pthread_mutex_unlock(&files->lock);
 }
 
-/* What it emptied is not for others to take any more, nor to be hidden. */
+/* From now on no other commit can take over the handle's truncation to zero, and none can hide it. */
 void files_commit(struct files *files, struct handle *handle)
 {
     struct staged *staged = &handle->staged;
@@ -74,8 +74,8 @@ void files_end_commit(struct files *files, struct handle *handle)
     pthread_mutex_unlock(&files->lock);
 }
 
-/* Whose staged writes are looked for: those of a process, and those through a handle that a thread wrote to last; of
- * anybody where both are 0. */
+/* Selects staged writes: those of process `tgid`, and those of a handle that thread `tid` wrote to last. If both are 0,
+ * it selects all. */
 struct by {
     pid_t tgid, tid;
     uint64_t session; /* this mount's: what was staged under another is lost */
@@ -89,8 +89,9 @@ static bool staged_by(const struct handle *handle, struct by by)
     return (!by.tgid && !by.tid) || (by.tgid && staged->tgid == by.tgid) || (by.tid && staged->writer == by.tid);
 }
 
-/* Whether all on this host see what is staged. One who writes into a file that is there, or gives it a size to map it,
- * shares it with them as on any filesystem: were others told another size, the kernel would cut the pages to that. */
+/* Returns whether all processes on this host see what is staged. A writer that changes the size of an existing file in
+ * place, or sizes it to map it, shares it as on any filesystem: if others were told another size, the kernel would cut
+ * the pages to that size. */
 static bool is_shared(const struct file *file)
 {
     const struct handle *handle;
@@ -109,7 +110,7 @@ bool staged_shows(const struct file *file, const struct staged *staged)
     return !staged->emptied || (staged->over == file->last && data_size(file->last));
 }
 
-/* The last one to have begun to stage something that shows. */
+/* Returns the handle that matches `by` and was the last to begin a visible stage, or NULL. */
 static struct handle *last_staged(const struct file *file, struct by by)
 {
     struct handle *handle, *last = NULL;
@@ -129,8 +130,8 @@ bool files_taken(struct files *files, const struct handle *handle)
     return taken;
 }
 
-/* Under the lock: what a process has begun through other descriptors adds to this commit, and they all read on from it.
- */
+/* Tells the process's writers of its commit: what they have begun adds to the commit, and their reads continue from it.
+ * The caller holds the lock. */
 static void join_commit(const struct file *file, const struct handle *by)
 {
     struct handle *other;
@@ -194,9 +195,9 @@ static bool look_at_file(struct file *file, struct by by, bool unborn, struct lo
     return handle || (file && file->removed);
 }
 
-enum { ANCESTORS = 8 }; /* so far up it is looked for who has staged what a process sees */
+enum { ANCESTORS = 8 }; /* how many generations staged_for searches */
 
-/* Whether a thread's process, or an ancestor of it, has staged some of a file: `by` is then whose. */
+/* Returns whether the thread's process or an ancestor has staged writes to the file. *by then selects those writes. */
 static bool staged_for(struct mount *mount, fuse_ino_t ino, pid_t tid, struct by *by)
 {
     struct files *files = mount->files;
@@ -235,7 +236,7 @@ bool files_look(struct mount *mount, fuse_ino_t ino, pid_t tid, struct looked *l
     return differs;
 }
 
-/* Under the lock: whether somebody writes a file anew from nothing. */
+/* Returns whether a handle is rewriting the file from nothing. The caller holds the lock. */
 static bool is_replaced(const struct file *file)
 {
     const struct handle *handle;
@@ -247,8 +248,8 @@ static bool is_replaced(const struct file *file)
     return false;
 }
 
-/* Pages that are filled through a descriptor that reads and writes are a mapping's, most likely one to store to. A
- * thread of number 0 cannot be told from the writer's. */
+/* Pages filled through a read-write descriptor belong to a mapping, most likely a writable one. A request with thread
+ * ID 0 cannot be told from the writer's. */
 bool files_begins_sharing(struct mount *mount, const struct handle *handle, pid_t tid)
 {
     struct files *files = mount->files;

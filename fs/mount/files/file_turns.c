@@ -1,4 +1,4 @@
-/* Files whose last writer has closed: waiting for their RELEASEs, and the order of these. */
+/* Waits for the RELEASEs of files whose last writer has closed, and keeps them in order. */
 #include <time.h>
 #include <utlist.h>
 
@@ -30,7 +30,8 @@ void files_set_closing(struct files *files, struct file *file, bool closing)
     pthread_mutex_unlock(&files->lock);
 }
 
-/* Waits until a file is released, or `until`; then it is returned: most likely somebody else still holds it. */
+/* Waits until the file is released and returns NULL. At `until` it returns the file instead: most likely another
+ * process still holds it. */
 static struct file *wait_for(struct files *files, fuse_ino_t ino, const struct timespec *until)
 {
     struct file *file = file_find(files, ino);
@@ -55,7 +56,7 @@ void files_wait_closing(struct files *files, fuse_ino_t ino)
     pthread_mutex_unlock(&files->lock);
 }
 
-/* Under the lock: a RELEASE that nothing comes before any more. */
+/* Returns a RELEASE that has no earlier file to wait for, or NULL. The caller holds the lock. */
 static struct turn *next_turn(struct files *files)
 {
     struct turn *turn;
@@ -67,8 +68,8 @@ static struct turn *next_turn(struct files *files)
     return NULL;
 }
 
-/* Under the lock: until something may have changed. The first file's RELEASE does not come within TURN_WAIT_MS:
- * somebody else still holds it. */
+/* Waits until the queue may have moved. If the first file's RELEASE does not come within TURN_WAIT_MS, another process
+ * still holds the file, and it leaves the queue. The caller holds the lock. */
 static void wait_turn(struct files *files)
 {
     struct file *first = files->queue;

@@ -1,5 +1,5 @@
-/* Files that are open and have no name: removed, or never named (O_TMPFILE). What the tree has of others is kept here.
- */
+/* Open files without a name: removed, or never named (O_TMPFILE). The tree does not have them, so their state is kept
+ * here. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 
 #include "fs/mount/files/file_internal.h"
 
-/* Under the lock; NULL: it is not open, or has a name. */
+/* Returns NULL if the file is not open or has a name. The caller holds the lock. */
 static struct file *find_unnamed(struct files *files, fuse_ino_t ino)
 {
     struct file *file = file_find(files, ino);

@@ -16,8 +16,8 @@ struct slot {
     UT_hash_handle hh;
 };
 
-/* Grants of one process, in its lower half counted, in its upper half its number. Another one of the same place takes
- * it over: then the first reads on where it was, as if it had locked nothing. */
+/* A slot of `grants` holds a process ID in its upper half and the count of that process's lock grants in its lower
+ * half. If another process takes the slot over, the first keeps reading its version as if it had locked nothing. */
 enum { GRANTS = 4096 };
 
 struct handles {
@@ -36,7 +36,7 @@ struct handles *handles_new(struct handover *handover)
         return NULL;
     pthread_mutex_init(&handles->lock, NULL);
     handles->handover = handover;
-    bool left = handover_left(handover); /* else all are free, and only to look at them would take memory */
+    bool left = handover_left(handover); /* if not, all slots are free, and reading them would take memory */
     for (uint32_t i = LIMIT_HANDLES; i-- > 0;)
         if (!left || !atomic_load(&handover->handles[i].fh))
             handles->free[handles->free_count++] = i;
@@ -183,7 +183,7 @@ void handle_unlock(struct handle *handle)
     handle_unref(handle);
 }
 
-/* What others took along with a commit of theirs is not staged any more. */
+/* Also discards the stage if another handle's commit has taken it over. */
 void handle_relock(struct handle *handle)
 {
     pthread_mutex_lock(&handle->lock);
@@ -214,7 +214,7 @@ void handle_drop(struct handle *handle)
 
 /* --- what a worker left --- */
 
-/* The data that a handle begins with; false: it is gone. */
+/* Gets the data that a restored handle begins with. Returns false if the file is gone. */
 static bool find_data(struct mount *mount, const struct handle *handle, struct data **data)
 {
     struct node_stat stat;
@@ -264,7 +264,7 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
         handle_lose_lock(handle);
 }
 
-/* What is lost with one handle was written through any of the file's. */
+/* Fails all writers of a shared file: any of them may have written into the stage that was lost. */
 static void restore_sharing(struct mount *mount, const struct handover_handle *left)
 {
     struct handle *writer;

@@ -28,7 +28,8 @@ struct handle {
     enum control control;    /* CONTROL_NONE: the znode's own data, as for CONTROL_DATA */
     struct file *file;       /* NULL for a directory */
     struct listing *listing; /* a directory's names, once they were asked for */
-    /* Of a text in .pact that can be written: why what is staged would be refused, or ERR_OK. Else NULL. */
+    /* For a writable text in .pact, this returns why the staged text would be refused, or ERR_OK. Otherwise it is
+     * NULL. */
     int (*check)(const struct handle *handle);
 
     /* Reading: sequential reads stay on the version they began on, which is the newest when they began. */
@@ -53,7 +54,7 @@ struct handle {
     bool anew;              /* it was opened with O_TRUNC, and what is staged is a version of its own */
     bool mixed;             /* what is staged is other processes', too */
     bool dropped;           /* no longer in the table; others may still write through it (files_carrier) */
-    bool kept;              /* and have: what is staged has a count of it */
+    bool kept;              /* others did so after the drop: the stage holds a reference */
     bool ended;             /* released */
     bool orphaned;          /* the file was removed, and what it held went with a worker that was killed */
     _Atomic int lent_error; /* a commit through another handle failed that had what was written through this one */
@@ -72,7 +73,7 @@ struct handle {
     bool in_flight;       /* a commit is not yet answered: the handle goes on showing what it carries, as `version` */
     struct stage sent;    /* what it carries */
     bool writing_back;    /* it is a periodic one, and may be made again */
-    struct call *waiting; /* for its end: were the next one sent beside it, it could come first */
+    struct call *waiting; /* calls that wait for its end: a commit sent beside it could overtake it */
     struct {
         uint64_t due_ms; /* by CLOCK_MONOTONIC; 0: it owes nothing */
         struct handle *prev, *next;
@@ -83,82 +84,88 @@ struct handles;
 struct handles *handles_new(struct handover *handover);
 void handles_free(struct handles *handles);
 
-/* A handle for an inode; counted once for the table (handle_drop ends that). NULL if LIMIT_HANDLES are open.
- * `version` is the data to begin with (borrowed); directories have no file. */
+/* Creates a handle for an inode, with one reference for the table (handle_drop releases it). Returns NULL if
+ * LIMIT_HANDLES are open. `version` is the initial data (borrowed). A directory has no file. */
 struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory, struct data *version);
-/* The handle of an fh, counted and locked; NULL if there is none. */
+/* Returns the handle of an fh, locked and with a reference, or NULL. */
 struct handle *handle_lock(struct mount *mount, uint64_t fh);
 void handle_unlock(struct handle *handle); /* and gives up the count */
-/* Another count for a locked handle; handle_unref gives it up, handle_relock makes it the count of a lock. */
+/* Takes another reference to a locked handle. handle_unref releases it; handle_relock locks the handle with it, for
+ * handle_unlock to release. */
 struct handle *handle_ref(struct handle *handle);
-/* Another count for one that is found in a list, if it has any: without, it is about to be freed. */
+/* Takes a reference to a handle found in a list. Returns false if the handle has none left and is about to be freed. */
 bool handle_try_ref(struct handle *handle);
 void handle_unref(struct handle *handle);
 void handle_relock(struct handle *handle);
-/* In place of a locked handle, the one through which its writes are staged (files_carrier), locked and counted. */
+/* Trades a locked handle for its carrier (files_carrier), which it returns locked and with a reference. */
 struct handle *handle_sharing(struct handle *handle);
-/* The same to wait for what is staged, if anything is, or in flight: the one that has it. */
+/* Trades it likewise for the handle that has the staged or in-flight writes, if any, so that the caller can wait for
+ * them. */
 struct handle *handle_committing(struct handle *handle);
-/* A file becomes shared (files_begins_sharing): what several handles have staged is joined in one. No handle is locked.
- */
+/* Makes a file shared (files_begins_sharing) and merges its handles' stages into one. The caller holds no handle's
+ * lock. */
 void handles_share(struct mount *mount, struct file *file);
-/* An open file without a name is the znode `id` from now on, and so is what its handles stand for. *last is the data
- * that it had until now (a count for the caller). False: it is not open any more. No handle is locked. */
+/* Turns an open unnamed file, and its handles, into the znode `id`. *last is its data so far (a reference for the
+ * caller). Returns false if the file is no longer open. The caller holds no handle's lock. */
 bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last);
 /* Takes a locked handle out of the table. */
 void handle_drop(struct handle *handle);
-/* Notes it for the next worker. */
+/* Sets or clears a bit in the handover, for the next worker. */
 void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set);
-/* A lock that it held was lost with its session. */
+/* Notes that a lock held through the handle was lost with its session. */
 void handle_lose_lock(struct handle *handle);
-/* Makes those anew that the worker before had, once the tree is there. What was staged is lost: they answer ESTALE.
- * `reopen` gives one of a control file its text (a count for the caller); false: its directory is gone. */
+/* Recreates the previous worker's handles, once the tree is loaded. Handles that had staged writes have lost them and
+ * answer ESTALE. `reopen` gets the text of a control file (a reference for the caller), or returns false if its
+ * directory is gone. */
 void handles_restore(struct mount *mount, bool session_lives,
                      bool (*reopen)(struct handle *handle, struct data **text));
-/* A process was granted a lock: what it reads from now on, of any file, is no older. A database locks one file and
- * reads another (SQLite's WAL). */
+/* Notes that a process was granted a lock, so that its later reads of any file are no older than the grant. A database
+ * locks one file and reads another (SQLite's WAL). */
 void handles_locked(struct handles *handles, pid_t tgid);
-/* Whether the process that opened it was granted a lock since this was asked last. */
+/* Returns whether the handle's opener was granted a lock since the last call. */
 bool handle_locked_since(struct handle *handle);
-/* What a handle, or each known one of an inode, stands for from now on: for handles_name. */
+/* These point one handle, or all handles of an inode in the table, at the znode `id`. They serve handles_name. */
 void handle_set_named(struct handle *handle, uint64_t id);
 void handles_set_named(struct handles *handles, fuse_ino_t ino, uint64_t id);
-/* Drops what a call had opened that is sent again. */
+/* Drops the handle that request `opener` had opened, because that request is sent again. */
 void handles_forget(struct mount *mount, uint64_t opener);
 
 /* --- with the handle locked --- */
 
-/* The newest committed version of the data behind it (a count for the caller). */
+/* Returns the newest committed version of the handle's data (a reference for the caller). */
 struct data *handle_current(struct handle *handle);
-/* The file as its writer sees it, to base a stage on (a count for the caller). */
+/* Returns the file as its writer sees it, as the base of a stage (a reference for the caller). */
 struct data *handle_base(struct handle *handle);
-/* The file as a handle shows it that has staged something (a count for the caller); false: it has not. Not locked. */
+/* Sets *view to the handle's staged view (a reference for the caller), or returns false if nothing is staged. This
+ * function locks the handle itself. */
 bool handle_view(struct mount *mount, uint64_t fh, struct data **view);
-/* What a read at this offset by this thread is answered from (borrowed until the next call); moves the handle on. */
+/* Returns the version that answers this thread's read at `offset` (borrowed until the next call). It may move the
+ * handle to a newer version. */
 struct data *handle_read_from(struct handle *handle, uint64_t offset, pid_t tid);
 /* Notes how much a read gave. */
 void handle_has_read(struct handle *handle, uint64_t offset, size_t len);
 
-/* Stages. ERR_OK, TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES), QUOTA, SESSION_EXPIRED, or why nothing can be written. */
+/* These stage a change. They return ERR_OK, TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES), QUOTA, SESSION_EXPIRED, or the
+ * reason why nothing can be written. */
 int handle_write(struct handle *handle, uint64_t offset, const void *at, size_t len);
 int handle_truncate(struct handle *handle, uint64_t size);
-/* The same by ftruncate(2) or fallocate(2). */
+/* Stages a size set by ftruncate(2) or fallocate(2), with the same results. */
 int handle_resize(struct handle *handle, uint64_t size);
-/* Whether what it staged, created or held locked was lost with its session. */
+/* Returns whether what the handle staged, created or held locked was lost with its session. */
 bool handle_lost(const struct handle *handle);
-/* Why `len` more bytes, for a size of `size`, can't be staged; ERR_OK if they can. */
+/* Returns ERR_OK if `len` more bytes can be staged for a file size of `size`, otherwise the error. */
 int handle_may_stage(struct handle *handle, const struct data *base, uint64_t size, uint64_t len);
-/* A commit begins: what was staged is in flight, and shown until handle_settle: by this handle as its `version`, by
- * others as before. It is moved to *stage, if that is not NULL. */
+/* Begins a commit and moves the stage to *stage, if that is not NULL. The writes are in flight and stay visible until
+ * handle_settle: to this handle as its `version`, to others as before. */
 void handle_take(struct handle *handle, struct stage *stage);
 /* Moves what is staged to *stage; it goes on being shown until files_share or files_stage. */
 void handle_give(struct handle *handle, struct stage *stage);
-/* It is not known to be done: what it carried is staged again. Takes *stage over. */
+/* Stages the writes of a commit again when it is not known to have succeeded. Takes *stage over. */
 void handle_restage(struct handle *handle, struct stage *stage);
 void handle_settle(struct handle *handle);
 /* Gives up what is staged. */
 void handle_discard(struct handle *handle);
-/* Whether closing has something to commit. */
+/* Returns whether a close has something to commit. */
 bool handle_owes(const struct handle *handle);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* --- reading --- */
 
-/* Whether it stands for a znode's data, which the tree knows, and not for a text made at opening. */
+/* Returns whether the handle stands for a znode's data in the tree, and not for a text generated at open. */
 static bool has_data(const struct handle *handle)
 {
     return handle->control == CONTROL_NONE || handle->control == CONTROL_DATA;
@@ -36,7 +36,7 @@ struct data *handle_base(struct handle *handle)
     return handle->in_flight ? data_ref(handle->version) : handle_current(handle);
 }
 
-/* To this version, whose count is taken over. */
+/* Moves the handle to version `to` and takes over that reference. */
 static void move_on(struct handle *handle, struct data *to)
 {
     data_unref(handle->version);
@@ -44,7 +44,7 @@ static void move_on(struct handle *handle, struct data *to)
     handle->at_end = false;
 }
 
-/* The newest version, or what the process that reads has staged itself through another handle. */
+/* Returns the newest version, or what the reading process has staged through another handle. */
 static struct data *seen_by(struct handle *handle, pid_t tid)
 {
     struct looked looked;
@@ -65,7 +65,8 @@ bool handle_view(struct mount *mount, uint64_t fh, struct data **view)
     return staged;
 }
 
-/* Whether it shows what is staged by all who see one file with it, or what the pages of a shared one do. */
+/* Moves the handle to the view of the handles that see one file with it, or to what the pages of a shared file show.
+ * Returns whether it did. */
 static bool moves_with_others(struct handle *handle)
 {
     struct data *view;
@@ -100,7 +101,7 @@ void handle_has_read(struct handle *handle, uint64_t offset, size_t len)
 
 /* --- writing --- */
 
-/* Whether the quotas of the directories above a znode leave its data room to grow: as replica/state/quota.c. */
+/* Returns whether the quotas of the directories above the znode allow this growth. It mirrors replica/state/quota.c. */
 static bool quota_allows(struct handle *handle, uint64_t growth)
 {
     struct node_stat stat;
@@ -123,7 +124,7 @@ bool handle_lost(const struct handle *handle)
     return staged_before || atomic_load(&handle->lock_lost);
 }
 
-/* What can be known beforehand fails here, at write(2): shells do not see close() fail. */
+/* Errors that can be foreseen are reported here, at write(2), because shells do not see close() fail. */
 int handle_may_stage(struct handle *handle, const struct data *base, uint64_t size, uint64_t len)
 {
     struct mount *mount = handle->mount;
@@ -164,7 +165,8 @@ static void has_staged(struct handle *handle, uint64_t bytes_before)
     writeback_add(mount->writeback, handle);
 }
 
-/* Whether a whole file is being written anew. If a part of it fails, the rest must not become the new version. */
+/* Returns whether the whole file is being rewritten. If one write then fails, the rest must not become the new
+ * version. */
 static bool replaces(const struct handle *handle)
 {
     return handle->unborn || (handle->stage.truncated && handle->stage.low == 0);
@@ -183,8 +185,8 @@ static int truncate_to(struct handle *handle, uint64_t size)
     return code;
 }
 
-/* What it had cut to nothing went with another process's commit. What it writes now is still a version of its own: it
- * takes the place of all that was there, and is not mixed with it. */
+/* Truncates again if another process's commit took over this handle's truncation to zero. The handle's writes are still
+ * a version of their own: they replace the whole file and are not mixed into it. */
 static int cut_anew(struct handle *handle)
 {
     if (!handle->cut_taken)
@@ -233,7 +235,7 @@ int handle_resize(struct handle *handle, uint64_t size)
     return code;
 }
 
-/* Nothing is staged any more; what was goes to *stage, if that is not NULL. */
+/* Empties the handle's stage, and moves its content to *stage if that is not NULL. */
 static void clear_stage(struct handle *handle, struct stage *stage)
 {
     struct mount *mount = handle->mount;

@@ -1,4 +1,4 @@
-/* One file to all who see it together: where their writes go, and how what they wrote apart is joined. */
+/* Routes the writes of handles that see one file to their carrier, and merges what they had staged separately. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -17,7 +17,7 @@ static bool is_broken(const struct handle *handle)
     return handle->error || handle_lost(handle);
 }
 
-/* Until a handle is locked others may have chosen another one, so it is asked again. */
+/* Another thread may choose a different carrier before we have locked this one, so the loop asks again. */
 struct handle *handle_sharing(struct handle *handle)
 {
     struct handle *held = handle, *carrier;
@@ -68,7 +68,8 @@ static int compare_began(const void *a, const void *b)
 
 static pthread_mutex_t one_locks_all = PTHREAD_MUTEX_INITIALIZER;
 
-/* Locks them all. Nobody else holds a handle while it waits for another, and only one thread at a time does this. */
+/* Locks all writers. This cannot deadlock: no other code holds one handle while it waits for another, and only one
+ * thread at a time runs this. */
 static struct writers lock_writers(struct mount *mount, fuse_ino_t ino)
 {
     struct writers writers = {0};
@@ -93,13 +94,14 @@ static void unlock_writers(struct writers *writers)
     pthread_mutex_unlock(&one_locks_all);
 }
 
-/* What can be joined. What only cuts the file, before others committed, goes with the next commit. */
+/* Returns whether the handle's stage can be merged. A mere truncation that others have committed over goes with the
+ * next commit instead. */
 static bool is_joinable(const struct handle *handle)
 {
     return handle->stage.open && !handle->error && files_shows(handle->mount->files, handle);
 }
 
-/* The last one that has something staged, or else in flight; NULL: there is none. */
+/* Returns the last writer with a stage that can be merged, else the last with a commit in flight, else NULL. */
 static struct handle *choose_carrier(const struct writers *writers)
 {
     struct handle *staged = NULL, *in_flight = NULL;
@@ -112,7 +114,7 @@ static struct handle *choose_carrier(const struct writers *writers)
     return staged ? staged : in_flight;
 }
 
-/* The file with all that is in flight, and then what is staged (a count for the caller). */
+/* Returns the file with all commits in flight applied, and then all stages (a reference for the caller). */
 static struct data *view_all(const struct writers *writers, struct handle *carrier)
 {
     struct data *view = handle_current(carrier);
@@ -170,7 +172,7 @@ void handles_share(struct mount *mount, struct file *file)
 
 /* --- a file that gets a name --- */
 
-/* Whoever commits to it holds a writer's lock: it does so before, or as to any other file. */
+/* A commit holds a writer's lock, so it happens either before the naming or, after it, as for any other file. */
 bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last)
 {
     struct writers writers = lock_writers(mount, ino);

@@ -14,15 +14,15 @@
 #include "fs/mount/processes/process.h"
 #include "proto/limits.h"
 
-/* The number after a name in a text of lines; -1 if it is not there. */
+/* Returns the number that follows `name` in the text, or -1 if the name is missing. */
 static int64_t field(const char *text, const char *name, int base)
 {
     const char *at = strstr(text, name);
     return at ? strtoll(at + strlen(name), NULL, base) : -1;
 }
 
-/* Whether a descriptor writes to the inode. (Not by a stat of /proc/PID/fd/N: in an execve that closes its descriptors
- * it waits for us.) */
+/* Returns whether a descriptor writes to the inode. It avoids stat of /proc/PID/fd/N, which would wait for us while the
+ * process closes descriptors in execve. */
 static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
 {
     char text[1024];
@@ -37,8 +37,8 @@ static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
     return process_mount_is_on(fdtable_pid(table), mount_id, device);
 }
 
-/* The open files of a process that its descriptors have shown so far, a descriptor of each. Beyond FILES_MAX, and where
- * it cannot be told which are duplicates, each descriptor counts. */
+/* The distinct open files found so far in a process, with one descriptor of each. Beyond FILES_MAX, or if duplicates
+ * cannot be recognised, every descriptor counts as a file. */
 enum { FILES_MAX = 16, KIN_MAX = 64 };
 struct open_files {
     pid_t pid;
@@ -47,8 +47,8 @@ struct open_files {
     unsigned count;
 };
 
-/* Whether the process has any code, which in an execve that closes its descriptors it has not yet: a lock that kcmp
- * needs is held then until we answer. */
+/* Returns whether the process has code mapped. It has none yet while execve closes its descriptors, and then it holds a
+ * lock that kcmp needs until we answer. */
 static bool has_code(pid_t pid)
 {
     char text[256];
@@ -70,10 +70,9 @@ static void count_file(struct open_files *files, int fd)
 
 enum table { TABLE_EMPTY, TABLE_HARMLESS, TABLE_WRITES };
 
-/* What the descriptor table of a process has: nothing at all, something, or more than `others` open files that write to
- * the inode. With ino 0 the first descriptor found is enough. Shells and what they start, which pass descriptors on,
- * have few; of a server with thousands only the lowest LIMIT_LOOKED_FILES are looked at, so that a close costs the same
- * however many there are. */
+/* Returns whether a descriptor table is empty, harmless, or has more than `others` open files that write to the inode.
+ * With ino 0 it stops at the first descriptor. It looks only at the lowest LIMIT_LOOKED_FILES, which bounds the cost of
+ * a close in a server with thousands. Shells and their children, which pass descriptors on, have few. */
 static enum table look_at_table(struct fdtable *of, uint64_t ino, dev_t device, unsigned others)
 {
     enum table table = TABLE_EMPTY;
@@ -108,7 +107,8 @@ struct kin {
 
 static bool kin_writes(pid_t pid, struct kin *kin);
 
-/* Those that one thread has made: "PID PID …". */
+/* Returns whether a child of one thread, or a descendant of it, may write to the inode. /proc lists them as "PID PID
+ * …". */
 static bool children_write(int tasks, const char *tid, struct kin *kin)
 {
     char path[300], text[4096];
@@ -144,7 +144,7 @@ static bool kin_writes(pid_t pid, struct kin *kin)
     return writes;
 }
 
-/* A descriptor on its way through a socket is in no table. */
+/* Returns whether the process may have a socket. A descriptor in transit through a socket shows in no table. */
 static bool has_socket(pid_t pid)
 {
     char path[64], target[16];

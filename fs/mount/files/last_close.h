@@ -18,13 +18,14 @@ enum closing {
     CLOSING_DISCARD, /* it is being killed by a signal: half a file must not be committed */
 };
 
-/* Judges a FLUSH by thread `flusher` of an inode that the process of a table had opened for writing. `others`: how many
- * more times it has it open for writing. So many open files that its descriptors show are taken to be those. */
+/* Judges a FLUSH by thread `flusher` of an inode that the process of table `opener` had opened for writing. `others`
+ * counts that process's other handles that write to the inode; that many open files in its table are attributed to
+ * them. */
 enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device, unsigned others);
 
-/* Whether no process that descends from the opener has the inode open for writing: one to which it gave a descriptor
- * before it wrote anything. Of too many, or where /proc does not tell, some are taken to have; and where it may have
- * sent them one through a socket. */
+/* Returns whether no descendant of the opener has the inode open for writing, as one may that got a descriptor before
+ * the opener wrote. Returns false if there are too many descendants, if /proc does not tell, or if the opener may have
+ * sent them a descriptor through a socket. */
 bool closing_alone(pid_t opener, uint64_t ino, dev_t device);
 
 #endif

@@ -16,8 +16,8 @@
 #include "proto/limits.h"
 #include "replica/state/data.h"
 
-/* The edits of a commit leave room for an append and for what others cut to nothing before. Beyond so many separate
- * ranges the nearest two are joined with what the view shows between them. */
+/* The edits of a commit leave room for an append and for another handle's earlier truncation to zero. Beyond
+ * STAGE_RANGES ranges, the nearest two are merged, including the view's bytes between them. */
 enum { STAGE_EDITS = LIMIT_EDITS - 2, STAGE_RANGES = STAGE_EDITS - 2 };
 
 struct range {
@@ -40,17 +40,17 @@ struct stage {
 int stage_write(struct stage *stage, struct data *base, uint64_t offset, const void *at, size_t len);
 int stage_truncate(struct stage *stage, struct data *base, uint64_t size);
 
-/* The staged changes as edits for one OP_WRITE, in `edits` (room for STAGE_EDITS). They borrow from *bytes, which the
- * caller frees. Returns how many. */
+/* Writes the staged changes to `edits` (room for STAGE_EDITS) for one OP_WRITE and returns their number. The edits
+ * borrow from *bytes, which the caller frees. */
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes);
 
-/* A stage with the same ranges and view, in *to (zero-initialised). */
+/* Copies the ranges and the view to *to (zero-initialised). */
 void stage_copy(const struct stage *stage, struct stage *to);
 
-/* What a file is after a commit of the stage: in place of *data, whose count is taken over. */
+/* Replaces *data by the file as a commit of the stage would leave it, and releases the old reference. */
 void stage_apply(const struct stage *stage, struct data **data);
 
-/* A commit of `older` was not done: it is staged again, below what was staged since. Takes it over. */
+/* Stages `older` again, below what was staged since, after its commit was not done. Takes `older` over. */
 void stage_resume(struct stage *stage, struct stage *older);
 
 /* Forgets everything and frees it; the stage can be used again. */

@@ -66,8 +66,8 @@ void writeback_remove(struct writeback *writeback, struct handle *handle)
     pthread_mutex_unlock(&writeback->lock);
 }
 
-/* Under the lock: a handle that is due, counted. It stays in the list, and comes again if it cannot be committed now.
- */
+/* Returns a due handle with a reference, or NULL. The handle is queued again, so it is retried if it cannot be
+ * committed now. The caller holds the lock. */
 static struct handle *take_due(struct writeback *writeback)
 {
     struct handle *handle = writeback->owing;

@@ -18,9 +18,9 @@ void writeback_free(struct writeback *writeback);  /* stopped; NULL is allowed *
 bool writeback_start(struct writeback *writeback); /* false: no thread */
 void writeback_stop(struct writeback *writeback);
 
-/* The handle owes a commit from now on; no matter if it does already. */
+/* Schedules a commit of the handle, unless one is scheduled already. */
 void writeback_add(struct writeback *writeback, struct handle *handle);
-/* It owes nothing any more. */
+/* Cancels the handle's scheduled commit, if any. */
 void writeback_remove(struct writeback *writeback, struct handle *handle);
 
 #endif

@@ -1,4 +1,4 @@
-/* The ends of descriptors and sessions, and the thread for what time brings. */
+/* Handles the close of descriptors and the end of a session, and runs the thread for timeouts and retries. */
 #include "fs/mount/locks/lock.h"
 
 #include <assert.h>
@@ -95,7 +95,7 @@ static void lose_claims(struct locks *locks)
                 handle_lose_lock(claim->handle);
             claim->held = false;
             claim->holders = (struct lock_holders){0}; /* they went with the session */
-            claim_trim(locks, claim);                  /* somebody may be asking just now: that has it still */
+            claim_trim(locks, claim);                  /* a request under way keeps the claim */
         }
     }
 }
@@ -137,13 +137,14 @@ void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, in
     bool held = claims_owned(locks, handle->id, LOCK_POSIX, owner);
     claims_flushed(locks, handle);
     pthread_mutex_unlock(&locks->mutex);
-    if (held || withdrawn) /* it comes after what was withdrawn: that is done then, too */
+    if (held || withdrawn) /* the unlock follows the withdrawals, so its reply covers them */
         lock_give_up(locks, &op, NULL, req, code);
     else
         reply_code(req, code);
 }
 
-/* Its claims go when their unlock is submitted: whoever waited for that comes after it. */
+/* The claims end only after the unlock is submitted, so a request that waited for this RELEASE is submitted after
+ * it. */
 void locks_release(struct locks *locks, const struct handle *handle)
 {
     struct op_unlock op = {.id = handle->id, .scope = UNLOCK_HANDLE, .handle = handle->fh};
@@ -168,7 +169,7 @@ void locks_unlock(struct locks *locks, const struct op_unlock *op, fuse_req_t re
     lock_give_up(locks, op, NULL, req, code);
 }
 
-/* What is closed from now on does not count: the children of a holder close what they inherit again and again. */
+/* Later closes do not extend the wait, because a holder's children close inherited descriptors again and again. */
 void locks_wait_for_release(struct locks *locks, const struct handle *handle)
 {
     pthread_mutex_lock(&locks->mutex);

@@ -13,10 +13,11 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/view/mount.h"
 
-/* A signal ends a wait at once, but SA_RESTART sends it again: so long its place in the queue is kept. */
+/* A signal ends a wait at once, but with SA_RESTART the request comes again. Its place in the queue is kept this
+ * long. */
 enum { LOCK_KEEP_MS = 100 };
-/* The kernel does not wait for the RELEASE of a close, and the threads that take requests overtake each other: whoever
- * would not wait for a lock waits so long for a RELEASE that may be under way. */
+/* The kernel does not wait for the RELEASE of a close, and our threads overtake each other. So a non-blocking lock
+ * request waits this long for a RELEASE that may be under way. */
 enum { LOCK_RELEASE_MS = 20 };
 
 struct locks;
@@ -24,11 +25,11 @@ struct locks;
 /* Starts its thread. NULL: no memory, or no thread. */
 struct locks *locks_new(struct mount *mount);
 void locks_stop(struct locks *locks); /* ends its thread; nothing is tried again */
-/* After the client has ended; who still waits gets ESTALE. NULL is allowed. */
+/* Frees the locks after the client has ended. Remaining waiters get ESTALE. NULL is allowed. */
 void locks_free(struct locks *locks);
 
-/* What is held and waited for in the session when a worker takes it over: after handles_restore. Waits are kept until
- * the kernel sends their calls again; what no description holds any more is given up. */
+/* Restores the session's locks and waits in a new worker, after handles_restore. Waits are kept until the kernel sends
+ * their calls again. Locks of descriptions that were closed are released. */
 void locks_restore(struct locks *locks);
 
 /* --- what the client tells, in its thread --- */
@@ -41,24 +42,27 @@ void locks_expired(struct locks *locks);
 
 /* --- locking --- */
 
-/* Takes a request for a lock to its end. `op` is checked, its command borrowed; `session`: when it was checked. */
+/* Submits a lock request and answers it when it ends. The caller has checked `op` in `session`; the command is
+ * borrowed. */
 void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, uint64_t session);
-/* Waits for a RELEASE that may be under way of another handle that holds a lock on the same file: LOCK_RELEASE_MS. */
+/* Waits at most LOCK_RELEASE_MS for the RELEASE, which may be under way, of another handle with a lock on the same
+ * file. */
 void locks_wait_for_release(struct locks *locks, const struct handle *handle);
-/* Whether the owner that an unlock names holds anything on its znode, or asks for it. */
+/* Returns whether the owner named in `op` holds or requests any lock on that znode. */
 bool locks_hold(struct locks *locks, const struct op_unlock *op);
-/* What gives up a lock that was granted. */
+/* Returns the unlock that releases the lock `op`. */
 struct op_unlock lock_unlock_of(const struct op_lock *op);
 
 /* --- unlocking --- */
 
-/* Replies with `code` once that is done; success also if it is only remembered, for lack of a quorum. */
+/* Unlocks, and then replies with `code`. Without a quorum the unlock is only remembered, which also counts as
+ * success. */
 void locks_unlock(struct locks *locks, const struct op_unlock *op, fuse_req_t req, int code);
 
 /* Gives up the POSIX locks that a process's file table has on a znode, at the close of any of its descriptors; replies
  * with `code`, once that is done. */
 void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, int code);
-/* All that was acquired through a handle, or is waited for; at RELEASE. */
+/* Releases all locks acquired or awaited through a handle. It is called at RELEASE. */
 void locks_release(struct locks *locks, const struct handle *handle);
 
 #endif

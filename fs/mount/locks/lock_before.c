@@ -1,7 +1,6 @@
-/* What the owner of a POSIX wait held of its bytes before. A wait that nobody wants any more may be granted all the
- * same, before it is withdrawn: then this is put back, so that an interrupted call has changed nothing. It is looked up
- * when the lock is asked for, and again with whatever else the owner, a process with several threads, gets or gives up
- * until then. */
+/* Records what the owner of a POSIX wait held of the range before. An unwanted wait may still be granted before it is
+ * withdrawn. The earlier locks are then put back, so that an interrupted call changes nothing. The record is made when
+ * the lock is requested, and updated whenever another thread of the owner gets or releases a lock. */
 #include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -31,7 +30,7 @@ void before_free(struct wait *wait)
     wait->before_count = 0;
 }
 
-/* Once it is granted the tree shows what it got, and what was known last counts. */
+/* After the grant the tree shows the new lock, so the last record stays. */
 void before_look(struct wait *wait)
 {
     struct mount *mount = wait->locks->mount;
@@ -98,8 +97,8 @@ static int by_start(const void *a, const void *b)
     return (first->start > second->start) - (first->start < second->start);
 }
 
-/* First what was held otherwise: as long as all of it is held, nobody is in the way of that, but for others who came in
- * where an exclusive lock became shared. */
+/* Restores ranges whose lock type or handle changed first, then unlocks the gaps. While we hold the whole range nothing
+ * can block the restoring, unless an exclusive lock became shared and let another reader in. */
 void before_put_back(struct wait *wait)
 {
     struct locks *locks = wait->locks;

@@ -1,4 +1,4 @@
-/* What the open descriptions of this mount hold: to know what a close has to give up, and what an expiry has lost. */
+/* Tracks what this mount's open descriptions hold, to know what a close must release and what an expiry has lost. */
 #include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -65,7 +65,7 @@ int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t as
     if (code != ERR_TOO_MANY && handle->opener)
         code = holders_note(locks->mount, handle->tgid, handle->opener, ASKS, &holders->opener);
     if (code != ERR_TOO_MANY)
-        return ERR_OK; /* who has ended, or cannot be seen from here, cannot be fenced either */
+        return ERR_OK; /* a process that has ended or is invisible here cannot be fenced */
     lock_holders_drop(locks, holders);
     return ERR_NO_LOCKS;
 }
@@ -76,7 +76,7 @@ void lock_holders_drop(struct locks *locks, const struct lock_holders *holders)
     holders_drop(locks->mount, holders->opener, ASKS);
 }
 
-/* Whether its handle holds something for another owner, too. */
+/* Returns whether the claim's handle also holds a lock for another owner. */
 static bool holds_other(struct locks *locks, const struct claim *claim)
 {
     const struct claim *other;
@@ -123,7 +123,7 @@ void claim_lose(struct locks *locks, struct claim *claim)
     claim_trim(locks, claim);
 }
 
-/* Whether the tree shows a lock of this claim. */
+/* Returns whether the tree shows a lock of this claim. */
 static bool holds(struct locks *locks, const struct claim *claim)
 {
     struct mount *mount = locks->mount;
@@ -139,7 +139,7 @@ static bool holds(struct locks *locks, const struct claim *claim)
     return found;
 }
 
-/* Whether an unlock leaves nothing of what it concerns. */
+/* Returns whether an unlock leaves no part of the locks that it names. */
 static bool takes_all(const struct op_unlock *op)
 {
     return op->scope != UNLOCK_RANGE || (op->start == 0 && op->end >= INT64_MAX);
@@ -176,7 +176,7 @@ void claims_end(struct locks *locks, const struct handle *handle)
         if (claim->handle != handle)
             continue;
         claim->waits = 0;
-        claim_lose(locks, claim); /* it goes */
+        claim_lose(locks, claim); /* frees the claim */
     }
 }
 

@@ -26,7 +26,7 @@
 #include "fs/mount/locks/lock.h"
 #include "replica/net/clock.h"
 
-/* Who is fenced if a lock is lost: keys of holder.h. */
+/* The processes to fence if a lock is lost, as keys of holder.h. */
 struct lock_holders {
     uint64_t asker, opener; /* of the file: who holds it in a script that calls `flock 9` */
 };
@@ -105,88 +105,91 @@ struct lock_node *lock_node_find(struct locks *locks, uint64_t id);
 struct lock_node *lock_node_get(struct locks *locks, uint64_t id); /* never NULL */
 void lock_node_drop(struct locks *locks, struct lock_node *node);  /* if nothing is left of it; NULL is allowed */
 struct claim *claim_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
-/* Before a lock is asked for: NO_LOCKS if there are too many to note these, too. */
+/* Registers the asker and the opener before a lock is requested. Returns NO_LOCKS if there are too many holders. */
 int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t asker, struct lock_holders *holders);
 void lock_holders_drop(struct locks *locks, const struct lock_holders *holders);         /* of what was never held */
 void claim_hold(struct locks *locks, struct claim *claim, struct lock_holders *holders); /* takes them over */
 void claim_lose(struct locks *locks, struct claim *claim); /* NULL is allowed; the claim may be gone */
 void claim_trim(struct locks *locks, struct claim *claim); /* takes away a claim to nothing */
-/* After a RANGE unlock that was carried out, in the client thread. */
+/* Updates the claims after a RANGE unlock was applied. It runs in the client thread. */
 void claims_unlocked(struct locks *locks, const struct op_unlock *op);
 bool claims_of(struct locks *locks, const struct handle *handle); /* whether it has any */
 void claims_end(struct locks *locks, const struct handle *handle);
-/* A descriptor of this handle is closed. */
+/* Notes that a descriptor of this handle was closed. */
 void claims_flushed(struct locks *locks, const struct handle *handle);
-/* Until when a RELEASE may be under way of another handle that has a claim; 0: of none. */
+/* Returns the time until which the RELEASE of another handle with a claim may be under way, or 0 if there is none. */
 uint64_t claims_closing_ms(struct locks *locks, const struct handle *handle);
-/* Whether an owner holds anything on a znode, or asks for it. */
+/* Returns whether an owner holds or requests any lock on a znode. */
 bool claims_owned(struct locks *locks, uint64_t id, enum lock_space space, uint64_t owner);
 
 /* --- lock_wait.c --- */
 
-/* Under the mutex: one that a worker before had, of that name; kept until its call is sent again. */
+/* Restores the previous worker's wait named `lock`, and keeps it until `until_ms` for its call to be sent again. The
+ * caller holds the mutex. */
 void wait_restore(struct locks *locks, struct handle *handle, const struct op_lock *op,
                   const struct lock_holders *holders, uint64_t lock, uint64_t until_ms);
-/* Ends all of them: ESTALE. */
+/* Ends all waits with ESTALE. */
 void waits_end(struct locks *locks);
-/* The three below under the mutex. */
+/* The next three need the mutex. */
 void wait_leave_claim(struct wait *wait); /* its handle is closed, or it is unlisted */
 void wait_unlist(struct wait *wait);      /* it may be gone on return */
 void wait_unref(struct wait *wait);
 
 /* --- lock_before.c --- */
 
-/* The five below under the mutex. Looks up what the owner holds, as long as the wait is not granted. */
+/* The next five need the mutex. before_look records what the owner holds of the range, unless the wait is granted
+ * already. */
 void before_look(struct wait *wait);
 void before_free(struct wait *wait);
-/* An owner got, or gave up, something. In the client thread. */
+/* These update an owner's waits after it got or released a lock. They run in the client thread. */
 void before_got(const struct wait *got);
 void before_gave_up(struct locks *locks, const struct op_unlock *op);
-/* It gives this up: that is not to be put back. */
+/* Removes the range that the owner unlocks from what the wait would put back. */
 void before_cut(struct wait *wait, const struct op_unlock *op);
-/* It was granted, or may have been, and nobody wants it: makes what was held before of what is held now. Under `order`.
- */
+/* Restores what the owner held before an unwanted lock was, or may have been, granted. The caller holds `order`. */
 void before_put_back(struct wait *wait);
 
 /* --- lock_withdraw.c --- */
 
-/* Gives up what was granted, or may have been, to somebody who was told of a failure; and a place in the queue. Under
- * `order`. */
+/* The first releases a lock that was, or may have been, granted to a caller who was told of a failure. The second gives
+ * up a place in the queue. The caller holds `order`. */
 void wait_give_up_granted(struct wait *wait);
 void wait_give_up_place(struct wait *wait);
-/* The three below under the mutex. Whether what was granted, or may have been, is to be given up. */
+/* The next three need the mutex. wait_unwanted returns whether a lock that was, or may have been, granted must be
+ * released. */
 bool wait_unwanted(const struct wait *wait);
-/* One that was withdrawn waits no more; gives up a count of it. */
+/* Unlists a withdrawn wait that has left the queue, and releases one reference to it. */
 void wait_is_gone(struct wait *wait);
-/* Whether a request is on its way that an unlock, submitted now, would undo. */
+/* Returns whether this unlock, if submitted now, would undo a lock request in flight. */
 bool waits_undone(struct locks *locks, const struct op_unlock *op);
-/* What is left of the owner's earlier requests is given up, before this one is submitted. Under `order`. */
+/* Gives up what is left of the owner's earlier requests, before `by` is submitted. The caller holds `order`. */
 void waits_supersede(const struct wait *by);
-/* Withdraws what has been kept until now; returns when the next is due, UINT64_MAX: nothing is kept. */
+/* Withdraws the kept waits whose time is up. Returns when the next is due, or UINT64_MAX if none is kept. */
 uint64_t waits_run(struct locks *locks, uint64_t now_ms);
-/* Withdraws what is kept for a process that closes a descriptor: its POSIX locks, and a flock of this handle. Whether
- * there was any. */
+/* Withdraws the kept waits of a process that closes a descriptor: its POSIX waits, and a flock of this handle. Returns
+ * whether there were any. */
 bool waits_withdraw(struct locks *locks, const struct handle *handle, uint64_t owner);
-/* Under the mutex: a handle is closed. Whether it waited for anything. */
+/* Withdraws the waits of a closed handle and returns whether it had any. The caller holds the mutex. */
 bool waits_close(struct locks *locks, const struct handle *handle);
 
 /* --- lock_release.c --- */
 
-/* Submits an unlock that must not be lost. `wait`: of a WAITER what is withdrawn, to be told when that is done; else
- * NULL. `req` (or NULL) is answered with `code` when the unlock is done, or is to be tried again. */
+/* Submits an unlock that must not be lost. For a WAITER unlock, `wait` is the withdrawn wait, which is unlisted
+ * afterwards; otherwise it is NULL. `req` (or NULL) is answered with `code` when the unlock is done or is left for a
+ * retry. */
 void lock_give_up(struct locks *locks, const struct op_unlock *op, struct wait *wait, fuse_req_t req, int code);
-/* What asks for a lock that the tree shows, without the command. */
+/* Returns the request for a lock that the tree shows, without the command. */
 struct op_lock lock_op_of(const struct lock_info *info);
-/* Submits a lock that was held before, and must be held again as surely as an unlock must not be lost. If others hold
- * something against it by now, what was locked through its handle is lost: ESTALE. Under `order`. */
+/* Submits a lock that was held before, and retries it like an unlock. If another owner holds a conflicting lock by now,
+ * the handle's locks count as lost (ESTALE). The caller holds `order`. */
 void lock_put_back(struct locks *locks, const struct lock_info *part);
-/* Tries again what failed: on one znode, or all (0). Under `order`. */
+/* Retries the failed unlocks of one znode, or of all if `id` is 0. The caller holds `order`. */
 void releases_run(struct locks *locks, uint64_t id);
 /* The rest is called under the mutex. */
 bool releases_wait(const struct locks *locks); /* whether something is to be tried again */
-/* What is granted now must not be taken away by an older unlock. */
+/* Drops older unlocks that await a retry and would take away the lock just granted. */
 void releases_supersede(struct locks *locks, const struct op_lock *op);
-/* What is being given up is not to be put back (before_gave_up has not been told of it yet). */
+/* Removes the ranges of pending unlocks from what the wait would put back: before_gave_up has not seen them yet. */
 void releases_cut(struct locks *locks, struct wait *wait);
 void releases_forget(struct locks *locks); /* those that are to be tried again: their session is lost */
 

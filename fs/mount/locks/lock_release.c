@@ -1,5 +1,5 @@
-/* Unlocks. Whoever gave a lock up may be gone, and the cluster without a quorum: so they are remembered until the
- * state machine has taken them or the session is over. */
+/* Submits unlocks. The process that unlocked may be gone while the cluster has no quorum, so each unlock is remembered
+ * until the state machine has taken it or the session ends. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@ struct op_unlock lock_unlock_of(const struct op_lock *op)
                               .end = op->end};
 }
 
-/* Whether the state machine has certainly not taken it, or perhaps not. */
+/* Returns whether the state machine has not, or may not have, taken the request. */
 static bool failed(int code)
 {
     return code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN;
@@ -29,7 +29,7 @@ static void gave_up(struct locks *locks, const struct op_unlock *op)
     before_gave_up(locks, op);
 }
 
-/* Others came in meanwhile: whoever counts on that lock must learn it. */
+/* Marks the handle's lock as lost if another owner took the range before it was put back: its user must learn that. */
 static void put_back(struct locks *locks, const struct release *release, int code)
 {
     struct lock_node *node = lock_node_find(locks, release->op.id);
@@ -75,7 +75,7 @@ static struct op_lock lock_of(const struct lock_info *info)
     return op;
 }
 
-/* It is marked as in flight; it may be gone on return. */
+/* Submits a release that the caller has marked as in flight. The release may be freed on return. */
 static void release_submit(struct release *release)
 {
     struct request request = {.kind = OP_UNLOCK, .unlock = release->op};

@@ -1,5 +1,4 @@
-/* What a worker that was killed held: the tree has the locks of its session; the claims and waits are made from that.
- */
+/* Rebuilds the claims and waits of a killed worker from the locks that the tree has for its session. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -49,7 +48,8 @@ struct op_lock lock_op_of(const struct lock_info *info)
                             .pid = info->pid};
 }
 
-/* Who asked may have ended long ago, as flock(1) does, and its number be another's. Who waits is in a call. */
+/* The process that asked for a held lock may have ended long ago, as flock(1) does, and its pid may be reused. A waiter
+ * is still in its call, so its pid is valid. */
 static struct lock_holders find_holders(struct locks *locks, const struct handle *handle, const struct lock_info *info)
 {
     struct lock_holders holders = {0};

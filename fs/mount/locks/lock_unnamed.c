@@ -8,7 +8,7 @@
 
 #include "fs/mount/locks/lock_internal.h"
 
-/* Held or waited for, in the order in which that began. */
+/* A lock that is held or awaited. The list is in the order in which the locks were granted or began to wait. */
 struct own_lock {
     struct lock_info info;
     fuse_req_t req; /* of a waiter */
@@ -49,7 +49,7 @@ static void drop_lock(struct locks *locks, struct own_lock *lock)
     free(lock);
 }
 
-/* Takes a range out of what its owner holds; what is left on both sides becomes two. */
+/* Removes a range from its owner's locks. A lock that extends beyond both ends is split in two. */
 static void cut_range(struct locks *locks, const struct lock_info *range)
 {
     struct own_lock *held, *next;
@@ -76,7 +76,7 @@ static void hold_range(struct locks *locks, const struct lock_info *asked)
     add_lock(locks, &held, NULL);
 }
 
-/* The request of the first waiter whose lock is free: it has that now. NULL: there is none. */
+/* Grants the lock to the first waiter that has no conflict, and returns its request, or NULL. */
 static fuse_req_t grant_next(struct locks *locks)
 {
     struct own_lock *waiter;
@@ -225,7 +225,7 @@ static struct own_lock *take_lock_of(struct locks *locks, fuse_ino_t ino, bool w
     return lock;
 }
 
-/* Passes on what is held, or what is waited for. */
+/* Passes the file's held locks, or its waiting requests, on to the cluster. */
 static void pass_on_locks(struct locks *locks, fuse_ino_t ino, uint64_t id, bool waiting)
 {
     struct own_lock *lock;
@@ -246,7 +246,7 @@ static void pass_on_locks(struct locks *locks, fuse_ino_t ino, uint64_t id, bool
     }
 }
 
-/* Whoever asks for a lock of the znode from now on does so under `order`: after those that are held already. */
+/* New requests for the znode need `order`, so they are submitted after the locks that are held already. */
 bool unnamed_name(struct locks *locks, fuse_ino_t ino, uint64_t id, struct data **last)
 {
     pthread_mutex_lock(&locks->order);

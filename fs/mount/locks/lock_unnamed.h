@@ -7,11 +7,12 @@
 
 /* Answers the request, now or when the lock is free. The handle is locked. */
 void unnamed_lock(const struct handle *handle, fuse_req_t req, const struct op_lock *op);
-/* Gives up what this names: a RANGE, or all of a HANDLE. */
+/* Releases the locks that `op` names: a RANGE, or all of a HANDLE. */
 void unnamed_unlock(struct locks *locks, const struct op_unlock *op);
-/* A lock that keeps this one from being granted; false: there is none. */
+/* Sets *found to a lock that conflicts with `op`. Returns false if there is none. */
 bool unnamed_conflict(struct locks *locks, const struct op_lock *op, struct lock_info *found);
-/* The file `ino` gets its name: as handles_name (handle.h), and its locks are the cluster's. In the client thread. */
+/* Names the file `ino` as handles_name does (handle.h), and passes its locks to the cluster. It runs in the client
+ * thread. */
 bool unnamed_name(struct locks *locks, fuse_ino_t ino, uint64_t id, struct data **last);
 void unnamed_free(struct locks *locks); /* when the mount has ended */
 

@@ -1,4 +1,4 @@
-/* Requests for locks, from the kernel's request to its answer; and what is kept of one that a signal ended. */
+/* Follows a lock request from the kernel to its answer, and keeps a request that a signal interrupted. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -95,7 +95,7 @@ static void answer(fuse_req_t req, int code)
     reply_inode_code(req, code);
 }
 
-/* Notes what became of it; the request to be answered. */
+/* Records the result of a wait. Returns the request to answer, or NULL. */
 static fuse_req_t wait_note(struct wait *wait, uint64_t lock, int code)
 {
     bool waits = code == ERR_LOCK_WAITS, withdrawn = wait->withdrawn;
@@ -129,7 +129,7 @@ static fuse_req_t wait_note(struct wait *wait, uint64_t lock, int code)
  * two who share a lock and both try to get it for themselves would else never get on. */
 enum debt { NO_DEBT, OWES_PLACE, OWES_LOCK, OWES_OLD_LOCK };
 
-/* Under the mutex, before the result is noted. */
+/* The caller holds the mutex and has not recorded the result yet. */
 static enum debt find_debt(const struct wait *wait, int code)
 {
     bool converts = wait->op.space == LOCK_FLOCK && wait->claim && wait->claim->held;
@@ -146,13 +146,14 @@ static enum debt find_debt(const struct wait *wait, int code)
     }
 }
 
-/* Whether find_debt can find any: then it comes from the client thread, not from a submission under `order`. */
+/* Returns whether find_debt can find a debt for this result. Such a result comes from the client thread, never from a
+ * submission that holds `order`. */
 static bool may_owe(int code)
 {
     return code == ERR_LOCK_WAITS || code == ERR_OK || code == ERR_OUTCOME_UNKNOWN || code == ERR_LOCKED;
 }
 
-/* What became of a lock is known: its result, its grant, or that it is gone. The caller has a count of the wait. */
+/* Settles a wait when its result arrives, it is granted, or it is gone. The caller holds a reference to the wait. */
 static void wait_settle(struct wait *wait, uint64_t lock, int code)
 {
     struct locks *locks = wait->locks;
@@ -177,7 +178,7 @@ static void wait_settle(struct wait *wait, uint64_t lock, int code)
     answer(req, code);
 }
 
-/* What the tree says of a lock that was told to wait. */
+/* Looks a queued lock up in the tree. Returns ERR_OK if granted, LOCK_WAITS if queued, SESSION_EXPIRED if gone. */
 static int look_up_lock(struct locks *locks, uint64_t id, uint64_t lock)
 {
     struct lock_info info;
@@ -187,7 +188,7 @@ static int look_up_lock(struct locks *locks, uint64_t id, uint64_t lock)
     return !there ? ERR_SESSION_EXPIRED : info.waiting ? ERR_LOCK_WAITS : ERR_OK;
 }
 
-/* No answer in time: whoever waits is told so; what became of it will be told later, and is given up then. */
+/* Tells the caller that no result came in time. The result arrives later, and whatever was granted is released then. */
 static void forsake(struct wait *wait)
 {
     struct locks *locks = wait->locks;
@@ -222,7 +223,7 @@ static void finish_lock(void *arg, const struct result *result)
 
 /* --- asking --- */
 
-/* A signal: answered at once, as the kernel waits for that even when it kills. */
+/* Answers an interrupted request at once, because the kernel waits for the answer even when it kills the process. */
 static void on_interrupt(fuse_req_t req, void *arg)
 {
     struct wait *wait = arg;
@@ -246,7 +247,8 @@ static bool same(const struct op_lock *a, const struct op_lock *b)
            a->handle == b->handle && a->start == b->start && a->end == b->end;
 }
 
-/* The same request, kept for a moment since a signal ended it: it goes on where it was. Else a new one. Counted. */
+/* Resumes the kept wait if a signal has just interrupted the same request, or else creates a wait. The caller gets a
+ * reference. */
 static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, const struct lock_holders *holders,
                                bool *is_new)
 {
@@ -274,7 +276,7 @@ static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, 
     return wait;
 }
 
-/* From now on the wait answers this request. False: it has been answered, there was no need to wait. */
+/* Attaches the request to the wait. Returns false if there was no need to wait and the request is answered already. */
 static bool wait_answer_by(struct wait *wait, fuse_req_t req, bool is_new)
 {
     struct locks *locks = wait->locks;
@@ -356,7 +358,7 @@ void locks_changed(struct locks *locks, const struct changes *changes)
             settle_named(locks, changes->list[i].id, changes->list[i].lock, ERR_OK);
 }
 
-/* All that is waited for, as names, in an array that the caller frees. */
+/* Returns the znode and name of each queued lock, in an array that the caller frees. */
 static struct op_unlock *names(struct locks *locks, size_t *count)
 {
     struct lock_node *node, *following;
@@ -391,7 +393,7 @@ void locks_resynced(struct locks *locks)
     free(list);
 }
 
-/* Any one of all; counted. */
+/* Returns any wait with a reference, or NULL if none is left. */
 static struct wait *take_any(struct locks *locks)
 {
     struct wait *wait = NULL;

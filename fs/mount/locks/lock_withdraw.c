@@ -1,4 +1,4 @@
-/* Requests for locks that nobody waits for any more, and what they got. */
+/* Withdraws lock requests that nobody waits for any more, and releases what they were granted. */
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
@@ -14,7 +14,7 @@ void wait_give_up_granted(struct wait *wait)
         before_put_back(wait);
 }
 
-/* It stays in the list until that is done: it may be granted first. */
+/* The wait stays listed until the unlock is done, because it may be granted first. */
 void wait_give_up_place(struct wait *wait)
 {
     struct op_unlock unlock = {.id = wait->op.id, .scope = UNLOCK_WAITER, .lock = wait->lock};
@@ -53,7 +53,7 @@ bool waits_undone(struct locks *locks, const struct op_unlock *op)
     return false;
 }
 
-/* One that nobody waits for any more, and that concerns what is asked now. Counted. */
+/* Returns a kept or withdrawn wait of the same owner that overlaps `than`, with a reference, or NULL. */
 static struct wait *find_older(const struct wait *than)
 {
     struct lock_node *node = lock_node_find(than->locks, than->op.id);
@@ -88,7 +88,7 @@ void waits_supersede(const struct wait *by)
         if (waits)
             wait_give_up_place(wait);
         if (gives_up)
-            wait_give_up_granted(wait); /* it may be, by now */
+            wait_give_up_granted(wait); /* it may have been granted by now */
         pthread_mutex_lock(&locks->mutex);
         wait_unref(wait);
     }
@@ -97,7 +97,8 @@ void waits_supersede(const struct wait *by)
 
 /* --- what is kept --- */
 
-/* Nobody has asked again. Under `order`, and with the mutex held, which is released. */
+/* Withdraws a kept wait whose request did not come again. The caller holds `order` and the mutex; this releases the
+ * mutex. */
 static void withdraw(struct wait *wait)
 {
     struct locks *locks = wait->locks;
@@ -121,7 +122,8 @@ static void withdraw(struct wait *wait)
     pthread_mutex_unlock(&locks->mutex);
 }
 
-/* The first one kept until `until_ms` at most, and when the next is due. */
+/* Returns the first kept wait that is due by `until_ms`. If there is none, it returns NULL and *next_ms is when the
+ * next is due. */
 static struct wait *find_kept(struct locks *locks, uint64_t until_ms, uint64_t *next_ms)
 {
     struct lock_node *node, *following;
@@ -155,7 +157,7 @@ uint64_t waits_run(struct locks *locks, uint64_t now_ms)
     return next_ms;
 }
 
-/* One that is kept for whoever closes a descriptor of this handle. */
+/* Returns a kept wait of the process that closes a descriptor of this handle, or NULL. */
 static struct wait *find_closing(struct locks *locks, const struct handle *handle, uint64_t owner)
 {
     struct lock_node *node = lock_node_find(locks, handle->id);
