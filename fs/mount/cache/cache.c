@@ -1,20 +1,20 @@
-/* What the kernel keeps of what it was told, and when it must give it up.
+/* This file decides what the kernel may cache and when that is invalidated.
  *
  * Invariants
- * 1. A reply that may be kept is written while the tree says what it says: replies are written inside the gate as
- *    readers, the tree changes inside it as the writer.
- * 2. Inside the gate, after the tree has changed and before anybody reads it, the kernel forgets the attributes of all
- *    that was touched. That takes no lock of the kernel's: a call in flight, which waits for us or for the gate, cannot
- *    hold it up. A reply of before that the kernel has not taken in yet is void (its attribute version); but not the
- *    LOOKUP that makes the inode, which has no version yet: where the kernel does not have what it was told of, all
- *    names expire at once, so that it looks again. Not told is a change of content alone where the kernel has voided
- *    size and times itself, by a write that has ended, and has been told of none to keep since.
- * 3. Names are expired by a thread of their own (cache_names.c), after the gate is open again and before the next entry
- *    is applied, because expiring takes the lock of a directory, which a LOOKUP in flight may hold while it waits at
- *    the gate. So who sees an entry finds nothing older than the one before it.
- * 4. What is absent is never kept: that a name appears needs no expiry. Of a file with several names none is kept: that
- * of a file that gets a second one is expired then.
- * 5. Filling the page cache never waits at the gate: it holds a page's lock, for which dropping pages waits. */
+ * 1. A cacheable reply is written while it matches the tree: handlers write replies inside the gate as readers, and the
+ *    tree changes inside it under the writer's lock.
+ * 2. Inside the gate, after the tree has changed and before anybody reads it, the attributes of every touched inode are
+ *    invalidated. That takes no kernel lock, so a call in flight that waits for us or for the gate cannot block it. The
+ *    kernel discards an earlier reply that it has not processed yet, by its attribute version. The exception is the
+ *    LOOKUP that creates the inode, which has no version yet: if the kernel lacks an inode that we replied with, all
+ *    names expire at once, so that it looks again. A change of content alone needs no invalidation if a finished write
+ *    made the kernel invalidate size and times, and it has got no cacheable ones since.
+ * 3. A separate thread expires names (cache_names.c), after the gate is open again and before the next entry is
+ *    applied, because expiring takes a directory's lock, which a LOOKUP in flight may hold while it waits at the gate.
+ *    So a process that sees an entry finds nothing older than the entry before it.
+ * 4. The absence of a name is never cached, so a new name needs no expiry. Nor are the names of a file with several
+ *    names: when a file gets a second name, its first is expired.
+ * 5. Filling the page cache never waits at the gate, because it holds a page lock that dropping pages waits for. */
 #include "fs/mount/cache/cache.h"
 
 #include <assert.h>
@@ -29,10 +29,11 @@
 #include "fs/mount/view/inode_attr.h"
 #include "replica/net/clock.h"
 
-/* So long after a local change of names in a directory none there is kept: the next change by another host would find
- * the kernel holding the directory. */
+/* No name in a directory is cached for this long after a local change of names there: the next change by another host
+ * would find the kernel holding the directory's lock. */
 enum { BUSY_MS = 100 };
-/* And so long not the name that a call is sent back for: it comes again, as soon as its process runs. */
+/* The name of a call that was answered with ESTALE is not cached for this long: the call is repeated as soon as its
+ * process runs. */
 enum { ASKED_MS = 60000 };
 
 struct cache {
@@ -100,7 +101,7 @@ void cache_end_read(struct cache *cache)
     pthread_rwlock_unlock(&cache->gate);
 }
 
-/* Not of a file that is being written here, whose size depends on who asks, nor of one that is not born. */
+/* Attributes are not cached for an unborn file, nor for one being written here, whose size depends on who asks. */
 double cache_attr_s(struct cache *cache, const struct node_stat *stat, bool in_flux)
 {
     if (!atomic_load(&cache->on) || stat->unborn_of || stat->partial || in_flux)
@@ -157,7 +158,8 @@ void cache_written(struct cache *cache, uint64_t id)
     inodes_void_content(cache->mount->inodes, id);
 }
 
-/* False: what it was told of it may be on its way still. */
+/* Invalidates the inode's attributes if they may be cached. Returns false if a reply with the old ones may still be on
+ * its way to the kernel. */
 static bool forget_changed(const struct cache *cache, uint64_t id)
 {
     struct mount *mount = cache->mount;
@@ -212,7 +214,7 @@ void cache_changed(struct cache *cache, const struct changes *changes)
         cache_names_changed(cache->names, changes);
 }
 
-/* Another tree: nothing of what the kernel has is known to be right. */
+/* The tree was replaced, so anything that the kernel has cached may be wrong. */
 void cache_replaced(struct cache *cache)
 {
     if (atomic_load(&cache->on)) {

@@ -1,7 +1,8 @@
-/* cache.h - what the kernel may answer by itself: names and attributes, and how it is told that they are no longer so
- * before anybody sees what took their place.
+/* cache.h - which names and attributes the kernel may cache, and how they are invalidated before anybody sees the state
+ * that replaces them.
  *
- * Only with default_permissions, and not with consistency=linearizable: else everything is asked anew. */
+ * The kernel caches only with default_permissions and without consistency=linearizable; otherwise it asks every
+ * time. */
 #ifndef PACT_CACHE_H
 #define PACT_CACHE_H
 
@@ -9,43 +10,45 @@
 
 struct cache;
 
-/* NULL: no thread, or no memory. Nothing is cached before cache_start. */
+/* Returns NULL if memory runs out. Nothing is cached before cache_start. */
 struct cache *cache_new(struct mount *mount);
-/* Once the mount answers: finds out what the kernel can do. Of a worker that takes over: before it answers; makes the
- * kernel ask anew for what it has kept. */
+/* Finds out what the kernel can do; call it once the mount answers. A worker that takes over calls it before answering,
+ * which makes the kernel ask again for what it has cached. */
 void cache_start(struct cache *cache);
-/* When the client is closed: nothing changes any more. A thread that the kernel holds is left behind. */
+/* Call this after the client is closed, when the tree no longer changes. A thread that is blocked in the kernel is left
+ * behind. */
 void cache_free(struct cache *cache);
 
 /* --- for the handlers of requests --- */
 
-/* Between these two the tree does not change, and what is told to the kernel is what the tree says. Held from reading
- * the tree until the reply is written by whoever tells attributes or names, and while reading it by all who read it,
- * except where the page cache is filled. Short; not taken twice by one thread. In the client thread neither is needed.
- */
+/* These two enter and leave the gate, a read lock that keeps the tree from changing, so that a reply matches the tree.
+ * A handler that replies with attributes or names holds it from reading the tree until the reply is written. Other
+ * readers hold it while they read, unless they fill the page cache. Hold it briefly and never twice in one thread. The
+ * client thread does not need it. */
 void cache_begin_read(struct cache *cache);
 void cache_end_read(struct cache *cache);
 
-/* For how long the kernel may keep what it is being told, in seconds: 0 or CACHE_S, which is long for who asks often,
- * and soon over when nobody serves the mount any more. The first for the attributes of an inode, the second for the
- * name by which a directory's lookup found a znode. `in_flux`: files_in_flux (file.h) of the inode. */
+/* These return how many seconds the kernel may cache a reply: 0 or CACHE_S, which is long for a frequent caller but
+ * runs out soon if nobody serves the mount. The first is for an inode's attributes, the second for the name by which a
+ * lookup found a znode. `in_flux` is files_in_flux (file.h) of the inode. */
 #define CACHE_S 1.0
 double cache_attr_s(struct cache *cache, const struct node_stat *stat, bool in_flux);
 double cache_name_s(struct cache *cache, uint64_t parent, const struct node_stat *stat);
 
-/* The attributes are void. False: the kernel does not have the inode. */
+/* Invalidates the kernel's cached attributes. Returns false if the kernel does not have the inode. */
 bool cache_forget_attr(const struct mount *mount, uint64_t id);
-/* A file is opened: where what the kernel was told of it came too late, it is to ask. Not in the gate. */
+/* Call this when a file is opened, outside the gate. If an earlier invalidation missed a reply in flight, it makes the
+ * kernel ask for the attributes again. */
 void cache_opened(struct cache *cache, uint64_t id);
-/* A thread commits what it has written by calls that have ended. With each of them the kernel voided the size and the
- * times that it had; and as long as the file is written here, it is told of none to keep. */
+/* Call this when a thread commits data from write calls that have returned. Each of them made the kernel invalidate its
+ * cached size and times, and it may not cache new ones while the file is being written here. */
 void cache_written(struct cache *cache, uint64_t id);
 
 /* A local call is about to change names in a directory: the kernel holds the directory's lock until it is answered. */
 void cache_set_busy(struct cache *cache, uint64_t parent);
-/* Whether a call that takes a name away should first be sent back with ESTALE: the kernel then looks its names up anew,
- * which are not to be kept now, and calls again (estale_retry.h). So a name that goes is no cached one, which nobody
- * could expire before the call ends: where it is nevertheless, all names expire. */
+/* Returns whether a call that removes a name should first be answered with ESTALE. The kernel then looks its names up
+ * again, uncached this time, and repeats the call (estale_retry.h). This keeps the removed name out of the cache, where
+ * nobody could expire it before the call ends. If it is cached all the same, all names expire. */
 bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
 
 /* --- from the client thread: the client's events of the same names --- */
@@ -53,7 +56,7 @@ bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
 void cache_changing(struct cache *cache);
 void cache_changed(struct cache *cache, const struct changes *changes);
 void cache_replaced(struct cache *cache);
-/* With what a snapshot changed. */
+/* Takes the changes that a snapshot brought. */
 void cache_resynced(struct cache *cache, const struct changes *changes);
 
 #endif

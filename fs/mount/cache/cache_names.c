@@ -1,11 +1,12 @@
-/* Names expire one by one, by a notification that takes the lock of the directory. A local call that changes a name
- * there holds it until it is answered, which may be after the very entry whose name is to be expired: so a thread of
- * its own does it. If that is held up for EXPIRE_MS, a new epoch makes the kernel look up all names anew. This takes no
- * lock, but detaches what is mounted inside: with such mounts the thread is waited for, for PATIENT_MS.
+/* Names expire one by one, by a notification that takes the directory's lock. A local call that changes a name there
+ * holds that lock until it is answered, which may be after the very entry whose name must expire. So a separate thread
+ * sends the notifications. If it is blocked for EXPIRE_MS, a new epoch makes the kernel look up all names again. That
+ * takes no lock, but detaches what is mounted inside, so with such mounts we wait PATIENT_MS for the thread instead.
  *
- * While the kernel holds the thread, the process cannot end: killed at that moment, it leaves /dev/fuse open, and the
- * call that holds the directory waits until another process serves the mount or the connection is aborted. So names are
- * not kept where calls from here change some (cache.c), and no more than a LOOKUP is waited for as a rule. */
+ * While the thread is blocked in the kernel, the process cannot exit. If it is killed then, /dev/fuse stays open, and
+ * the call that holds the directory waits until another process serves the mount or the connection is aborted. So names
+ * are not cached in directories where local calls change names (cache.c), and the thread normally waits only for a
+ * LOOKUP. */
 #include "fs/mount/cache/cache_names.h"
 
 #include <assert.h>
@@ -69,8 +70,8 @@ static void free_list(struct name *list)
     }
 }
 
-/* The kernel may hold this thread when the process is killed: then it must not keep the files that the next worker
- * locks. In the foreground stderr is for the sanitizers. */
+/* Gives the thread its own descriptor table. It may be blocked in the kernel when the process is killed, and must not
+ * keep open the files that the next worker locks. In the foreground stderr stays open for the sanitizers. */
 static bool separate(const struct cache_names *names)
 {
     unsigned device = (unsigned)fuse_session_fd(names->session);
@@ -120,7 +121,8 @@ static bool new_epoch(struct mount *mount)
     return write(fuse_session_fd(mount->session), &notification, sizeof notification) == (ssize_t)sizeof notification;
 }
 
-/* The name that the kernel may have: where a file gets a further one, that is the one it had. */
+/* Queues for expiry the name that the kernel may have cached. If a file gets a further name, that is its existing
+ * one. */
 static void note_old_name(struct cache_names *names, const struct change *change)
 {
     bool further = change->kind == CHANGE_CREATE;
@@ -159,7 +161,7 @@ static void wait_expired(struct cache_names *names)
         log_line("a name that is gone may be seen until a call in its directory ends");
 }
 
-/* Whether the kernel must not go on by a name that it has. */
+/* Returns whether the change requires the kernel to look a cached name up again. */
 static bool voids_name(const struct change *change, bool is_foreign)
 {
     switch (change->kind) {

@@ -6,14 +6,16 @@
 
 struct cache_names;
 
-/* NULL: the kernel cannot expire names without a lock (Linux before 6.16), so none may be kept; or no thread. */
+/* Returns NULL if the thread cannot start, or if the kernel cannot expire names without a lock (Linux before 6.16). No
+ * name may be cached then. */
 struct cache_names *cache_names_new(struct mount *mount);
 void cache_names_free(struct cache_names *names);
 
-/* From the client thread: expires the names that an entry took away, if the kernel may have them. Returns when that is
- * done, after about EXPIRE_MS at most. */
+/* Expires the names that an entry removed, if the kernel may have cached them. The client thread calls it. It returns
+ * when that is done or after about EXPIRE_MS (PATIENT_MS more if something is mounted inside). */
 void cache_names_changed(struct cache_names *names, const struct changes *changes);
-/* All names; but where something is mounted inside, those that are then said to have changed. */
+/* Expires all names. If something is mounted inside, it does nothing: only the names later reported as changed
+ * expire. */
 void cache_names_replaced(struct cache_names *names);
 
 #endif

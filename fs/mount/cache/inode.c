@@ -112,7 +112,7 @@ static struct inode *find_or_add(struct inodes *inodes, uint64_t id)
     return inode;
 }
 
-/* Without memory it goes on being held: that costs, and is not wrong. */
+/* If memory runs out, the znode stays held, which is wasteful but correct. */
 static void note_forgotten(struct inodes *inodes, uint64_t id)
 {
     if (inodes->forgotten_count == inodes->forgotten_capacity) {
@@ -141,9 +141,9 @@ static void set_doubted(struct inodes *inodes, struct inode *inode)
     inode->doubted_ms = clock_ms();
 }
 
-/* The kernel forgets an inode at once, whatever its count is; a smaller number is an entry that it had no use for. Of
- * one that a worker before had it look up, nobody knows the count; and the kernel may have dropped it, looked it up
- * anew, here or while that worker lived, and tell of the first only now. */
+/* The kernel forgets an inode with one FORGET for its whole count; a smaller number returns an entry that it did not
+ * use. The count of an inode inherited from a previous worker is unknown. The kernel may also have dropped that inode,
+ * looked it up again under either worker, and report the drop only now. */
 static void count_down(struct inodes *inodes, uint64_t id, uint64_t by)
 {
     struct inode *inode = is_left(inodes, id) ? find_or_add(inodes, id) : inode_find(inodes, id);
@@ -224,7 +224,7 @@ bool inodes_kept(struct inodes *inodes, uint64_t id)
 
 /* --- what the kernel may have cached --- */
 
-/* Nor of one that the next worker could not find out to be known. */
+/* Also refuses an id that is too large for the handover: the next worker could not learn that the kernel knows it. */
 bool inodes_set_cached(struct inodes *inodes, uint64_t id, bool attr, bool name)
 {
     pthread_mutex_lock(&inodes->lock);

@@ -36,7 +36,7 @@ static void free_mine(struct mine *list)
     }
 }
 
-/* What is mounted on a place of ours: its path from our root. */
+/* Records the path, from our root, of a file system that is mounted inside `mine`. */
 static void add_path(struct ghost_mounts *mounts, const struct mine *mine, const struct mountinfo *line)
 {
     size_t skip = mine->point ? strlen(mine->point) : 0;
@@ -95,7 +95,7 @@ void ghost_mounts_free(struct ghost_mounts *mounts)
     mountinfo_close(&mounts->table);
 }
 
-/* Whether a znode is on the way from the mount's root along a path. */
+/* Returns whether the znode is a component of `path`, which starts at the mount's root. */
 static bool on_the_way(const struct mount *mount, const struct state *state, const char *path, uint64_t id)
 {
     const struct node *node = state_node(state, mount->root);

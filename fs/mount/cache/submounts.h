@@ -1,5 +1,5 @@
-/* submounts.h - other file systems mounted inside the mount. The kernel detaches them when a name above them is
- * found to mean something else, so a ghost must not say so (never touched). */
+/* submounts.h - other file systems mounted inside the mount. The kernel detaches one when a lookup shows that a name
+ * above it now means another node, so the reply to a ghost must never show that. */
 #ifndef PACT_SUBMOUNTS_H
 #define PACT_SUBMOUNTS_H
 
@@ -18,7 +18,8 @@ struct ghost_mounts {
     bool unknown;           /* the table could not be read: there may be some anywhere */
 };
 
-/* Reads the table again if it has changed: 1 µs if not. In the ghost's thread: the descriptor is its own. */
+/* Reads the table again if it has changed; the check takes 1 µs. Call it in the thread that owns `mounts`, because the
+ * descriptor is that thread's. */
 void ghost_mounts_update(struct ghost_mounts *mounts, dev_t device);
 void ghost_mounts_free(struct ghost_mounts *mounts);
 /* Whether something is mounted on or below this znode. */

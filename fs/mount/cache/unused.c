@@ -94,14 +94,14 @@ static void prune(struct mount *mount, struct ids *ids)
     ids->count = 0;
 }
 
-/* What ghosts have looked up there would keep a directory, too. */
+/* Includes inodes that only ghosts looked up, because they too keep their directory in the kernel's cache. */
 static void add_known(const struct mount *mount, uint64_t id, struct ids *known)
 {
     if (inodes_kept(mount->inodes, id))
         note_id(known, inode_of(mount, id));
 }
 
-/* A directory, and before it what is in it, which would keep it there. */
+/* Adds a directory's entries and then the directory, because cached entries would keep it in the kernel's cache. */
 static void add_with_names(struct mount *mount, uint64_t directory, struct ids *known)
 {
     struct node_stat stat;
@@ -115,7 +115,7 @@ static void add_with_names(struct mount *mount, uint64_t directory, struct ids *
     add_known(mount, directory, known);
 }
 
-/* What was made later mostly is below what was made before. */
+/* Sorts newer znodes first, because they usually lie below older ones. */
 static int compare_younger(const void *a, const void *b)
 {
     uint64_t first = *(const uint64_t *)a, second = *(const uint64_t *)b;
@@ -137,7 +137,7 @@ static void prune_stale(struct mount *mount)
     free(known.list);
 }
 
-/* Where memory is short everything is stale that is not in use. */
+/* If the view exceeds its memory limit, treats every directory that is not in use as stale. */
 static void look_at_memory(struct mount *mount)
 {
     struct unused *unused = mount->unused;
@@ -156,7 +156,8 @@ static void look_at_memory(struct mount *mount)
     client_unlock(mount->client);
 }
 
-/* What cannot be known otherwise the kernel says when it is told that attributes are void. */
+/* Finds out whether the kernel still has each inode in doubt. The only way is to invalidate its attributes, which fails
+ * if it does not. */
 static void settle_doubts(struct mount *mount)
 {
     uint64_t now_ms = clock_ms();

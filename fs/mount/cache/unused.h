@@ -1,12 +1,12 @@
-/* unused.h - what nobody here uses is let go of, so that what others do to it costs this host nothing.
+/* unused.h - lets go of what no local process uses, so that other hosts' changes to it cost this host nothing.
  *
- * A directory is held for as long as the kernel knows it, for somebody may watch it. But after one `find` the kernel
- * knows everything, and it does not say what is watched. So where others have changed something UNUSED_CHANGES times
- * and nobody here has asked since, the kernel is told to forget the directory and what is in it (Linux 6.18). It does
- * so with all that is neither open, nor watched, nor somebody's working directory, and says so; what it keeps is in
- * use, and is tried again after twice as many changes. What was only listed ahead is let go at the first change.
+ * A directory is held as long as the kernel knows it, because a process may watch it. But after one `find` the kernel
+ * knows everything, and it does not say what is watched. So after UNUSED_CHANGES changes by other hosts with no local
+ * request in between, we ask the kernel to forget the directory and its entries (Linux 6.18). It forgets, and reports,
+ * all that is not open, watched or a working directory. What it keeps is in use, and we try again after twice as many
+ * changes. A directory that was only listed ahead is let go at its first change.
  *
- * All of it in the client thread, without a lock. */
+ * Everything here runs in the client thread, without a lock. */
 #ifndef PACT_UNUSED_H
 #define PACT_UNUSED_H
 
@@ -18,9 +18,9 @@ struct unused;
 
 struct unused *unused_new(void);
 void unused_free(struct unused *unused);
-/* Others' changes, which the tree shows. */
+/* Counts other hosts' changes, which the tree already shows. */
 void unused_changed(struct mount *mount, const struct changes *changes);
-/* Lets go of what the kernel has forgotten since the last call, and has it forget more. */
+/* Lets go of what the kernel has forgotten since the last call, and asks it to forget more. */
 void unused_let_go(struct mount *mount);
 
 #endif

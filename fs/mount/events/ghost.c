@@ -1,4 +1,4 @@
-/* Which changes are announced, and as what. */
+/* This file decides which changes are announced, and as which events. */
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost_thread.h"
@@ -20,8 +20,8 @@ bool ghosts_wanted(struct mount *mount, const struct ghost_change *change)
            (two && (kernel_knows(mount, change->to_parent) || kernel_knows(mount, change->other)));
 }
 
-/* The kernel raises the events of its own calls itself; but MODIFY at write(2), before the commit. An unborn file
- * exists only where it is written. */
+/* Returns whether a ghost must announce the change. The kernel raises the events of local calls itself, but it raises
+ * MODIFY at write(2), before the commit. An unborn file exists only on the mount that writes it. */
 static bool foreign(const struct mount *mount, const struct changes *changes, const struct change *change)
 {
     uint64_t session = mount->own_session;
@@ -30,8 +30,9 @@ static bool foreign(const struct mount *mount, const struct changes *changes, co
     return !change->unborn || change->birth || (change->unborn_of == session && change->kind != CHANGE_CREATE);
 }
 
-/* The kernel tells its watchers of it when the call ends, before the ghosts of what was there before (they wait for the
- * directory that the call holds). The birth of a file is no call. */
+/* Returns whether the change comes from a local call whose event overtakes pending ghosts. The kernel raises it when
+ * the call ends, while the ghosts of earlier changes wait for the directory that the call has locked. The birth of a
+ * file is not such a call. */
 static bool overtakes(const struct mount *mount, const struct changes *changes, const struct change *change)
 {
     bool own = changes->session && changes->session == mount->own_session && !owners_removed(mount, changes->zxid);
@@ -85,7 +86,8 @@ static struct ghost_change ghost_of(const struct change *change, uint64_t zxid)
                                  .to_name = change->to_name ? change->to_name : ""};
 }
 
-/* The mount's root under root=/sub has its name outside; only what is done to itself can be announced. */
+/* Under root=/sub the root's name lies outside the mount, so only changes of its data or attributes can be announced.
+ * Returns false for any other change of the root. */
 static bool set_root(const struct mount *mount, struct ghost_change *to)
 {
     if (to->id != mount->root)
@@ -120,7 +122,7 @@ static void queue_change(struct ghosts *ghosts, push_function *to_queue, const s
         ghosts->skipped++;
 }
 
-/* Announces the change at `i`, with those after it that belong to it; returns how many they are. */
+/* Queues the change at `i` and the next one if they form a pair. Returns how many changes it consumed. */
 static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const struct changes *changes, size_t i)
 {
     const struct change *change = &changes->list[i], *next = i + 1 < changes->count ? change + 1 : NULL;

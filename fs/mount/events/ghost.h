@@ -16,30 +16,34 @@
 struct mount;
 struct ghosts;
 
-/* After the mount answers: it looks at the mount's root and remembers its device. ERR_OK or ERR_IO. The mount must
- * offer FUSE_CAP_EXPORT_SUPPORT: LOOKUP of "." and ".." finds a directory that the kernel dropped from its cache. */
+/* Starts the ghost threads; call it once the mount answers and its device is known. Returns ERR_OK or ERR_IO. The mount
+ * must offer FUSE_CAP_EXPORT_SUPPORT, so that LOOKUP of "." and ".." finds a directory that the kernel dropped from its
+ * cache. */
 int ghosts_start(struct mount *mount, struct ghosts **ghosts);
-/* Gives up what is pending and ends the threads, while the mount still answers. A thread that the kernel holds for
- * longer than GHOSTS_STOP_MS (a directory lock, a permission listener) is left behind: it touches nothing afterwards
- * except through the handlers below, which go on knowing it until ghosts_free. */
+/* Drops pending changes and ends the threads; call it while the mount still answers. A thread that is blocked in the
+ * kernel for longer than GHOSTS_STOP_MS (by a directory lock or a permission listener) is left behind. It then touches
+ * nothing except through the handlers below, which recognise it until ghosts_free. */
 #define GHOSTS_STOP_MS 1000
 void ghosts_stop(struct ghosts *ghosts);
-/* After ghosts_stop, when no handler runs any more (after the unmount). */
+/* Call this after ghosts_stop and the unmount, when no handler runs any more. */
 void ghosts_free(struct ghosts *ghosts);
 
-/* From the client thread: queues what needs announcing. Changes of the mount's own requests are skipped where the
- * kernel raised the event itself (all but data of own commits). Never waits. */
+/* Queues the changes that need announcing; the client thread calls it. It skips the mount's own changes for which the
+ * kernel raised the event itself (all but committed data). It never waits. */
 void ghosts_announce(struct ghosts *ghosts, const struct changes *changes);
-/* And once the callers have their replies, which the ghosts' requests would hold up: begins with it. */
+/* Wakes a thread for the queued changes. Call it once the callers have their replies, which the ghosts' requests would
+ * delay. */
 void ghosts_begin(struct ghosts *ghosts);
-/* Both for the difference between two trees (state_diff), after a snapshot took the place of the tree. It is
- * announced in an order of its own: a znode that state_diff makes anew to get out of a circle of moves must not be
- * removed before the kernel's eyes, which would take it for dead ever after. */
+/* Queues and begins the difference between two trees (state_diff) after a snapshot replaced the tree. The difference is
+ * reordered: if state_diff recreates a znode to break a cycle of moves, the kernel must not see it removed, or it would
+ * treat the inode as dead for good. */
 void ghosts_announce_difference(struct ghosts *ghosts, const struct changes *changes);
-/* After a template create or rename: the kernel has the node under `template`; make it known as `name`. */
+/* After a template create or rename the kernel has the node under `template_name`. This announces its rename to
+ * `name`. */
 void ghosts_rename_template(struct ghosts *ghosts, uint64_t parent, const char *template_name, const char *name,
                             uint64_t id);
-/* The content of a virtual file (.pact/session …) changed: MODIFY for its watchers. `ino` is the kernel's. */
+/* Raises MODIFY for the watchers of a virtual file (.pact/session …) whose content changed. `ino` is the kernel's
+ * number. */
 void ghosts_touch_virtual(struct ghosts *ghosts, fuse_ino_t ino);
 
 struct ghosts_info {
@@ -52,10 +56,12 @@ struct ghosts_info {
     bool refused;       /* all of them are: this process lacks CAP_DAC_READ_SEARCH */
 };
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info);
-/* Whether it is known what changed while there was no worker. Until then the kernel must keep all names that it has. */
+/* Returns whether the changes made while there was no worker are known. Until then the kernel must keep all its
+ * names. */
 bool ghosts_caught_up(struct ghosts *ghosts);
 
-/* Is this request a ghost's? Cheap: it is asked of most requests (fs/mount/ops/ghost_route.h). NULL: no. */
+/* Returns whether the request comes from a ghost; false if `ghosts` is NULL. It is cheap, because it runs for most
+ * requests (fs/mount/ops/ghost_route.h). */
 bool ghosts_own(const struct ghosts *ghosts, fuse_req_t req);
 
 /* The handlers for a ghost's requests: each replies. A ghost's open handles are marked in fh (GHOST_FH), as RELEASE

@@ -1,7 +1,7 @@
-/* What changed while there was no worker: between the last change that was announced and the tree that the next worker
- * begins with. Nobody has the tree of then; but the kernel has what counts: where it believes each inode to be that
- * somebody may watch. So it is asked, of all that changed since, by opening the inode by its number and reading where
- * the descriptor is. The rest follows from the zxids of the znodes.
+/* This file announces what changed while there was no worker, between the last announced change and the tree that the
+ * new worker starts with. The old tree is lost, but the kernel has what matters: the path of each inode that may be
+ * watched. So for every inode that changed since, we open it by number and read the descriptor's path. The rest follows
+ * from the zxids of the znodes.
  *
  *   the kernel has it at  the tree has it at  announced
  *   a name                nowhere             DELETE
@@ -10,9 +10,9 @@
  *   not at all            a name, new there   CREATE, where the directory may be watched
  *   not at all            nowhere             nothing: nobody has the name
  *
- * and changes of content and attributes. Some of it may have been announced already: twice is better than never. Of a
- * removed name that the kernel does not have nothing is left but its directory's pzxid: so a directory that names came
- * to or went from is announced as changed itself (ATTRIB), and who watches it looks again. */
+ * Changes of content and attributes are announced too. Some may have been announced already: twice is better than
+ * never. A removed name that the kernel does not have leaves no trace but its directory's pzxid. So a directory that
+ * gained or lost names gets an ATTRIB event, and its watchers look again. */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -89,7 +89,7 @@ static void find_changed(struct catching *catching)
 
 /* --- where the kernel has it --- */
 
-/* The path of a descriptor, perhaps one that it had; NULL: none. The caller frees it. */
+/* Returns the descriptor's path, or its last path if it was unhashed; NULL if it has none. The caller frees it. */
 static char *path_of(const struct catching *catching, int fd, bool *unhashed)
 {
     char link[64], path[PATH_MAX];
@@ -123,7 +123,7 @@ static void find_path(struct catching *catching, struct known *known)
         HASH_ADD_KEYPTR(hh_path, catching->by_path, known->path, strlen(known->path), known);
 }
 
-/* False: the mount is about to go, and must not be touched any more. */
+/* Returns false if the mount is about to go; it must not be touched any more then. */
 static bool find_paths(struct catching *catching)
 {
     struct known *known;
@@ -135,8 +135,8 @@ static bool find_paths(struct catching *catching)
     return !atomic_load(&catching->ghosts->stopping);
 }
 
-/* The directory that the kernel has an inode in, which has changed as well if the inode has another place now; 0: it is
- * not known. *name is in the path. */
+/* Returns the directory in which the kernel has the inode, or 0 if that is unknown. If the inode has moved, that
+ * directory has changed too, so it is in the table. *name points into known->path. */
 static uint64_t place_in_kernel(const struct catching *catching, const struct known *known, const char **name)
 {
     const char *slash = known->path ? strrchr(known->path, '/') : NULL;
@@ -150,7 +150,7 @@ static uint64_t place_in_kernel(const struct catching *catching, const struct kn
 
 /* --- what is announced --- */
 
-/* Under the one name that the node is given by: the kernel may know no other. */
+/* Adds a change under the node's given name, treated as its only one, because the kernel may know no other. */
 static struct change *add_change(struct catching *catching, enum change_kind kind, const struct node *node)
 {
     struct change *change = changes_add(&catching->changes, kind, node);
@@ -192,7 +192,8 @@ static void announce_there(struct catching *catching, const struct known *known,
         add_change(catching, CHANGE_ATTR, node);
 }
 
-/* What is removed and still open may have been announced: that counts only while nothing else has the name. */
+/* Announces a removal. That of a file that is still open may have been announced already, so it is repeated only if no
+ * other node has the name. */
 static void announce_gone(struct catching *catching, const struct known *known)
 {
     const char *name = NULL;
@@ -207,8 +208,8 @@ static void announce_gone(struct catching *catching, const struct known *known)
     change->name = changes_name((struct bytes){name, strlen(name)});
 }
 
-/* Whether a name is new in its directory. Of what was moved there only the directory's last change of names tells: one
- * that comes after the node's own last change, of its attributes or by the move. */
+/* Returns whether a name is new in its directory. The only sign that a node was moved there is that the directory's
+ * names last changed no earlier than the node's own last change, by a move or of its attributes. */
 static bool is_new(const struct catching *catching, const struct node_stat *directory, const struct node_stat *stat)
 {
     if (stat->czxid > catching->since)
@@ -217,7 +218,7 @@ static bool is_new(const struct catching *catching, const struct node_stat *dire
            directory->pzxid >= stat->change_zxid;
 }
 
-/* In a directory, of what the kernel does not know: made there, born, moved there, or changed. */
+/* Announces the children that the kernel does not know and that were created, born, moved here or changed. */
 static void announce_children(struct catching *catching, const struct node *directory)
 {
     const struct node *node = node_first_child(directory);

@@ -7,11 +7,12 @@
  *     here    the same    changed            DATA, ATTR
  *
  * Invariants
- * 1. A record says something: one that is created and deleted, or moved back and not changed, is dropped.
+ * 1. Every record describes a change: one that is created and deleted, or moved back and not changed, is dropped.
  * 2. A record that is deleted or moved is `leaving`: found by the slot it leaves, and by that slot's directory.
- * 3. Before a record is announced come those that it needs: the directories it goes to, if they are created or moved;
- *    the one that leaves its new slot; for a directory's deletion, those that leave it. What a record needs is put on
- *    a stack above it; one that is needed and on the stack already closes a circle, and one of the circle yields. */
+ * 3. A record is announced after those it depends on: its target directories, if they are created or moved; the record
+ *    that leaves its new slot; and, for a directory's deletion, the records that leave the directory. A dependency is
+ *    pushed on a stack above the record. If it is on the stack already, it closes a cycle, and one record of the cycle
+ *    yields. */
 #include "fs/mount/events/ghost_diff.h"
 
 #include <assert.h>
@@ -27,7 +28,7 @@ struct slot {
 
 enum need { NEED_PARENT, NEED_SLOT, NEED_CHILD };
 
-/* Which name. */
+/* Identifies one name of a znode. */
 struct who {
     uint64_t id; /* of the name; of a directory that is the znode's */
     uint64_t znode;
@@ -152,7 +153,7 @@ static void unindex_leaving(struct ghost_diff *diff, struct record *record)
     HASH_DELETE(by_slot, diff->slots, record);
 }
 
-/* Sets both places at once; what the record owned and owns no more is freed. */
+/* Sets both places at once, and frees the slots that the record no longer uses. */
 static void set_places(struct ghost_diff *diff, struct record *record, struct slot *at, struct slot *to)
 {
     struct slot *old_at = record->at, *old_to = record->to;
@@ -306,8 +307,8 @@ static struct record *leaving_slot(struct ghost_diff *diff, uint64_t parent, con
     return record;
 }
 
-/* The name is somebody else's now, or nobody's: the one that is to be told to leave it has left it. A deleted one is
- * still told, for the sake of its own watchers. */
+/* A local change has reassigned or removed the name, so a record that was to move away from it loses its old place. A
+ * deleted record is still announced, for the sake of the node's own watchers. */
 static void take_name(struct ghost_diff *diff, const struct ghost_change *change, uint64_t parent, const char *name)
 {
     struct record *record = leaving_slot(diff, parent, name);
@@ -315,7 +316,8 @@ static void take_name(struct ghost_diff *diff, const struct ghost_change *change
         lose_place(diff, record);
 }
 
-/* Where the znode is now; NULL: it is gone. True: it is to be told to have left where it was believed to be. */
+/* Records that the kernel now has the znode at `to` (NULL if it is gone), and takes ownership of `to`. Returns true and
+ * fills `late` if a move from its previously believed place must still be announced. */
 static bool told_place(struct ghost_diff *diff, uint64_t id, struct slot *to, struct ghost_change *late)
 {
     struct record *record = id ? record_find(diff, id) : NULL;
@@ -340,7 +342,7 @@ static bool told_place(struct ghost_diff *diff, uint64_t id, struct slot *to, st
     return moved;
 }
 
-/* One that is deleted is still to be told to leave this name: who has it now is told after it. */
+/* If a deletion of this name is still pending, arranges for the name's new holder to be announced after it. */
 static void tell_again(struct ghost_diff *diff, const struct ghost_change *change, struct who who, uint64_t parent,
                        const char *name)
 {
@@ -386,7 +388,7 @@ size_t ghost_diff_overtake(struct ghost_diff *diff, const struct ghost_change *c
 
 /* --- order --- */
 
-/* One that leaves the directory; preferably one that is not on the stack. */
+/* Returns a record that leaves the directory, preferably one that is not on the stack, or NULL. */
 static struct record *child_leaving(struct ghost_diff *diff, const struct record *record)
 {
     struct left *left = left_of(diff, record->id);
@@ -402,7 +404,7 @@ static struct record *child_leaving(struct ghost_diff *diff, const struct record
     return found;
 }
 
-/* Another that leaves the slot this one goes to. */
+/* Returns another record that leaves the slot that this one goes to, or NULL. */
 static struct record *holder(struct ghost_diff *diff, const struct record *record)
 {
     struct record *other = NULL;
@@ -411,8 +413,8 @@ static struct record *holder(struct ghost_diff *diff, const struct record *recor
     return other == record ? NULL : other;
 }
 
-/* The directory it goes to, or one above that, if it is still elsewhere: it must exist, and it must not be below the
- * one that goes there. */
+/* Returns the record of the target directory, or of an ancestor, that is not in its place yet. The target must exist,
+ * and must not lie below the directory that moves into it. */
 static struct record *above(struct ghost_diff *diff, const struct record *record)
 {
     uint64_t id = record->to->parent;
@@ -427,7 +429,7 @@ static struct record *above(struct ghost_diff *diff, const struct record *record
     return NULL;
 }
 
-/* What must be announced before this one; NULL: nothing. */
+/* Returns the record that must be announced before this one, or NULL. */
 static struct record *needed(struct ghost_diff *diff, const struct record *record, enum need *why)
 {
     struct record *other;
@@ -445,8 +447,8 @@ static struct record *needed(struct ghost_diff *diff, const struct record *recor
     return other && !other->yields ? other : NULL;
 }
 
-/* One of the circle from the top of the stack down to `closing`, that another waits to see leave its place; with
- * `lives` one that is not deleted. NULL: there is none. */
+/* Searches the cycle, from the top of the stack down to `closing`, for a record that must leave its place before
+ * another can go on. With `lives` it skips deleted records. Returns NULL if there is none. */
 static struct record *find_awaited(const struct ghost_diff *diff, struct record *closing, enum need why, bool lives)
 {
     if (why != NEED_PARENT && (closing->to || !lives))
@@ -457,10 +459,10 @@ static struct record *find_awaited(const struct ghost_diff *diff, struct record 
     return NULL;
 }
 
-/* The top needs `closing`, which waits for the top. One that is awaited yields: if its place is taken before it leaves,
- * it will be announced as a creation. Rather not a deleted one, of which nothing would remain; there is always another,
- * as directories being deleted need only what is below them: but for directories that were moved through this mount,
- * and so told to be in each other. */
+/* Breaks the cycle in which the top of the stack and `closing` wait for each other. One awaited record yields: if its
+ * place is taken before it leaves, it is announced as a creation. A record that is not deleted is preferred, because
+ * nothing would remain of a deleted one. One always exists, since a deleted directory depends only on what is below it,
+ * unless moves through this mount made the kernel believe directories to be inside each other. */
 static void break_circle(struct ghost_diff *diff, struct record *closing, enum need why)
 {
     struct record *chosen = find_awaited(diff, closing, why, true);
@@ -479,7 +481,7 @@ static void record_queue(struct ghost_diff *diff, struct record *record, enum ne
     diff->stack = record;
 }
 
-/* The first record in a directory with room, or NULL. Those that were passed go to the end. */
+/* Returns the first record in a directory with room, or NULL. Skipped records move to the end. */
 static struct record *pick(struct ghost_diff *diff, bool (*room)(void *arg, uint64_t directory), void *arg)
 {
     for (int i = 0; diff->list && i < GHOST_DIFF_LOOK; i++) {
@@ -506,7 +508,7 @@ static enum ghost_kind kind_of(const struct record *record)
     return record->at ? GHOST_RENAME : GHOST_CREATE;
 }
 
-/* What is left of the record when the change has been given out. */
+/* Removes from the record the part that has been given out. */
 static void subtract(struct ghost_diff *diff, struct record *record, enum ghost_kind kind)
 {
     struct slot *to = record->to;
@@ -518,7 +520,7 @@ static void subtract(struct ghost_diff *diff, struct record *record, enum ghost_
     record_settle(diff, record);
 }
 
-/* What the change takes away from those that yielded. */
+/* Takes the old place from each record that yielded, if this change fills or removes that place. */
 static void take_places(struct ghost_diff *diff, const struct record *record)
 {
     struct left *left = record->to ? NULL : left_of(diff, record->id);

@@ -1,4 +1,4 @@
-/* What waits, by its names; and what is done here before it was told. */
+/* This file indexes waiting jobs by name, and handles local changes that overtake them. */
 #include <string.h>
 #include <utlist.h>
 
@@ -40,7 +40,7 @@ void ghost_unindex_names(struct ghost_queue *queue, struct waiting *job)
     }
 }
 
-/* What an own change makes of one name: who had it before, and whether anybody has it after. */
+/* Describes what a local change does to one name: which node had it before, and whether any node has it afterwards. */
 struct own_name {
     uint64_t directory;
     const char *name;
@@ -55,7 +55,8 @@ static void make_void(struct ghost_queue *queue, struct waiting *job)
     ghost_forget_repeated(queue, job);
 }
 
-/* Of content and attributes the node's own watchers are told, under the name that the kernel has it by. */
+/* Adjusts a waiting change of content or attributes whose node loses this name. Unless the node is gone, its watchers
+ * still get the event, under the name that the kernel has for it. */
 static void overtake_content(struct ghost_queue *queue, const struct own_name *own, struct waiting *job)
 {
     if (job->taken || job->job.change.id != own->before)
@@ -66,15 +67,15 @@ static void overtake_content(struct ghost_queue *queue, const struct own_name *o
         job->job.change.nameless = true;
 }
 
-/* Whether somebody has the name when this has been told. */
+/* Returns whether the name exists after this job has been announced. */
 static bool leaves_somebody(const struct named *named)
 {
     enum ghost_kind kind = named->job->job.change.kind;
     return kind == GHOST_CREATE || kind == GHOST_EXCHANGE || named == &named->job->names[1];
 }
 
-/* Whether the name will be wrong when all that waits has been told. What waits may end with the making of the node that
- * has gone from here since: that is void. */
+/* Returns whether watchers would be wrong about the name after all waiting jobs are announced. If the newest of those
+ * creates the node that the local change took from this name, that job is made void. */
 static bool overtake_name(struct ghost_queue *queue, const struct own_name *own)
 {
     bool newest = true, remains = false, wrong = false;
@@ -116,8 +117,8 @@ void ghost_queue_overtake(struct ghost_queue *queue, const struct ghost_change *
                                                          .before = change->other,
                                                          .gone = !exchange,
                                                          .taken = true});
-    /* Over the limit, as each is a call that has waited for its commit; but where a directory is stuck for long, who
-     * watches it has to look again. */
+    /* This may exceed the limit, because each such change is a call that waited for its commit. If a directory is stuck
+     * for so long that AGAIN_MAX is reached, its watchers have to look again. */
     if (wrong && queue->jobs < queue->limit + AGAIN_MAX)
         ghost_enqueue(queue, change);
     count = ghost_diff_overtake(queue->diff, change, late);

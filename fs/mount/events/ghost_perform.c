@@ -1,4 +1,4 @@
-/* The ghost's side of a ghost: the operation on our own mount that makes the kernel raise the events. */
+/* This file performs the operations on our own mount that make the kernel raise the events. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -23,8 +23,8 @@ static int result_of(int returned)
     return returned < 0 ? -errno : 0;
 }
 
-/* Makes the mount's root the working directory, unless it is that of the clone. Something else may be mounted over it
- * by now. */
+/* Makes the mount's root the working directory, unless the thread works in the clone. Returns -ESTALE if something else
+ * has been mounted over it. */
 static int enter(const struct ghosts *ghosts)
 {
     struct statx stat;
@@ -57,14 +57,14 @@ int ghost_open_inode(fuse_ino_t ino)
     return open_inode(ino, O_PATH);
 }
 
-/* As inode_of, but a thread that was left behind by ghosts_stop may outlive the mount. Under root=/sub the true root
- * has no inode: 0, which is stale to the kernel. */
+/* Works like inode_of, but without the mount, which a thread left behind by ghosts_stop may outlive. Under root=/sub
+ * the true root has no inode and maps to 0, which the kernel treats as stale. */
 static fuse_ino_t ino_of(const struct ghost_thread *thread, uint64_t id)
 {
     return id == thread->ghosts->root ? FUSE_ROOT_ID : id == ROOT_ID ? 0 : id;
 }
 
-/* Never a file of another file system that is mounted on the name. */
+/* Opens a name in a directory, but never a file of another file system that is mounted on the name. */
 static int open_name(int directory, const char *name, int flags, mode_t mode)
 {
     struct open_how how = {.flags = (unsigned)(flags | O_NOFOLLOW | O_CLOEXEC),
@@ -81,10 +81,10 @@ static int open_directory(const struct ghost_thread *thread, uint64_t id)
     return open_inode(ino_of(thread, id), O_PATH | O_DIRECTORY);
 }
 
-/* Space that is there already: MODIFY, and nothing else. (The time of modification alone would take one request less,
- * and no open file: fanotify hands out descriptors, and would say nothing.) Where a byte is written, or a size set, the
- * kernel counts its attributes as changed: it drops the answer to a question about them that is under way, and who
- * asked (lseek to the end, under a lock) is given the size of before. */
+/* Raises MODIFY and nothing else, by allocating space that exists already. Setting only the modification time would
+ * save a request and the open file, but fanotify, which hands out descriptors, would report nothing. Writing a byte or
+ * setting the size would make the kernel count the attributes as changed and drop the reply to an attribute request in
+ * flight, so its caller (lseek to the end, under a lock) would get the old size. */
 static int modify_and_close(int fd)
 {
     int error = result_of(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1));
@@ -94,22 +94,22 @@ static int modify_and_close(int fd)
 
 /* --- one for each kind; each in the directory `at` --- */
 
-/* Nobody can open it for writing now: it runs as a program, or has a lease, whose holder is told at least; or it is a
- * socket, or a fifo that nobody reads. */
+/* Returns whether the error means that the file cannot be opened for writing now: it is a running program, has a lease
+ * (whose holder is at least notified), or is a socket or a fifo without a reader. */
 static bool in_use(int error)
 {
     return error == -ETXTBSY || error == -EAGAIN || error == -ENXIO;
 }
 
-/* Both times are ATTRIB. That of the modification alone is MODIFY, too, and a single request: a size would ask for the
- * attributes first, and for a capability. */
+/* Setting both times raises ATTRIB. Setting only the modification time raises MODIFY in a single request, whereas
+ * setting the size would first ask for the attributes and for a capability. */
 static int touch_times(int fd, enum ghost_kind kind)
 {
     struct timespec times[2] = {{.tv_nsec = kind == GHOST_ATTR ? UTIME_NOW : UTIME_OMIT}, {.tv_nsec = UTIME_NOW}};
     return result_of(utimensat(fd, "", times, AT_EMPTY_PATH));
 }
 
-/* The kernel has the inode, with its name: no need to look that up. */
+/* Touches the inode by its number. The kernel has it with its name, so no lookup is needed. */
 static int touch_inode(const struct ghost_thread *thread, const struct ghost_change *change)
 {
     int fd = open_inode(ino_of(thread, change->id), O_PATH);
@@ -122,7 +122,7 @@ static int touch_inode(const struct ghost_thread *thread, const struct ghost_cha
     return error;
 }
 
-/* Gives the file that the kernel has a further name. */
+/* Links a further name to a file that the kernel already has. */
 static int link_name(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
     int fd = open_inode(ino_of(thread, change->id), O_PATH);
@@ -133,7 +133,7 @@ static int link_name(const struct ghost_thread *thread, const struct ghost_chang
     return error;
 }
 
-/* The mount takes the type that it is. */
+/* Tries a fifo and then a socket: the mount accepts only the node's real type. */
 static int make_special(const struct ghost_change *change, int at)
 {
     int error = result_of(mknodat(at, change->name, S_IFIFO | 0600, 0));
@@ -192,7 +192,7 @@ static int data(const struct ghost_thread *thread, const struct ghost_change *ch
     return fd < 0 ? fd : modify_and_close(fd);
 }
 
-/* It has got another name through this mount: the events have the one that the kernel knows. */
+/* Announces by inode a node that was renamed through this mount. The events carry the name that the kernel knows. */
 static int nameless(const struct ghost_thread *thread, const struct ghost_change *change)
 {
     fuse_ino_t ino = ino_of(thread, change->id);
@@ -275,15 +275,15 @@ static void begin_change(struct ghost_thread *thread, const struct ghost_change 
     pthread_mutex_unlock(&thread->lock);
 }
 
-/* What another look may help: a name that is bound to something else, perhaps of another kind; a directory on the
- * move. */
+/* Returns whether a new lookup may cure the error: the name is bound to another node, perhaps of another kind, or a
+ * directory is being moved. */
 static bool worth_repeating(int error)
 {
     return error == -ENOENT || error == -ESTALE || error == -EEXIST || error == -EISDIR || error == -ENOTDIR;
 }
 
-/* Makes the kernel ask what a name means, as it does for whoever would make it, even if it keeps the name. Nothing is
- * made: it has a meaning. */
+/* Forces a lookup of the name even if it is cached, as the kernel does before it creates a name. The mkdir creates
+ * nothing, because the name exists. */
 static void look_up(const struct ghost_thread *thread, uint64_t directory, const char *name)
 {
     int at = open_directory(thread, directory);
@@ -293,8 +293,9 @@ static void look_up(const struct ghost_thread *thread, uint64_t directory, const
     close(at);
 }
 
-/* Somebody may have looked already: at another node that has the name now; or at a directory in its new place, to which
- * the kernel has moved it in its cache. A rename could not move it back: it has the lock for such moves itself. */
+/* Looks the change's names up again. Another process may already have looked up the name's new node, or a directory at
+ * its new place, which moved the directory in the kernel's cache. The lookup within a rename could not move it back,
+ * because the rename itself holds the lock for such moves. */
 static void look_again(const struct ghost_thread *thread, const struct ghost_change *change)
 {
     if (change->kind == GHOST_CREATE || change->nameless || !change->parent)
@@ -318,10 +319,11 @@ static int attempts(struct ghost_thread *thread, const struct ghost_change *chan
     return error;
 }
 
-/* Where the kernel cannot have a directory any more, or it is outside of root=/sub. What has moved there lives on, may
- * be watched, and may come back: for the kernel it goes to the root's .pact, under its id, where nobody finds it. (Of a
- * directory that is removed before its eyes, and that somebody has, it would believe for good that nothing can be made
- * in it.) What comes from there is a creation; what is removed there is removed from .pact. */
+/* Handles a rename or removal in a directory that the kernel can no longer have, or that lies outside root=/sub. A node
+ * that moved there lives on, may be watched and may come back, so the kernel sees it move to the root's .pact, under
+ * its id, where nobody finds it. (If the kernel saw a directory removed while in use, it would refuse for good to
+ * create anything in it.) A node that comes from there is announced as created; one that is removed there is removed
+ * from .pact. */
 static int perform_hidden(struct ghost_thread *thread, const struct ghost_change *change)
 {
     char name[24];

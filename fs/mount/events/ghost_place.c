@@ -25,7 +25,8 @@ static bool is_of_device(int fd, dev_t device)
 
 int ghost_place_open(const char *mountpoint, dev_t device)
 {
-    /* Else what others mount inside the mount would appear here as well; and the mount may be read-only. */
+    /* The clone is private, or what others mount inside the mount would appear in it too. It is made writable because
+     * the mount may be read-only. */
     struct mount_attr private = {.attr_clr = MOUNT_ATTR_RDONLY, .propagation = MS_PRIVATE};
     int fd = open_tree(AT_FDCWD, mountpoint, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
     if (fd < 0)
@@ -79,8 +80,8 @@ static void add_namespace(struct namespaces *namespaces, ino_t ino)
     list[namespaces->count++] = ino;
 }
 
-/* Whether the mount is in the namespace of a process, if that is none of those `without` it; if not, it is one of them
- * from then on. A process that has ended meanwhile does not speak for its namespace. */
+/* Returns whether the mount is in the process's namespace. Namespaces in `without` are skipped, and one that lacks the
+ * mount is added to them. A process that has exited meanwhile proves nothing about its namespace. */
 static bool is_copy_at(pid_t pid, dev_t device, struct namespaces *without)
 {
     char path[64];
@@ -94,7 +95,7 @@ static bool is_copy_at(pid_t pid, dev_t device, struct namespaces *without)
     return sight == MOUNTED;
 }
 
-/* Finds a process whose namespace has the mount: the one found before, if it still does. False: none has. */
+/* Finds a process whose namespace has the mount, trying the previous *holder first. Returns false if there is none. */
 static bool find_copy(dev_t device, pid_t *holder)
 {
     struct namespaces without = {0};
@@ -114,7 +115,7 @@ static bool find_copy(dev_t device, pid_t *holder)
     return *holder;
 }
 
-/* True: it is time to stop, and not to look again. */
+/* Waits for a change or the timeout. Returns true if the caller must stop instead of looking again. */
 static bool wait_for_change(struct pollfd *wait, nfds_t count, int timeout_ms)
 {
     return (poll(wait, count, timeout_ms) < 0 && errno != EINTR) || wait[0].revents;
@@ -130,7 +131,7 @@ void ghost_place_wait(dev_t device, int stop)
         stopped = wait_for_change(wait, 2, -1);
     if (table >= 0)
         close(table);
-    /* An open table would keep its namespace, and so the mount: those of others are looked at from time to time. */
+    /* An open mount table would keep its namespace, and so the mount, alive. Other namespaces are therefore polled. */
     while (!stopped && find_copy(device, &holder))
         stopped = wait_for_change(wait, 1, LOOK_MS);
 }

@@ -1,19 +1,20 @@
 /* ghost_place.h - where ghosts work: a private clone of the mount, which no path leads to.
  *
- * What works in it does not keep the mount busy for umount, is not led astray by what is mounted over the mount, and
- * does not see what is mounted inside. But the clone keeps the file system alive: whoever has it must let it go when
- * the mount itself is gone. */
+ * A thread that works in the clone does not keep the mount busy for umount, is not misled by what is mounted over the
+ * mount, and does not see what is mounted inside. But the clone keeps the file system alive, so its owner must close it
+ * when the mount itself is gone. */
 #ifndef PACT_GHOST_PLACE_H
 #define PACT_GHOST_PLACE_H
 
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* A descriptor (O_PATH) of the clone's root; closing it ends the clone, once nothing works there. -1: not permitted, or
- * an old kernel; or something else is there: the mount lives on in other namespaces only. */
+/* Returns an O_PATH descriptor of the clone's root. Closing it ends the clone once no thread works there. Returns -1 if
+ * cloning is not permitted, the kernel is too old, or something else is at `mountpoint` because the mount lives on only
+ * in other namespaces. */
 int ghost_place_open(const char *mountpoint, dev_t device);
 
-/* Makes the mount itself read-only, as /proc/mounts then says; not the clone that was made before. */
+/* Makes the mount itself read-only, as /proc/mounts then shows. A clone made earlier stays writable. */
 void ghost_place_make_read_only(const char *mountpoint);
 
 /* Waits until no process has the file system of that device in its mount namespace, or `stop` (an eventfd) is readable.

@@ -1,4 +1,4 @@
-/* The ghosts' threads: two as long as they get on, more when the kernel holds them. */
+/* This file runs the ghost threads: two while they make progress, more when the kernel blocks them. */
 #include <linux/close_range.h>
 #include <sched.h>
 #include <signal.h>
@@ -104,8 +104,8 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     ghosts_note_announced(ghosts);
 }
 
-/* Whether a ghost may open anything by its handle: not without CAP_DAC_READ_SEARCH, which containers lack by default,
- * nor, on older kernels, in a user namespace. Said while stderr is still there. */
+/* Tests whether a ghost may open inodes by handle. It may not without CAP_DAC_READ_SEARCH, which containers lack by
+ * default, nor in a user namespace on older kernels. The warning is logged while stderr is still open. */
 static void try_handle(struct ghosts *ghosts)
 {
     int fd = ghost_open_inode(FUSE_ROOT_ID);
@@ -115,8 +115,8 @@ static void try_handle(struct ghosts *ghosts)
         log_line("what other hosts change raises no inotify events here: that needs CAP_DAC_READ_SEARCH");
 }
 
-/* The first two invariants of ghost_thread.h; in the foreground stderr is for the sanitizers. `place` is closed after
- * `stopping` is set: while that is not so, the copy of the table made before has it. */
+/* In the foreground stderr stays open for the sanitizers. `place` is closed only after `stopping` is set, so if that is
+ * still false after unshare, the copied descriptor table contains `place`. */
 bool ghosts_separate(struct ghosts *ghosts)
 {
     if (unshare(CLONE_FS | CLONE_FILES) < 0)
@@ -131,7 +131,7 @@ bool ghosts_separate(struct ghosts *ghosts)
         try_handle(ghosts);
         return closed && (!ghosts->mount->background || log_leave_standard());
     }
-    /* To go there may ask this daemon, who may be dead by then: /dev/fuse must not be open any more. */
+    /* fchdir may send a request to this daemon, which may be dead by then, so /dev/fuse must be closed first. */
     unsigned place = (unsigned)ghosts->place;
     if ((place > 3 && close_range(3, place - 1, 0) < 0) || close_range(place + 1, ~0u, 0) < 0)
         return false;
@@ -141,7 +141,7 @@ bool ghosts_separate(struct ghosts *ghosts)
     return there && (!ghosts->mount->background || log_leave_standard());
 }
 
-/* Until there is work; one of those who wait minds what rests. */
+/* Sleeps until there is work. One idle thread also waits for the next resting job to become due. */
 static void idle(struct ghosts *ghosts)
 {
     uint64_t due_ns = ghost_queue_due_ns(ghosts->queue);
@@ -227,8 +227,8 @@ static uint64_t finished(const struct ghosts *ghosts)
     return ghosts->done + ghosts->failed + ghosts->skipped;
 }
 
-/* The keeper: when there is work, nobody to do it, and nothing gets done, the threads are stuck. It never touches the
- * mount itself. */
+/* The keeper starts another thread if there is work, no thread is idle, and nothing finishes for GHOST_STUCK_MS. It
+ * never touches the mount itself. */
 static void *keeper_main(void *arg)
 {
     struct ghosts *ghosts = arg;
@@ -259,8 +259,7 @@ static void stop(struct ghosts *ghosts)
     pthread_cond_broadcast(&ghosts->stuck);
 }
 
-/* Watches over the clone: when the mount is gone, there is nobody to announce anything to, and the clone must go, too.
- */
+/* Waits until the mount is gone, then stops the ghosts and closes the clone: nobody is left to receive events. */
 static void *watch_main(void *arg)
 {
     struct ghosts *ghosts = arg;

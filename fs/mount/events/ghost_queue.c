@@ -41,7 +41,7 @@ static int by_due(const struct waiting *a, const struct waiting *b)
     return (a->due_ns > b->due_ns) - (a->due_ns < b->due_ns);
 }
 
-/* The head of its lane: nearly always the last one to be due. */
+/* Adds the head of a lane to the resting jobs, in order of due time. It is nearly always the last to be due. */
 static void lie_down(struct ghost_queue *queue, struct waiting *job)
 {
     DL_INSERT_INORDER(queue->resting, job, by_due);
@@ -59,7 +59,7 @@ static void stand_up(struct ghost_queue *queue, struct place *place)
     stand_in_line(&queue->fresh, job);
 }
 
-/* Something else is to be announced. */
+/* Ends the rest of all jobs in the lane, because another change there must be announced. */
 static void wake_lane(struct ghost_queue *queue, const struct lane *lane)
 {
     while (lane->resting)
@@ -82,7 +82,7 @@ uint64_t ghost_queue_due_ns(const struct ghost_queue *queue)
     return queue->resting ? queue->resting->due_ns : 0;
 }
 
-/* Until when a change rests; 0: it does not. */
+/* Returns the time until which a change rests, or 0 if it does not. */
 static uint64_t rest_ns(const struct ghost_queue *queue, const struct ghost_change *change)
 {
     bool rests = change->kind == GHOST_DATA && change->own && queue->now_ns;
@@ -290,7 +290,7 @@ static bool any_room(void *arg, uint64_t directory)
     return true;
 }
 
-/* Ends the difference when so little is left that nothing more needs to be swallowed. */
+/* Moves the whole difference into the lanes once so little is pending that changes no longer need to be merged. */
 static void flush_difference(struct ghost_queue *queue)
 {
     struct ghost_change change;
@@ -303,7 +303,7 @@ void ghost_queue_push(struct ghost_queue *queue, const struct ghost_change *chan
 {
     if (ghost_diff_count(queue->diff))
         flush_difference(queue);
-    /* While there is a difference, all goes through it: what comes later must not be announced earlier. */
+    /* While there is a difference, every change goes through it, so that no later change is announced earlier. */
     if (ghost_diff_count(queue->diff)) {
         ghost_diff_note(queue->diff, change);
         return;
@@ -323,7 +323,7 @@ void ghost_queue_push_difference(struct ghost_queue *queue, const struct ghost_c
     ghost_diff_note(queue->diff, change);
 }
 
-/* In the lanes as little as will do: what is still in the difference can meet with what comes. */
+/* Keeps the lanes short, because a change that is still in the difference can merge with later ones. */
 static bool has_room(void *arg, uint64_t directory)
 {
     struct ghost_queue *queue = arg;
@@ -337,8 +337,8 @@ static bool any_ready(const struct ghost_queue *queue)
     return queue->fresh.head || queue->backlog.head;
 }
 
-/* From the difference into the lanes. Not held up by the limit: a job takes what its record gives back, and lanes
- * full of a stuck directory's jobs must not keep the others waiting. */
+/* Moves changes from the difference into the lanes. The limit does not apply: a job takes the room that its record
+ * frees, and the jobs of a stuck directory must not keep the others waiting. */
 static void feed(struct ghost_queue *queue)
 {
     struct ghost_change change;

@@ -19,7 +19,7 @@ struct place {
     struct place *next;
 };
 
-/* One of a job's names, to be found by it. */
+/* This is an entry in the index that finds a job by one of its names. */
 struct named {
     struct waiting *job;
     uint64_t directory;
@@ -68,11 +68,11 @@ struct ghost_queue {
     struct named *buckets[NAME_BUCKETS];
 };
 
-/* It creates, deletes or renames. */
+/* Returns whether a change of this kind creates, deletes or renames. */
 bool ghost_structural(enum ghost_kind kind);
-/* To the end of its lanes, whatever the limit. */
+/* Appends a job for the change to its lanes, regardless of the limit. */
 void ghost_enqueue(struct ghost_queue *queue, const struct ghost_change *change);
-/* Nothing more becomes a part of this job. */
+/* Stops later changes from being merged into this job. */
 void ghost_forget_repeated(struct ghost_queue *queue, struct waiting *job);
 
 /* --- ghost_names.c --- */

@@ -60,33 +60,34 @@ struct ghosts {
     struct ghost_thread threads[GHOST_THREADS_MAX];
 };
 
-/* The thread a request comes from; NULL if it is no ghost's. */
+/* Returns the ghost thread that a request comes from, or NULL if it is not a ghost's. */
 struct ghost_thread *ghosts_thread(struct ghosts *ghosts, fuse_req_t req);
-/* Whether the kernel can have a watch that this concerns. */
+/* Returns whether the kernel can have a watch that the change concerns. */
 bool ghosts_wanted(struct mount *mount, const struct ghost_change *change);
 
-/* Under the lock: whom to signal, so that somebody looks at the queue; NULL: there is nothing to do. */
+/* Returns the condition to signal so that a thread looks at the queue, or NULL if there is no need. The caller holds
+ * the lock. */
 pthread_cond_t *ghosts_to_wake(struct ghosts *ghosts);
 
-/* Under the lock: notes for the next worker up to where all has been announced. */
+/* Records for the next worker up to which zxid everything has been announced. The caller holds the lock. */
 void ghosts_note_announced(struct ghosts *ghosts);
 
-/* A thread's descriptor table and working directory are its own from here on: the first two invariants. False: it
- * cannot be, or the ghosts are being stopped. */
+/* Gives the calling thread its own descriptor table and working directory (invariants 1 and 2). Returns false if that
+ * fails or the ghosts are being stopped. */
 bool ghosts_separate(struct ghosts *ghosts);
 
-/* ghost_catch_up.c: what changed while there was no worker. In a thread of its own, that ends then. */
+/* Runs as a thread that queues what changed while there was no worker, and then ends (ghost_catch_up.c). */
 void *ghosts_catch_up(void *ghosts);
-/* Locked: gives up a thread's count. The lock is given up, too. */
+/* Drops an ending thread's reference. The caller holds the lock, and this releases it. */
 void ghosts_end_thread(struct ghosts *ghosts);
 
-/* Where a directory of the mount, or any inode, is opened by its number; O_PATH. -errno: the kernel cannot. */
+/* Opens any inode of the mount by its number, with O_PATH. Returns the descriptor or -errno. */
 int ghost_open_inode(fuse_ino_t ino);
 
-/* What the thread performs is told to the kernel now. False: it is not to be told any more. */
+/* Marks the thread's job as being announced to the kernel now. Returns false if it must no longer be announced. */
 bool ghost_tell(struct ghost_thread *thread);
 
-/* Does it. 0 or -errno. */
+/* Performs the change on the mount, so that the kernel raises its events. Returns 0 or -errno. */
 int ghost_perform(struct ghost_thread *thread, const struct ghost_change *change);
 
 #endif
