@@ -9,7 +9,7 @@
 #include "replica/runtime/pipeline.h"
 #include "replica/state/principal.h"
 
-enum { LEVEL_ENTRIES = 1000 }; /* who lacks no more than these has caught up */
+enum { LEVEL_ENTRIES = 1000 }; /* A member that lacks at most this many entries has caught up. */
 
 uint64_t members_tag(const uint8_t identity[REPLICA_IDENTITY_BYTES])
 {
@@ -21,7 +21,7 @@ uint64_t members_tag(const uint8_t identity[REPLICA_IDENTITY_BYTES])
 
 /* --- the list --- */
 
-/* That of the command line. Which data directories were meant by it nobody knows. */
+/* Reads the member list of the command line, which does not identify the members' data directories. */
 void members_given(const struct replica *replica, struct membership *members)
 {
     char text[LIMIT_ENSEMBLE_BYTES], *next;
@@ -125,7 +125,7 @@ bool members_left(const struct replica *replica)
 
 /* --- the leader's changes --- */
 
-/* What the state has is the newest list that there is. */
+/* Returns whether the state has the newest member list, with no change under way. */
 static bool is_settled(const struct replica *replica)
 {
     return zab_list_settled(replica->zab) && !pipeline_lags(replica) &&
@@ -160,7 +160,8 @@ static bool find_status(const struct replica *replica, uint32_t id, struct zab_p
     return false;
 }
 
-/* Whether enough of those who will vote are here: else the change, and all that comes after it, would wait for them. */
+/* Returns whether a majority of the new voters is connected and synchronised. Otherwise the change, and every entry
+ * after it, would wait for them. */
 static bool can_decide(const struct replica *replica, const struct membership *members)
 {
     size_t here = 0;
@@ -181,7 +182,7 @@ static void take_identity(struct listed *listed, const uint8_t *identity)
     listed->any = listed->none = false;
 }
 
-/* The first list that is logged names the data directories that are here. */
+/* Names the data directories of this replica and of the connected members, for the first list that is logged. */
 static void name_all(const struct replica *replica, struct membership *members)
 {
     for (size_t i = 0; i < members->count; i++) {
@@ -211,7 +212,8 @@ static bool is_taken(const struct membership *members, const struct listed *by)
     return false;
 }
 
-/* An observer that is to vote joins; one that votes already, or joins, is as it should be. */
+/* Adds a member. An observer that is to vote starts joining; a member that already votes or is joining stays as it
+ * is. */
 static int add_listed(struct membership *members, struct listed *listed)
 {
     struct listed *known = membership_find(members, listed->id);
@@ -285,7 +287,7 @@ static int change(struct replica *replica, const struct op_set_members *op)
     return can_decide(replica, &members) ? log_list(replica, &members) : ERR_NO_QUORUM;
 }
 
-/* As apply says of the answer: but by then the list has changed. */
+/* Checks the permission that apply checks for the answer. That check comes too late: the list has changed by then. */
 static bool may_change(const struct replica *replica, uint64_t session)
 {
     struct session_info info;
@@ -301,7 +303,8 @@ void members_change(struct replica *replica, uint64_t session, const struct requ
     judged->set_members.code = (uint32_t)(may ? change(replica, &asked->set_members) : ERR_NOT_PERMITTED);
 }
 
-/* Its disk was lost or is new. One that the list does not know by its directory says itself that it has no vote. */
+/* Returns whether the list must name the member's data directory, because its disk was lost or is new. A member that is
+ * listed without a directory reports itself that it has no vote. */
 static bool needs_name(const struct listed *listed, const struct member *member, const struct zab_peer_status *peer)
 {
     if (listed->any)
@@ -316,7 +319,8 @@ bool members_is_at(const struct member *member, const struct member_place *place
     return strcmp(member->peer_address, address) == 0;
 }
 
-/* One change of one member; false: there is nothing to change. */
+/* Names the member's data directory or gives it a vote, one step per call. Returns false if there is nothing to
+ * change. */
 static bool promote(struct replica *replica, struct listed *listed)
 {
     struct zab_peer_status peer;
@@ -335,7 +339,7 @@ static bool promote(struct replica *replica, struct listed *listed)
     return true;
 }
 
-/* The list of the command line takes the place of the logged one for good. */
+/* Replaces the logged list with the command line's, permanently. */
 static void override(struct replica *replica, struct membership *members)
 {
     name_all(replica, members);
@@ -350,7 +354,7 @@ void members_applied(struct replica *replica)
         replica_fail(replica, ERR_IO, "keeping which replica of which ensemble it is");
     replica->overrides = false;
     const struct bytes list = members_logged(replica, &zxid);
-    if (zxid == state_zxid(replica->state)) /* else it is the same once more */
+    if (zxid == state_zxid(replica->state)) /* Otherwise the entry repeats the list. */
         report(REPORT_INFO, "the members are %.*s", (int)list.len, (const char *)list.at);
     members_confirm(replica);
 }

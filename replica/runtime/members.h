@@ -20,28 +20,28 @@ bool members_is_at(const struct member *member, const struct member_place *place
 /* Who votes, as of the state. */
 void members_voters(const struct replica *replica, struct zab_list *list);
 
-/* The entry was appended after what its leader has: Zab hears of it if it changes the list. */
+/* Tells Zab if an entry that was appended from the leader changes the list. */
 void members_appended(struct replica *replica, const struct entry *entry);
-/* The state is that of a snapshot now, which Zab is about to hear of. */
+/* Gives Zab the list of a snapshot that has just replaced the state, before Zab is told of the snapshot. */
 void members_loaded(struct replica *replica);
-/* A peer's list, from its greeting: a newer one says where to look for the others. */
+/* Takes the list from a peer's greeting. A newer list says where to find the other members. */
 void members_told(struct replica *replica, struct bytes list, uint64_t zxid);
-/* Whether the list names this replica's data directory: then it may vote. */
+/* Returns whether the list names this replica's data directory, which lets it vote. */
 bool members_name_self(const struct replica *replica);
 
-/* It had its place, and the list that it knows has it no more, or has another directory in its place. */
+/* Returns whether this replica was a member, but its list now omits it or names another data directory in its place. */
 bool members_left(const struct replica *replica);
 
-/* The leader's: carries out what a session asks for, if it may and it can be. `judged` is the request to log as the
- * answer. */
+/* On the leader, makes the change that a session asks for, if it is permitted and possible. Sets `judged` to the
+ * request to log as the answer. */
 void members_change(struct replica *replica, uint64_t session, const struct request *asked, struct request *judged);
-/* After each such entry that is applied. */
+/* Runs after each entry that sets the list is applied. */
 void members_applied(struct replica *replica);
-/* The leader's, once in its term and after each change: logs that the list is committed (zab_set_list). */
+/* Logs that the list is committed (zab_set_list). The leader does so once per term and after each change. */
 void members_confirm(struct replica *replica);
-/* Now and then, the leader's: names new data directories, and gives a vote to who has caught up. */
+/* Names new data directories, and gives a vote to members that have caught up. The leader calls it periodically. */
 void members_promote(struct replica *replica);
-/* Now and then, between two turns: links to who is in the list, and no others. */
+/* Keeps links to the listed members and to no others. It runs periodically, between two turns. */
 void members_follow(struct replica *replica, uint64_t now_ms);
 
 #endif

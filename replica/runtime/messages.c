@@ -1,4 +1,4 @@
-/* What mounts say once their link is up, message by message. */
+/* Handles the messages that mounts send once their link is up. */
 #include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -23,7 +23,7 @@ static void on_submit(struct replica *replica, struct attachment *attachment, co
     struct buffer instead = {0};
     struct peer_forward request = {attachment->session, submit->number, submit->awaited,
                                    removed_judge(replica, attachment, submit->request, &instead)};
-    /* Whoever asks last is told first: it waits for its result, the others only for news. */
+    /* The latest submitter is served first: it waits for its result, while the others only wait for updates. */
     DL_DELETE(replica->attachments, attachment);
     DL_PREPEND(replica->attachments, attachment);
     if (submit_request(replica, &request, attachment, 0) != ERR_OK)
@@ -134,7 +134,7 @@ static void on_up(void *arg, struct peer *peer)
     report(REPORT_DEBUG, "a link came up");
 }
 
-/* It may come in the middle of a send: the attachment goes at the end of the turn. */
+/* A link can go down in the middle of a send, so the attachment is freed only at the end of the turn. */
 static void on_down(void *arg, struct peer *peer, int code)
 {
     struct attachment *attachment = peer_data(peer);
@@ -152,7 +152,7 @@ static void on_turned_away(void *arg, int code)
     struct replica *replica = arg;
     uint64_t now_ms = clock_ms();
     if (now_ms < replica->turned_away_ms + TURNED_AWAY_MS)
-        return; /* whoever it is must not fill the log */
+        return; /* A refused client must not flood the log. */
     replica->turned_away_ms = now_ms;
     if (code == ERR_TOO_MANY)
         report(REPORT_ERROR, "a client was turned away: %u are connected, and no more can be", LIMIT_LINKS);

@@ -28,7 +28,7 @@ static void print_zookeeper(void *arg, const char *name, double value)
             name, value);
 }
 
-/* One line for each, so that an alert can name it. */
+/* Prints one line per member, so that an alert can name the member. */
 static void print_members(FILE *to, const struct message_status *status)
 {
     fputs("# HELP pactfs_member_up Whether this replica reaches the member.\n# TYPE pactfs_member_up gauge\n", to);

@@ -6,8 +6,8 @@
 
 struct replica;
 
-/* Prometheus's text format 0.0.4. What means the same as with ZooKeeper has its name there, the rest begins with
- * pactfs_. Nothing of the znodes but their number and size is told. */
+/* Prints the figures in Prometheus's text format 0.0.4. Those that ZooKeeper also has keep its names; the rest begin
+ * with pactfs_. Only the number and size of the znodes are exposed. */
 void metrics_print(const struct replica *replica, FILE *to);
 
 #endif

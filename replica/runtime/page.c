@@ -21,7 +21,7 @@ static bool is_role(const struct message_member *member, const char *role)
     return member->role.len == strlen(role) && memcmp(member->role.at, role, member->role.len) == 0;
 }
 
-/* It has what its leader has. */
+/* Returns whether the member is the leader or is synchronised with it. */
 static bool is_well(const struct message_member *member)
 {
     return is_role(member, "leader") || is_role(member, "follower") || is_role(member, "observer") ||
@@ -30,7 +30,7 @@ static bool is_well(const struct message_member *member)
 
 /* --- whether all is well --- */
 
-/* "Replica 3 is unreachable. " for each of whom that is not as it should be. */
+/* Prints a sentence such as "Replica 3 is unreachable. " for each other member that is not healthy. */
 static void print_unwell(const struct message_status *status, FILE *to)
 {
     for (size_t i = 0; i < status->member_count; i++) {
@@ -165,7 +165,7 @@ static void print_size(FILE *to, const char *name, uint64_t bytes)
     end_figure(to);
 }
 
-/* The first look has them over all the time that the replica has run. */
+/* Prints the rates. On the first request they cover the replica's whole uptime. */
 static void print_rates(struct page *page, const struct replica *replica, FILE *to)
 {
     const struct page_sample now = sample(replica);

@@ -7,19 +7,19 @@
 
 #include "replica/runtime/runtime.h"
 
-/* What had been counted at a moment. */
+/* A sample holds the counters at one moment. */
 struct page_sample {
     uint64_t at_ms; /* as clock_ms; 0: never */
     uint64_t applied, writes, writes_ns, syncs, syncs_ns;
 };
 
-/* What the page remembers from one look to the next, so that it can tell rates. */
+/* The page keeps samples between requests to compute rates. */
 struct page {
-    bool locks; /* they are on it, with the names of files, hosts and commands */
+    bool locks; /* The page shows locks, with the names of files, hosts and commands. */
     struct page_sample before, last;
 };
 
-enum { PAGE_PACE_MS = 5000 }; /* rates are over so long, at least */
+enum { PAGE_PACE_MS = 5000 }; /* Rates are averaged over at least this long. */
 
 void page_print(struct page *page, const struct replica *replica, FILE *to);
 

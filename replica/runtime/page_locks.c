@@ -15,7 +15,7 @@ struct table {
     unsigned looks, shown; /* at locks and znodes; of locks */
 };
 
-/* The end of a long path says more than its beginning. */
+/* Prints the znode's path. A long path loses its beginning, since the end says more. */
 static void print_path(const struct table *table, uint64_t id)
 {
     char room[PATH_BYTES], *from = room + sizeof room;
@@ -66,7 +66,7 @@ static void print_lock(const struct table *table, const struct lock_info *lock)
     fputs("</tr>\n", to);
 }
 
-/* The first who hold, and the first who wait. */
+/* Prints the first holders and the first waiters of a znode's locks, and counts the rest. */
 static void print_locked(struct table *table, uint64_t id)
 {
     struct lock_info lock;

@@ -1,4 +1,4 @@
-/* How the page looks, by day and by night, and what keeps it up to date. */
+/* Defines the page's light and dark styles, and the script that refreshes it. */
 #include "replica/runtime/page.h"
 
 const char page_style[] =
@@ -25,8 +25,8 @@ const char page_style[] =
     "font-weight:400;flex:0 0 7.5rem}.waits,.unwell{padding-left:.8rem}.waits td:first-child,.unwell td:first-child{"
     "padding-left:0}}\n";
 
-/* Nothing moves while somebody has selected text to copy it. When the replica does not answer, what the page shows is
- * old, and it says so. */
+/* The script does not replace the content while text is selected for copying. If the replica does not answer, the page
+ * says that it is out of date. */
 const char page_script[] =
     "'use strict';\n"
     "let heard = new Date();\n"

@@ -17,9 +17,9 @@ struct past {
     struct snapshot_reader *snapshot; /* NULL: all of it has been read */
     struct log_reader *log;
     int code;
-    bool working; /* the worker has all that follows */
+    bool working; /* The worker owns the fields below. */
     bool closed;  /* it is freed when the worker is done */
-    bool over;    /* the state is there */
+    bool over;    /* The state is complete. */
     struct snapshot_loader *loader;
     struct state *state; /* NULL: the loader has it still */
     struct arena *arena;
@@ -66,7 +66,7 @@ static void work_on_slice(uv_work_t *request)
 
 /* --- in the loop --- */
 
-/* Up to SLICE_BYTES, or one entry that is larger. */
+/* Reads up to SLICE_BYTES of entries, or one entry that is larger. */
 static int read_entries(struct past *past)
 {
     uint64_t zxid = 0;
@@ -120,7 +120,7 @@ static void after_slice(uv_work_t *request, int status)
     go_on(past);
 }
 
-/* With a slice that has been read. */
+/* Hands the slice just read to the worker, or wakes the loop if the state is complete or has failed. */
 static void go_on(struct past *past)
 {
     if (past->code != ERR_OK || past->over) {
@@ -132,7 +132,7 @@ static void go_on(struct past *past)
     assert(past->working);
 }
 
-/* The newest snapshot that is not too new, with its first slice read. */
+/* Opens the newest snapshot that is not after the requested moment, and reads its first slice. */
 static int open_snapshot(struct past *past)
 {
     uint64_t before = past->until_zxid + 1;
@@ -190,7 +190,7 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
 
 bool past_is_over(const struct past *past, int *code)
 {
-    *code = past->working ? ERR_OK : past->code; /* meanwhile that is the worker's */
+    *code = past->working ? ERR_OK : past->code; /* A running worker owns past->code. */
     return !past->working && (past->over || past->code != ERR_OK);
 }
 

@@ -10,10 +10,11 @@
 
 struct past;
 
-/* The state after the last entry that is neither above `zxid` nor stamped after `ns` (0: either may be left out).
- * ERR_OK, or text says why there is none: TOO_MANY, or NO_NODE: the log does not go back so far. */
+/* Starts building the state after the last entry that is neither above `zxid` nor stamped after `ns` (0 means no
+ * bound). Returns ERR_OK, or fills `text` and returns ERR_TOO_MANY (another past state is open) or ERR_NO_NODE (the log
+ * does not go back so far). */
 int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **past, char *text, size_t text_len);
-/* Whether it is there: *code then is ERR_OK, or why it could not be built. */
+/* Returns whether building has ended. *code is then ERR_OK, or the reason why it failed. */
 bool past_is_over(const struct past *past, int *code);
 struct state *past_state(struct past *past); /* borrowed; its cursors end before past_close */
 void past_close(struct past *past);          /* at any time; NULL is allowed */

@@ -1,4 +1,4 @@
-/* The other members: who they are, and what they say. */
+/* Greets the other members and handles their messages. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -59,7 +59,7 @@ static int other_cluster(const struct replica *replica, const struct peer_hello 
     return ERR_OTHER_CLUSTER;
 }
 
-/* Where neither has a list that was logged, what they were told must agree. */
+/* If neither replica has a logged member list, the lists on their command lines must agree. */
 static bool lists_agree(const struct replica *replica, const struct peer_hello *hello)
 {
     uint64_t zxid;
@@ -69,7 +69,7 @@ static bool lists_agree(const struct replica *replica, const struct peer_hello *
            memcmp(hello->members.at, replica->ensemble, hello->members.len) == 0;
 }
 
-/* Whether this replica and that one can be of one ensemble; the text names both sides. */
+/* Checks that this replica and the peer can belong to one ensemble. On error, `text` describes both sides. */
 static int judge(const struct replica *replica, const struct member *member, const struct peer_hello *hello, char *text,
                  size_t text_len)
 {
@@ -139,12 +139,12 @@ static void on_zab(struct replica *replica, const struct member *member, const s
     if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != install_from(replica))
         install_announced(replica, member->id, zab->zxid);
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_RECEIVE, .peer = member->id, .message = zab});
-    ensemble_run(replica); /* as long as the message is there */
+    ensemble_run(replica); /* The event borrows the message, so Zab must run now. */
 }
 
-/* Zab goes by zxids, and no two entries have the same; but where most members got older copies of their data back,
- * there are others now. To Zab it is then as if the leader's history had nothing of that epoch: this one is cut down to
- * the epoch before, and compared again there; if that would take back what is known to be committed, it ends. */
+/* Zab assumes that a zxid identifies one entry, but zxids are reused if most members were restored from older copies of
+ * their data. If the stamps differ, Zab is told that the leader has nothing of that epoch: our log is truncated to the
+ * epoch before and compared again there. If that would drop entries known to be committed, the replica ends. */
 static void on_sync(struct replica *replica, const struct member *member, const struct peer_message *message)
 {
     struct zab_message zab = message->zab;
@@ -176,7 +176,7 @@ static void on_snapshot(struct replica *replica, const struct member *member, co
         install_end(replica);
 }
 
-/* To a mount of this replica: the leader misses some of its numbers. */
+/* Asks this replica's mounts and clients to resend, because the leader misses some of their request numbers. */
 static void on_resend(struct replica *replica, const struct peer_heartbeats *sessions)
 {
     bool clients = false;
@@ -191,7 +191,7 @@ static void on_resend(struct replica *replica, const struct peer_heartbeats *ses
         zk_resend(replica);
 }
 
-/* To those of a follower's mounts that are not attached here; it picks out its own. */
+/* Asks the followers to have these sessions, which are not attached here, resend. Each follower picks out its own. */
 static void ask_followers(struct replica *replica, const uint64_t *sessions, size_t count)
 {
     struct peer_message message = {.kind = PEER_RESEND, .heartbeats = {.sessions = sessions, .count = count}};
@@ -238,7 +238,7 @@ void peers_tell(struct replica *replica)
         struct member *member = peers_find(replica, members[i].id);
         if (!member)
             continue;
-        member->applied = members[i].zxid; /* to be told when it is gone */
+        member->applied = members[i].zxid; /* Status still shows it once the member is gone. */
         if (member->greeted)
             peers_send(replica, member->id,
                        &(struct peer_message){.kind = PEER_STATUS, .chunk = {encoded.at, encoded.len}});
@@ -255,7 +255,7 @@ void peers_untell(struct replica *replica)
     }
 }
 
-/* What a member says of itself. */
+/* Records what a member reports about itself. */
 static void hear_own(struct member *from, const struct message_status *status)
 {
     static const char full[] = "full";
@@ -386,7 +386,7 @@ void peers_lose(struct replica *replica, struct member *member)
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
 }
 
-/* It may come in the middle of a send. */
+/* A link can go down in the middle of a send. */
 static void on_down(void *arg, uint32_t id, int code)
 {
     struct replica *replica = arg;

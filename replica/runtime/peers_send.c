@@ -1,4 +1,4 @@
-/* What goes to the other members. */
+/* Sends messages to the other members. */
 #include <assert.h>
 
 #include "replica/runtime/runtime.h"
@@ -17,7 +17,7 @@ void peers_send_encoded(struct replica *replica, const struct member *member, co
         mesh_send(replica->mesh, member->id, message->at, message->len, clock_ms());
 }
 
-/* Pings may overtake what waits for credit: a link full of entries is no silence. */
+/* Pings may overtake messages that wait for credit, so that a link full of entries is not mistaken for silence. */
 static bool is_urgent(const struct peer_message *message)
 {
     return message->kind == PEER_ZAB && (message->zab.kind == ZAB_PING || message->zab.kind == ZAB_PONG);

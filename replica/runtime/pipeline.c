@@ -12,8 +12,8 @@ enum { ENTRY_OVERHEAD_BYTES = 128 };
 
 /* --- a full disk --- */
 
-/* Everything that is not durable is forgotten, here and in the store; nobody was told of it. The mounts keep their
- * sessions; their requests wait, as they do without a leader. */
+/* Drops everything that is not durable, here and in the store; none of it was acknowledged. The mounts keep their
+ * sessions, and their requests wait as they do without a leader. */
 static void disk_full(struct replica *replica)
 {
     if (!replica->full)
@@ -55,7 +55,7 @@ void pipeline_sync(struct replica *replica)
         replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_DURABLE, .zxid = store_durable_zxid(replica->store)});
 }
 
-/* That a small entry still fits into the log's present segment is not enough: there must be room for the next. */
+/* The disk counts as full until the log's next segment fits, even if a small entry would fit into the present one. */
 bool pipeline_retry(struct replica *replica, uint64_t now_ms)
 {
     if (!replica->full || now_ms < replica->retry_ms)
@@ -101,7 +101,7 @@ int pipeline_propose(struct replica *replica, const struct entry *place, struct 
     if (request.len > LIMIT_ENTRY_BYTES - ENTRY_OVERHEAD_BYTES)
         return ERR_TOO_BIG;
     if (replica->pending_bytes + request.len + ENTRY_OVERHEAD_BYTES > LIMIT_BATCH_BYTES)
-        pipeline_sync(replica); /* before the place is taken: it may fail */
+        pipeline_sync(replica); /* It may fail, so it comes before a zxid is taken. */
     if (replica->failure != ERR_OK || replica->full)
         return replica->failure ? replica->failure : ERR_NO_SPACE;
     int code = zab_propose(replica->zab, clocks(), &entry.zxid, &entry.stamp_ns);
@@ -132,7 +132,7 @@ bool pipeline_cut(struct replica *replica, uint64_t zxid)
 {
     int code = store_truncate(replica->store, zxid);
     if (code != ERR_OK) {
-        replica_fail(replica, code, "cutting the log"); /* never to be passed over: it would be another history */
+        replica_fail(replica, code, "cutting the log"); /* Going on would fork the history. */
         return false;
     }
     replica->pending_bytes = 0;
@@ -142,14 +142,15 @@ bool pipeline_cut(struct replica *replica, uint64_t zxid)
 
 /* --- committed, applied --- */
 
-/* A replica that starts has applied its log before it knows what of it is committed; nobody is shown that. */
+/* A starting replica applies its log before it knows how much is committed. The uncommitted part is never shown. */
 uint64_t pipeline_applied(const struct replica *replica)
 {
     uint64_t applied = state_zxid(replica->state);
     return applied < zab_committed(replica->zab) ? applied : zab_committed(replica->zab);
 }
 
-/* The leader's stamps are of its own clock, which may have been set back since. */
+/* Records how long the apply and the write took. Stamps come from the leader's clock, which may have been set back
+ * since. */
 static void note_times(struct replica *replica, const struct entry *entry, uint64_t from_ns)
 {
     const int64_t since_ns = clocks().wall_ns - entry->stamp_ns;
@@ -161,7 +162,7 @@ static void note_times(struct replica *replica, const struct entry *entry, uint6
         slow_note(&replica->slow_writes, (uint64_t)since_ns, clock_ms());
 }
 
-/* Where an entry that is about to be applied notes its changes; NULL: nobody wants them. */
+/* Returns where the next entry to be applied records its changes, or NULL if nothing needs them. */
 static struct changes *wanted_changes(struct replica *replica)
 {
     struct touches *touches = holds_touches(replica->holds);
@@ -201,7 +202,8 @@ static bool has_time(const struct replica *replica)
     return clock_ms() < replica->apply_until_ms && !replica->zk_is_told;
 }
 
-/* At least one entry. False: none could be applied. */
+/* Applies entries from memory: at least one, and more while the turn has time. Returns false if none could be
+ * applied. */
 static bool apply_recent(struct replica *replica, uint64_t until)
 {
     size_t first = recent_after(&replica->recent, state_zxid(replica->state)), index = first;
@@ -214,7 +216,7 @@ static bool apply_recent(struct replica *replica, uint64_t until)
     return index > first;
 }
 
-/* The same of what lags so far behind that it fell out of memory. */
+/* Works like apply_recent, but reads from the log the entries that are too old to be in memory. */
 static bool apply_log(struct replica *replica, uint64_t until)
 {
     struct log_reader *reader = NULL;

@@ -66,8 +66,8 @@ static bool is_named(const struct replica *replica, const struct attachment *att
            memcmp(info.name, name.at, name.len) == 0;
 }
 
-/* Up to here all may have what they are sent: this entry, about the principal of that name, is the first to change it.
- */
+/* Rechecks all links after an entry about the named principal. Rights change only with this entry, so a link may still
+ * be sent what came before it. */
 static void look_at_links(struct replica *replica, struct bytes name)
 {
     struct attachment *attachment, *next;
@@ -101,7 +101,7 @@ static void end_session(struct replica *replica, struct live_session *session)
 {
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
     if (pipeline_propose_own(replica, &close) != ERR_OK) {
-        replica->principals_changed = true; /* a full disk: again when there is space */
+        replica->principals_changed = true; /* The disk is full: retry when there is space. */
         return;
     }
     session->closing = true;
@@ -123,7 +123,7 @@ void principals_settle(struct replica *replica)
 
 /* --- after apply --- */
 
-/* Told by the replica that has the session's link; the others count it as well. */
+/* Every replica counts a denied request, but only the one that has the session's link reports it. */
 static void note_denied(struct replica *replica, uint64_t id)
 {
     const struct live_session *session = session_table_find(&replica->session_table, id);

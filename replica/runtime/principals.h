@@ -1,20 +1,21 @@
-/* principals.h - links and sessions, as what their principals may do allows them. replica/state/principal.h judges. */
+/* principals.h - admits and ends links and sessions by their principals' rights, which replica/state/principal.h
+ * decides. */
 #ifndef PACT_PRINCIPALS_H
 #define PACT_PRINCIPALS_H
 
 #include "replica/runtime/runtime.h"
 
-/* As port_events.key: whether a client may come with the key of that name. */
+/* Implements port_events.key: returns whether a client may connect with the key of that name. */
 bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
-/* A link came up: whose it is. */
+/* Records the key and the principal of a link that has come up. */
 void principals_welcome(const struct replica *replica, struct attachment *attachment);
-/* Whether an attachment may be sent the whole tree or, as a view (views.h), at least a part of it. */
+/* Returns whether an attachment may be sent the whole tree or, as a view (views.h), at least a part of it. */
 bool principals_may_have(const struct replica *replica, const struct attachment *attachment, bool view);
-/* The same; if not it is refused, and told why. */
+/* Checks like principals_may_have. If the check fails, it refuses the attachment and tells it why. */
 bool principals_admit(struct replica *replica, struct attachment *attachment, bool view);
-/* After each apply: who may no longer have what he is sent is cut off; who was refused something is counted. */
+/* Runs after each apply. Disconnects attachments whose rights have changed, and counts denied requests. */
 void principals_applied(struct replica *replica, const struct entry *entry, const struct result *result);
-/* Once a turn: the leader closes the sessions of those who may do nothing any more. */
+/* Runs once a turn. The leader closes the sessions of principals that have no rights left. */
 void principals_settle(struct replica *replica);
 
 #endif

@@ -8,13 +8,13 @@
 #include <uv.h>
 
 enum {
-    SLICE_NS = 10000000,    /* longer than anybody's own: who wakes up with a shorter one goes first (Linux 6.12) */
-    WORK_NS = 20000,        /* between giving way and giving way, which costs some 0.5 us */
-    LONG_WAIT_NS = 1000000, /* after one of these … */
-    RUNS_FOR_A_WAIT = 10    /* … so many times as long */
+    SLICE_NS = 10000000,    /* exceeds the usual slice, so that waking threads go first (Linux 6.12) */
+    WORK_NS = 20000,        /* between two yields, each of which costs some 0.5 us */
+    LONG_WAIT_NS = 1000000, /* After a yield that took this long, … */
+    RUNS_FOR_A_WAIT = 10    /* … the thread runs this many times as long as it waited. */
 };
 
-/* sched_setattr(2), as of Linux 3.14: its own header and sched.h exclude each other. */
+/* This is the argument of sched_setattr(2) as of Linux 3.14. The kernel's header for it conflicts with sched.h. */
 struct attr {
     uint32_t size, policy;
     uint64_t flags;
@@ -25,16 +25,17 @@ struct attr {
 
 static _Thread_local bool is_back;
 static _Thread_local int before;
-static _Thread_local uint64_t next_ns; /* it gives way again */
+static _Thread_local uint64_t next_ns; /* when the thread next yields */
 
-/* The only way to know is to try: one step forward, which takes the same permission as the way back. */
+/* Returns whether the thread could restore its priority. The only way to know is to try: raising it by one step needs
+ * the same permission. */
 static bool may_return(void)
 {
     before = getpriority(PRIO_PROCESS, 0);
     return before > -20 && setpriority(PRIO_PROCESS, 0, before - 1) == 0;
 }
 
-/* Slice 0: the system's own. */
+/* Sets the nice value and the time slice; 0 selects the system's default slice. */
 static bool set(int nice, uint64_t slice_ns)
 {
     struct attr attr = {
@@ -49,7 +50,7 @@ void priority_stand_back(int steps)
     is_back = set(before + steps, SLICE_NS);
 }
 
-/* Who gives way gives up the rest of a slice, which at a low weight is a second of what others run. */
+/* A yield gives up the rest of the slice, which at a low weight lets others run for a second. */
 void priority_give_way(void)
 {
     uint64_t from_ns = is_back ? uv_hrtime() : 0;

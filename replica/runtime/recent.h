@@ -1,5 +1,5 @@
-/* recent.h - the newest entries, encoded, in memory: what is proposed, and of what is committed the last
- * LIMIT_RECENT_BYTES, for mounts that are up to date or lag a little. */
+/* recent.h - the newest entries, encoded, in memory: all proposals, and the last LIMIT_RECENT_BYTES of committed
+ * entries. They serve mounts that are up to date or lag a little. */
 #ifndef PACT_RECENT_H
 #define PACT_RECENT_H
 
@@ -20,16 +20,16 @@ struct recent {
 
 void recent_start(struct recent *recent, uint64_t floor);
 void recent_free(struct recent *recent);
-/* Copies the entry. Those up to `committed` may go to make room. */
+/* Copies the entry. Entries up to `committed` may be dropped to make room. */
 void recent_push(struct recent *recent, uint64_t zxid, struct bytes entry, uint64_t committed);
 /* Removes everything above zxid, which is not below the floor. */
 void recent_withdraw(struct recent *recent, uint64_t zxid);
-/* The log ends at zxid now, wherever that is. */
+/* Removes everything above zxid after the log was truncated there. zxid may be below the floor. */
 void recent_cut(struct recent *recent, uint64_t zxid);
-/* The index of the first entry above zxid (= count if there is none). zxid ≥ floor (asserted). */
+/* Returns the index of the first entry above zxid, or count if there is none. Asserts that zxid ≥ floor. */
 size_t recent_after(const struct recent *recent, uint64_t zxid);
 const struct recent_entry *recent_at(const struct recent *recent, size_t index);
-/* Whether zxid is the floor or that of an entry here. */
+/* Returns whether zxid is the floor or belongs to an entry here. */
 bool recent_knows(const struct recent *recent, uint64_t zxid);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "replica/state/principal.h"
 
-enum { REMOVED_MAX = 64 * 1024 }; /* the last one with each remainder of its id: mostly the last of all */
+enum { REMOVED_MAX = 64 * 1024 }; /* Slot id % REMOVED_MAX keeps its latest removal. */
 
 struct removed {
     uint64_t id, parent;
@@ -36,7 +36,8 @@ void removed_free(struct replica *replica)
     free(replica->removed);
 }
 
-/* The directory in which it was, or the next above that is still there. NULL: nobody knows. */
+/* Returns the removed znode's directory, or its nearest ancestor that still exists. Returns NULL if that is not
+ * known. */
 static const struct node *find_place(const struct replica *replica, uint64_t id)
 {
     const struct node *node = NULL;

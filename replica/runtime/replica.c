@@ -34,7 +34,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* What peers and mounts say, until it is appended. Returns when something is due. */
+/* Handles messages from peers and mounts, up to appending them. Returns when the next timeout is due (clock_ms). */
 static uint64_t receive(struct replica *replica)
 {
     bool more = false; /* the descriptors stay readable */
@@ -45,7 +45,7 @@ static uint64_t receive(struct replica *replica)
     return earlier(due_ms, port_run(replica->port, clock_ms(), RECEIVE_BUDGET, &more));
 }
 
-/* One turn: what arrived → to the followers → one sync → applied → streamed. */
+/* Runs one turn: receives, sends to the followers, syncs once, applies and streams. */
 static void turn(struct replica *replica)
 {
     session_table_pass_time(&replica->session_table, clock_ms());
@@ -74,7 +74,7 @@ static void turn(struct replica *replica)
     replica_wake(replica, more ? 0 : earlier(due_ms, zab_deadline(replica->zab)));
 }
 
-/* What arrived is heard before anyone is found silent. */
+/* Runs a turn first, so that no peer or session is taken for silent while its messages are unread. */
 static void on_tick(uv_timer_t *timer)
 {
     struct replica *replica = timer->data;
@@ -97,7 +97,7 @@ static void on_tick(uv_timer_t *timer)
         checkpoint_tick(replica, now_ms);
 }
 
-/* All who go by the state. */
+/* Notifies every part that depends on the state. */
 static void on_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     compare_applied(replica);
@@ -139,7 +139,7 @@ static void close_loop(struct replica *replica)
     if (replica->mesh_polling)
         uv_close((uv_handle_t *)&replica->mesh_poll, NULL);
     while (uv_run(&replica->loop, UV_RUN_DEFAULT) != 0) {
-        /* one that was stopped before it ran returns at once, with its handles still open */
+        /* A loop that was stopped before it ran returns at once, with its handles still open. */
     }
     int busy = uv_loop_close(&replica->loop);
     assert(!busy);
@@ -147,7 +147,8 @@ static void close_loop(struct replica *replica)
 
 /* --- opening --- */
 
-/* An embedded replica keeps its data one level below: beside it an empty namespace would begin unnoticed. */
+/* Refuses an embedded replica's directory. Its data is one level below, so an empty namespace would start beside it
+ * unnoticed. */
 static int refuse_embedded(const char *data, char *text, size_t text_len)
 {
     char below[PATH_MAX];
@@ -189,7 +190,7 @@ static int open_ports(struct replica *replica, const struct replica_options *opt
     return code == ERR_OK ? http_open(replica, options->http, options->http_locks, text, text_len) : code;
 }
 
-/* "1=HOST:PEERPORT:CLIENTPORT,…": members that are told different lists find out by it. */
+/* Returns "1=HOST:PEERPORT:CLIENTPORT,…", which members compare to detect different lists. The caller frees it. */
 static char *ensemble_text(const struct replica_options *options)
 {
     char *text = calloc(1, LIMIT_ENSEMBLE_BYTES);
@@ -273,14 +274,15 @@ static void say_member_ids(char *text, size_t text_len, struct member_ids member
         len += (size_t)snprintf(text + len, text_len - len, "%s %u", i ? "," : "", member_ids.members[i]);
 }
 
-/* Of the same ensemble, so that its own replica may miss it. */
+/* Returns whether the data belongs to another replica of the same ensemble, which may be missing it. */
 static bool is_exchanged(const struct member_ids *given, const struct member_ids *kept)
 {
     return given->id != kept->id && memcmp(given->members, kept->members, sizeof given->members) == 0;
 }
 
-/* What a majority acknowledged is safe with the members that acknowledged it: not with a copy of one's data, nor with
- * one that is told that it is alone. Where the log has a list of members that says who they are, whatever is told. */
+/* Checks that the data directory belongs to this replica and ensemble. Acknowledged entries are safe only with the
+ * members that acknowledged them, not with a copy of one member's data or a member that is told that it is alone. A
+ * logged member list takes precedence over the command line. */
 static int take_member_ids(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
     const struct member_ids given = replica->member_ids, kept = store_member_ids(replica->store);
@@ -309,8 +311,8 @@ static int take_member_ids(struct replica *replica, const struct replica_options
     return code;
 }
 
-/* The epochs below count as seen, which makes the next one the first. Once it has begun the option is done with, and
- * may stay on the command line. */
+/* Marks the epochs below `first` as seen, so that the next epoch is `first`. Once that has begun the option has no
+ * effect, and may stay on the command line. */
 static int take_first_epoch(struct replica *replica, uint32_t first, char *text, size_t text_len)
 {
     struct epochs epochs = store_epochs(replica->store);
@@ -328,7 +330,7 @@ static int take_first_epoch(struct replica *replica, uint32_t first, char *text,
     return code;
 }
 
-/* As an epoch needs it: those that are there are written once more. */
+/* Checks that there is space for a new epoch, by writing the present epochs again. */
 static int look_for_space(struct replica *replica, char *text, size_t text_len)
 {
     int code = store_set_epochs(replica->store, store_epochs(replica->store));
@@ -337,7 +339,7 @@ static int look_for_space(struct replica *replica, char *text, size_t text_len)
     return code;
 }
 
-/* From the disk into memory, and the epoch begun. */
+/* Opens the store, restores a backup and sets the first epoch if asked to, and loads the state into memory. */
 static int load(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
     int code = store_open(&replica->disk, &(struct store_options){.helper = true}, &replica->store, text, text_len);
@@ -418,7 +420,7 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
     return ERR_OK;
 }
 
-/* Everyone is told, and goes to another replica. */
+/* Closes all connections, so that clients move to another replica. */
 static void hang_up(struct replica *replica)
 {
     http_close(replica);

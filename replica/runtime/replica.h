@@ -12,8 +12,9 @@ struct replica;
 /* Opens the data directory, recovers (printing progress of a long load to stderr), binds. On error text says why.
  * ERR_BUSY: another process has the directory. */
 int replica_open(const struct replica_options *options, struct replica **replica, char *text, size_t text_len);
-/* Serves until replica_stop, or until it can't go on (a failed sync …): then the error, already logged. It may be that
- * it never served, and `ready` was not called. ERR_NO_SPACE: an epoch found no space; it can be opened again. */
+/* Serves until replica_stop, or until a fatal error such as a failed sync, which it logs and returns. It may return
+ * without having served or called `ready`. ERR_NO_SPACE means that a new epoch could not be stored; the replica can be
+ * opened again. */
 int replica_run(struct replica *replica);
 void replica_stop(struct replica *replica); /* from any thread or a signal handler */
 void replica_free(struct replica *replica); /* after replica_run has returned */

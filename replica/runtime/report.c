@@ -28,7 +28,7 @@ void report_set_level(enum report_level level)
     atomic_store(&shown, (int)level);
 }
 
-/* What a client chose (a host name …) must not forge lines. */
+/* Replaces control characters, so that text from a client (such as a host name) cannot forge log lines. */
 static void flatten(char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++)
@@ -36,7 +36,7 @@ static void flatten(char *text, size_t len)
             text[i] = '?';
 }
 
-/* Written with one call, so that lines of several threads do not mix. */
+/* Writes the line with one call, so that lines of several threads do not mix. */
 void report(enum report_level level, const char *format, ...)
 {
     if ((int)level > atomic_load(&shown))

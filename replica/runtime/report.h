@@ -7,9 +7,9 @@
 
 enum report_level { REPORT_ERROR, REPORT_WARN, REPORT_INFO, REPORT_DEBUG };
 
-/* "error", "warn", "info" or "debug"; false: none of them. */
+/* Parses "error", "warn", "info" or "debug". Returns false for any other name. */
 bool report_parse_level(const char *name, enum report_level *level);
-/* The process's level; lines above it are not written. REPORT_INFO at first. */
+/* Sets the process's level, initially REPORT_INFO. Lines above it are not written. */
 void report_set_level(enum report_level level);
 __attribute__((format(printf, 2, 3))) void report(enum report_level level, const char *format, ...);
 

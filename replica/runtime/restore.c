@@ -18,7 +18,7 @@ uint64_t restored_zxid(const struct state *state)
     return cluster_is_named(state) ? 0 : state_zxid(state);
 }
 
-/* Neither entries nor promises. An epoch that was chosen for it (--first-epoch) is no matter. */
+/* Returns whether the store has neither entries nor promises. An epoch set by --first-epoch does not count. */
 static bool store_is_unused(const struct store *store)
 {
     const struct epochs epochs = store_epochs(store);
@@ -50,7 +50,7 @@ static int read_state(const char *path, struct state **state, char *text, size_t
     return ERR_BAD_FORMAT;
 }
 
-/* The epoch comes first: no history may be of a later one than was accepted. */
+/* Writes the epoch before the snapshot, because a history must not have a later epoch than the accepted one. */
 static int write_state(struct store *store, struct state *state)
 {
     struct epochs epochs = store_epochs(store);

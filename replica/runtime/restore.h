@@ -4,15 +4,15 @@
 
 #include "replica/runtime/runtime.h"
 
-/* Puts the backup into the store, unless that has something: then it is passed over. What is written is the same
- * whichever member does it, and it counts as nothing that this ensemble knows: the first leader is elected when all
- * members are there, is one of those with the latest backup, and gives it to the others. A start that was killed on the
- * way is begun anew by the next one. ERR_OK, or text says what is wrong. */
+/* Writes the backup into the store, or ignores it if the store is in use. Every member writes the same data, and the
+ * new ensemble does not count it as its own history yet: once all members are present, one with the latest backup is
+ * elected and sends it to the others. If a start is killed midway, the next one begins again. Returns ERR_OK, or an
+ * error with the reason in `text`. */
 int restore_backup(struct replica *replica, const char *path, char *text, size_t text_len);
 
-/* The end of a history that came so, until the ensemble has begun; 0: of any other. */
+/* Returns the last zxid of a restored history whose ensemble has not begun yet, or 0 for any other history. */
 uint64_t restored_zxid(const struct state *state);
-/* Whether the first entry of the ensemble, which names its cluster, has been applied. */
+/* Returns whether the ensemble's first entry, which names its cluster, has been applied. */
 bool cluster_is_named(const struct state *state);
 
 #endif

@@ -1,4 +1,4 @@
-/* What every part may use: the clock, the loop, the end, and where this replica stands. */
+/* Provides what every part may use: the clocks, the loop, fatal errors and this replica's role. */
 #include "replica/runtime/runtime.h"
 
 #include <assert.h>
@@ -38,8 +38,8 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     replica->turn(replica);
 }
 
-/* What is due at once comes after the loop has looked at its sockets: a timer of 0 ms that starts itself anew would run
- * again and again before that. */
+/* Work that is due at once uses the idle handle, so that the loop polls its sockets in between. A timer of 0 ms that
+ * restarts itself would starve them. */
 void replica_wake(struct replica *replica, uint64_t due_ms)
 {
     uint64_t now_ms = clock_ms();
@@ -109,7 +109,7 @@ bool replica_knows(const struct replica *replica, const struct entry *entry)
     return entry->request.kind != OP_SET_STATE_VERSION || entry->request.state_version <= replica->state_version_max;
 }
 
-/* Of several events of one kind in a row only the last one counts. */
+/* Of a peer's consecutive events of one kind only the last is kept, except for barriers. */
 void replica_tell_zab(struct replica *replica, const struct zab_event *event)
 {
     size_t i = replica->event_count;

@@ -73,7 +73,7 @@ struct attachment {
     struct inquiry *inquiries; /* a utlist: inquiries.h */
 };
 
-/* Whether a member's state is the leader's (compare.h). */
+/* Records whether a member's state equals the leader's (compare.h). */
 enum compared { COMPARED_NOT, COMPARED_SAME, COMPARED_OTHER };
 
 struct compare_marks { /* the digest after each of the newest entries */
@@ -83,7 +83,7 @@ struct compare_marks { /* the digest after each of the newest entries */
     size_t next;
 };
 
-/* What only the leader can answer (leader_query.h). */
+/* Holds the queries that only the leader can answer (leader_query.h). */
 struct leader_queries {
     struct leader_query *list; /* a utlist */
     size_t count;
@@ -159,7 +159,7 @@ struct replica {
     struct attachment *attachments; /* a utlist: who may be owed something */
     struct attachment *resting;     /* and views that are owed nothing: a turn does not look at them */
     struct zk *zk;                  /* ZooKeeper's clients; NULL: they are not served */
-    bool zk_is_told;                /* of the newest entry, still: the next one has to wait */
+    bool zk_is_told;                /* events of the newest entry are still being sent: the next waits */
     bool clients_resend;     /* a number of one of them is missing: they are to send again what is not answered */
     struct holds *holds;     /* what the views hold … */
     struct changes changes;  /* of the entry in hand, for them and for `zk` */
@@ -219,7 +219,7 @@ struct replica {
     uint64_t turned_away_ms; /* when a failed handshake was last reported */
     uint64_t denied;         /* requests and links that principals, or ACL lists, did not allow … */
     uint64_t denied_ms;      /* … and when one was last reported */
-    bool principals_changed; /* somebody may have lost all that he was allowed */
+    bool principals_changed; /* a principal may have lost all its rights */
     uint32_t unlisted;       /* a replica that is no member here, as last reported; 0: none */
     int failure;             /* what replica_run returns */
 
@@ -230,7 +230,7 @@ struct replica {
     uint8_t *scratch;            /* STREAM_SCRATCH_BYTES, for the stream in hand */
 
     void (*turn)(struct replica *replica); /* of the loop */
-    /* An attachment leaves: nothing is left of what it waits for, or is owed. */
+    /* Runs when an attachment leaves, and drops all that it waits for or is owed. */
     void (*left)(struct replica *replica, struct attachment *attachment);
     /* After each apply. */
     void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result);
@@ -247,26 +247,27 @@ struct replica {
 
 struct zab_clocks clocks(void);
 
-/* A turn comes at that time (clock_ms); 0: soon. */
+/* Schedules a turn for due_ms (as clock_ms counts); 0 means as soon as possible. */
 void replica_wake(struct replica *replica, uint64_t due_ms);
-/* A turn comes whenever this can be read; *polling: `poll` is the loop's, to be closed. */
+/* Runs a turn whenever fd is readable. Sets *polling to show that `poll` belongs to the loop and must be closed. */
 void replica_watch(struct replica *replica, uv_poll_t *poll, int fd, bool *polling);
 
 /* The replica cannot go on: logs it and ends replica_run with this code. */
 void replica_fail(struct replica *replica, int code, const char *what);
-/* The same, for another reason than what the disk says. */
+/* Works like replica_fail, for a failure that the store's error does not explain. */
 void replica_give_up(struct replica *replica, int code, const char *why);
 
-/* Somebody was refused what he may not do: counted, and reported now and then, so that whoever it is cannot fill the
- * log. `who`: for people. */
+/* Counts a denied request or link. Reports are rate-limited, so that a client cannot flood the log. `who` names the
+ * client in the report. */
 void replica_denied(struct replica *replica, const char *who, const char *what);
 
 bool replica_leads(const struct replica *replica);
-/* Without a leader for so long that mounts had better look elsewhere. */
+/* Returns whether this replica has had no leader for so long that mounts should try another one. */
 bool replica_is_alone(const struct replica *replica, uint64_t now_ms);
-/* Whether this replica knows the semantics that the entry begins; to apply it without would be another history. */
+/* Returns false if the entry sets a state version that this replica does not know. Applying it would fork the
+ * history. */
 bool replica_knows(const struct replica *replica, const struct entry *entry);
-/* Zab hears of it when ensemble_run is called next, which fills in now_ms. */
+/* Queues an event for Zab. The next ensemble_run delivers it and fills in now_ms. */
 void replica_tell_zab(struct replica *replica, const struct zab_event *event);
 
 /* --- peers_send.c: to the other members. Errors show as the link going down --- */
@@ -274,25 +275,25 @@ void replica_tell_zab(struct replica *replica, const struct zab_event *event);
 struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a member */
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
-/* To the leader; ERR_NO_QUORUM: none is known. */
+/* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. */
 int peers_forward(struct replica *replica, const struct peer_forward *forward);
 
 /* --- others without a header of their own --- */
 
-/* start.c: snapshot and log into memory, and what Zab knows of them; text says what is wrong. */
+/* start.c: loads the snapshot and the log, and starts Zab with that history. On error, `text` says what is wrong. */
 int start_load(struct replica *replica, char *text, size_t text_len);
-/* The state was exchanged: what goes with it begins anew. */
+/* Resets what depends on the state, after the state was replaced. */
 void start_over(struct replica *replica);
-/* The log was cut behind what is applied: once more, from the disk. Ends the replica if that fails. */
+/* Reloads the state from disk after applied entries were cut from the log. Ends the replica if that fails. */
 void start_reload(struct replica *replica);
 
 /* checkpoint.c */
 void checkpoint_tick(struct replica *replica, uint64_t now_ms);
 void checkpoint_stop(struct replica *replica); /* waits for the worker, gives up what is under way */
-/* Before a clean end, nobody being served any more: so that the next start need not replay a long log. What cannot be
- * written is reported, and nothing is lost but that. */
+/* Writes a snapshot at a clean shutdown, after serving has stopped, so that the next start need not replay a long log.
+ * A failure is reported, and loses only that snapshot. */
 void checkpoint_last(struct replica *replica);
-/* All of a cursor as a snapshot of the store, at once; with store_snapshot_done. */
+/* Writes all of a cursor to the store as a snapshot, in one go, and calls store_snapshot_done. */
 int checkpoint_write(struct store *store, struct snapshot_cursor *cursor);
 
 /* due.c: proposes the deletion of what TTLs and empty containers make due. */
@@ -300,9 +301,10 @@ void due_run(struct replica *replica, uint64_t now_ms);
 /* Proposes the close of each session that was silent for its timeout. */
 void due_expire(struct replica *replica);
 
-/* status.c: the answer to STATUS; borrows from the replica and from members (LIMIT_REPLICAS). */
+/* status.c: fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message);
-/* Now and then: finds out why nobody can lead, and reports it once. alone: there has been no leader for a while. */
+/* Periodically finds out why no leader can be elected, and reports it once. `alone` means that there has been no leader
+ * for a while. */
 void status_look(struct replica *replica, bool alone);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "replica/state/state.h"
 
-/* Longer between two turns of the loop, it was the machine's pause and not the mounts' silence. */
+/* A longer gap between two turns of the loop counts as this machine's pause, not as the mounts' silence. */
 enum { PAUSE_MS = 1000 };
 
 void session_table_load(struct session_table *table, const struct state *state)
@@ -78,7 +78,7 @@ void session_table_take(struct live_session *session)
     session->asked_resend = false;
 }
 
-/* Of a leader that has not proposed it the number is still the old one. */
+/* A leader that did not propose the takeover itself still has the session's old number. */
 void session_table_taken(struct session_table *table, const struct state *state, uint64_t id)
 {
     struct live_session *session = session_table_find(table, id);

@@ -28,7 +28,7 @@ struct session_table {
     uint64_t expiry_ms; /* no session expires before this running time */
 };
 
-/* All sessions of the state, each with its full timeout from now on. */
+/* Adds all sessions of the state, each with its full timeout from now on. */
 void session_table_load(struct session_table *table, const struct state *state);
 void session_table_free(struct session_table *table);
 struct live_session *session_table_find(struct session_table *table, uint64_t id);
@@ -37,15 +37,15 @@ void session_table_remove(struct session_table *table, struct live_session *sess
 void session_table_heard(struct session_table *table, struct live_session *session);
 /* Every session has its full timeout from now on: a new leader has heard of none yet. */
 void session_table_hear_all(struct session_table *table);
-/* A client's session is about to be taken over: its next request has the number that OP_TAKE_SESSION gives it. And when
- * that is applied. */
+/* When a client's session is taken over, its next request has the number that OP_TAKE_SESSION gives it. Call the first
+ * function when that entry is proposed, the second when it is applied. */
 void session_table_take(struct live_session *session);
 void session_table_taken(struct session_table *table, const struct state *state, uint64_t id);
-/* The numbers of the next proposals follow from the state: nothing else is proposed. */
+/* Resets each session's request number from the state. No proposal may be outstanding. */
 void session_table_number(struct session_table *table, const struct state *state);
-/* What was proposed and not applied never was. */
+/* Forgets all proposals that were not applied. */
 void session_table_withdraw(struct session_table *table, const struct state *state);
-/* Lets running time pass: what is heard from now on is heard now. */
+/* Advances the running time to clock_ms, so that later signs of life carry the present time. */
 void session_table_pass_time(struct session_table *table, uint64_t clock_ms);
 
 #endif

@@ -13,7 +13,8 @@ struct slow {
     uint64_t told_ms;   /* when that was; 0: never */
 };
 
-/* Something took `ns`. The first slow one is told at once, those after it together. True: it was told now. */
+/* Records an operation that took `ns`. The first slow one is logged at once, later ones in summaries. Returns true if
+ * it logged a line. */
 bool slow_note(struct slow *slow, uint64_t ns, uint64_t now_ms);
 
 #endif

@@ -64,7 +64,8 @@ static int load_snapshot(struct snapshot_reader *reader, struct progress *progre
     return code;
 }
 
-/* Tries the snapshots from the newest to the oldest. *newest: the zxid of the newest, whole or not; 0: none. */
+/* Tries the snapshots from newest to oldest. Sets *newest to the zxid of the newest, even if it is damaged, or leaves
+ * it 0 if there is none. */
 static int load_newest(struct replica *replica, struct progress *progress, uint64_t *newest, char *text,
                        size_t text_len)
 {
@@ -97,7 +98,7 @@ static int load_newest(struct replica *replica, struct progress *progress, uint6
 
 /* --- the log --- */
 
-/* What Zab wants to know of it: which epochs it has, up to which counter. */
+/* Holds what Zab needs to know of the log: its epochs, and the last counter of each. */
 struct history {
     uint64_t base; /* the snapshot's zxid */
     struct zab_run *runs;
@@ -107,7 +108,7 @@ struct history {
     uint64_t before_zxid;   /* the entry that made `before` the list; 0: none did */
 };
 
-/* False: a counter is missing. */
+/* Adds a zxid to the history. Returns false if a counter was skipped. */
 static bool history_add(struct history *history, uint64_t zxid)
 {
     uint32_t epoch = (uint32_t)(zxid >> 32), counter = (uint32_t)zxid;
@@ -126,7 +127,7 @@ static bool history_add(struct history *history, uint64_t zxid)
     return true;
 }
 
-/* What is in the log may not be committed: Zab needs both lists. */
+/* A membership change in the log may be uncommitted, so Zab needs the lists before and after it. */
 static void note_change(struct replica *replica, struct history *history, const struct entry *entry)
 {
     if (entry->request.kind != OP_SET_MEMBERS || entry->session != 0)
@@ -244,7 +245,7 @@ void start_over(struct replica *replica)
         zab_stamped(replica->zab, state_stamp_ns(replica->state), clocks().running_ns);
 }
 
-/* All waits in the proportions of the defaults. */
+/* Scales all of Zab's default timeouts in proportion to silence_ms. */
 static struct zab_timing timing_for(uint32_t silence_ms)
 {
     return (struct zab_timing){.ping_ms = ZAB_PING_MS * silence_ms / ZAB_SILENCE_MS,

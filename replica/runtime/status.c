@@ -10,7 +10,8 @@ static struct bytes text(const char *string)
     return (struct bytes){string, strlen(string)};
 }
 
-/* Of one that has what its leader has: who does not vote never will, or has yet to get its vote. */
+/* Returns the role of a synchronised member. One without a vote is an observer, which never votes, or a learner, which
+ * has yet to get its vote. */
 static struct bytes role_in_step(const struct replica *replica, uint32_t id, bool votes)
 {
     struct membership members;
@@ -33,7 +34,7 @@ static struct bytes own_role(const struct replica *replica)
     return role_in_step(replica, replica->id, zab_listed(replica->zab) && zab_voter(replica->zab));
 }
 
-/* As the leader sees it. */
+/* Returns a member's role as the leader sees it. */
 static struct bytes role_of(const struct replica *replica, const struct zab_peer_status *peer)
 {
     if (!peer->linked)
@@ -45,7 +46,7 @@ static struct bytes role_of(const struct replica *replica, const struct zab_peer
     return role_in_step(replica, peer->id, peer->listed && peer->voter);
 }
 
-/* What the leader sees of a member. Of one that is not there it tells the last that it knows. */
+/* Fills in what the leader sees of a member. An absent member keeps its last known values. */
 static void see(const struct replica *replica, const struct member *member, struct message_member *to)
 {
     struct zab_peer_status peers[MEMBERS_MAX];
@@ -61,7 +62,7 @@ static void see(const struct replica *replica, const struct member *member, stru
     }
 }
 
-/* A follower repeats what its leader told. Without a leader it knows only who is there. */
+/* A follower repeats what its leader reported. Without a leader it knows only which members are connected. */
 static void repeat(const struct replica *replica, const struct member *member, struct message_member *to)
 {
     if (replica->serving && member->id == zab_leader(replica->zab))
@@ -142,8 +143,8 @@ void status_fill(const struct replica *replica, struct message_member *members, 
     memcpy(message->status.cluster, state_cluster(state), CLUSTER_ID_BYTES);
 }
 
-/* Members that take our connections and never answer. A replica is not told that another list lacks it: the others do
- * not know where it is. */
+/* Names the members that accept our connections and never answer. Members whose list lacks this replica cannot tell it
+ * so, because they do not know its address. */
 static void explain_silence(const struct replica *replica, char *to, size_t to_len)
 {
     char mute[8 * MEMBERS_MAX] = "";
@@ -158,7 +159,7 @@ static void explain_silence(const struct replica *replica, char *to, size_t to_l
                  mute, replica->id);
 }
 
-/* Those of the list of voters, by id, this replica included. */
+/* Fills `members` with the listed voters, this replica included, sorted by id. Returns their number. */
 static size_t voters_of(const struct replica *replica, struct zab_peer_status members[MEMBERS_MAX])
 {
     size_t all = zab_peers(replica->zab, members, MEMBERS_MAX - 1), count = 0;
@@ -177,7 +178,8 @@ static size_t voters_of(const struct replica *replica, struct zab_peer_status me
     return count;
 }
 
-/* Enough members are here, but not enough votes: who lost its data has none. */
+/* Explains why there is no leader. Enough members may be present and still lack votes: one that lost its data has
+ * none. */
 static void explain(const struct replica *replica, char *to, size_t to_len)
 {
     struct zab_peer_status members[MEMBERS_MAX];
@@ -204,8 +206,8 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
                    : "An ensemble begins when all its members are here");
 }
 
-/* What is the same at the next look is reported: of a member that has just come it is not known yet if it has a vote.
- */
+/* Reports a notice only if it is the same twice in a row, because it is not known at once whether a member that has
+ * just connected has a vote. */
 void status_look(struct replica *replica, bool alone)
 {
     char notice[sizeof replica->notice] = "";

@@ -68,7 +68,7 @@ bool stream_knows(struct replica *replica, uint64_t zxid)
     return code == ERR_OK;
 }
 
-/* With an arena of its own: the caller may have others' in hand. */
+/* Returns the entry's stamp, or 0. It uses its own arena, because the caller may be using the others. */
 static int64_t stamp_of(struct bytes encoded)
 {
     struct entry entry;
@@ -129,8 +129,8 @@ bool stream_stalled(const struct stream *stream)
 
 /* --- a snapshot --- */
 
-/* The one on disk. After a start the tree has all that the log has, of which the end may not be committed: no snapshot
- * may say that it is. False: there is none; the receiver waits until the tree is committed. */
+/* Begins sending the snapshot on disk. After a start the tree includes the end of the log, which may be uncommitted and
+ * must not go into a snapshot. Returns false if there is none; the receiver then waits until the tree is committed. */
 static bool begin_stored(struct replica *replica, struct stream *stream)
 {
     if (snapshot_reader_open(replica->store, zab_committed(replica->zab) + 1, &stream->stored) != ERR_OK) {
@@ -142,7 +142,7 @@ static bool begin_stored(struct replica *replica, struct stream *stream)
     return true;
 }
 
-/* False: all cursors are taken; the receiver waits in line. */
+/* Begins a snapshot. Returns false if the receiver must wait, as when all cursors are taken. */
 static bool begin_snapshot(struct replica *replica, struct stream *stream)
 {
     end_reader(stream);
@@ -159,7 +159,8 @@ static bool begin_snapshot(struct replica *replica, struct stream *stream)
     return true;
 }
 
-/* Purged, or damaged on disk; the tree in memory is whole. */
+/* Handles data that was purged or is damaged on disk: tells the sink, or falls back to a snapshot of the intact tree in
+ * memory. */
 static void snapshot_instead(struct replica *replica, struct stream *stream, int code)
 {
     if (code != ERR_NO_NODE)
@@ -237,7 +238,7 @@ static void recent_step(struct replica *replica, struct stream *stream, uint64_t
     }
 }
 
-/* An entry of the log is borrowed only until the next one is read: they are copied together. */
+/* Copies the entries into the scratch buffer, because the log lends each one only until the next is read. */
 static int log_step(struct replica *replica, struct stream *stream, uint64_t limit, struct batch *batch)
 {
     int code = ERR_OK;

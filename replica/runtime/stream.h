@@ -30,7 +30,7 @@ struct batch {
     size_t count, bytes;
 };
 
-/* One kind of receiver; `to` is one of them. */
+/* A sink implements one kind of receiver; `to` is the individual receiver. */
 struct stream_sink {
     bool (*open)(void *to);                           /* it still takes anything; false also once a send has ended it */
     size_t (*queued)(void *to);                       /* bytes sent and not acknowledged */
@@ -39,7 +39,8 @@ struct stream_sink {
     void (*snapshot_chunk)(struct replica *replica, void *to, struct bytes chunk);
     void (*snapshot_end)(struct replica *replica, void *to);
     void (*entries)(struct replica *replica, void *to, const struct batch *batch);
-    /* The log has not what comes next (ERR_NO_NODE), or can't be read. NULL: then it gets a snapshot. */
+    /* Runs if the log lacks the next entry (ERR_NO_NODE) or cannot be read. If it is NULL, the receiver gets a
+     * snapshot. */
     void (*missing)(struct replica *replica, void *to, int code);
 };
 
@@ -54,32 +55,31 @@ struct stream {
     uint64_t moved_ms; /* when something was last sent */
 };
 
-/* A message made for one receiver, which the next one needs as well. */
+/* Keeps a message encoded for one receiver, so that the next can reuse it. */
 struct stream_cache {
     uint64_t after, last, commit;
     struct buffer message;
 };
 
-/* Whether it holds the batch, with this commit point; if not, the caller fills `message` next. */
+/* Returns whether the cache has this batch with this commit point. If not, the caller must fill `message` next. */
 bool stream_cached(struct stream_cache *cache, const struct batch *batch, uint64_t commit);
 
-/* For one that has everything up to `zxid`; `snapshot`: it needs one whatever it has. stream->snapshot then says
- * whether it gets one. ERR_OTHER_CLUSTER: no entry of this history has that zxid. */
+/* Starts a stream for a receiver that has everything up to `zxid`; `snapshot` forces a snapshot. Afterwards
+ * stream->snapshot says whether it gets one. Returns ERR_OTHER_CLUSTER if no entry of this history has that zxid. */
 int stream_start(struct replica *replica, struct stream *stream, const struct stream_sink *sink, void *to,
                  uint64_t zxid, bool snapshot);
-/* Sends the snapshot of a state that is not the replica's own, and outlives the stream. */
+/* Sends a snapshot of a state other than the replica's own. That state must outlive the stream. */
 void stream_start_with(struct replica *replica, struct stream *stream, const struct stream_sink *sink, void *to,
                        struct state *state);
-/* Whether this history has, or may have had, an entry with that zxid. */
+/* Returns whether this history has, or may have had, an entry with that zxid. */
 bool stream_knows(struct replica *replica, uint64_t zxid);
-/* When the entry with that zxid was stamped; 0: not known here. After old copies of the data were put back the same
- * zxids are given again: two histories that have one stamp at a zxid are the same up to there. */
+/* Returns the stamp of the entry with that zxid, or 0 if it is not known here. Zxids are reused after old copies of the
+ * data are restored; two histories with the same stamp at a zxid are equal up to there. */
 int64_t stream_stamp_ns(struct replica *replica, uint64_t zxid);
 void stream_end(struct replica *replica, struct stream *stream);
-/* Sends what there is and what the receiver can take, and no more than a turn's part of it: true if there may be more.
- */
+/* Sends as much as the receiver can take, up to one turn's share. Returns true if there may be more. */
 bool stream_pump(struct replica *replica, struct stream *stream);
-/* Whether it holds a snapshot of the tree and its receiver has taken nothing of it for too long. */
+/* Returns whether the stream has a snapshot of the tree open and its receiver has taken none of it for too long. */
 bool stream_stalled(const struct stream *stream);
 
 #endif

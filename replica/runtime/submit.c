@@ -7,13 +7,14 @@
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 
-/* What only the replicas themselves may ask for. */
+/* Returns whether only the replicas themselves may request this operation. */
 static bool is_internal(enum op_kind kind)
 {
     return (kind >= OP_CREATE_SESSION && kind <= OP_SET_MEMBER) || kind == OP_TAKE_SESSION;
 }
 
-/* Takes the number of a request that cannot be logged itself, so that the session goes on: apply refuses it. */
+/* This replaces a request that cannot be logged. It uses up the number, so that the session goes on, and apply refuses
+ * it. */
 static const struct request refused_request = {.kind = OP_CHECK,
                                                .check = {.at = {.id = 0}, .version = NO_VERSION_CHECK}};
 
@@ -38,7 +39,7 @@ static void propose(struct replica *replica, const struct peer_forward *from, st
         session->number = from->number;
 }
 
-/* The leader's answer takes the request's place in the log, after the list that it led to. */
+/* Logs the leader's answer in place of the request, after the member list that the request produced. */
 static void propose_members(struct replica *replica, const struct peer_forward *from, struct live_session *session,
                             const struct request *asked)
 {
@@ -80,13 +81,13 @@ static bool is_next(struct replica *replica, struct live_session *session, uint6
     return false;
 }
 
-/* For the first of ZooKeeper's clients. */
+/* Returns whether the request sets the root's ACL, as is done for the first ZooKeeper client. */
 static bool opens_root(const struct request *request)
 {
     return request->kind == OP_SET_ACL && request->set_acl.at.id == ROOT_ID && request->set_acl.at.path.len == 0;
 }
 
-/* A leader that has only begun does not know the session's numbers. */
+/* Proposes the takeover of a session. A new leader turns it down until it knows the session's numbers. */
 static int submit_take(struct replica *replica, const struct request *request, struct bytes encoded)
 {
     struct live_session *session = session_table_find(&replica->session_table, request->take_session.session);
@@ -114,7 +115,7 @@ void submit_take_session(struct replica *replica, const struct request *request)
     buffer_free(&encoded);
 }
 
-/* Of a follower's own: sessions of its mounts and clients. */
+/* Handles a follower's own request, made for the sessions of its mounts and clients. */
 static int submit_own(struct replica *replica, const struct peer_forward *from, const struct request *request)
 {
     if (request->kind == OP_TAKE_SESSION)

@@ -4,14 +4,14 @@
 
 #include "replica/runtime/runtime.h"
 
-/* A request of a mount here (`attachment`), of a ZooKeeper client here (neither), or of one of a follower's (`peer`).
- * The leader proposes it if its number is the next; a follower forwards it; without a leader it is dropped: a mount
- * sends again what is not answered when there is one. ERR_OK, or ERR_BAD_FORMAT: the request is not understood, or only
- * replicas may ask for it. */
+/* Submits a request of a local mount (`attachment` is set), a local ZooKeeper client (neither is set) or a follower
+ * (`peer` is set). The leader proposes it if its number is the next; a follower forwards it. Without a leader it is
+ * dropped, and the mount resends it once there is one. Returns ERR_OK, or ERR_BAD_FORMAT if the request is malformed or
+ * reserved for replicas. */
 int submit_request(struct replica *replica, const struct peer_forward *request, struct attachment *attachment,
                    uint32_t peer);
 
-/* OP_TAKE_SESSION, for a client of this replica. What gets lost is asked for again after zk_resend. */
+/* Submits OP_TAKE_SESSION for a client of this replica. A lost request is repeated after zk_resend. */
 void submit_take_session(struct replica *replica, const struct request *request);
 
 #endif

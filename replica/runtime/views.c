@@ -14,13 +14,13 @@ static void wake_owed(void *arg)
     attachment_wake(attachment->replica, attachment);
 }
 
-/* After a start the tree has all that the log has, of which the end may not be committed. */
+/* Returns whether the whole tree is committed. After a start it includes the end of the log, which may not be. */
 static bool shows_committed(const struct replica *replica)
 {
     return state_zxid(replica->state) <= zab_committed(replica->zab);
 }
 
-/* What it is told is limited to what its principal may read. */
+/* Returns whether the view is limited because its principal may not read the whole tree. */
 static bool is_limited(const struct replica *replica, const struct attachment *attachment)
 {
     return !principal_may_read_all(replica->state, attachment->principal);
@@ -83,7 +83,8 @@ void views_end(struct replica *replica, struct attachment *attachment)
     attachment->holder = NULL;
 }
 
-/* A mount's own directory, by its path: whoever may not read it learns no more than that. */
+/* Checks a request by path, as for a mount's own directory. A principal that may not read the directory learns only
+ * that it is refused. */
 static bool may_name(const struct replica *replica, const struct attachment *attachment, const struct hold_ask *ask)
 {
     struct where at = {ask->id, ask->path};
@@ -166,14 +167,14 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
     return more;
 }
 
-/* Not before its link has taken all: a link that does not is to be found out. */
+/* A view rests only once its link's queue is empty, so that a stalled link is still detected. */
 bool views_may_rest(const struct attachment *attachment)
 {
     const struct holder *holder = attachment->holder;
     return holder && !attachment->due_zxid && holder_rests(holder) && !peer_queued_bytes(attachment->peer);
 }
 
-/* What has moved across the border of what somebody may read is not told to him: he begins anew. */
+/* If a znode moves into or out of what a principal may read, its view is not told of the move: it must attach again. */
 static void look_at_borders(struct replica *replica, const struct changes *changes)
 {
     struct attachment *attachment, *next;

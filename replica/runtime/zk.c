@@ -23,7 +23,7 @@ static bool is_readable(const struct replica *replica)
     return state_zxid(replica->state) <= zab_committed(replica->zab);
 }
 
-/* True: somebody may go on. */
+/* Records the tickets whose zxid has been applied. Returns true if a waiting client may go on. */
 static bool reach_levels(struct zk *zk)
 {
     const uint64_t applied = pipeline_applied(zk->replica);
@@ -38,7 +38,8 @@ static bool reach_levels(struct zk *zk)
     return count > 0;
 }
 
-/* Without room the newest two become one: who waits for the first of them waits a little longer. */
+/* Records the leader's answer to a ticket. If the table is full the newest two merge, and clients of the earlier ticket
+ * wait a little longer. */
 static void note_level(struct replica *replica, struct attachment *none, uint64_t ticket, uint64_t zxid)
 {
     (void)none;
@@ -64,7 +65,7 @@ static bool is_level(void *arg, uint64_t ticket)
 
 /* --- after apply --- */
 
-/* Once for all replicas, and not more often than somebody can read. */
+/* Only the leader warns of an exceeded quota, at most once in TELL_QUOTA_MS. */
 static void warn_of_quota(struct zk *zk)
 {
     char text[QUOTA_TEXT_BYTES];
@@ -81,7 +82,7 @@ static void warn_of_quota(struct zk *zk)
     zk->untold_quotas = 0;
 }
 
-/* Those who watch have been told. */
+/* Answers the client that submitted the entry. Its watch events have been sent by now. */
 static void answer_entry(struct zk *zk, const struct entry *entry, const struct result *result)
 {
     struct zk_link *link;
@@ -92,7 +93,7 @@ static void answer_entry(struct zk *zk, const struct entry *entry, const struct 
     }
 }
 
-/* The list of members is another one, and not the same once more. */
+/* Publishes the new configuration if the entry changed the member list, rather than repeating it. */
 static void tell_members(struct zk *zk, const struct entry *entry)
 {
     uint64_t zxid;
@@ -127,7 +128,7 @@ static const struct state *current_state(void *arg)
     return zk->replica->state;
 }
 
-/* Takes the number of what is too large for an entry: apply refuses it. */
+/* This replaces a request that is too large for an entry. It uses up the number, and apply refuses it. */
 static const struct request refused_request = {.kind = OP_CHECK, .check = {.version = NO_VERSION_CHECK}};
 
 static void propose(void *arg, uint64_t session, uint64_t number, const struct request *request)
@@ -182,7 +183,7 @@ static void on_wake(void *arg)
 
 /* --- what was lost --- */
 
-/* Sessions are asked for in the next turn: this one may be in the middle of something. */
+/* Requests for sessions are repeated in the next turn, because this call may come in the middle of other work. */
 void zk_resend(struct replica *replica)
 {
     struct zk *zk = replica->zk;
@@ -233,7 +234,7 @@ bool zk_run(struct replica *replica)
     return zk_port_run(zk->port) || more || replica->clients_resend;
 }
 
-/* `tls` is NULL for those who do not speak it. */
+/* `tls` is NULL for the plain-text port. */
 static int listen_for_clients(struct zk *zk, const char *address, struct port_tls *tls, char *text, size_t text_len)
 {
     struct addresses addresses;

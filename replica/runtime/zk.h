@@ -7,7 +7,7 @@
 
 #include "replica/runtime/runtime.h"
 
-/* NULL is allowed in all of them, and there are no clients then. */
+/* replica->zk may be NULL in all these functions; there are no clients then. */
 struct replica_zookeeper;
 struct zk;
 struct words_figures;
@@ -17,20 +17,20 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
 void zk_close(struct replica *replica); /* the loop runs once more */
 void zk_free(struct replica *replica);  /* after that */
 
-/* Serves clients for one turn. True: there is more. */
+/* Serves clients for one turn. Returns true if there is more to do. */
 bool zk_run(struct replica *replica);
-/* Goes on with the events of an entry that has more of them than one turn can tell. They are part of applying it, and
- * take the time that a turn has for that. */
+/* Continues sending the watch events of an entry that has too many for one turn. They count as part of applying it, and
+ * use the turn's time budget for that. */
 void zk_tell(struct replica *replica);
 /* After each apply. */
 void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result);
 
-/* What is under way may have been lost: all of it is sent again. */
+/* Resends all outstanding requests, because they may have been lost. */
 void zk_resend(struct replica *replica);
-/* Another replica may have a leader, or a whole state. */
+/* Disconnects the clients, because another replica may have a leader or a complete state. */
 void zk_send_away(struct replica *replica);
 
-/* What monitoring is told, of the replica and of its clients. */
+/* Fills in the monitoring figures of the replica and its clients. */
 void zk_figures(const struct replica *replica, struct words_figures *figures);
 
 #endif

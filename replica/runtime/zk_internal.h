@@ -27,7 +27,7 @@ struct zk_link {
     UT_hash_handle hh;                  /* LINK_OPEN: by session */
 };
 
-/* What the leader has told: who asked under this ticket is level at this zxid. */
+/* The leader's answer says that clients with this ticket are up to date once this zxid is applied. */
 struct level {
     uint64_t ticket, zxid;
 };
@@ -57,27 +57,28 @@ struct zk {
 
 /* --- zk_session.c --- */
 
-/* What struct zk_host says of connect and gone. */
+/* These implement `connect` and `gone` of struct zk_host. */
 void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect);
 void zk_session_gone(void *arg, struct zk_client *client);
-/* The connection that has this session; NULL: it is not here. */
+/* Returns the connection that has this session, or NULL if it is not on this replica. */
 struct zk_link *zk_session_find(const struct zk *zk, uint64_t session);
-/* For who waited until this replica is level, a few in each turn. True: there are more. */
+/* Begins the sessions of clients that waited for this replica to catch up, a few per turn. Returns true if more
+ * remain. */
 bool zk_sessions_begin(struct zk *zk);
-/* Once more, for those whose entries may have got lost. */
+/* Repeats the requests to create or take over sessions, whose entries may have been lost. */
 void zk_sessions_ask_again(struct zk *zk);
-/* After each apply: sessions that came, moved and went. */
+/* Runs after each apply, and handles sessions that were created, taken over or closed. */
 void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct result *result);
 
 /* --- zk_principal.c --- */
 
-/* For whom a client acts: for the principal whose name is the common name in its certificate, else for that of the port
- * (zk.as). PRINCIPAL_MOUNT: the port names none. False: there is no such principal. */
+/* Finds a client's principal: the one named by its certificate's common name, or else the port's (zk.as). If the port
+ * names none, it is PRINCIPAL_MOUNT. Returns false if there is no such principal. */
 bool zk_principal(const struct zk *zk, const struct zk_link *link, uint64_t *principal);
 
 /* --- zk_status.c --- */
 
-/* What struct zk_host says of status; and the text of /zookeeper/config. */
+/* The first implements `status` of struct zk_host; the second writes the text of /zookeeper/config. */
 void zk_status_fill(void *arg, struct words_figures *figures);
 void zk_status_config(const struct replica *replica, char *to, size_t to_len);
 

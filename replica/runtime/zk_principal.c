@@ -4,7 +4,7 @@
 #include "replica/runtime/zk_internal.h"
 #include "replica/state/principal.h"
 
-/* What has this name is never PRINCIPAL_MOUNT, as that one stands for no principal. */
+/* Finds a principal by name. It never finds PRINCIPAL_MOUNT, which here stands for no principal. */
 static bool principal_named(const struct state *state, struct bytes name, uint64_t *principal)
 {
     struct principal_info info;
@@ -16,7 +16,7 @@ static bool principal_named(const struct state *state, struct bytes name, uint64
     return false;
 }
 
-/* Where the part of a name that begins here ends: at a comma, or a plus, that no backslash precedes. */
+/* Returns the length of this part of a name, which ends at an unescaped comma or plus. */
 static size_t part_len(const char *at, size_t len)
 {
     size_t end = 0;
@@ -25,7 +25,7 @@ static size_t part_len(const char *at, size_t len)
     return end < len ? end : len;
 }
 
-/* The first common name, as RFC 2253 writes it; empty: there is none. */
+/* Returns the first common name of an RFC 2253 subject, or empty bytes if there is none. */
 static struct bytes common_name(struct bytes subject)
 {
     static const char keyword[] = "CN=";

@@ -25,7 +25,7 @@ struct zk_link *zk_session_find(const struct zk *zk, uint64_t session)
     return link;
 }
 
-/* Among those that are asking, or that are waiting. */
+/* Sets the link's stage, and moves it to the `asking` or `waiting` list accordingly. */
 static void link_move(struct zk *zk, struct zk_link *link, enum link_stage stage)
 {
     struct zk_link **from = link->stage == LINK_ASKING ? &zk->asking : &zk->waiting;
@@ -38,7 +38,7 @@ static void link_move(struct zk *zk, struct zk_link *link, enum link_stage stage
     link->stage = stage;
 }
 
-/* It has no session any more. */
+/* Detaches the link from its session. */
 static void link_end(struct zk *zk, struct zk_link *link)
 {
     link_move(zk, link, LINK_ENDED);
@@ -50,14 +50,14 @@ static void link_refuse(struct zk *zk, struct zk_link *link)
     zk_client_refuse(link->client);
 }
 
-/* Without a word: its client connects anew, perhaps elsewhere. */
+/* Closes the connection without an answer, so that the client reconnects, perhaps to another replica. */
 static void link_dismiss(struct zk *zk, struct zk_link *link)
 {
     link_end(zk, link);
     zk_client_end(link->client);
 }
 
-/* The address, and the name in the certificate, are who the client is before it says more. */
+/* Writes the client's initial identities: its address and the subject of its certificate. */
 static struct bytes write_ids(const struct zk_link *link, uint8_t ids[LIMIT_IDS_BYTES])
 {
     const char *address = zk_client_address(link->client);
@@ -70,7 +70,7 @@ static struct bytes write_ids(const struct zk_link *link, uint8_t ids[LIMIT_IDS_
     return (struct bytes){ids, len};
 }
 
-/* Idempotent by the nonce: after a change of leader it is simply asked for again. */
+/* The nonce makes the request idempotent, so it is simply repeated after a change of leader. */
 static void ask_to_create(struct zk *zk, struct zk_link *link)
 {
     char host[LIMIT_HOST_BYTES + 1];
@@ -128,8 +128,8 @@ static void open_root(struct zk *zk)
     zk->opens_root = pipeline_propose_own(zk->replica, &request) == ERR_OK;
 }
 
-/* This replica knows all that was done when the client came. One that has seen more belongs to another history: as its
- * session has "expired", it begins anew here. */
+/* Runs once this replica has applied all that was committed when the client connected. A client that has seen more
+ * comes from another history: it is told that its session has expired, and starts anew here. */
 static void begin_session(struct zk *zk, struct zk_link *link)
 {
     const uint32_t needed = zk->as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
@@ -204,8 +204,8 @@ static void session_created(struct zk *zk, const struct op_create_session *creat
     }
 }
 
-/* By a client of this replica or of another; or by the same one twice, when a change of leader left it open whether the
- * first entry was there: then what is under way gets new numbers. */
+/* Handles a takeover by a client of this or another replica. The same client may take its session twice if a change of
+ * leader left the first entry in doubt; its outstanding requests are then renumbered. */
 static void session_taken(struct zk *zk, const struct op_take_session *take, const struct result *result)
 {
     struct zk_link *holder = zk_session_find(zk, take->session), *link;
@@ -283,7 +283,7 @@ void zk_session_gone(void *arg, struct zk_client *client)
     free(link);
 }
 
-/* They are as level as they were: they begin anew, before all others. */
+/* These links have already waited for the replica to catch up, so they begin again ahead of all others. */
 void zk_sessions_ask_again(struct zk *zk)
 {
     struct zk_link *link, *next, *others = zk->asking;

@@ -9,7 +9,7 @@
 #include "replica/runtime/zk_internal.h"
 #include "replica/zk/words.h"
 
-/* The process's own, and how many it may have. */
+/* Counts the process's open files, and reads their limit. */
 static void count_files(struct words_figures *figures)
 {
     struct rlimit limit = {0};
@@ -86,9 +86,9 @@ void zk_figures(const struct replica *replica, struct words_figures *figures)
         zk_port_count(replica->zk->port, figures);
 }
 
-/* As ZooKeeper writes it: server.ID=HOST:PORT:PORT:participant, and nothing for one server alone. Java's client refuses
- * a list in which the two ports are equal, so they are the replica's two. ZooKeeper's ports for clients are left out:
- * the other replicas' are not known here, and who is told of none keeps to the addresses that it has. */
+/* Writes the members in ZooKeeper's format, server.ID=HOST:PORT:PORT:participant, or nothing for a single server. The
+ * ports are the replica's two, because Java's client refuses equal ones. The ports for ZooKeeper's clients are left
+ * out: those of other replicas are not known here, and a client that is given none keeps its addresses. */
 void zk_status_config(const struct replica *replica, char *to, size_t to_len)
 {
     struct membership members;
