@@ -1,23 +1,24 @@
-/* members.h - who the members of the ensemble are: as the list says that was logged last (OP_SET_MEMBERS), or, where
- * none was, the command line. Zab is told who votes in it, links follow it, and the leader changes it: one change at a
- * time, the next when the one before is committed. */
+/* members.h - the members of the ensemble. The last logged list (OP_SET_MEMBERS) names them or, if there is none, the
+ * command line does. Zab's voters and the links follow that list. The leader makes one change at a time, each after the
+ * previous one is committed. */
 #ifndef PACT_MEMBERS_H
 #define PACT_MEMBERS_H
 
 #include "replica/runtime/runtime.h"
 #include "replica/state/membership.h"
 
-/* The tag of a data directory, for Zab. */
+/* Returns the tag by which Zab knows a data directory. */
 uint64_t members_tag(const uint8_t identity[REPLICA_IDENTITY_BYTES]);
-/* The text of the list that was logged last, and by which entry; empty: none was, or --adopt passes it over. */
+/* Returns the text of the last logged list, and sets *zxid to its entry. It is empty if none was logged, or if --adopt
+ * overrides it. */
 struct bytes members_logged(const struct replica *replica, uint64_t *zxid);
-/* As of the state; true: it was logged, by the entry *zxid. */
+/* Reads the state's list, or else the command line's. Returns true if the list was logged, by the entry *zxid. */
 bool members_now(const struct replica *replica, struct membership *members, uint64_t *zxid);
-/* That of the command line. */
+/* Reads the list of the command line. */
 void members_given(const struct replica *replica, struct membership *members);
-/* Whether the link to the member goes to this place. */
+/* Returns whether the link to the member goes to this place. */
 bool members_is_at(const struct member *member, const struct member_place *place);
-/* Who votes, as of the state. */
+/* Fills `list` with the voters of the list that members_now reads. */
 void members_voters(const struct replica *replica, struct zab_list *list);
 
 /* Tells Zab if an entry that was appended from the leader changes the list. */
