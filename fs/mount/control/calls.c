@@ -11,7 +11,7 @@ enum { KINDS = FUSE_SYNCFS + 1 };
 
 struct calls {
     _Atomic uint64_t count[KINDS];
-    pthread_mutex_t mutex; /* for the next */
+    pthread_mutex_t mutex; /* guards `writes` */
     struct histogram writes;
 };
 

@@ -66,7 +66,7 @@ __attribute__((format(printf, 2, 3))) static void say(struct text *text, const c
         text->len += (size_t)len < sizeof text->at - text->len ? (size_t)len : sizeof text->at - text->len - 1;
 }
 
-/* ZooKeeper's names, then what it does not have. */
+/* Prints the fields that ZooKeeper has, under its names, then those that it lacks. */
 static void say_stat(struct text *text, const struct node_stat *stat)
 {
     say(text, "czxid 0x%" PRIx64 "\nmzxid 0x%" PRIx64 "\npzxid 0x%" PRIx64 "\n", stat->czxid, stat->mzxid, stat->pzxid);
@@ -97,7 +97,7 @@ static const char *state_name(enum client_state state)
     return "closed";
 }
 
-/* What became of the changes that other hosts made: inotify events (ghost.h). */
+/* Prints the counters of inotify events for other hosts' changes (ghost.h). */
 static void say_events(struct mount *mount, struct text *text)
 {
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
@@ -111,7 +111,7 @@ static void say_events(struct mount *mount, struct text *text)
     say(text, "events_refused %d\n", info.refused);
 }
 
-/* Who would be fenced if the session were lost, and who was. */
+/* Prints the counts of owned nodes, of processes that a lost session would fence, and of those already fenced. */
 static void say_holders(struct mount *mount, struct text *text)
 {
     say(text, "owned %" PRIu64 "\nholders %" PRIu64 "\nfenced %" PRIu64 "\n", owners_count(mount), holders_count(mount),
@@ -131,7 +131,7 @@ static void say_session(struct mount *mount, struct text *text)
     say_events(mount, text);
 }
 
-/* What the mount itself knows. */
+/* Prints what the mount itself knows. */
 static void print_mount(FILE *to, const struct client_info *info, const struct message_status *status)
 {
     fprintf(to, "server %s\nstate %s\nreplica %" PRIu32 "\n", info->server, state_name(info->state), info->replica);
@@ -141,7 +141,7 @@ static void print_mount(FILE *to, const struct client_info *info, const struct m
     fputc('\n', to);
 }
 
-/* And what its replica answers. */
+/* Prints what the mount's replica has answered. */
 static void print_status(FILE *to, const struct message_status *status)
 {
     fprintf(to, "epoch %" PRIu32 "\nzxid 0x%" PRIx64 "\nstate_version %" PRIu32 "\n", status->epoch, status->zxid,
@@ -227,7 +227,8 @@ int control_text(struct mount *mount, fuse_ino_t ino, struct data **data)
 
 /* --- attributes --- */
 
-/* A quota is root's to set, the rest its directory's owner's; the data is as readable as the directory. */
+/* The quota file belongs to root, the others to the directory's owner. The data file has the directory's read and write
+ * permissions. */
 static void own(enum control kind, const struct stat *directory, struct stat *attr)
 {
     attr->st_uid = kind == CONTROL_QUOTA ? 0 : directory->st_uid;
@@ -284,7 +285,7 @@ void control_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 
 /* --- writing --- */
 
-/* A number after white space; false: there is none, or it is too large. Moves on past it. */
+/* Parses a number after white space and advances past it. Returns false if there is none or it is too large. */
 static bool parse_number(const char **text, uint64_t *value)
 {
     char *end;
@@ -296,7 +297,7 @@ static bool parse_number(const char **text, uint64_t *value)
     return fine;
 }
 
-/* "bytes N" and "nodes N", in any order, each at most once; what is not named is lifted. */
+/* Parses "bytes N" and "nodes N", in any order, each at most once. A limit that is not named is lifted. */
 static int parse_quota(const char *text, struct op_set_quota *quota)
 {
     bool bytes = false, nodes = false;
@@ -313,7 +314,7 @@ static int parse_quota(const char *text, struct op_set_quota *quota)
     return ERR_OK;
 }
 
-/* What people write in capitals, or with such separators, means the same. */
+/* Lowers the case and turns these separators into spaces, so that such spellings mean the same. */
 static void normalise(char *text, const char *separators)
 {
     for (; *text; text++)
@@ -349,7 +350,7 @@ int control_request(enum control kind, uint64_t id, const struct data *text, cha
     return token_policy(request->set_policy.policy, &tokens);
 }
 
-/* As apply will judge it. */
+/* Checks a new quota against current usage, as the replicas will when they apply it. */
 static int check_quota(struct mount *mount, uint64_t id, const struct op_set_quota *quota)
 {
     struct node_stat stat;

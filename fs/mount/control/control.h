@@ -8,35 +8,37 @@
 
 struct handle;
 
-/* The file of a kind in a directory's .pact, by name; CONTROL_NONE if there is none. */
+/* Returns the kind of the file with this name in a directory's .pact, or CONTROL_NONE. */
 enum control control_named(const struct mount *mount, uint64_t id, const char *name);
-/* The kinds in order, with their names; NULL where a directory's .pact has none. */
+/* Returns the file name of a kind, or NULL if this directory's .pact has no such file. */
 const char *control_name(const struct mount *mount, uint64_t id, enum control kind);
 
 enum { CONTROL_TEXT_BYTES = 4096 };
-/* What a directory's znode alone says: the text of STAT, CHILDREN and QUOTA; its length. */
+/* Writes the text of STAT, CHILDREN or QUOTA, which depend only on the directory's znode. Returns its length. */
 size_t control_node_text(enum control kind, struct bytes policy, const struct node_stat *stat,
                          char room[CONTROL_TEXT_BYTES]);
-/* The attributes of a control file of this size, or of .pact itself, by those of its directory; but for the inode
- * number. */
+/* Derives the attributes of a control file of this size, or of .pact itself, from its directory's. The caller sets the
+ * inode number. */
 void control_describe(enum control kind, const struct stat *directory, size_t size, struct stat *attr);
 
-/* ERR_OK or ERR_NO_NODE: the directory is gone. */
+/* Returns ERR_OK, or ERR_NO_NODE if the directory is gone. */
 int control_attr(struct mount *mount, fuse_ino_t ino, struct stat *attr);
 void control_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t ino);
 
-/* The content of a control file now, as data (a count for the caller). Nothing if its replica is asked: control_asks.
- */
+/* Returns a control file's current content in *text; the caller owns a reference. It is empty for the kinds that need a
+ * replica's answer (control_asks). */
 int control_text(struct mount *mount, fuse_ino_t ino, struct data **text);
-/* Whether a kind's content is partly the replica's, which is asked at each open; then control_asked gives it. */
+/* Returns whether part of a kind's content comes from the replica, which is asked at each open. control_asked builds
+ * that content. */
 bool control_asks(enum control kind);
-/* NULL: no replica answers. A count for the caller. */
+/* `status` is NULL if no replica answers. The caller owns a reference to the result. */
 struct data *control_asked(struct mount *mount, enum control kind, const struct message_status *status);
 
-/* For the handles of control files: handle.check of one that can be written, and how handles_restore finds its text. */
+/* These serve the handles of control files: the first is handle.check of a writable one, the second gives
+ * handles_restore a handle's text. */
 int control_check(const struct handle *handle);
 bool control_reopen(struct handle *handle, struct data **text);
-/* The request that writes it; borrows from `room`. */
+/* Builds the request that writes `text` to a control file. The request borrows from `room`. */
 int control_request(enum control kind, uint64_t id, const struct data *text, char room[CONTROL_TEXT_BYTES],
                     struct request *request);
 

@@ -19,7 +19,7 @@ static void print_lock(FILE *to, const struct state *state, const char *name, co
             words.host, info->pid, words.since, words.range, info->granted_zxid, words.command);
 }
 
-/* The name under which a directory shows a znode; NULL: it does not. Its own is ".". */
+/* Returns a znode's name in this directory, "." for the directory itself, or NULL if it is not there. */
 static const char *shown_as(const struct state *state, uint64_t directory, uint64_t id)
 {
     struct node_stat stat;
@@ -32,7 +32,7 @@ static const char *shown_as(const struct state *state, uint64_t directory, uint6
     return stat.parent == directory ? node_name(node).at : NULL;
 }
 
-/* Beyond LIMIT_DATA_BYTES the rest is only counted. */
+/* Once the text reaches LIMIT_DATA_BYTES, the remaining locks are only counted. */
 static void print_locks(FILE *to, const struct state *state, uint64_t directory)
 {
     struct lock_info info;

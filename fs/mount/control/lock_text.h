@@ -4,8 +4,9 @@
 
 #include "fs/mount/view/mount.h"
 
-/* `.pact/locks`: a line for each lock on a directory and its children, holders first: name, kind, mode, holds or
- * waits, host, pid, since when, range, fencing token, command. ERR_OK and a count for the caller, or NO_NODE. */
+/* Builds `.pact/locks`: a line for each lock on a directory and its children, holders first. The fields are name, kind,
+ * mode, holds or waits, host, pid, since when, range, fencing token and command. Returns ERR_OK, and the caller owns a
+ * reference to *text; or NO_NODE. */
 int locks_text(struct mount *mount, uint64_t directory, struct data **text);
 
 #endif

@@ -29,7 +29,7 @@ static void print_calls(FILE *to, struct calls *calls)
                       &writes);
 }
 
-/* An epoch begins with 0 in the lower half of its zxids. */
+/* Returns how many entries the mount is behind. The lower half of a zxid restarts at 0 in each epoch. */
 static double lag(uint64_t applied, uint64_t newest)
 {
     if (newest <= applied)

@@ -4,7 +4,7 @@
 
 #include "fs/mount/view/mount.h"
 
-/* `status`: what the replica has answered just now; NULL: none answers. A count for the caller. */
+/* `status` is the replica's latest answer, or NULL if none answers. The caller owns a reference to the result. */
 struct data *metrics_text(struct mount *mount, const struct message_status *status);
 
 #endif

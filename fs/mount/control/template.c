@@ -15,7 +15,7 @@
 enum {
     SLOTS = 256,       /* templates remembered at once; the oldest goes first */
     MOMENT_MS = 2000,  /* how long one is remembered */
-    LOOKS = 1000,      /* at a caller that is not asleep in its system call yet, before giving up */
+    LOOKS = 1000,      /* polls of a caller that is not yet asleep in its system call */
     NAME_BYTES = 1024, /* FUSE's longest name; longer ones are not remembered */
 };
 
@@ -48,7 +48,7 @@ void templates_free(struct templates *templates)
     free(templates);
 }
 
-/* The last one made by this name (in this thread group, unless tgid is 0). */
+/* Finds the newest slot with this name, in this thread group unless tgid is 0. */
 static struct slot *slot_find(struct templates *templates, uint64_t parent, const char *name, pid_t tgid)
 {
     uint64_t now = clock_ms();
@@ -80,7 +80,7 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     pthread_mutex_unlock(&templates->lock);
 }
 
-/* Whether a system call makes the name it looks up. */
+/* Returns whether a system call creates the name that it looks up. */
 static bool is_create(long number, const unsigned long *args)
 {
     switch (number) {
@@ -111,9 +111,9 @@ static bool is_create(long number, const unsigned long *args)
     }
 }
 
-/* Whether the thread is in a call that makes a name. It sleeps until we answer, or is just about to. If that can't be
- * told (without root, under Yama), it is taken for one: that a loop makes a node each time matters more than that
- * `mkdir -m` finds its own. */
+/* Returns whether the thread is in a call that creates a name. The thread sleeps until we answer, or is about to. If we
+ * cannot tell (without root, under Yama), we assume a create: it matters more that a loop makes a new node each time
+ * than that `mkdir -m` finds its own. */
 static bool is_creating(pid_t tid)
 {
     char path[64], text[256];

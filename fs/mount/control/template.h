@@ -1,8 +1,8 @@
-/* template.h - names with tokens, for a moment after the create.
+/* template.h - remembers a name with tokens for a moment after the create.
  *
- * `mkdir -m 700 'q/{seq}'` and `install -d` look the name up that they gave: so the creating thread group finds its
- * node under it. The same thread group may also create by that name again, and a create looks the name up as well:
- * what the caller is about is read from /proc/TID/syscall. */
+ * `mkdir -m 700 'q/{seq}'` and `install -d` look up the name that they gave, so the creating thread group must find its
+ * node under that name. But it may also create by that name again, and a create looks the name up as well.
+ * /proc/TID/syscall tells which of the two the caller is doing. */
 #ifndef PACT_TEMPLATE_H
 #define PACT_TEMPLATE_H
 
@@ -17,7 +17,8 @@ void templates_free(struct templates *templates);
 
 /* Remembers that thread `tid` made a znode by this name. */
 void templates_add(struct templates *templates, uint64_t parent, const char *name, pid_t tid, uint64_t id);
-/* The znode that the thread group of `tid` made by this name; 0 if none, or if it is about to make another. */
+/* Returns the znode that the thread group of `tid` made by this name, or 0 if there is none or it is about to make
+ * another. */
 uint64_t templates_find(struct templates *templates, uint64_t parent, const char *name, pid_t tid);
 
 #endif

@@ -16,8 +16,8 @@
 #define PAST_BIT (1ull << 62)
 
 enum {
-    AT_BITS = 24,     /* of an inode number … */
-    NAME_BITS = 21,   /* … of these for a name: more than LIMIT_PAST_BYTES has room for; the rest for a kind */
+    AT_BITS = 24,     /* low bits of an inode number, for name and kind */
+    NAME_BITS = 21,   /* enough for the names that fit LIMIT_PAST_BYTES; the rest is the kind */
     REASONS = 10,     /* lines in the log at once … */
     REASON_MS = 1000, /* … and then one in this time */
 };
@@ -29,7 +29,7 @@ struct waiting {
     struct past_call call;
 };
 
-/* What the handover has of it is `left`, at the same place. */
+/* `left` is this past's entry in the handover, at the same index. */
 struct past {
     struct handover_past *left;
     struct past_tree *tree; /* NULL: it is not kept */
@@ -94,7 +94,7 @@ fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at)
 
 /* --- why not --- */
 
-/* Anybody may look up anything, but not fill the log. */
+/* Limits the rate of log lines: anybody may look up any name, but must not be able to fill the log. */
 static bool may_say(struct pasts *pasts)
 {
     const uint64_t now_ms = clock_ms(), since = (now_ms - pasts->reason_ms) / REASON_MS;
@@ -153,8 +153,8 @@ static bool is_user(const struct handover_past *left, pid_t process)
     return false;
 }
 
-/* Whether a process that looks up this past's name means this one. By a time as -10m it sees one moment for as long as
- * it takes; who comes later sees a later one. */
+/* Returns whether a process that looks up `name` means this past. With a relative time such as -10m, a process keeps
+ * seeing one moment for as long as it uses it, while a later process sees a later moment. */
 static bool is_meant(const struct handover_past *left, const char *name, pid_t process)
 {
     const uint64_t now_ms = clock_ms();
@@ -164,7 +164,7 @@ static bool is_meant(const struct handover_past *left, const char *name, pid_t p
            (now_ms - left->used_ms < PAST_KEPT_MS && is_user(left, process));
 }
 
-/* The newest; directory 0: any. */
+/* Finds the newest past that this lookup means. Directory 0 matches any directory. */
 static struct past *find_moment(struct pasts *pasts, uint64_t directory, const char *name, pid_t process)
 {
     struct past *found = NULL;
@@ -183,7 +183,7 @@ static void drop_tree(struct past *past)
     past->tree = NULL;
 }
 
-/* A free one, or that which was not used for the longest time; NULL: calls wait for all. */
+/* Returns a free slot, or else the least recently used one. Returns NULL if calls are waiting on every slot. */
 static struct past *find_room(struct pasts *pasts)
 {
     struct past *room = NULL;
@@ -223,7 +223,7 @@ static int make_past(struct pasts *pasts, uint64_t directory, const char *name, 
     return ERR_OK;
 }
 
-/* What is kept without having been used for so long; true: there is still something. */
+/* Drops the trees that were not used for PAST_KEPT_MS. Returns whether any tree is still kept. */
 static bool drop_unused(struct pasts *pasts)
 {
     const uint64_t now_ms = clock_ms();
@@ -257,7 +257,7 @@ static void make_room(struct pasts *pasts, const struct past *newest)
 
 /* --- asking a replica, in the thread --- */
 
-/* In the client's thread. */
+/* This runs in the client's thread. */
 static void take_answer(void *arg, const struct client_answer *answer)
 {
     struct pasts *pasts = arg;
@@ -279,7 +279,8 @@ static void close_client(struct pasts *pasts)
     pasts->client = NULL;
 }
 
-/* With the mutex held, which it gives up meanwhile. On success pasts->tree is there. */
+/* Asks a replica for a past. The caller holds the mutex, which is released during the wait. On success pasts->tree is
+ * set. */
 static int ask_for_past(struct pasts *pasts, const struct handover_past *left)
 {
     const struct query query = {.kind = QUERY_PAST,
@@ -301,13 +302,13 @@ static int ask_for_past(struct pasts *pasts, const struct handover_past *left)
         pthread_cond_wait(&pasts->moved, &pasts->mutex);
     if (code == ERR_OK && !pasts->fetched) {
         pthread_mutex_unlock(&pasts->mutex);
-        close_client(pasts); /* it answers all that it was asked */
+        close_client(pasts); /* closing answers every pending query */
         pthread_mutex_lock(&pasts->mutex);
     }
     return code != ERR_OK ? code : pasts->code;
 }
 
-/* Meanwhile its place may have been given to another, or what this mount may see may have changed. */
+/* Fetches a past's tree. Returns ERR_BUSY if meanwhile its slot was reused or this mount's rights may have changed. */
 static int fetch(struct pasts *pasts, struct past *past)
 {
     struct handover_past *left = past->left;
@@ -321,7 +322,7 @@ static int fetch(struct pasts *pasts, struct past *past)
     }
     if (code != ERR_OK)
         return code;
-    if (left->sum && left->sum != past_tree_sum(tree)) { /* renamed, or other rights: the numbers of names are others */
+    if (left->sum && left->sum != past_tree_sum(tree)) { /* a rename or new rights renumbered the names */
         past_tree_unref(tree);
         return ERR_NO_NODE;
     }
@@ -334,13 +335,14 @@ static int fetch(struct pasts *pasts, struct past *past)
 
 /* --- calls that wait --- */
 
-/* Programs look a name up more than once; a replica is not to search its log for each. */
+/* Replies with an error. The kernel may cache a failed lookup for a second: programs look a name up repeatedly, and a
+ * replica should not search its log each time. */
 static void reply_refused(const struct past_call *call, int code)
 {
     const struct fuse_entry_param none = {.entry_timeout = 1};
     if (call->is_lookup && error_errno(code) == ENOENT)
         fuse_reply_entry(call->req, &none);
-    else if (code == ERR_NO_QUORUM || code == ERR_UNREACHABLE) /* as of what is there now: ETIMEDOUT */
+    else if (code == ERR_NO_QUORUM || code == ERR_UNREACHABLE) /* ETIMEDOUT, as for the live tree */
         reply_code(call->req, ERR_OUTCOME_UNKNOWN);
     else
         reply_code(call->req, code);
@@ -348,7 +350,7 @@ static void reply_refused(const struct past_call *call, int code)
 
 static void reply_waiting(struct waiting *waiting, const struct past_tree *tree, int code)
 {
-    fuse_req_interrupt_func(waiting->call.req, NULL, NULL); /* waits for one that is running */
+    fuse_req_interrupt_func(waiting->call.req, NULL, NULL); /* waits for a running interrupt callback */
     if (code != ERR_OK)
         reply_refused(&waiting->call, code);
     else
@@ -356,7 +358,8 @@ static void reply_waiting(struct waiting *waiting, const struct past_tree *tree,
     free(waiting);
 }
 
-/* With the mutex held, which it gives up meanwhile. */
+/* Answers the calls that wait for a past, fetching it if necessary. The caller holds the mutex, which is released
+ * meanwhile. */
 static void serve_waiting(struct pasts *pasts, struct past *past)
 {
     char name[HANDOVER_PAST_NAME];
@@ -390,7 +393,7 @@ static struct past *next_wanted(struct pasts *pasts)
     return NULL;
 }
 
-/* Ends when nothing is wanted or kept, and the link to the replica with it. */
+/* The thread ends, and closes its link to the replica, when nothing is wanted or kept. */
 static void *run_pasts(void *arg)
 {
     struct pasts *pasts = arg;
@@ -414,7 +417,7 @@ static void *run_pasts(void *arg)
     return NULL;
 }
 
-/* With the mutex held. */
+/* Starts the thread unless it is running. The caller holds the mutex. */
 static bool start_asking(struct pasts *pasts)
 {
     if (pasts->runs && pasts->ended) {
@@ -441,7 +444,7 @@ static void on_waiting_interrupted(fuse_req_t req, void *arg)
     if (found)
         *at = waiting->next;
     pthread_mutex_unlock(&pasts->mutex);
-    if (!found) /* not yet, or not any more: others reply */
+    if (!found) /* not queued yet, or already taken: another thread replies */
         return;
     reply_code(req, ERR_INTERRUPTED);
     free(waiting);
@@ -522,7 +525,7 @@ void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg
     for (size_t i = 0; i < LIMIT_PASTS; i++) {
         const struct handover_past *left = pasts->list[i].left;
         const uint64_t number = atomic_load(&left->number);
-        bool again = false; /* a time as -10m may stand for several */
+        bool again = false; /* a relative time such as -10m may name several pasts */
         for (size_t j = 0; j < i; j++)
             again |= pasts->list[j].tree && pasts->list[j].left->directory == directory &&
                      !strcmp(pasts->list[j].left->name, left->name);

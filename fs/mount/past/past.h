@@ -2,9 +2,10 @@
  *
  *   looked up ──► WANTED ──one after the other──► FETCHING ──► KEPT ──PAST_KEPT_MS unused──► LEFT ──asked for──► WANTED
  *
- * A thread of its own asks a replica, by a link of its own, for a whole directory at a time; calls wait meanwhile
- * without a thread, and can be interrupted. Both end when nothing is wanted or kept. What is LEFT is known by its zxid
- * and comes back the same. That is in the handover, so the next worker goes on with it. */
+ * A "past" is one directory at one moment. A dedicated thread fetches a whole directory at a time over its own link to
+ * a replica. Calls wait meanwhile without occupying a thread, and can be interrupted. The thread and the link end when
+ * nothing is wanted or kept. A LEFT past keeps its zxid, so it comes back the same. The zxid is in the handover, so the
+ * next worker can fetch it too. */
 #ifndef PACT_PAST_H
 #define PACT_PAST_H
 
@@ -14,12 +15,12 @@
 
 struct pasts;
 
-/* Inode numbers: the second bit from the top, the number of the past, a kind of control file, and the number of the
- * name (past_tree.h). */
+/* An inode number of a past has the second bit from the top set. Below it come the past's number, a kind of control
+ * file, and the name's number (past_tree.h). */
 bool past_is(fuse_ino_t ino);
 uint32_t past_at(fuse_ino_t ino);
 fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at); /* another name of the same past */
-/* Of what is in a directory's .pact, or of that: its kind, and the directory's number as its own. */
+/* The inode number of a directory's .pact, or of a file in it, is the directory's number with the kind added. */
 enum control past_control(fuse_ino_t ino);
 fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
 
@@ -33,23 +34,23 @@ struct past_call {
     size_t size;
     off_t offset;
     int mask;
-    bool is_lookup; /* of a moment: set by pasts_look_up */
+    bool is_lookup; /* it looks up a moment; set by pasts_look_up */
 };
 
 /* `reach`: servers, keys, key_file and op_timeout_ms, as for the mount's own client. NULL: no memory. */
 struct pasts *pasts_new(struct handover *handover, const struct client_options *reach);
-void pasts_stop(struct pasts *pasts); /* calls that wait are answered with an error, and so are those that come */
+void pasts_stop(struct pasts *pasts); /* waiting and later calls are answered with an error */
 void pasts_free(struct pasts *pasts); /* NULL is fine */
 
-/* Answers the call from the past that its inode belongs to; ESTALE: that is not known any more. */
+/* Answers the call from the past that its inode belongs to, or with ESTALE if that past has been forgotten. */
 void pasts_answer(struct pasts *pasts, const struct past_call *call);
-/* The same of a directory at the moment call->name; the inode is then its top's. ENOENT: it was not there, or the
- * moment is none that can be shown; the log says which. */
+/* Answers the call from `directory` as it was at the moment call->name; the call's inode becomes that past's top. It
+ * replies ENOENT if the directory did not exist then or the moment cannot be shown; the log says which. */
 void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_call *call);
-/* The moments of a directory that are kept. */
+/* Visits the moments of a directory that are kept. */
 void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg, const char *name, fuse_ino_t ino),
                 void *arg);
-/* Drops what is kept: what this mount may see may have changed. */
+/* Drops all kept trees, because this mount's rights may have changed. */
 void pasts_drop(struct pasts *pasts);
 
 struct pasts_info {

@@ -28,7 +28,7 @@ struct past_tree {
 
 /* --- making it --- */
 
-/* Parents come first. What stands in a directory that was not told of has none. */
+/* Parents come before their children. Returns NOWHERE for a node whose directory was not in the answer. */
 static uint32_t find_parent(const struct past_tree *tree, uint64_t id)
 {
     uint32_t at = tree->count - 1;

@@ -22,9 +22,10 @@ struct fdtable {
     uint64_t identity;
     int directory;      /* /proc/PID/fdinfo; -1: not opened yet, or not to be had */
     size_t read, taken; /* bytes of entries */
-    /* Few at a time: the kernel makes an inode for each that it lists, and the first ones are mostly enough. */
+    /* The buffer is small because the kernel makes an inode for each entry that it lists, and the first entries are
+     * usually enough. */
     _Alignas(struct dirent64) char entries[512];
-    int infos[LIMIT_KEPT_INFOS]; /* what is in there of the lowest numbers; -1: not opened yet */
+    int infos[LIMIT_KEPT_INFOS]; /* open fdinfo files of the lowest descriptors; -1: not opened yet */
     struct fdtable *prev, *next;
 };
 
@@ -126,7 +127,8 @@ uint64_t fdtable_identity(const struct fdtable *table)
     return table->identity;
 }
 
-/* Said once: what a process writes is then committed by pieces, as nobody can tell which of its closes is the last. */
+/* Warns once. Without access to a process's descriptors we cannot tell which close is its last, so its writes are
+ * committed in pieces. */
 static void tell_hidden(void)
 {
     static atomic_flag told = ATOMIC_FLAG_INIT;
@@ -180,7 +182,7 @@ static int open_info(const struct fdtable *table, int fd)
     return table->directory >= 0 ? openat(table->directory, name, O_RDONLY | O_CLOEXEC) : -1;
 }
 
-/* The file stands for the number: each read from its start tells of the descriptor that has it then. */
+/* An fdinfo file can stay open: each read from its start describes the descriptor that has the number at that time. */
 size_t fdtable_info(struct fdtable *table, int fd, char *to, size_t cap)
 {
     bool keeps = fd >= 0 && (unsigned)fd < LIMIT_KEPT_INFOS;

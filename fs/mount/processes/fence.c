@@ -13,13 +13,13 @@
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
 
-enum { FIRST = 1 }; /* the process that all descend from: fenced, also by its group, it would leave nobody */
+enum { FIRST = 1 }; /* init: fencing it, or its group, would fence every process */
 
 struct fence {
     int signal;
     struct handover *handover;
-    _Atomic bool told;       /* that some callers cannot be seen */
-    _Atomic uint64_t unseen; /* the last loss after which some of them may be fenced; 0: none is */
+    _Atomic bool told;       /* the log has said that some callers are invisible */
+    _Atomic uint64_t unseen; /* the last loss that may fence invisible callers; 0: none */
     _Atomic uint64_t losses;
     _Atomic size_t count; /* of the list, for a look without the lock */
     pthread_mutex_t lock;
@@ -36,7 +36,7 @@ struct fence *fence_new(int signal, struct handover *handover)
     fence->handover = handover;
     pthread_mutex_init(&fence->lock, NULL);
     atomic_store(&fence->losses, 1);
-    atomic_store(&fence->unseen, handover_left(handover)); /* the worker before may have known of one */
+    atomic_store(&fence->unseen, handover_left(handover)); /* the previous worker may have seen a loss */
     return fence;
 }
 
@@ -90,7 +90,7 @@ static void fence_append(struct fence *fence, const struct fenced *fenced)
     atomic_store(&fence->count, fence->count + 1);
 }
 
-/* For the next worker. */
+/* Copies the table to the handover, for the next worker. */
 static void note_fenced(const struct fence *fence)
 {
     struct handover *handover = fence->handover;
@@ -129,7 +129,7 @@ static bool has_lost_unseen(void *arg, const struct handover_handle *handle)
     return handle->bits & HANDOVER_LOCK_LOST && !handle->tgid;
 }
 
-/* Whether a file is still open through which somebody unseen has lost a lock. */
+/* Returns whether a file is still open through which an invisible caller has lost a lock. */
 static bool unseen_are_fenced(struct mount *mount)
 {
     uint64_t loss = atomic_load(&mount->fence->unseen);
@@ -141,7 +141,7 @@ static bool unseen_are_fenced(struct mount *mount)
 
 /* --- who is fenced --- */
 
-/* A process's parent; false: it has none, or is none. */
+/* Replaces *process with its parent. Returns false if there is no parent or it cannot be read. */
 static bool read_parent(struct process *process)
 {
     return process->parent > 0 && process_read(process->parent, process);
@@ -213,7 +213,7 @@ static struct member *member_of(const struct snapshot *snapshot, pid_t pid)
     return snapshot->count ? bsearch(&key, snapshot->list, snapshot->count, sizeof key, by_pid) : NULL;
 }
 
-/* Marks those of the table and of its groups, then their children, until no more are found. */
+/* Marks the processes in the table and the members of its groups, then their children, until no more are found. */
 static void mark(struct fence *fence, struct snapshot *snapshot)
 {
     bool more = true;
@@ -234,7 +234,7 @@ static void mark(struct fence *fence, struct snapshot *snapshot)
     }
 }
 
-/* Whether a process is in the table, and not only its group or an ancestor. */
+/* Returns whether the process itself is in the table, not only its group or an ancestor. */
 static bool is_known(struct fence *fence, pid_t pid)
 {
     bool known = false;
@@ -254,7 +254,7 @@ static void fence_member(struct mount *mount, const struct member *member)
     if (fenced.pidfd < 0)
         return;
     if (!process_read(member->pid, &now) || (now.parent != member->parent && now.group != member->group)) {
-        close(fenced.pidfd); /* another by now */
+        close(fenced.pidfd); /* the pid belongs to another process by now */
         return;
     }
     fenced.key = holders_new_key(mount);
@@ -264,14 +264,14 @@ static void fence_member(struct mount *mount, const struct member *member)
     record_add(mount->record, &(struct record_holder){fenced.key, fenced.pid, 0, process_now()});
 }
 
-/* This process, and the one that keeps the mount. */
+/* Returns whether pid is this process or the supervisor, which keeps the mount. */
 static bool is_us(pid_t pid)
 {
     return pid == getpid() || pid == getppid();
 }
 
-/* When all are in the table: who dies of the signal leaves its children without a parent. This process and the
- * machine's first are not meant. */
+/* Saves the table and signals the fenced processes, except pactfs and init. The table must be complete first, because a
+ * process that dies of the signal orphans its children. */
 static void tell_all(struct fence *fence)
 {
     pthread_mutex_lock(&fence->lock);
@@ -285,7 +285,8 @@ static void tell_all(struct fence *fence)
     pthread_mutex_unlock(&fence->lock);
 }
 
-/* Who lives is of the group it is in now; of who has died the group counts, if it lives, once. */
+/* Fences one process. A living process is entered with its current group. For a dead one only the group is entered, if
+ * it still has members and is not in the table yet. */
 static void fence_one(struct mount *mount, struct fenced fenced)
 {
     struct fence *fence = mount->fence;
@@ -307,11 +308,11 @@ static void fence_one(struct mount *mount, struct fenced fenced)
     pthread_mutex_unlock(&fence->lock);
     if (needless)
         record_remove(mount->record, fenced.key);
-    else if (fenced.pidfd >= 0) /* it lives: with its group of now */
+    else if (fenced.pidfd >= 0) /* it is alive: record its current group */
         record_add(mount->record, &(struct record_holder){fenced.key, fenced.pid, fenced.group, process_now()});
 }
 
-/* Who has inherited a lock holds it as whoever asked for it does. */
+/* Fences the processes that inherited a lock: they hold it just as the process that asked for it does. */
 static void fence_inheritors(struct mount *mount, const struct snapshot *snapshot)
 {
     struct inherited *inherited = inherited_new(mount);
@@ -350,7 +351,7 @@ static size_t fence_members(struct mount *mount)
     return count;
 }
 
-/* When those who held something are in the table. */
+/* Fences inheritors and descendants. The holders must be in the table already. */
 static void fence_descendants(struct mount *mount)
 {
     size_t members = fence_members(mount);
@@ -370,7 +371,8 @@ void fence_add(struct mount *mount, const struct fenced *list, size_t count)
 
 /* --- what another process had noted --- */
 
-/* A group is known by its leader; without one it can be no younger. */
+/* Returns whether the group is still the one that was noted. Its leader's start time decides; a group without a leader
+ * is taken to be no younger. */
 static bool is_noted_group(pid_t group, uint64_t noted)
 {
     uint64_t start = process_start(group);
@@ -396,7 +398,7 @@ void fence_previous(struct mount *mount)
         fence_descendants(mount);
 }
 
-/* They are known by their numbers alone: nobody may wait here for what /proc/PID/stat waits for (process.h). */
+/* Processes are identified by pid alone here, because reading /proc/PID/stat could block (process.h). */
 void fence_restore(struct mount *mount)
 {
     const struct handover *handover = mount->handover;
@@ -417,7 +419,7 @@ void fence_restore(struct mount *mount)
     holders_wake(mount);
 }
 
-/* What is left of an entry; false: nothing. */
+/* Clears an entry's process and group if they have ended. Returns false if neither is left. */
 static bool look_again(struct fenced *fenced)
 {
     if (fenced->pidfd >= 0 && process_ended(fenced->pidfd)) {

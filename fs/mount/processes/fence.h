@@ -1,13 +1,12 @@
-/* fence.h - processes that lost a lock, or a node that they owned, with a session get ESTALE on each modifying call for
- * as long as they live, with their descendants and process groups, so that work done under a lost lock cannot land in
- * the next session.
+/* fence.h - a process that lost a lock or an owned node with a session gets ESTALE on each modifying call for as long
+ * as it lives. So do its descendants and its process group. Work done under a lost lock thus cannot land in the next
+ * session.
  *
- * Who is fenced: a process of the table, one with such an ancestor, one of a process group of the table or with an
- * ancestor of one. In the table are those who asked for something that was lost, or opened the file that was locked;
- * those who have inherited a lock (inherited.h), but not if pactfs as a whole was killed: the next one cannot tell them
- * from others who have the file open; and the descendants of all of them at the time of the loss, so that they stay
- * fenced when their ancestors die. One that is made later, then leaves its process group and loses its parents,
- * escapes. */
+ * A process is fenced if it or an ancestor is in the table, or belongs to a process group in the table. The table holds
+ * the processes that asked for something that was lost, or opened the locked file. It holds those that inherited a lock
+ * (inherited.h), unless pactfs as a whole was killed: the next pactfs cannot tell them from others that have the file
+ * open. It also holds all their descendants at the time of the loss, so that these stay fenced when their ancestors
+ * die. A process escapes if it is created later, then leaves its process group and loses its parents. */
 #ifndef PACT_FENCE_H
 #define PACT_FENCE_H
 
@@ -24,29 +23,30 @@ struct fenced {
     bool told;      /* it was sent the signal, if there is one */
 };
 
-/* `signal`: what those who are fenced are sent, too; 0: nothing. */
+/* Fenced processes are also sent `signal`, unless it is 0. */
 struct fence *fence_new(int signal, struct handover *handover);
 void fence_free(struct fence *fence);
 
-/* Whether a caller can be seen: the kernel's 0 is any process of a pid namespace that is out of sight, as where pactfs
- * runs in a container of its own and serves others. The first one that cannot is told in the log. */
+/* Returns whether a caller is visible. The kernel reports tid 0 for any process of a pid namespace that we cannot see,
+ * as when pactfs runs in its own container and serves others. The first invisible caller is logged. */
 bool fence_sees(struct mount *mount, pid_t tid);
-/* Locks were lost. As long as a file is open through which somebody unseen held one, all who are unseen are fenced:
- * they cannot be told from each other. */
+/* Notes that locks were lost. Invisible callers cannot be told apart, so all of them are fenced as long as a file is
+ * open through which one of them held a lock. */
 void fence_unseen(struct mount *mount);
 
-/* Fences these, takes over their pidfds, and finds their descendants. In the client thread, before a new session. */
+/* Fences these processes and their descendants, and takes over their pidfds. The client thread calls it before a new
+ * session begins. */
 void fence_add(struct mount *mount, const struct fenced *list, size_t count);
-/* Who held something under the session of a pactfs that was killed here (record.h), and lives: before the client closes
- * that session. */
+/* Fences the surviving holders of a pactfs that was killed here (record.h). Call it before the client closes that
+ * pactfs's session. */
 void fence_previous(struct mount *mount);
-/* Those that were fenced when the worker before was killed; before anything is served. */
+/* Fences again the processes that were fenced when the previous worker was killed. Call it before serving anything. */
 void fence_restore(struct mount *mount);
-/* Whether a process (any thread of it) is fenced. Cheap as long as nobody is. */
+/* Returns whether the process of thread `tid` is fenced. It is cheap as long as nobody is. */
 bool fence_holds(struct mount *mount, pid_t tid);
-/* SESSION_EXPIRED if the caller is. */
+/* Returns SESSION_EXPIRED if the caller is fenced, else ERR_OK. */
 int fence_check(fuse_req_t req);
-/* Forgets who has died; whether anybody is left. In the holders' thread. */
+/* Forgets dead processes and returns whether any entry is left. It runs in the holders' thread. */
 bool fence_sweep(struct mount *mount);
 uint64_t fence_count(struct mount *mount); /* processes and groups in the table */
 

@@ -17,10 +17,10 @@
 #include "fs/mount/view/mount.h"
 
 enum {
-    IDLE = 64,       /* processes that hold nothing and are remembered: most will again */
+    IDLE = 64,       /* idle processes that are remembered, as most will hold something again */
     DEATHS = 64,     /* taken in at once */
     RETRY_MS = 50,   /* before what could not be removed is tried again */
-    SWEEP_MS = 1000, /* between looks at who of the fenced still lives */
+    SWEEP_MS = 1000, /* between checks for fenced processes that have died */
 };
 
 struct holder {
@@ -44,8 +44,8 @@ struct holders {
     int epoll, wake;
     pthread_mutex_t lock; /* of what is below */
     uint64_t last_key;
-    size_t noted;   /* of them, with counts: of anything … */
-    size_t holding; /* … and of what is lost with the session */
+    size_t noted;   /* holders with any count */
+    size_t holding; /* holders of something that is lost with the session */
     struct holder *by_key, *by_pid;
 };
 
@@ -63,7 +63,7 @@ static bool is_noted(const struct holder *holder)
     return holder->counts[HOLDS] || holder->counts[MADE] || holder->counts[ASKS];
 }
 
-/* Whether something is lost with the session. */
+/* Returns whether the holder would lose something with the session. */
 static bool holds_any(const struct holder *holder)
 {
     return holder->counts[HOLDS] || holder->counts[MADE];
@@ -93,7 +93,7 @@ static void holder_drop(struct holders *holders, struct holder *holder)
     free(holder);
 }
 
-/* The living process of that number: one that has died, and whose number may be another's now, is not it. */
+/* Finds the living holder with this pid. A dead one does not count, since its pid may have been reused. */
 static struct holder *find_living(struct holders *holders, pid_t pid)
 {
     struct holder *holder;
@@ -130,7 +130,7 @@ static int holder_add(struct holders *holders, const struct process *process, in
     return ERR_OK;
 }
 
-/* The group that is fenced even if the process has died. */
+/* Returns the group that is fenced even if the process has died, or 0. */
 static pid_t bereaved_group(const struct holder *holder)
 {
     return holder->counts[HOLDS] ? holder->group : 0;
@@ -142,7 +142,7 @@ static void put_on_record(struct holders *holders, const struct holder *holder)
                &(struct record_holder){holder->key, holder->pid, bereaved_group(holder), holder->noted});
 }
 
-/* It may be gone on return. */
+/* Adds `step` to one of the holder's counts. This may free the holder. */
 static void count(struct holders *holders, struct holder *holder, enum holding holding, int step)
 {
     bool noted = is_noted(holder), held = holds_any(holder);
@@ -187,7 +187,8 @@ int holders_note_process(struct mount *mount, const struct process *process, int
     return code;
 }
 
-/* Most often the thread is its process's first, and that is known already; false: it is not. */
+/* Handles the common case, in which the thread is the first of a process that is already known. Returns false
+ * otherwise. */
 static bool note_known(struct holders *holders, pid_t pid, uint64_t identity, enum holding holding, uint64_t *key,
                        int *code)
 {
@@ -299,7 +300,7 @@ void holders_lose(struct mount *mount)
             continue;
         lost[lost_count++] = (struct fenced){
             .key = holder->key, .pid = holder->pid, .group = bereaved_group(holder), .pidfd = holder->pidfd};
-        if (holder->pidfd >= 0) /* it goes over */
+        if (holder->pidfd >= 0) /* the fence takes over the pidfd */
             epoll_ctl(holders->epoll, EPOLL_CTL_DEL, holder->pidfd, NULL);
         take_number(holders, holder);
         holder->pidfd = -1;

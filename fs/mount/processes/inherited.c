@@ -79,7 +79,7 @@ void inherited_free(struct inherited *inherited)
     free(inherited);
 }
 
-/* The place of a file's first opening, or where it would be. */
+/* Returns the index of a file's first opening, or where it would be. */
 static size_t find_file(const struct inherited *inherited, fuse_ino_t ino)
 {
     size_t from = 0, to = inherited->count;
@@ -95,7 +95,7 @@ static size_t find_file(const struct inherited *inherited, fuse_ino_t ino)
 
 /* --- what a process has open --- */
 
-/* Whether a process has opened a file without locking it through that. */
+/* Returns whether a process has opened the file without locking it through that description. */
 static bool opened_unlocked(const struct inherited *inherited, fuse_ino_t ino, pid_t pid)
 {
     bool opened = false;
@@ -111,7 +111,7 @@ static bool opened_unlocked(const struct inherited *inherited, fuse_ino_t ino, p
     return opened;
 }
 
-/* Whether a process, or an ancestor of it, has. */
+/* Returns whether a process or one of its ancestors has opened the file without locking it. */
 static bool only_waits(const struct inherited *inherited, fuse_ino_t ino, pid_t pid)
 {
     struct process process;
@@ -123,7 +123,8 @@ static bool only_waits(const struct inherited *inherited, fuse_ino_t ino, pid_t 
     return false;
 }
 
-/* Whether a descriptor is of a file that is locked. (/proc/PID/fd would wait for us in an execve that closes it.) */
+/* Returns whether a descriptor refers to a locked file. It reads fdinfo, because /proc/PID/fd would wait for this mount
+ * during an execve that closes the descriptor. */
 static bool is_locked(const struct inherited *inherited, struct fdtable *table, int fd)
 {
     char text[1024];

@@ -1,9 +1,9 @@
-/* inherited.h - who holds a lock without having asked for it: a daemon that locks a file and then forks, or what a
- * script leaves running, has inherited the descriptor, and with it the lock.
+/* inherited.h - finds processes that hold a lock without having asked for it. When a daemon locks a file and forks, or
+ * a script leaves a process running, the child inherits the descriptor and with it the lock.
  *
- * The kernel does not tell who inherits. So the descriptors of all processes are looked at when a session is lost. What
- * /proc shows is the file and not the open description: who also opened the file, or has an ancestor who did, without
- * locking it through that, is taken for somebody who only waits for the lock. */
+ * The kernel does not report inheritance, so the descriptors of all processes are scanned when a session is lost. /proc
+ * shows the file, not the open description. If a process or one of its ancestors also opened the file without locking
+ * it through that description, the process is taken to be only waiting for the lock. */
 #ifndef PACT_INHERITED_H
 #define PACT_INHERITED_H
 
@@ -11,12 +11,12 @@
 
 struct inherited;
 
-/* The files on which this mount holds locks; NULL: there are none. */
+/* Collects the files on which this mount holds locks. Returns NULL if there are none. */
 struct inherited *inherited_new(struct mount *mount);
-/* Logs what there was no time for; NULL is allowed. */
+/* Frees it and logs how many processes were skipped for lack of time. NULL is allowed. */
 void inherited_free(struct inherited *inherited);
-/* Whether a process has inherited a lock. False, too, after LIMIT_INHERITED_S seconds since inherited_new.
- */
+/* Returns whether a process has inherited a lock. From LIMIT_INHERITED_S seconds after inherited_new it returns
+ * false. */
 bool inherited_by(struct inherited *inherited, pid_t pid);
 
 #endif

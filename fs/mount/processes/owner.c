@@ -16,7 +16,7 @@
 
 enum { RETRY_MS = 50 };
 
-/* A znode that hangs on a process, or was made by it. */
+/* A znode that a process owns or has made. */
 struct owned {
     uint64_t id;
     bool stays;                  /* it does not end with the process */
@@ -29,7 +29,7 @@ struct owned {
     UT_hash_handle hh;
 };
 
-/* A process whose death ends znodes, or what is noted of them. */
+/* A process whose death removes the znodes that it owns, and our notes of those that it only made. */
 struct owner {
     uint64_t key;
     bool dead;
@@ -44,7 +44,7 @@ struct owners {
     uint32_t free[HANDOVER_OWNED]; /* places in the handover */
     struct owned *nodes;
     struct owner *owners;
-    uint64_t hanging;      /* of the nodes, on processes */
+    uint64_t hanging;      /* how many of the nodes end with a process */
     uint64_t retry_ms;     /* 0: nothing is to be tried again */
     uint64_t removed_zxid; /* the last entry that removed what was in flight; of the client thread */
 };
@@ -72,7 +72,8 @@ struct owners *owners_new(struct handover *handover)
 
 /* --- what the next worker must know, locked --- */
 
-/* What hangs on its process can have all places, what does not only half of them. */
+/* Saves a node in the handover, or returns NULL if there is no room. Nodes owned by a process may use every slot, other
+ * ephemerals at most half. */
 static struct handover_owned *note_owned(struct owners *owners, uint64_t id, pid_t pid, uint64_t identity, bool stays)
 {
     if (owners->free_count <= (stays ? HANDOVER_OWNED / 2 : 0))
@@ -135,7 +136,7 @@ static enum holding holding_of(bool stays)
     return stays ? MADE : HOLDS;
 }
 
-/* What it counted for: to be given back without the lock. */
+/* Removes a node from the tables. Returns its holding, which the caller releases after unlocking. */
 static struct owning owned_take_out(struct owners *owners, struct owned *owned)
 {
     struct owner *owner = owned->owner;
@@ -174,7 +175,7 @@ void owners_free(struct owners *owners)
     free(owners);
 }
 
-/* Whether its removal was under way. */
+/* Forgets a node. Returns whether its removal was under way. */
 static bool owned_forget(struct mount *mount, uint64_t id)
 {
     struct owners *owners = mount->owners;
@@ -196,7 +197,8 @@ static struct request remove_request(uint64_t id)
         .delete = {.at = {.id = id}, .type = DELETE_ANY, .version = NO_VERSION_CHECK, .expect_id = id}};
 }
 
-/* What was refused stays, and is tried again: alone, if one of several may have been the reason. */
+/* Schedules the nodes of a refused removal for a retry. With `alone` each is retried by itself, since one of several
+ * may have caused the refusal. */
 static void put_back(struct owners *owners, const struct removal *removal, bool alone)
 {
     for (size_t i = 0; i < removal->count; i++) {
@@ -209,7 +211,7 @@ static void put_back(struct owners *owners, const struct removal *removal, bool 
     owners->retry_ms = clock_ms() + (alone ? 0 : RETRY_MS);
 }
 
-/* Nodes that were removed were taken out when the tree changed. */
+/* Only failures need handling here: removed nodes were already forgotten when the tree changed. */
 static void finish_removal(void *arg, const struct result *result)
 {
     struct removal *removal = arg;
@@ -238,7 +240,7 @@ static void submit_removal(struct mount *mount, struct removal *removal)
     free(ops);
 }
 
-/* Takes up to a transaction's worth of what is to be removed; false: nothing. */
+/* Collects as many of an owner's nodes as one transaction can remove. Returns false if there are none. */
 static bool collect(struct owner *owner, struct removal *removal)
 {
     struct owned *owned;
@@ -254,7 +256,8 @@ static bool collect(struct owner *owner, struct removal *removal)
     return removal->count > 0;
 }
 
-/* A transaction for one of the dead, of which something is left; false: none, or what was refused comes first. */
+/* Submits one removal for a dead owner that still has nodes. Returns false if there is none, or if a refused removal is
+ * waiting for its retry. */
 static bool remove_some(struct mount *mount)
 {
     struct owners *owners = mount->owners;
@@ -277,7 +280,8 @@ static bool remove_some(struct mount *mount)
     return some;
 }
 
-/* What a process made and left is nobody's. One, of those at the head of its list; false: there is none. */
+/* Forgets one plain ephemeral that a dead process made; these are at the head of its list. Returns false if there is
+ * none. */
 static bool forget_made(struct mount *mount, uint64_t key)
 {
     struct owners *owners = mount->owners;
@@ -335,7 +339,7 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
         return ERR_OK;
     owning->stays = !tokens->owner;
     if (!fence_sees(mount, tid))
-        return ERR_OK; /* nobody's death ends it */
+        return ERR_OK; /* the node gets no owner */
     if (!tokens->owner_number) {
         code = holders_note(mount, tid, 0, ASKS, &owning->key);
         return code == ERR_INVALID && owning->stays ? ERR_OK : code;
@@ -347,7 +351,7 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
     code = process_read(pid, &process) && !process_ended(pidfd) ? ERR_OK : ERR_INVALID;
     uid_t uid = fuse_req_ctx(req)->uid;
     if (code == ERR_OK && uid != 0 && uid != process.uid)
-        code = ERR_NOT_PERMITTED; /* it would be fenced, with all that descends from it */
+        code = ERR_NOT_PERMITTED; /* the process would be fenced, with all its descendants */
     if (code != ERR_OK) {
         close(pidfd);
         return code;
@@ -355,7 +359,7 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
     return holders_note_process(mount, &process, pidfd, ASKS, &owning->key);
 }
 
-/* Whether the request gave life to a znode, which is there still. */
+/* Returns whether the request created or renamed an ephemeral that still exists. */
 static bool gave_life(struct mount *mount, const struct owning *owning, const struct result *result)
 {
     struct node_stat stat;
@@ -363,7 +367,7 @@ static bool gave_life(struct mount *mount, const struct owning *owning, const st
            stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
 }
 
-/* A node that a rename gave to another process hangs on that alone. */
+/* If a rename gave the node to another process, that process becomes its only owner. */
 void owner_settle(struct mount *mount, struct owning *owning, const struct result *result)
 {
     struct owners *owners = mount->owners;
@@ -398,7 +402,7 @@ static bool is_ours(struct mount *mount, uint64_t id)
            stat.ephemeral_owner == atomic_load(&mount->own_session);
 }
 
-/* The holder's key of the process that a node hung on; 0: it has died. */
+/* Notes a node's process as a holder again. Returns its key, or 0 if it has died. */
 static uint64_t find_holder(struct mount *mount, const struct handover_owned *left)
 {
     uint64_t key;

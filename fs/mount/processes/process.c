@@ -25,8 +25,8 @@ static FILE *open_text(pid_t pid, const char *name)
     return fopen(path, "re");
 }
 
-/* The whole of a file of /proc/PID, which has no limit: `status` names up to 65,536 groups. NULL if it can't be read;
- * the caller frees it. */
+/* Reads a whole file of /proc/PID, of any size: `status` names up to 65,536 groups. Returns NULL if it cannot be read.
+ * The caller frees the text. */
 static char *read_proc_file(pid_t pid, const char *name)
 {
     char *text = NULL;
@@ -41,7 +41,7 @@ static char *read_proc_file(pid_t pid, const char *name)
     return NULL;
 }
 
-/* The numbers after a name in /proc/PID/status, on its line. How many. */
+/* Parses the numbers that follow a name on its line of /proc/PID/status. Returns how many there are. */
 static size_t numbers_after(const char *text, const char *name, pid_t *numbers, size_t cap)
 {
     const char *at = strstr(text, name);
@@ -59,7 +59,7 @@ static size_t numbers_after(const char *text, const char *name, pid_t *numbers, 
 
 static bool parse_status(const char *text, struct process *process)
 {
-    pid_t uids[2] = {0}; /* real, effective; a large one comes back from its wrap */
+    pid_t uids[2] = {0}; /* real, effective; the cast below restores a uid that wrapped */
     if (numbers_after(text, "\nTgid:", &process->pid, 1) != 1 ||
         numbers_after(text, "\nPPid:", &process->parent, 1) != 1 || numbers_after(text, "\nUid:", uids, 2) != 2)
         return false;
@@ -160,8 +160,8 @@ static bool has_number(void *arg, const struct process *process)
     return process->depth >= sought->depth && process->numbers[sought->depth - 1] == sought->number;
 }
 
-/* A pidfd on the parent of a process, and what /proc says of it; false: it has none any more. The number may go over to
- * another process until the pidfd is there: then it is no longer the parent's. */
+/* Opens a pidfd on a process's parent and reads its status. Returns false if the parent is gone. Its pid may be reused
+ * before the pidfd is open, so we check afterwards that it is still the parent. */
 static bool open_parent(const struct process *process, struct process *parent, int *pidfd)
 {
     struct process again;
@@ -241,7 +241,8 @@ pid_t process_of(pid_t tid)
     char text[4096];
     if (tid <= 0)
         return 0;
-    /* Only the leader of a group is in the group of its own number: far cheaper than /proc/TID/status. */
+    /* Only a thread group's leader has the group's id as its tid. Testing that is far cheaper than reading
+     * /proc/TID/status. */
     if (syscall(SYS_tgkill, tid, tid, 0) == 0 || errno == EPERM)
         return tid;
     if (!process_file(tid, "status", text, sizeof text))

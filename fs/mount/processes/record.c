@@ -22,7 +22,7 @@ enum {
     LOCK_TRIES = 100,                /* 1 s */
     LOCK_WAIT_MS = 10,
     HEAD_LINES = 5,
-    NEEDLESS_LINES = 1024, /* and as many as there are holders: then the file is written anew */
+    NEEDLESS_LINES = 1024, /* stale lines allowed, plus one per holder, before a rewrite */
 };
 
 struct line {
@@ -49,7 +49,7 @@ struct record {
 
 /* --- the place --- */
 
-/* Our own directory, made if need be. */
+/* Finds our own directory, and creates it if necessary. */
 static bool find_directory(char *path, size_t cap)
 {
     const char *runtime = geteuid() == 0 ? "/run" : getenv("XDG_RUNTIME_DIR");
@@ -75,7 +75,7 @@ static void find_path(struct record *record)
     snprintf(record->new_path, sizeof record->new_path, "%s.new", record->path);
 }
 
-/* Empty where the kernel does not tell: then every boot is the same. */
+/* Reads the boot id. If the kernel gives none it stays empty, and all boots look the same. */
 static void find_boot(struct record *record)
 {
     FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
@@ -110,7 +110,8 @@ static bool read_session(const char *text, struct client_identity *session)
            read_hex(cluster, session->cluster, sizeof session->cluster);
 }
 
-/* Keys of a killed pactfs mean nothing to the next: only its own lines go by them. */
+/* Adds or updates a holder's line. A killed pactfs's keys only match up its own lines; they mean nothing to the next
+ * pactfs. */
 static void add_line(struct record *record, const struct record_holder *holder)
 {
     struct line *line;
@@ -151,7 +152,7 @@ static bool read_holder(struct record *record, const char *text)
     return true;
 }
 
-/* Whether the text after a word is this one. */
+/* Returns whether `text` is `word` followed by `what`. */
 static bool says(const char *text, const char *word, const char *what)
 {
     size_t len = strlen(word);
@@ -185,7 +186,8 @@ static void clear_lines(struct record *record)
     }
 }
 
-/* What was noted goes over from the lines, which are this pactfs's own from now on. */
+/* Moves the holders just read to `previous_holders`, unless the machine has rebooted. From now on `lines` holds this
+ * pactfs's own holders. */
 static void take_previous(struct record *record)
 {
     const struct line *line;
@@ -223,7 +225,7 @@ static bool read_record(struct record *record, int fd)
     return read_all;
 }
 
-/* One that was killed just now may not have ended yet. */
+/* Locks the file, with retries: a pactfs that was just killed may not have exited yet. */
 static int lock_file(int fd)
 {
     const struct timespec wait = {.tv_nsec = LOCK_WAIT_MS * 1000000L};
@@ -233,7 +235,7 @@ static int lock_file(int fd)
     return code;
 }
 
-/* The file that a killed pactfs left, locked; -1: there is none, or a living one has it. */
+/* Opens and locks the file that a killed pactfs left. Returns -1 if there is none, or if a running pactfs holds it. */
 static int open_file(struct record *record)
 {
     struct stat stat_of;
@@ -335,7 +337,7 @@ static bool print_all(const struct record *record, int fd)
     return fclose(to) == 0;
 }
 
-/* An old record is worse than none. */
+/* Stops recording and removes the file, because an outdated record is worse than none. */
 static void record_give_up(struct record *record)
 {
     log_line("who holds locks is not recorded any more: %s: %s", record->path, strerror(errno));

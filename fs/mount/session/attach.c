@@ -32,8 +32,8 @@ enum {
 static void on_init(void *arg, struct fuse_conn_info *conn)
 {
     (void)arg;
-    /* Nothing that caches: no writeback, no readdirplus. Without asynchronous direct reads io_uring would go on at the
-     * end of a file with the beginning. */
+    /* We ask for nothing that caches: no writeback, no readdirplus. Without asynchronous direct reads, io_uring would
+     * continue from the beginning of a file once it reaches the end. */
     conn->want = conn->capable &
                  (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_EXPORT_SUPPORT | FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO |
                   FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
@@ -51,8 +51,9 @@ static unsigned long read_setting(const char *path)
     return value;
 }
 
-/* Where the administrator has set a timeout for all of FUSE, one call that waits longer, such as for a lock, ends the
- * whole mount. A file system may ask for another; without that setting there is none. */
+/* If the administrator has set a timeout for all of FUSE, one call that waits longer, such as for a lock, ends the
+ * whole mount. A file system may ask for a different timeout, so we ask for the longest. Without that setting there is
+ * no timeout. */
 static void ask_for_longest_timeout(struct fuse_init_out *out)
 {
     const uint16_t longest_s = UINT16_MAX;
@@ -108,14 +109,14 @@ static const struct fuse_lowlevel_ops operations = {
     .flock = op_flock,
 };
 
-/* libfuse takes options as one list; the memory is the caller's. */
+/* Joins the options into the single list that libfuse takes. The caller frees it. */
 static char *join_options(const struct mount_options *options)
 {
     char name[1024], *list = NULL;
     bool root = geteuid() == 0;
     snprintf(name, sizeof name, "fsname=%s", options->name);
     int failed = fuse_opt_add_opt_escaped(&list, name) || fuse_opt_add_opt(&list, "subtype=pactfs,nosuid,nodev");
-    if (root) /* rw for what raises events */
+    if (root) /* stays rw, so that ghosts can raise events */
         failed |= fuse_opt_add_opt(&list, "allow_other,default_permissions");
     else if (options->read_only)
         failed |= fuse_opt_add_opt(&list, "ro");
@@ -164,7 +165,7 @@ static bool is_gone(const struct fuse_session *attached)
     return poll(&look, 1, 0) == 1 && (look.revents & POLLERR);
 }
 
-/* The device of one that is gone may be its successor's at the same place. */
+/* If our mount is gone, a new mount at the same place may have the same device number, so that is checked first. */
 void attach_unmount(const struct fuse_session *session, const char *mountpoint, dev_t device)
 {
     if (device && !is_gone(session) && attach_device(mountpoint) == device)
@@ -177,7 +178,7 @@ bool mount_is_dead(const char *mountpoint)
     return statfs(mountpoint, &statfs_of) && (errno == ENOTCONN || errno == ECONNABORTED);
 }
 
-/* Without root only the setuid fusermount3 may. */
+/* Detaches a dead mount. Without root, only the setuid fusermount3 may do that. */
 static void detach_dead(const char *mountpoint)
 {
     char *arguments[] = {"fusermount3", "-u", "-q", "-z", "--", (char *)mountpoint, NULL};
@@ -188,8 +189,8 @@ static void detach_dead(const char *mountpoint)
         waitpid(child, NULL, 0);
 }
 
-/* In the place of a dead mount. Where the kernel cannot put one beneath, the directory below both shows for a moment.
- */
+/* Mounts in place of a dead mount. If the kernel cannot mount beneath it, the underlying directory shows for a
+ * moment. */
 static int mount_over_dead(struct fuse_session *session, const struct mount_options *options)
 {
     int device = geteuid() == 0 ? replace_dead_mount(options) : -1;
@@ -199,7 +200,8 @@ static int mount_over_dead(struct fuse_session *session, const struct mount_opti
     return fuse_session_mount(session, options->mountpoint);
 }
 
-/* libfuse 3.14 does not know this one. Nothing is looked up before: no call is answered yet. */
+/* Applies nosymfollow, which libfuse 3.14 does not know. No lookup can precede this, because no call is answered
+ * yet. */
 static bool forbid_symlinks(const struct mount_options *options)
 {
     struct mount_attr attributes = {.attr_set = MOUNT_ATTR_NOSYMFOLLOW};
@@ -235,8 +237,9 @@ int mount_attached_device(struct fuse_session *attached)
 
 static struct fuse_session *volatile left;
 
-/* libfuse frees a session only as it unmounts, by its path, whatever is there: which may by now be what was below. Of a
- * mount that is gone it only frees; one that stays in use is left to the end of the process. */
+/* libfuse frees a session only when it unmounts, and it unmounts by path, which by now may name what was below our
+ * mount. If the mount is gone it only frees. The session of a mount that stays in use is kept until the process
+ * exits. */
 void mount_detach(struct fuse_session *attached, const struct mount_options *options, bool keep)
 {
     bool root = geteuid() == 0;

@@ -7,21 +7,22 @@
 struct mount_options;
 struct fuse_init_out;
 
-/* A session not yet mounted; NULL: libfuse has said why. */
+/* Creates a session that is not mounted yet. Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *attach_session(const struct mount_options *options, struct mount *mount);
 
 /* Adds to libfuse's answer to INIT what libfuse cannot express. */
 void attach_complete_init(struct fuse_init_out *out);
 
-/* Gives it what is mounted already: the descriptor of /dev/fuse, which is then the session's. 0, or libfuse's error. */
+/* Gives the session the /dev/fuse descriptor of an existing mount; the session then owns it. Returns 0 or libfuse's
+ * error. */
 int attach_mounted(struct fuse_session *session, int device);
 
-/* The device of the file system that is mounted at a path, as the table of mounts has it: the file system itself is not
- * asked, and nobody waits for it. 0: nothing is mounted there. */
+/* Returns the device of the file system mounted at a path, or 0 if there is none. It reads the mount table and does not
+ * ask the file system, so it never waits for it. */
 dev_t attach_device(const char *mountpoint);
 
-/* Takes a mount out of the namespace, if it is still there and not covered by another. `device`: its own; 0: it never
- * was there. */
+/* Detaches a mount, if it is still there and not covered by another. `device` is the mount's device, or 0 if it was
+ * never mounted. */
 void attach_unmount(const struct fuse_session *session, const char *mountpoint, dev_t device);
 
 #endif

@@ -8,18 +8,18 @@
 
 #include "fs/mount/session/start.h"
 
-/* Of Linux 6.5; Debian 12's headers are older. */
+/* Linux 6.5 added this flag; Debian 12's headers are older. */
 #ifndef MOVE_MOUNT_BENEATH
 #define MOVE_MOUNT_BENEATH 0x200
 #endif
 
-/* An option with a value, or, with NULL, a word. */
+/* Sets an option to a value, or sets a flag if value is NULL. */
 static bool set_option(int context, const char *name, const char *value)
 {
     return !fsconfig(context, value ? FSCONFIG_SET_STRING : FSCONFIG_SET_FLAG, name, value, 0);
 }
 
-/* What attach_session has libfuse ask for. */
+/* Sets the same options that attach_session passes to libfuse. */
 static bool configure(int context, const struct mount_options *options, int device)
 {
     char fd[16], group[16];
@@ -31,7 +31,7 @@ static bool configure(int context, const struct mount_options *options, int devi
            set_option(context, "default_permissions", NULL) && set_option(context, "allow_other", NULL);
 }
 
-/* Those of mount(8): some are the mount's, the others the file system's. */
+/* Applies mount(8) flags: some are attributes of the mount, the others options of the file system. */
 static bool configure_flags(int context, const char *const *flag, unsigned *attributes)
 {
     for (; *flag; flag++) {
@@ -50,7 +50,7 @@ static bool configure_flags(int context, const char *const *flag, unsigned *attr
     return true;
 }
 
-/* A mount that is nowhere yet; -1: it cannot be made. */
+/* Creates a detached mount. Returns its descriptor, or -1. */
 static int mount_nowhere(const struct mount_options *options, int device)
 {
     unsigned attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
@@ -64,7 +64,8 @@ static int mount_nowhere(const struct mount_options *options, int device)
     return mount;
 }
 
-/* The dead one is known by its root, not by the path: that may be another's before we have taken it away. */
+/* The dead mount is named by a descriptor of its root, because the path may lead to another mount before we detach
+ * it. */
 static bool replace_mount(int dead, int mount)
 {
     char path[32];

@@ -4,9 +4,9 @@
 
 struct mount_options;
 
-/* Mounts beneath what is mounted at options->mountpoint, and then takes that away. As root. Returns the descriptor of
- * /dev/fuse, which is the caller's; -1: this kernel cannot (Linux 6.5 can), or may not there, and nothing has changed.
- */
+/* Mounts beneath the mount at options->mountpoint, then detaches that one. It needs root. Returns the /dev/fuse
+ * descriptor, which the caller owns. Returns -1, with nothing changed, if the kernel cannot do this (before Linux 6.5)
+ * or does not allow it there. */
 int replace_dead_mount(const struct mount_options *options);
 
 #endif

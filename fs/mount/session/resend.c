@@ -15,14 +15,14 @@
 #include "fs/mount/view/request_id.h"
 #include "fs/mount/view/unnamed.h"
 
-/* Of Linux 6.1, which libfuse 3.14 does not know. */
+/* Linux 6.1 added this request; libfuse 3.14 does not know it. */
 enum { REQUEST_TMPFILE = 51 };
-/* Of Linux 6.9; Debian 12's headers are older. */
+/* Linux 6.9 added these; Debian 12's headers are older. */
 enum { NOTIFY_RESEND = 7, HAS_RESEND_IN_FLAGS2 = 1u << (39 - 32) };
 
 /* --- receiving --- */
 
-/* A ghost that was killed may still ask: what the kernel had begun for it goes on until it is answered. */
+/* A killed ghost may still send calls: an operation that the kernel had begun for it continues until it is answered. */
 static bool is_previous_ghost(const struct mount *mount, pid_t tid)
 {
     const struct resumed *resumed = mount->resumed;
@@ -39,7 +39,7 @@ static void refuse_call(int fd, const struct fuse_in_header *in)
         log_line("cannot answer the kernel: %s", strerror(errno));
 }
 
-/* Before Linux 5.17 it ends with `flags`. */
+/* Saves INIT for the next worker. Before Linux 5.17 the request ends with `flags`. */
 static void keep_init(struct handover *handover, const void *at, size_t len)
 {
     struct fuse_init_in in = {0};
@@ -52,7 +52,7 @@ static void keep_init(struct handover *handover, const void *at, size_t len)
     atomic_store(&handover->init_len, len);
 }
 
-/* Of a call sent again that opens something, what it had opened is known to nobody. */
+/* If a resent call opens something, forgets the handle from its first attempt: nobody knows of that handle. */
 static void forget_opened(struct mount *mount, const struct fuse_in_header *in)
 {
     if ((in->unique & REQUEST_RESENT) &&
@@ -60,8 +60,9 @@ static void forget_opened(struct mount *mount, const struct fuse_in_header *in)
         handles_forget(mount, in->unique & ~REQUEST_RESENT);
 }
 
-/* open(O_TMPFILE) asks as open(O_CREAT) does, for the name UNNAMED_NAME, which no file can have. And a file that was
- * opened so, and has a name by now, is that file. A FORGET means what the kernel had before. */
+/* Rewrites calls on O_TMPFILE files. open(O_TMPFILE) becomes a CREATE of UNNAMED_NAME, a name that no file can have.
+ * Once such a file has a name, its inode number is replaced with the named file's. A FORGET keeps the number that the
+ * kernel had before. */
 static void translate(const struct mount *mount, struct fuse_in_header *in, size_t len)
 {
     uint64_t *linked = (uint64_t *)(in + 1), id;
@@ -132,7 +133,7 @@ void resume_calls(struct mount *mount)
     take_ghosts(mount->resumed, mount->handover);
 }
 
-/* libfuse makes its session of INIT; the kernel had its answer long ago (start.c, send_reply). */
+/* Replays INIT, which libfuse needs to set up its session. The kernel already has its answer (start.c, send_reply). */
 int resume_init(struct mount *mount)
 {
     struct fuse_buf buf = {.size = atomic_load(&mount->handover->init_len), .mem = mount->handover->init};

@@ -5,15 +5,15 @@
 
 #include "fs/mount/view/mount.h"
 
-/* Reads the next call that is to be handled, as fuse_custom_io.read: notes its number, keeps INIT for the next worker,
- * and refuses what threads of workers before ask for as ghosts. */
+/* Reads the next call to handle, as fuse_custom_io.read. It notes the call's number, keeps INIT for the next worker,
+ * and refuses calls from the ghost threads of previous workers. */
 ssize_t resume_receive(int fd, void *at, size_t len, void *mount);
 
-/* Before the loop: what was left by the worker before is taken over. */
+/* These take over what the previous worker left, before the loop starts. */
 void resume_calls(struct mount *mount); /* the client is ready, and nothing is submitted yet */
-int resume_init(struct mount *mount);   /* INIT, as it came to the first worker: ERR_OK or IO */
-/* Asks the kernel for the calls that the worker before had taken; before this one takes any. If it is unmounted, that
- * shows soon enough. */
+int resume_init(struct mount *mount);   /* replays the first worker's INIT: ERR_OK or IO */
+/* Asks the kernel to resend the calls that the previous worker had taken. Call it before this worker takes any. If the
+ * file system has been unmounted, that shows soon enough. */
 void resume_resend(struct mount *mount);
 
 #endif

@@ -12,12 +12,13 @@ struct serving {
     int device; /* the descriptor of /dev/fuse; -1: nothing is mounted */
     bool looping;
     bool early; /* mounted before the tree was there */
-    bool stays; /* it could not go on with a mount that was there: its keeper leaves that dead */
+    bool stays; /* taking over an existing mount failed: the supervisor leaves it dead */
     _Atomic bool stopping;
     _Atomic uint64_t copied; /* znodes of a snapshot so far */
 };
 
-/* What the client tells of the tree, of the session and of the way there, for as long as this lives (told.c). */
+/* Returns the client's callbacks for changes of the tree and session, and for progress (told.c). They are valid as long
+ * as `serving` lives. */
 struct client_events told_events(struct serving *serving);
 /* The mount has this session from now on. */
 void told_session(struct mount *mount, uint64_t session);

@@ -1,6 +1,6 @@
-/* The order of things. Start: client, tree, FUSE session, its loop in a thread, first answer, ghosts. Stop: ghosts
- * while the mount still answers, the name in the namespace, the loop, the session with the replicas (whose last
- * results still find the kernel's descriptor), and only then the descriptor. */
+/* Starts and stops a mount. The order at start is: client, tree, FUSE session, its loop in a thread, first answer,
+ * ghosts. The order at stop is: ghosts (while the mount still answers), the mountpoint, the loop, the session with the
+ * replicas, and last the kernel's descriptor, which the session's final results still need. */
 #include "fs/mount/session/start.h"
 
 #include <assert.h>
@@ -47,14 +47,14 @@
 enum {
     FUSE_THREADS = 4,
     WAKE_MS = 10,
-    INIT_LOOKS = 10000, /* of a millisecond: the kernel asks as soon as it has mounted */
+    INIT_LOOKS = 10000, /* 1 ms each: the kernel sends INIT as soon as it has mounted */
     EMBEDDED_START_MS = 60000,
 };
 
 /* --- the FUSE session --- */
 
-/* Every reply passes here; the first, to INIT, gets what libfuse cannot express. An INIT that was left by a worker
- * before has been answered. */
+/* Every reply passes here. The first one, to INIT, gets the flags that libfuse cannot express. The reply to a replayed
+ * INIT is dropped, because a previous worker has answered it. */
 static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
 {
     struct mount *mount = userdata;
@@ -144,7 +144,8 @@ static void end_loop(struct serving *serving)
 
 /* --- start --- */
 
-/* Waits for the tree, op_timeout at most; a big one that is still coming is waited for, and an embedded replica. */
+/* Waits for the tree for at most op_timeout. It waits longer while a big tree is still arriving, and for an embedded
+ * replica. */
 static int wait_a_while(struct serving *serving, char *text, size_t text_len)
 {
     uint32_t given_ms = serving->options->op_timeout_ms, wait_ms = given_ms ? given_ms : DEFAULT_OP_TIMEOUT_MS;
@@ -161,7 +162,7 @@ static int wait_a_while(struct serving *serving, char *text, size_t text_len)
     return code;
 }
 
-/* With -o bg the mount is there before its tree: nothing is to be written below it. */
+/* With -o bg, mounts before the tree has arrived, so that nothing is written to the directory below. */
 static int mount_early(struct serving *serving, char *text, size_t text_len)
 {
     char why[512];
@@ -175,8 +176,8 @@ static int mount_early(struct serving *serving, char *text, size_t text_len)
     return ERR_OK;
 }
 
-/* If programs have the mount already, their calls wait as long as the outage lasts. Of an embedded replica nobody but
- * this process could end it. */
+/* Waits for the tree. If programs already use the mount, their calls wait as long as the outage lasts. An embedded
+ * replica is the exception, since only this process could end its outage. */
 static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
 {
     bool there = serving->device >= 0;
@@ -196,7 +197,7 @@ static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
     return ERR_OK;
 }
 
-/* What the worker before had told the kernel of; the caller frees it. */
+/* Returns the ids of the inodes that the previous worker had given to the kernel. The caller frees the array. */
 static uint64_t *find_known(const struct mount *mount, size_t *count)
 {
     size_t capacity = 64;
@@ -237,7 +238,7 @@ static int open_client(struct serving *serving, char *text, size_t text_len)
     return code != ERR_OK ? code : wait_for_tree(serving, text, text_len);
 }
 
-/* The znode of root=/sub. */
+/* Finds the znode of root=/sub. */
 static int look_up_root(const struct state *state, const char *path, uint64_t *id)
 {
     struct node_stat stat;
@@ -254,8 +255,8 @@ static int look_up_root(const struct state *state, const char *path, uint64_t *i
     return stat.kind == KIND_DIRECTORY ? ERR_OK : ERR_NOT_DIR;
 }
 
-/* As a kernel that knows nothing yet will have it. One that was told before has its root, wherever that is now: even if
- * it was removed, as a directory that is one's own. */
+/* Looks up the root for a kernel that knows nothing yet. After a takeover the kernel keeps its root wherever that is
+ * now, even if it was removed, as a process keeps its working directory. */
 static int begin_root(struct serving *serving, char *text, size_t text_len)
 {
     struct mount *mount = &serving->mount;
@@ -268,7 +269,7 @@ static int begin_root(struct serving *serving, char *text, size_t text_len)
     return code;
 }
 
-/* The znode that is mounted, and its session so far. */
+/* Sets the mount's root znode and its current session. */
 static int find_root(struct serving *serving, char *text, size_t text_len)
 {
     struct mount *mount = &serving->mount;
@@ -283,8 +284,8 @@ static int find_root(struct serving *serving, char *text, size_t text_len)
     return ERR_OK;
 }
 
-/* The mount answers once INIT has come. This thread does not touch it: if the process were killed meanwhile, a call of
- * its own, which waits for the next worker, would keep it from dying, and the next from being started. */
+/* Waits for INIT, after which the mount answers. This thread must not access the mount: if the process were killed
+ * meanwhile, its own call would wait for the next worker, which cannot start until this process has died. */
 static int await_init(struct serving *serving, char *text, size_t text_len)
 {
     struct mount *mount = &serving->mount;
@@ -307,7 +308,7 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     sigaction(SIGUSR2, &wake, NULL);
     mount->device = mount->handover->device;
     if (mount->resumed) {
-        cache_start(mount->cache); /* before anything is answered: what the kernel has kept is of the worker before */
+        cache_start(mount->cache); /* before any answer: the kernel's cache is from the previous worker */
         resume_resend(mount);      /* before the first call is taken: it would be sent again, too */
     }
     if (pthread_create(&serving->loop, NULL, run_loop, serving)) {
@@ -332,8 +333,8 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     return code;
 }
 
-/* What the worker before left; `session`: its. If that was lost meanwhile, who held something is fenced, as it would
- * have been. */
+/* Takes over what the previous worker left under `session`. If that session was lost meanwhile, its holders are fenced,
+ * as that worker would have done. */
 static void take_over(struct mount *mount, uint64_t session)
 {
     bool lives = session && session == atomic_load(&mount->own_session);
@@ -384,7 +385,8 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
            mount->fence && mount->cache && mount->holders && mount->locks;
 }
 
-/* A namespace that a user's own replica keeps is that user's, not root's; unless its root was given to somebody. */
+/* Gives the root of a namespace that a user's own replica keeps to that user instead of root, unless it was already
+ * given to somebody. */
 static void own_tree(struct mount *mount)
 {
     const struct request request = {

@@ -21,37 +21,40 @@ struct mount_options {
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
     uint32_t commit_ms;                         /* of files that stay open; 0: the default */
     bool background;                            /* whoever started us must not wait for our descriptors */
-    bool read_only;                             /* enforced here: of a file system that is ro ghosts were refused */
+    bool read_only;                             /* enforced here: on an ro file system the kernel would refuse ghosts */
     bool literal;                               /* tokens in names are not looked for */
     bool linearizable;
     bool embedded;   /* the replica is in this process: it is there, however long it takes to begin */
     uint64_t memory; /* bytes of what others made that the mount keeps, as far as it is not in use; 0: the default */
     int lost;        /* the signal for those who are fenced; 0: none */
     bool patient;    /* if no replica answers within op_timeout, it mounts and waits as long as it takes */
-    void (*waits)(void *arg); /* it does so now */
+    void (*waits)(void *arg); /* called when that wait begins */
     void (*ended)(void *arg); /* the mount was unmounted from outside; in another thread */
     void *arg;
-    struct handover *handover; /* what a mount_start before this one left, in a process that is dead; and will leave */
+    struct handover *handover; /* state left by a dead process's mount_start, and by this one for the next */
     int device;                /* the descriptor of /dev/fuse, kept by another process; -1: attach gives it */
     int (*attach)(void); /* called when the tree is there: mounts (mount_attach, in that process); -1: it cannot */
 };
 
-/* Whether what is mounted there is a mount whose daemon has died: `stat` alone the kernel may still answer. */
+/* Returns whether the daemon of the mount at this path has died. `stat` would not tell: the kernel may still answer
+ * it. */
 bool mount_is_dead(const char *mountpoint);
-/* Mounts, without serving; the kernel's calls wait for whoever does. A dead mount there is detached just before. NULL:
- * it cannot, libfuse has said why. */
+/* Mounts without serving; the kernel's calls wait for a worker. A dead mount at that path is replaced. Returns NULL on
+ * failure, after libfuse has printed why. */
 struct fuse_session *mount_attach(const struct mount_options *options);
 int mount_attached_device(struct fuse_session *attached);
-/* Closes the descriptor; unmounts, if nobody has. `keep`: the mount stays, dead, so that nothing shows below it. */
+/* Closes the descriptor and unmounts, if nobody else has. With `keep` the mount stays, dead, so that the directory
+ * below stays hidden. */
 void mount_detach(struct fuse_session *attached, const struct mount_options *options, bool keep);
 
-/* Returns when the mount answers. The caller has blocked the signals it waits for: no thread started here takes them.
- * ERR_OK, or an error and a text. Everything in options must outlive the mount. One that goes on with what another
- * process left waits without limit for replicas; if it cannot go on, what is mounted stays. */
+/* Starts the mount and returns once it answers: ERR_OK, or an error with a message in `text`. The caller must have
+ * blocked the signals it waits for, so that no thread started here takes them. Everything in options must outlive the
+ * mount. When it takes over from another process it waits for replicas without limit, and if it fails the existing
+ * mount stays. */
 int mount_start(const struct mount_options *options, struct mount **mount, char *text, size_t text_len);
 
-/* Ends ghosts, mount and session, and frees. What is staged and not yet closed is lost, as with any unmount by force.
- */
+/* Stops the ghosts, the mount and the session, and frees them. Staged data of files that are still open is lost, as
+ * with any forced unmount. */
 void mount_stop(struct mount *mount);
 
 #endif

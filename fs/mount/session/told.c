@@ -1,4 +1,5 @@
-/* What the client tells, in its thread: the tree's changes, which go to all that follow it here, and the session. */
+/* Handles the client's callbacks, in the client thread: it passes the tree's changes on to the parts of the mount that
+ * follow them, and tracks the session. */
 #include <string.h>
 
 #include "fs/mount/cache/cache.h"
@@ -24,8 +25,8 @@ static void drop_changed_pages(struct mount *mount, const struct changes *change
             mount_drop_pages(mount, changes->list[i].id);
 }
 
-/* Who held something is fenced before the tree's changes say that it is gone: an end of the session that the tree shows
- * comes before EXPIRED is told. */
+/* Fences the holders before the tree's changes announce that what they held is gone. The tree shows the end of a
+ * session before the client reports EXPIRED. */
 static void fence_if_lost(struct serving *serving)
 {
     struct mount *mount = &serving->mount;
@@ -88,7 +89,8 @@ static void on_told(void *arg)
         ghosts_begin(ghosts);
 }
 
-/* A mount that is on its way looks for its root, and for what the worker before left. */
+/* Lets go of unused nodes, but not while the mount starts: it still needs its root and what the previous worker
+ * left. */
 static void on_idle(void *arg)
 {
     struct mount *mount = arg;
@@ -115,7 +117,7 @@ static void on_resync(void *arg, const struct state *before)
     changes_free(&changes);
 }
 
-/* Who held something is fenced before anything else: the next session begins when all this is done. */
+/* Fences the holders before anything else. The next session begins only when all this is done. */
 static void lose_session(struct mount *mount)
 {
     atomic_store(&mount->own_session, 0);
@@ -134,7 +136,7 @@ void told_session(struct mount *mount, uint64_t session)
     atomic_store(&mount->own_session, session);
 }
 
-/* A mount whose rights have changed is cut off and comes again. */
+/* Drops the cached past after a connect, because a mount whose rights have changed is disconnected and reconnects. */
 static void drop_past(struct mount *mount)
 {
     struct client_info info;
@@ -161,7 +163,7 @@ static void on_session_state(void *arg, enum client_state state, uint64_t sessio
     }
 }
 
-/* The key file, if there is one; text says why. */
+/* Returns whether there is a key file that cannot be read; `text` then says why. */
 static bool is_unreadable(const char *key_file, char *text, size_t text_len)
 {
     struct link_keys keys;
@@ -170,7 +172,7 @@ static bool is_unreadable(const char *key_file, char *text, size_t text_len)
     return unreadable;
 }
 
-/* Until the mount answers, whoever starts it is told. */
+/* Logs that no replica accepts the mount. Before it is mounted, the error goes to whoever starts it instead. */
 static void on_refused_mount(void *arg, int code)
 {
     const struct serving *serving = arg;
@@ -184,7 +186,7 @@ static void on_refused_mount(void *arg, int code)
                  code == ERR_OTHER_CLUSTER ? " (unmounted and mounted again it shows what they have)" : "");
 }
 
-/* A line a second while a big tree is being copied. */
+/* Logs one line a second while a big tree is being copied. */
 static void on_progress(void *arg, uint64_t nodes, uint64_t of)
 {
     struct serving *serving = arg;

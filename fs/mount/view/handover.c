@@ -26,8 +26,8 @@ bool handover_left(const struct handover *handover)
     return handover && atomic_load(&handover->init_len);
 }
 
-/* Others open and close meanwhile: what belongs to two descriptions, as a number is never used again, is passed over.
- */
+/* Other threads open and close meanwhile. An fh is never reused, so a copy that mixes two descriptions is detected and
+ * skipped. */
 bool handover_each_handle(const struct handover *handover,
                           bool (*visit)(void *arg, const struct handover_handle *handle), void *arg)
 {

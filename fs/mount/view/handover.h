@@ -1,6 +1,6 @@
-/* handover.h - what a worker leaves to the next if it is killed: in memory that the supervisor keeps for both, written
- * as things happen. Whoever finds it may find it between any two writes; so each table says in one word, written last,
- * what of it counts.
+/* handover.h - the state that a killed worker leaves to the next. It lives in memory that the supervisor keeps, and is
+ * updated as things happen. A worker may die between any two writes, so each table has one word, written last, that
+ * says which of its contents are valid.
  *
  * With it the next worker goes on with the same session, the same descriptors and the same kernel:
  *
@@ -9,10 +9,10 @@
  *   INIT                as the kernel sent it, for libfuse
  *   root                the znode that is mounted: root=/DIR may be another's path by now
  *   handles             one slot for each open description, by its fh
- *   owned               which znode hangs on which process, or was made by it
+ *   owned               which process owns or has made which znode
  *   fenced              who lost something under an earlier session
- *   ghosts              the threads that acted for the workers before: what they still ask is not answered by doing it
- *   estale_retry           calls that the kernel will make again
+ *   ghosts              the ghost threads of previous workers: calls that they still make are refused
+ *   estale_retry        calls that the kernel will make again
  *   known               a bit for each inode that the kernel has looked up: it may be watched */
 #ifndef PACT_HANDOVER_H
 #define PACT_HANDOVER_H
@@ -25,10 +25,10 @@
 
 enum {
     HANDOVER_INIT_BYTES = 256,
-    HANDOVER_OWNED = 65536, /* more hang on nobody after a kill, and go with the session */
+    HANDOVER_OWNED = 65536, /* further nodes lose their owner in a kill, and end with the session */
     HANDOVER_GHOSTS = 1024, /* of all workers whose threads the kernel still holds */
 };
-#define HANDOVER_KNOWN_IDS  (1ull << 32) /* those above are taken for known */
+#define HANDOVER_KNOWN_IDS  (1ull << 32) /* higher ids are assumed to be known */
 #define HANDOVER_KNOWN_PAGE 32768u       /* ids whose bits are in one page of memory */
 
 enum handover_handle_bit {
@@ -57,7 +57,7 @@ struct handover_handle {
 struct handover_owned {
     _Atomic uint64_t id; /* 0: free */
     pid_t pid;
-    bool stays;        /* the process made it, and it outlives that */
+    bool stays;        /* the process only made the node, which outlives it */
     uint64_t identity; /* of the process */
 };
 
@@ -99,17 +99,18 @@ struct handover {
     struct estale_retry estale_retry;
     _Atomic uint64_t last_past;
     struct handover_past pasts[LIMIT_PASTS];
-    _Atomic uint64_t announced; /* zxid: all changes up to this have been announced, */
-    _Atomic uint64_t resting;   /* but content that this mount has committed from here on; 0: that, too */
+    _Atomic uint64_t announced; /* zxid: all changes up to this one have been announced */
+    _Atomic uint64_t resting;   /* except content that this mount committed from this zxid on; 0: no exception */
     _Atomic bool known_pages[HANDOVER_KNOWN_IDS / HANDOVER_KNOWN_PAGE]; /* where a bit was ever set */
     _Atomic uint64_t known[HANDOVER_KNOWN_IDS / 64];
 };
 
-/* Shared with all processes forked from this one; only what is written takes memory. NULL: no memory. */
+/* Maps a handover that all processes forked from this one share. Only written pages take memory. Returns NULL if there
+ * is no memory. */
 struct handover *handover_new(void);
-/* Whether a worker has served the mount: what it left is to be taken over. */
+/* Returns whether a worker has served the mount, so that there is state to take over. */
 bool handover_left(const struct handover *handover);
-/* Shows a copy of each open description, until one visit returns true; whether one did. */
+/* Visits a copy of each open description until a visit returns true. Returns whether one did. */
 bool handover_each_handle(const struct handover *handover,
                           bool (*visit)(void *arg, const struct handover_handle *handle), void *arg);
 /* Notes a ghost thread of this process. NULL: there is no room. */

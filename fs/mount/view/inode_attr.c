@@ -25,8 +25,8 @@ struct timespec inode_time(int64_t ns)
     return (struct timespec){.tv_sec = ns / second - (ns % second < 0), .tv_nsec = rest};
 }
 
-/* What nanoseconds in 64 bits reach, 1677 to 2262; beyond it the last whole second within, as the kernel does it for
- * any filesystem's range. */
+/* 64-bit nanoseconds cover the years 1677 to 2262. A time outside is clamped to the last whole second inside, as the
+ * kernel does for any filesystem's range. */
 int64_t inode_ns(struct timespec time)
 {
     const int64_t second = 1000000000, last = INT64_MAX / second;
@@ -52,7 +52,7 @@ void inode_attr(const struct mount *mount, const struct node_stat *stat, struct 
 {
     /* A directory's own data is read through .pact/data; its size here would make no sense to any program. */
     uint64_t size = stat->kind == KIND_DIRECTORY ? stat->children : stat->size;
-    nlink_t names = stat->names ? stat->names : 1; /* not known of what went meanwhile */
+    nlink_t names = stat->names ? stat->names : 1; /* the count is unknown for a node removed meanwhile */
     *attr = (struct stat){
         .st_ino = inode_of(mount, stat->id),
         .st_mode = inode_type(stat) | (stat->mode & 07777),

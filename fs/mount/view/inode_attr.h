@@ -6,11 +6,12 @@
 
 #include "fs/mount/view/mount.h"
 
-/* The kernel's number of a znode of this mount, and back (root=/sub). */
+/* These convert a znode's id to the kernel's inode number and back. The two differ under root=/sub. */
 fuse_ino_t inode_of(const struct mount *mount, uint64_t id);
 uint64_t znode_of(const struct mount *mount, fuse_ino_t ino);
 
-/* A mode without the set-user-ID bit, and the set-group-ID bit where it is one: a user's write takes them away. */
+/* Returns the mode as a user's write leaves it: without set-user-ID, and without set-group-ID if the group may
+ * execute. */
 mode_t inode_without_set_id(mode_t mode);
 
 struct timespec inode_time(int64_t ns);

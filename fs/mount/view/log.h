@@ -4,10 +4,10 @@
 
 #include <stdbool.h>
 
-/* From now on to syslog. */
+/* Sends all further lines to syslog. */
 void log_to_syslog(const char *name);
-/* 0, 1 and 2 become /dev/null, in this thread's table of descriptors: who started us, and reads what we say until the
- * end, is not to wait for ours. False: it could not be. */
+/* Redirects descriptors 0, 1 and 2 to /dev/null in this thread's descriptor table, so that a parent that reads our
+ * output to its end does not wait for us. Returns false on failure. */
 bool log_leave_standard(void);
 void log_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -6,9 +6,9 @@
  * never uses up the FUSE threads.
  *
  * Locks, in the order in which they may be taken: a handle's, then one of client_lock, that of the files (file.h), of
- * the inodes (inode.h), of those found last (recent_lookups.h) or of the templates (template.h). Under client_lock only
- * the files' lock and that of those found last may be taken. Before all of them, but after a handle's, comes the gate
- * of cache.h. Nothing is sent to the kernel under any but a handle's and the gate. */
+ * the inodes (inode.h), of the recent lookups (recent_lookups.h) or of the templates (template.h). Under client_lock
+ * only the files' lock and that of the recent lookups may be taken. Before all of them, but after a handle's, comes the
+ * gate of cache.h. Nothing is sent to the kernel under any but a handle's and the gate. */
 #ifndef PACT_MOUNT_H
 #define PACT_MOUNT_H
 
@@ -39,17 +39,17 @@ struct mount {
     struct recent_lookups *recent_lookups; /* files just looked up: recent_lookups.h */
     struct templates *templates;           /* names with tokens, for a moment after the create: template.h */
     struct holders *holders;               /* processes that hold something: holder.h */
-    struct owners *owners;                 /* ephemerals that hang on processes: owner.h */
+    struct owners *owners;                 /* ephemerals that processes own: owner.h */
     struct fence *fence;                   /* processes that lost something: fence.h */
-    struct record *record;                 /* of all that, for the next pactfs here: record.h */
+    struct record *record;                 /* session and holders, for the next pactfs: record.h */
     struct ghosts *_Atomic ghosts;         /* NULL until the mount answers */
     struct writeback *writeback;           /* handles that owe a commit: writeback.h */
     _Atomic uint64_t staged_bytes;         /* of all handles together; at most LIMIT_STAGED_BYTES */
-    struct fdtables *fdtables;             /* of who opens files: fdtable.h */
+    struct fdtables *fdtables;             /* descriptor tables of callers: fdtable.h */
     struct pasts *pasts;                   /* directories as they were: past.h */
     struct calls *calls;                   /* how often the kernel asked, and what: calls.h */
     dev_t device;                          /* st_dev of the mount; 0 until it answers */
-    uint64_t memory;                       /* above it, what is not in use is let go of */
+    uint64_t memory;                       /* bytes; above this, unused nodes are dropped */
     bool read_only, tokens, linearizable, background;
     bool kernel_permissions; /* default_permissions is on (root); else the daemon checks */
     bool init_patched;       /* the reply to INIT has been seen: start.c */
@@ -57,18 +57,19 @@ struct mount {
 
 /* The mount a request belongs to. */
 struct mount *mount_of(fuse_req_t req);
-/* Whether a modifying call would be refused now: ERR_OK, READ_ONLY, NO_QUORUM or SESSION_EXPIRED. */
+/* Returns ERR_OK if a modifying call is allowed now, else READ_ONLY, NO_QUORUM or SESSION_EXPIRED. */
 int mount_writable(const struct mount *mount);
-/* A znode's stat, by its id, as the tree is now. ERR_OK or ERR_NO_NODE. */
+/* Reads a znode's stat from the current tree. Returns ERR_OK or ERR_NO_NODE. */
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat);
-/* The same of what the tree has under a name; false: nothing. */
+/* Reads the stat of a directory's child. Returns false if there is none of that name. */
 bool mount_child(struct mount *mount, uint64_t parent, const char *name, struct node_stat *stat);
-/* A file's or symlink's stat and data (a count for the caller): as the tree has it, or, if it was removed after it was
- * looked up, as it was then. ERR_OK or ERR_NO_NODE. */
+/* Reads the stat and data of a file or symlink; the caller owns a reference to *data. A node that was removed after its
+ * lookup is returned as it was then. Returns ERR_OK or ERR_NO_NODE. */
 int mount_data(struct mount *mount, uint64_t id, struct node_stat *stat, struct data **data, bool *removed);
 
 /* Replies with the errno of a code; ERR_OK is success. */
 void reply_code(fuse_req_t req, int code);
-/* The same for a call on an inode that a name led to: if that is gone, the kernel looks the name up again (ESTALE). */
+/* Works like reply_code for a call on an inode that a name led to. If the node is gone it replies ESTALE, so that the
+ * kernel looks the name up again. */
 void reply_inode_code(fuse_req_t req, int code);
 #endif

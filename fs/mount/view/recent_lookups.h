@@ -11,10 +11,10 @@ struct recent_lookups;
 struct recent_lookups *recent_lookups_new(void);
 void recent_lookups_free(struct recent_lookups *lookups);
 
-/* Remembers a file or symlink for the next FOUND_LOOKUPS lookups of others (a count of data is taken). */
+/* Remembers a file or symlink for the next FOUND_LOOKUPS lookups of other nodes. It takes a reference to `data`. */
 enum { FOUND_LOOKUPS = 64 };
 void recent_lookups_add(struct recent_lookups *lookups, const struct node_stat *stat, struct data *data);
-/* What is remembered of a znode; *data gets a count for the caller. False: nothing. */
+/* Finds a remembered znode; the caller owns a reference to *data. Returns false if there is none. */
 bool recent_lookups_find(struct recent_lookups *lookups, uint64_t id, struct node_stat *stat, struct data **data);
 
 #endif

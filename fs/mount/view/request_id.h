@@ -1,8 +1,8 @@
 /* request_id.h - which of the kernel's calls a thread is handling.
  *
  * The kernel keeps each call until it is answered, and numbers it: `unique`, with the highest bit set when it sends it
- * again after a worker was killed (resend.h). The number is the tag of the request that the call makes, so that its
- * result, if the worker before had sent one, is found in the handover and given instead of asking for it twice. */
+ * again after a worker was killed (resend.h). The number tags the request that the call makes. If the previous worker
+ * had already sent that request, its result is taken from the handover, so that it is not sent twice. */
 #ifndef PACT_REQUEST_ID_H
 #define PACT_REQUEST_ID_H
 
@@ -11,7 +11,7 @@
 
 #define REQUEST_RESENT (1ull << 63)
 
-/* What a worker before had sent, with the results; and the threads that acted for it as ghosts. */
+/* The requests that a previous worker had sent, with their results, and that worker's ghost threads. */
 struct resumed {
     size_t requests, ghosts;
     struct {
@@ -23,11 +23,11 @@ struct resumed {
     } ghost[HANDOVER_GHOSTS];
 };
 
-/* The number of the call that this thread handles; 0 outside of a handler. */
+/* Returns the number of the call that this thread handles, or 0 outside of a handler. */
 uint64_t request_unique(void);
-/* Another thread, that answers it, does so in its name. */
+/* Sets that number, so that another thread can answer the call in its name. */
 void request_set_unique(uint64_t unique);
-/* Whether it was sent again, and a request was made for it before: *result is what became of that. */
+/* Returns whether a previous worker had made a request for this resent call. If so, *result is its outcome. */
 bool request_resumed(const struct mount *mount, uint64_t unique, struct result *result);
 
 #endif

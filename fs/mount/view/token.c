@@ -21,7 +21,7 @@ struct token {
     size_t len; /* of the whole token with its braces */
 };
 
-/* The word that stands at `at` after a '{', if what follows it makes it a token. */
+/* Returns the token word at `at`, just after a '{', if '}' or '=' follows it; else WORD_NONE. */
 static enum word word_at(const char *at, size_t len)
 {
     for (enum word word = WORD_SEQ; word <= WORD_OWNER; word++) {
@@ -53,7 +53,7 @@ static int token_at(const char *at, size_t len, struct token *token)
     return ERR_OK;
 }
 
-/* A process number: digits alone, from 1. */
+/* Applies an owner token. In a name it needs a pid (digits only, at least 1); in a policy it takes none. */
 static int take_owner(const struct token *token, bool by_policy, struct tokens *tokens)
 {
     int64_t number = 0;
@@ -73,7 +73,7 @@ static int take_owner(const struct token *token, bool by_policy, struct tokens *
     return ERR_OK;
 }
 
-/* What a token asks for; a second one of its kind is refused, as is a value where none belongs. */
+/* Applies one token. A second one of its kind is refused, as is a value where none belongs. */
 static int take_token(const struct token *token, bool by_policy, struct tokens *tokens)
 {
     struct lifetime *lifetime = &tokens->lifetime;

@@ -30,9 +30,10 @@ int token_parse(const char *name, struct token_name *to);
  * nothing and is fine. ERR_OK or ERR_INVALID. */
 int token_policy(struct bytes policy, struct tokens *tokens);
 
-/* What a child of this kind gets: how long it lives and whether it is numbered are two questions, and of each the
- * name's own tokens decide or, if they say nothing, the policy. Containers by policy are directories only. A number by
- * policy is appended to the name of name_len bytes; ERR_NAME_TOO_LONG if that is too long. */
+/* Combines a name's tokens with the directory's policy, for a child of this kind. Lifetime and numbering are decided
+ * separately: for each, the name's own tokens win, and otherwise the policy applies. A policy makes only directories
+ * containers. A policy's number is appended to the name of name_len bytes; returns ERR_NAME_TOO_LONG if the result is
+ * too long. */
 int token_combine(struct tokens *tokens, size_t name_len, struct tokens policy, enum node_kind kind);
 
 #endif

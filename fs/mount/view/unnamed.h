@@ -6,7 +6,7 @@
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/mount.h"
 
-/* What the kernel gives as the name of such a file, as it is opened. */
+/* The kernel passes this as the name when it opens such a file. */
 #define UNNAMED_NAME "/"
 
 bool unnamed_is(fuse_ino_t ino);
