@@ -6,7 +6,8 @@
  * Zab asks for. The parts run in the loop's thread; only the writing of snapshots (checkpoint.c) does not.
  *
  *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
- *  2. `recent` holds every entry that is appended and not yet applied, but for those that replay.c still reads.
+ *  2. `recent` holds every entry that is appended and not yet applied, but for those that pipeline.c reads from the
+ * log.
  *  3. A stream has no gap: it sends what follows `position` and nothing else.
  *  4. A link may go down inside any send: after one, attachment->peer must be looked at again.
  *  5. Only while it `serves` (leads or follows in Zab's broadcast phase) does a replica answer mounts. */
