@@ -121,7 +121,7 @@ static char *join_options(const struct mount_options *options)
     else if (options->read_only)
         failed |= fuse_opt_add_opt(&list, "ro");
     for (const char *const *flag = options->flags; *flag; flag++)
-        if (strcmp(*flag, MOUNT_NOSYMFOLLOW))
+        if (strcmp(*flag, MOUNT_NOSYMFOLLOW) != 0)
             failed |= fuse_opt_add_opt_escaped(&list, *flag);
     assert(!failed);
     return list;
@@ -206,7 +206,7 @@ static bool forbid_symlinks(const struct mount_options *options)
 {
     struct mount_attr attributes = {.attr_set = MOUNT_ATTR_NOSYMFOLLOW};
     const char *const *flag = options->flags;
-    while (*flag && strcmp(*flag, MOUNT_NOSYMFOLLOW))
+    while (*flag && strcmp(*flag, MOUNT_NOSYMFOLLOW) != 0)
         flag++;
     if (!*flag || !mount_setattr(AT_FDCWD, options->mountpoint, 0, &attributes, sizeof attributes))
         return true;
