@@ -44,6 +44,16 @@ static bool prunes_nothing(int fd)
     return write(fd, &notification, sizeof notification) == (ssize_t)sizeof notification;
 }
 
+/* Newer kernels refuse every notification until their first request is answered. */
+static bool answer(int fd, uint64_t unique)
+{
+    struct {
+        struct fuse_out_header header;
+        struct fuse_init_out init;
+    } reply = {{sizeof reply, 0, unique}, {.major = FUSE_KERNEL_VERSION, .minor = FUSE_KERNEL_MINOR_VERSION}};
+    return write(fd, &reply, sizeof reply) == (ssize_t)sizeof reply;
+}
+
 /* Stores the kernel's flags; false if no such request came. Kernels before 5.17 send one without the second word. */
 static bool ask(const char *dir, uint64_t *flags)
 {
@@ -61,11 +71,13 @@ static bool ask(const char *dir, uint64_t *flags)
     }
     struct pollfd ready = {.fd = fd, .events = POLLIN};
     ssize_t len = poll(&ready, 1, WAIT_MS) == 1 ? read(fd, &request, sizeof request) : 0;
+    bool begun =
+        len > (ssize_t)sizeof request.header && request.header.opcode == FUSE_INIT && answer(fd, request.header.unique);
     *flags = request.init.flags | (uint64_t)request.init.flags2 << 32 | (begins_epoch(fd) ? NEW_EPOCHS : 0) |
              (prunes_nothing(fd) ? PRUNING : 0);
     umount2(dir, MNT_DETACH);
     close(fd);
-    return len > (ssize_t)sizeof request.header && request.header.opcode == FUSE_INIT;
+    return begun;
 }
 
 int main(int argc, char **argv)
