@@ -254,7 +254,8 @@ dd if=/dev/zero of="$WORK/disk/ballast" bs=1M 2>/dev/null
 kill_replica "$l"
 check "full, it cannot promise a new leader anything, and says so" eventually logged $f 'begins anew when there is space'
 check "a write is refused or unknown" grep -qE '^(EROFS|ETIMEDOUT)$' <(op mkdir "$m1/full")
-check "the one that is left knows that, too" eventually grep -q "\"id\":$f,\"role\":\"full\"" <(status_of $((6 - l - f)))
+sees_full() { status_of "$1" | grep "\"id\":$2,\"role\":\"full\""; }
+check "the one that is left knows that, too" eventually sees_full $((6 - l - f)) $f
 rm "$WORK/disk/ballast"
 check "with space it is there again by itself" eventually leader
 check "and writes go on" eventually answers OK mkdir "$m1/space"

@@ -83,7 +83,7 @@ check "there is what was used" test "$(cat "$B/used/back/again")" == x
 check "and what is to be kept" test "$(cd "$WORK/c" && find kept deep | wc -l)" == 5
 check "the rest is not said to be gone" grep -q 'timed out' <(ls "$WORK/c/busy/1" 2>&1)
 start_pactd
-check "and is there again with the replica" eventually test "$(cat "$WORK/c/busy/1/7")" == 7
+check "and is there again with the replica" eventually grep -qx 7 "$WORK/c/busy/1/7"
 stop_mount "$WORK/c"
 stop_two
 finish

@@ -104,7 +104,8 @@ stop_pactd
 printf 'id = 1\ndata = %s\nensemble = 1=127.0.0.1:0:0\nlog-level = debug\nsilence = 300\n' "$WORK/configured" >"$WORK/pactd.conf"
 start_pactd --config "$WORK/pactd.conf"
 check "the command line wins over the file" test ! -e "$WORK/configured"
-check "what only the file says holds" eventually grep -q ' debug ' <("$pactctl" -s "$SERVERS" ls && cat "$WORK/pactd.log")
+"$pactctl" -s "$SERVERS" ls >/dev/null
+check "what only the file says holds" eventually grep -q ' debug ' "$WORK/pactd.log"
 stop_pactd
 refuses 2 'a device' --config /dev/zero
 # misread PATTERN LINES: a file of these lines (for printf) is refused, with its name, the line's number and PATTERN
