@@ -5,8 +5,8 @@
  *  2. A lock that was asked for and whose caller was told of a failure is given up as soon as it is known, and what its
  *     owner had of those bytes is put back.
  *  3. What a description may hold has a claim, from before the request is submitted until nothing is left.
- *  4. An unlock is tried again until the state machine has taken it or the session is over; and never after the same
- *     owner was granted a new lock.
+ *  4. An unlock is tried again until the state machine has taken it or the session is over; and never for bytes
+ *     of which the same owner was granted a new lock since.
  *  5. Nothing is submitted and nobody is answered under the mutex.
  *  6. What gives up a lock for one request is submitted before what its owner asks next, or not at all: it would take
  *     that away. Who asks, withdraws or tries again does so under `order`.
@@ -187,7 +187,7 @@ void lock_put_back(struct locks *locks, const struct lock_info *part);
 void releases_run(struct locks *locks, uint64_t id);
 /* The rest is called under the mutex. */
 bool releases_wait(const struct locks *locks); /* whether something is to be tried again */
-/* Drops older unlocks that await a retry and would take away the lock just granted. */
+/* Removes the bytes of a lock that was just granted from older unlocks that await a retry. */
 void releases_supersede(struct locks *locks, const struct op_lock *op);
 /* Removes the ranges of pending unlocks from what the wait would put back: before_gave_up has not seen them yet. */
 void releases_cut(struct locks *locks, struct wait *wait);

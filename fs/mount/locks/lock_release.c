@@ -144,6 +144,17 @@ bool releases_wait(const struct locks *locks)
     return false;
 }
 
+/* Queues a copy of a release, limited to these bytes, in front of it. */
+static void keep_part(struct locks *locks, struct release *release, uint64_t start, uint64_t end)
+{
+    struct release *part = malloc(sizeof *part);
+    assert(part);
+    *part = *release;
+    part->op.start = part->put_back.start = start;
+    part->op.end = part->put_back.end = end;
+    DL_PREPEND_ELEM(locks->releases, release, part);
+}
+
 void releases_supersede(struct locks *locks, const struct op_lock *op)
 {
     struct release *release, *next;
@@ -153,6 +164,10 @@ void releases_supersede(struct locks *locks, const struct op_lock *op)
         if (release->in_flight || old->scope != UNLOCK_RANGE || old->id != op->id || old->space != op->space ||
             old->owner != op->owner || old->start > op->end || op->start > old->end)
             continue;
+        if (old->start < op->start)
+            keep_part(locks, release, old->start, op->start - 1);
+        if (old->end > op->end)
+            keep_part(locks, release, op->end + 1, old->end);
         DL_DELETE(locks->releases, release);
         free(release);
     }
