@@ -3,8 +3,8 @@
 #
 #   docker-compose -f examples/container/compose.yaml up -d
 #
-# podman-compose takes it as well; version 1.0 passes over `pid` and needs --podman-run-args=--pid=host. Keys and data are in
-# one volume, which `down` leaves and `down -v` removes.
+# podman-compose takes it as well, with netavark and aardvark-dns for the containers' names; version 1.0 passes over `pid` and
+# needs --podman-run-args=--pid=host. Keys and data are in one volume, which `down` leaves and `down -v` removes.
 x-replica: &replica
   image: pactfs
   entrypoint: pactd --listen 0.0.0.0 --key keys/replica.key --ensemble 1=pact1:7281:7181,2=pact2:7281:7181,3=pact3:7281:7181

@@ -12,6 +12,7 @@
 # shellcheck source=tests/mount/package.common
 . "$(dirname "$0")/package.common"
 for tool in podman podman-compose runc mmdebstrap; do command -v $tool >/dev/null || skip "there is no $tool"; done
+[[ -x /usr/lib/podman/aardvark-dns ]] || skip "there is no aardvark-dns, by which podman's containers find each other"
 cd "$(dirname "$0")/../.." || exit 1
 
 # --- the hosts ---
