@@ -46,7 +46,8 @@ void due_run(struct replica *replica, uint64_t now_ms)
     if (now_ms < replica->due_ms)
         return;
     propose_due(replica, zab_time(replica->zab, clocks()));
-    propose_births(replica);
+    if (state_has_unborn(replica->state)) /* That spares a visit to each of many idle sessions. */
+        propose_births(replica);
     uint64_t pause_ms = (clock_ms() - now_ms) * DUE_SHARE;
     replica->due_ms = now_ms + (pause_ms < DUE_MAX_MS ? pause_ms : DUE_MAX_MS);
 }

@@ -99,7 +99,7 @@ static const char *check_node(const struct state *state, const struct node *node
 
 static const char *check_sessions(const struct state *state)
 {
-    uint64_t last = 0, count = 0, owned = 0, counted = 0;
+    uint64_t last = 0, count = 0, owned = 0, counted = 0, unborn = 0;
     for (const struct session *session = session_first(state); session != NULL;
          session = session_next(state, session)) {
         if (session->info.id <= last || session->info.id >= state->next_session)
@@ -109,12 +109,12 @@ static const char *check_sessions(const struct state *state)
         counted += session->info.ephemerals;
         for (const struct hook *hook = session->owned.next; hook != &session->owned; hook = hook->next)
             owned++;
-        for (const struct hook *hook = session->unborn.next; hook != &session->unborn; hook = hook->next)
+        for (const struct hook *hook = session->unborn.next; hook != &session->unborn; hook = hook->next, unborn++)
             owned += CONTAINER_OF(hook, struct more, unborn)->attr.ephemeral_owner != session->info.id;
     }
     if (count != state->sessions_by_id.count || count != state->sessions_by_nonce.count)
         return "the sessions are miscounted";
-    return owned == counted ? NULL : "a session's znodes are miscounted";
+    return owned == counted && unborn == state->unborn ? NULL : "a session's znodes are miscounted";
 }
 
 static const char *check_members(const struct state *state)

@@ -193,6 +193,7 @@ struct state {
     struct node *root;
     struct hook sessions; /* all, by id */
     struct hook due;      /* znodes with a TTL and containers, by id */
+    uint64_t unborn;      /* how many files are in their sessions' lists of unborn ones */
     struct treap named;   /* znodes that took a further name's place, by the id of that */
     uint64_t zxid;
     int64_t stamp_ns;

@@ -54,6 +54,7 @@ void lifetime_unindex(struct state *state, struct node *node)
     unindex_name(state, node);
     if (!hook_alone(&more->owned) || !hook_alone(&more->unborn))
         count_owned(state, &more->attr, false);
+    state->unborn -= !hook_alone(&more->unborn);
     hook_remove(&more->owned);
     hook_remove(&more->unborn);
 }
@@ -86,6 +87,7 @@ void lifetime_index(struct state *state, struct node *node)
         hook_insert(&more->owned, &session_find(state, more->attr.ephemeral_owner)->owned);
     if (more->attr.unborn_of != 0)
         hook_insert(&more->unborn, &session_find(state, more->attr.unborn_of)->unborn);
+    state->unborn += more->attr.unborn_of != 0;
     count_owned(state, &more->attr, true);
     bool listed = !hook_alone(&more->due), due = may_become_due(node);
     if (listed && !due)
@@ -147,6 +149,11 @@ static const struct hook *resume(const struct state *state, uint64_t after_id)
     if (node != NULL && node->more != NULL && !hook_alone(&node->more->due))
         return node->more->due.next;
     return state->due.next;
+}
+
+bool state_has_unborn(const struct state *state)
+{
+    return state->unborn != 0;
 }
 
 void state_each_unborn(const struct state *state, uint64_t session, bool (*visit)(void *arg, uint64_t id), void *arg)

@@ -351,6 +351,7 @@ bool state_leave_ensemble(struct state *state);
  * id in id order (0: from the start). False if there is none. Fills an op_delete with expect_id and expect_zxid;
  * `at` needs no path and borrows nothing. */
 bool state_next_due(const struct state *state, int64_t now_ns, uint64_t after_id, struct op_delete *del);
+bool state_has_unborn(const struct state *state); /* files, of any session */
 /* Shows the unborn files of a session, until one visit returns false. The tree must not change meanwhile. For the
  * leader, once the host is silent: nobody else sees these files, but their names are taken. */
 void state_each_unborn(const struct state *state, uint64_t session, bool (*visit)(void *arg, uint64_t id), void *arg);

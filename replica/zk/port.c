@@ -179,23 +179,35 @@ size_t zk_port_clients(const struct zk_port *port)
 
 /* --- now and then --- */
 
-/* Who has said nothing since the last time rests. */
-static void tell_heard(struct zk_port *port)
+void zk_client_set_active(struct zk_client *client, bool active)
 {
+    struct zk_port *port = client->port;
+    if (active && !client->active)
+        DL_APPEND2(port->active, client, active_prev, active_next);
+    else if (!active && client->active)
+        DL_DELETE2(port->active, client, active_prev, active_next);
+    client->active = active;
+}
+
+/* Reports who has spoken since the last tick, and closes those whose time is up. Idle clients are not visited. */
+static void on_tick(uv_timer_t *timer)
+{
+    struct zk_port *port = timer->data;
     const struct zk_host *host = port->common.host;
     uint64_t sessions[LIMIT_HEARTBEATS];
-    struct zk_client *client;
+    struct zk_client *client, *next;
     size_t count = 0;
-    DL_FOREACH(port->clients, client)
+    DL_FOREACH_SAFE2(port->active, client, next, active_next)
     {
-        if (client->state != CONNECTED)
-            continue;
-        if (!client->spoke) {
+        const bool limited = client->state == GREETING || client->state == ENDING || client->hung_up;
+        if (client->state == CONNECTED && client->spoke) {
+            client->spoke = false;
+            sessions[count++] = client->queue.session;
+        } else if (!limited) {
             zk_client_rest(client);
-            continue;
         }
-        client->spoke = false;
-        sessions[count++] = client->queue.session;
+        if (limited && uv_now(timer->loop) >= client->give_up_ms)
+            zk_client_close(client);
         if (count == LIMIT_HEARTBEATS) {
             host->heard(host->arg, sessions, count);
             count = 0;
@@ -203,19 +215,6 @@ static void tell_heard(struct zk_port *port)
     }
     if (count > 0)
         host->heard(host->arg, sessions, count);
-}
-
-static void on_tick(uv_timer_t *timer)
-{
-    struct zk_port *port = timer->data;
-    struct zk_client *client, *next;
-    tell_heard(port);
-    DL_FOREACH_SAFE(port->clients, client, next)
-    {
-        const bool limited = client->state == GREETING || client->state == ENDING || client->hung_up;
-        if (limited && uv_now(timer->loop) >= client->give_up_ms)
-            zk_client_close(client);
-    }
 }
 
 /* The loop itself would come to all who have said something, however many they are, before it came to anything else.

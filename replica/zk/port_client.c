@@ -63,6 +63,7 @@ void zk_client_close(struct zk_client *client)
         return;
     client->closing = true;
     set_syncs(client, false);
+    zk_client_set_active(client, false);
     stop_reading(client);
     client->queue.ended = true;
     if (client->in_line)
@@ -93,11 +94,13 @@ void zk_client_rest(struct zk_client *client)
     for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
         if (buffers[i]->len == 0)
             output_free(buffers[i]);
+    zk_client_set_active(client, false);
 }
 
 static void set_patience(struct zk_client *client)
 {
     client->give_up_ms = uv_now(client->socket.loop) + PORT_PATIENCE_MS;
+    zk_client_set_active(client, !client->closing);
 }
 
 static void tell_of_client(const struct zk_client *client, const char *what)
@@ -320,6 +323,7 @@ void zk_client_read(struct zk_client *client)
         zk_client_attend(client);
     } else if (client->state != ENDING && !client->queue.ended) {
         client->spoke = true;
+        zk_client_set_active(client, true);
         if (client->tls)
             tls_link_keep(client->tls, port->input, (size_t)len);
         else
@@ -394,6 +398,7 @@ static bool is_done(const struct zk_client *client)
 bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
 {
     struct zk_queue *queue = &client->queue;
+    zk_client_set_active(client, true);
     if (client->tls && !client->shakes)
         zk_client_read_tls(client);
     if (client->state == CONNECTED && queue->count > 0)

@@ -14,13 +14,14 @@ enum client_state { GREETING, CONNECTING, CONNECTED, ENDING };
 struct zk_client {
     struct zk_queue queue;
     struct zk_port *port;
-    struct zk_client *prev, *next;           /* all */
-    struct zk_client *line_prev, *line_next; /* those that have something to do, while in_line */
-    struct zk_client *tls_prev, *tls_next;   /* those with a step of their handshake to do, while shakes */
-    struct zk_client *sync_prev, *sync_next; /* those that wait until the replica is level, while syncs */
-    uv_tcp_t socket;                         /* for writing; it is read from when port.epoll says so */
+    struct zk_client *prev, *next;               /* all */
+    struct zk_client *line_prev, *line_next;     /* those that have something to do, while in_line */
+    struct zk_client *tls_prev, *tls_next;       /* those with a step of their handshake to do, while shakes */
+    struct zk_client *sync_prev, *sync_next;     /* those that wait until the replica is level, while syncs */
+    struct zk_client *active_prev, *active_next; /* those that the next tick looks at, while active */
+    uv_tcp_t socket;                             /* for writing; it is read from when port.epoll says so */
     enum client_state state;
-    bool in_line, shakes, syncs, reading, writing, hung_up, closing;
+    bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_known;         /* the host has been told of it */
     bool spoke;            /* since the last tick */
     bool has_read_only;    /* as its greeting has: the answer must have it, too */
@@ -54,7 +55,7 @@ struct zk_port {
     uv_idle_t idle; /* runs while somebody shakes hands */
     uv_poll_t poll; /* … and this while somebody can be read from: it stands for all of them */
     int epoll;      /* what it watches, and what watches their sockets */
-    struct zk_client *clients, *line, *shaking, *syncing;
+    struct zk_client *clients, *line, *shaking, *syncing, *active;
     struct firing *firing;     /* what is still to be told of the newest entry; NULL: nothing */
     struct zk_client *leaving; /* closed but for their sockets, in a line like that of `line` */
     size_t count, max;         /* clients, as many as leave descriptors for others */
@@ -82,7 +83,9 @@ void zk_client_read_tls(struct zk_client *client);
 void zk_client_close(struct zk_client *client);
 /* A step of the latter. True: it is done with. */
 bool zk_client_leave(struct zk_client *client);
-/* It has been quiet for a while: gives up the room that it had for more. */
+/* A client is active from anything it says or is sent until it rests, and while it has a time limit. */
+void zk_client_set_active(struct zk_client *client, bool active);
+/* It has been quiet for a while: gives up the room that it had for more, and is no longer active. */
 void zk_client_rest(struct zk_client *client);
 /* port_words.c: answers a word of four letters. */
 void zk_client_answer_word(struct zk_client *client, const void *word);

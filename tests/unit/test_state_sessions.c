@@ -324,9 +324,11 @@ static void test_unborn_files_of_one_session_are_shown(void **arg)
     struct story *story = *arg;
     struct shown shown = {0};
     uint64_t first = story_session(story, 1);
+    assert_false(state_has_unborn(story->state));
     make_unborn(story, "f", false);
     make_unborn(story, "g", false);
     make_unborn(story, "h", false);
+    assert_true(state_has_unborn(story->state));
     uint64_t second = story_session(story, 2);
     state_each_unborn(story->state, second, show, &shown);
     assert_int_equal(shown.count, 0);
