@@ -150,6 +150,8 @@ void client_unlock(struct client *client);
 /* Of a view: `done` is called once a directory's names, a znode, or the sums of a directory are in the tree, if there
  * is such a znode; or with OUTCOME_UNKNOWN: nobody has answered. In the client thread without a lock, or at once. */
 void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg);
+/* Asks for a directory's names before anybody waits for them, unless they are on their way or no replica answers. */
+void client_hold_ahead(struct client *client, uint64_t id);
 
 /* Of a view, from `idle`: these znodes need not be told of any more; `unused` says whether that is still so, while
  * nobody reads the tree (`changing`). */

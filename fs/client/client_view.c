@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "fs/client/client_internal.h"
 #include "replica/net/clock.h"
@@ -58,7 +59,8 @@ void hold_waits_tell(struct hold_wait *taken, int code)
     while (taken != NULL) {
         struct hold_wait *wait = taken;
         taken = wait->next;
-        wait->done(wait->arg, &(struct result){.code = code});
+        if (wait->done != NULL)
+            wait->done(wait->arg, &(struct result){.code = code});
         free(wait);
     }
 }
@@ -96,27 +98,54 @@ bool nobody_answers(const struct client *client)
     return learner_no_leader(client->learner) && !learner_reads(client->learner);
 }
 
-void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg)
+/* The next two need the mutex. */
+static struct hold_wait *find_wait(const struct client_view *view, enum hold_kind kind, uint64_t id)
+{
+    struct hold_wait *wait = view->waits;
+    while (wait != NULL && (wait->ask.kind != kind || wait->ask.id != id))
+        wait = wait->next;
+    return wait;
+}
+
+static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind, uint64_t id)
 {
     struct client_view *view = &client->view;
-    struct hold_wait *wait = malloc(sizeof *wait), **end = &view->waits;
+    struct hold_wait *wait = malloc(sizeof *wait);
     assert(wait != NULL);
-    *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}}, .done = done, .arg = arg};
+    *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
+                               .until_ms = clock_boot_ms() + client->op_timeout_ms,
+                               .vacant = true};
+    LL_APPEND(view->waits, wait);
+    if (view->attached)
+        client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {&wait->ask, 1}});
+    client_wake(client);
+    return wait;
+}
+
+void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg)
+{
     pthread_mutex_lock(&client->mutex);
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
-        wait->ask.number = ++view->asked;
-        wait->until_ms = clock_boot_ms() + client->op_timeout_ms;
-        while (*end != NULL)
-            end = &(*end)->next;
-        *end = wait;
-        if (view->attached)
-            client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {&wait->ask, 1}});
-        client_wake(client);
+        struct hold_wait *wait = find_wait(&client->view, kind, id);
+        if (wait == NULL || !wait->vacant)
+            wait = ask_to_hold(client, kind, id);
+        wait->done = done;
+        wait->arg = arg;
+        wait->vacant = false;
     }
     pthread_mutex_unlock(&client->mutex);
     if (refused)
-        hold_waits_tell(wait, ERR_OUTCOME_UNKNOWN);
+        done(arg, &(struct result){.code = ERR_OUTCOME_UNKNOWN});
+}
+
+void client_hold_ahead(struct client *client, uint64_t id)
+{
+    pthread_mutex_lock(&client->mutex);
+    if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
+        find_wait(&client->view, HOLD_NAMES, id) == NULL)
+        ask_to_hold(client, HOLD_NAMES, id);
+    pthread_mutex_unlock(&client->mutex);
 }
 
 static bool is_kept(const struct client_view *view, const struct state *state, const struct node *node)
@@ -133,6 +162,18 @@ static bool is_held(const struct state *state, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
     return (node_has_names(node) && !node_is_partial(node)) || (above != NULL && node_is_partial(above));
+}
+
+/* Whoever needs one of these znodes from now on must ask behind this message, which undoes earlier requests. So it is
+ * sent before anybody reads the tree again, and nobody may join what was asked for ahead. */
+static void send_let_go(struct client *client, const uint64_t *ids, size_t count)
+{
+    pthread_mutex_lock(&client->mutex);
+    for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
+        wait->vacant = false;
+    if (client->view.attached)
+        client_send(client, &(struct message){.kind = MESSAGE_LET_GO, .let_go = {ids, count}});
+    pthread_mutex_unlock(&client->mutex);
 }
 
 /* As long as the next view is on its way nothing is let go: it will have what this one has. */
@@ -158,12 +199,10 @@ void client_let_go(struct client *client, const uint64_t *ids, size_t count, boo
         pthread_rwlock_unlock(&client->tree.lock);
         gone[gone_count++] = ids[i];
     }
+    if (gone_count > 0)
+        send_let_go(client, gone, gone_count);
     if (client->events.changed != NULL)
         client->events.changed(client->events.arg, NULL);
-    pthread_mutex_lock(&client->mutex);
-    if (gone_count > 0 && client->view.attached)
-        client_send(client, &(struct message){.kind = MESSAGE_LET_GO, .let_go = {gone, gone_count}});
-    pthread_mutex_unlock(&client->mutex);
     free(gone);
 }
 

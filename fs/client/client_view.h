@@ -11,8 +11,9 @@ struct hold_wait {
     struct hold_wait *next;
     struct hold_ask ask; /* without a path */
     uint64_t until_ms;
-    client_done done;
+    client_done done; /* NULL: it was asked for ahead */
     void *arg;
+    bool vacant; /* the next who needs these names may wait here instead of asking again */
 };
 
 struct client_view {

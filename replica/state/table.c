@@ -8,15 +8,22 @@
 
 enum { BUCKETS_MIN = 16, LOAD = 3 /* elements per bucket */ };
 
+static void allocate_buckets(struct table *table)
+{
+    table->slots = mem_new(table->capacity * sizeof *table->slots);
+    table->filters = mem_new(table->capacity * sizeof *table->filters);
+}
+
 void table_init(struct table *table, uint64_t (*hash)(const struct link *link))
 {
     *table = (struct table){.capacity = BUCKETS_MIN, .buckets = BUCKETS_MIN, .mask = BUCKETS_MIN - 1, .hash = hash};
-    table->slots = mem_new(BUCKETS_MIN * sizeof *table->slots);
+    allocate_buckets(table);
 }
 
 void table_free(struct table *table)
 {
     free(table->slots);
+    free(table->filters);
 }
 
 void table_reserve(struct table *table, size_t count)
@@ -25,9 +32,9 @@ void table_reserve(struct table *table, size_t count)
     size_t buckets = count / LOAD > BUCKETS_MIN ? count / LOAD : BUCKETS_MIN;
     while ((table->mask + 1) * 2 <= buckets)
         table->mask = table->mask << 1 | 1;
-    free(table->slots);
-    table->slots = mem_new(buckets * sizeof *table->slots);
+    table_free(table);
     table->capacity = table->buckets = buckets;
+    allocate_buckets(table);
 }
 
 static size_t bucket_of(const struct table *table, uint64_t hash)
@@ -36,15 +43,24 @@ static size_t bucket_of(const struct table *table, uint64_t hash)
     return bucket < table->buckets ? bucket : bucket & table->mask;
 }
 
-struct link *table_chain(const struct table *table, uint64_t hash)
+/* Returns two of a filter's 16 bits. They come from the top of the hash, which does not choose the bucket. */
+static uint16_t filter_of(uint64_t hash)
 {
-    return table->slots[bucket_of(table, hash)];
+    return (uint16_t)(1u << (hash >> 60) | 1u << (hash >> 56 & 15));
 }
 
-static void push(struct link **chain, struct link *link)
+struct link *table_chain(const struct table *table, uint64_t hash)
 {
-    link->next = *chain;
-    *chain = link;
+    const size_t bucket = bucket_of(table, hash);
+    return (table->filters[bucket] & filter_of(hash)) == filter_of(hash) ? table->slots[bucket] : NULL;
+}
+
+static void push(struct table *table, struct link *link, uint64_t hash)
+{
+    const size_t bucket = bucket_of(table, hash);
+    link->next = table->slots[bucket];
+    table->slots[bucket] = link;
+    table->filters[bucket] |= filter_of(hash);
 }
 
 /* Adds one bucket and moves into it what belongs there, all of it from one other bucket. */
@@ -53,17 +69,17 @@ static void split(struct table *table)
     if (table->buckets == table->capacity) {
         table->capacity += table->capacity / 8;
         table->slots = mem_grow(table->slots, table->capacity * sizeof *table->slots);
+        table->filters = mem_grow(table->filters, table->capacity * sizeof *table->filters);
     }
-    size_t fresh = table->buckets++;
-    struct link **from = &table->slots[fresh & table->mask];
+    const size_t fresh = table->buckets++, from = fresh & table->mask;
     if (table->buckets == (table->mask + 1) * 2)
         table->mask = table->mask << 1 | 1;
-    struct link *moving = *from;
-    *from = NULL;
-    table->slots[fresh] = NULL;
+    struct link *moving = table->slots[from];
+    table->slots[from] = table->slots[fresh] = NULL;
+    table->filters[from] = table->filters[fresh] = 0;
     while (moving != NULL) {
         struct link *next = moving->next;
-        push(&table->slots[bucket_of(table, table->hash(moving))], moving);
+        push(table, moving, table->hash(moving));
         moving = next;
     }
 }
@@ -75,20 +91,23 @@ void table_insert(struct table *table, struct link *link)
 
 void table_insert_hashed(struct table *table, struct link *link, uint64_t hash)
 {
-    push(&table->slots[bucket_of(table, hash)], link);
+    push(table, link, hash);
     if (++table->count > table->buckets * LOAD)
         split(table);
 }
 
 void table_remove(struct table *table, struct link *link)
 {
-    struct link **at = &table->slots[bucket_of(table, table->hash(link))];
+    const size_t bucket = bucket_of(table, table->hash(link));
+    struct link **at = &table->slots[bucket];
     while (*at != link) {
         assert(*at != NULL);
         at = &(*at)->next;
     }
     *at = link->next;
     table->count--;
+    if (table->slots[bucket] == NULL)
+        table->filters[bucket] = 0;
 }
 
 static uint64_t reverse(uint64_t bits)

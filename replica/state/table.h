@@ -1,5 +1,5 @@
 /* table.h - an intrusive hash table that grows one bucket at a time (linear hashing): no insert ever stalls for a
- * rehash of everything, and a million elements cost 4 bytes each beside their links.
+ * rehash of everything, and a million elements cost some 4 bytes each beside their links.
  *
  * A scan goes by position, a point in the order of the bit-reversed hashes. Splitting a bucket does not change that
  * order, so a scan stays exact while elements come and go: what has passed is what has a lower reversed hash. */
@@ -16,6 +16,7 @@ struct link {
 
 struct table {
     struct link **slots;
+    uint16_t *filters;        /* a Bloom filter for each chain: it spares most misses the walk through cold memory */
     size_t capacity, buckets; /* slots there and used */
     size_t mask;              /* 2^k - 1, with 2^k ≤ buckets < 2^(k+1) */
     size_t count;
@@ -26,7 +27,7 @@ void table_init(struct table *table, uint64_t (*hash)(const struct link *link));
 void table_free(struct table *table);                  /* not the elements */
 void table_reserve(struct table *table, size_t count); /* as large as these will make it; it is empty (asserted) */
 
-/* The chain in which all elements of this hash are. */
+/* The chain in which all elements of this hash are; it may be NULL if there are none. */
 struct link *table_chain(const struct table *table, uint64_t hash);
 void table_insert(struct table *table, struct link *link);
 /* The same for who knows table.hash(link). */

@@ -74,6 +74,18 @@ begins() {
 }
 check "a mount begins where its root alone takes more than it is to have" begins
 
+echo "# reading ahead"
+mkdir -p "$A"/walk/{1..20}
+for i in {1..20}; do head -c 70000 /dev/zero >"$A/walk/$i/large"; done # too large to be sent unasked with the directory above
+start_mount "$WORK/c" -o root=/walk
+has_files() { sync "$WORK/c" && (($(here "$WORK/c") == 22 + $1)); } # with the 20 directories and the two above
+for i in {1..5}; do ls "$WORK/c/$i" >"$WORK/read"; done
+check "programs that look into one directory each get no other" has_files 5
+ls "$WORK/c"/{6..9} >"$WORK/read"
+check "one that goes from each to the next gets two more at its fourth" eventually has_files 11
+check "and a walk finds every file once" test "$(find "$WORK/c" -type f -size 70000c | wc -l)" == 20
+stop_mount "$WORK/c"
+
 echo "# without a replica"
 cat "$B/used/back/again" >"$WORK/read"
 mount_at "$WORK/c" "$SERVERS" -o keep=/kept,keep=/deep

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/uio.h>
 
@@ -13,7 +14,16 @@
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */
     PRUNED_AT_ONCE = 4096,
-    DOUBT_MS = 60000, /* so long after a reply the kernel has taken it in */
+    DOUBT_MS = 60000,     /* so long after a reply the kernel has taken it in */
+    WALK_PAUSE_MS = 1000, /* A thread that opens no directory for so long has ended its walk. */
+    WALK_LOOK = 256,      /* names that are searched for the next directories */
+};
+
+/* The thread that opened a directory last. */
+struct walker {
+    pid_t tid;
+    uint64_t directory, opened_ms;
+    unsigned steps; /* from a directory to a sibling */
 };
 
 struct ids {
@@ -27,21 +37,70 @@ struct unused {
     bool cannot_prune;    /* the kernel does not know how */
     uint64_t asked_ms;    /* when the kernel was asked last what it has still */
     uint64_t tried_bytes; /* when memory ran short last; it must double before the next time */
+    pthread_mutex_t lock; /* of the walker */
+    struct walker walker;
 };
 
 struct unused *unused_new(void)
 {
-    return calloc(1, sizeof(struct unused));
+    struct unused *unused = calloc(1, sizeof *unused);
+    if (unused)
+        pthread_mutex_init(&unused->lock, NULL);
+    return unused;
 }
 
 void unused_free(struct unused *unused)
 {
     if (!unused)
         return;
+    pthread_mutex_destroy(&unused->lock);
     free(unused->stale.list);
     free(unused->ahead.list);
     free(unused);
 }
+
+/* --- reading ahead --- */
+
+/* Returns whether `from` is a sibling of the directory, or lies below one. */
+static bool is_beside(const struct state *state, const struct node *directory, const struct node *from)
+{
+    while (from && node_parent(state, from) != node_parent(state, directory))
+        from = node_parent(state, from);
+    return from && from != directory;
+}
+
+/* Moves the walker to the directory. Returns how many of the following siblings it is likely to open. */
+static unsigned note_step(struct unused *unused, const struct state *state, const struct node *directory, pid_t tid)
+{
+    struct walker *walker = &unused->walker;
+    const uint64_t now_ms = clock_ms();
+    pthread_mutex_lock(&unused->lock);
+    const bool goes_on = walker->tid == tid && now_ms - walker->opened_ms < WALK_PAUSE_MS;
+    const bool beside = goes_on && is_beside(state, directory, state_node(state, walker->directory));
+    const unsigned steps = goes_on ? walker->steps : 0;
+    *walker = (struct walker){tid, node_own_id(directory), now_ms, steps + (beside && steps < WALK_AHEAD)};
+    pthread_mutex_unlock(&unused->lock);
+    return beside ? steps : 0;
+}
+
+void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid)
+{
+    uint64_t ids[WALK_AHEAD];
+    size_t count = 0;
+    const struct state *state = client_lock(mount->client);
+    const struct node *node = state_is_view(state) ? state_node(state, directory) : NULL;
+    unsigned ahead = node && state_view_bytes(state) < mount->memory ? note_step(mount->unused, state, node, tid) : 0;
+    for (unsigned looked = 0; ahead && looked < WALK_LOOK && (node = node_next_sibling(node)); looked++) {
+        ahead -= node_has_names(node);
+        if (node_is_partial(node))
+            ids[count++] = node_own_id(node);
+    }
+    client_unlock(mount->client);
+    for (size_t i = 0; i < count; i++)
+        client_hold_ahead(mount->client, ids[i]);
+}
+
+/* --- what others change --- */
 
 static void note_id(struct ids *ids, uint64_t id)
 {

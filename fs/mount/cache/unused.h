@@ -1,4 +1,9 @@
-/* unused.h - lets go of what no local process uses, so that other hosts' changes to it cost this host nothing.
+/* unused.h - the policy for directories that no local process uses: which are read ahead, and which are let go, so that
+ * other hosts' changes to them cost this host nothing.
+ *
+ * With each listing a replica sends a little of what is below (HOLDS_AHEAD_BYTES). A thread that goes from one
+ * directory to its sibling again and again is walking the tree, so the next siblings are requested while it reads: one
+ * more with each step, up to WALK_AHEAD.
  *
  * A directory is held as long as the kernel knows it, because a process may watch it. But after one `find` the kernel
  * knows everything, and it does not say what is watched. So after UNUSED_CHANGES changes by other hosts with no local
@@ -6,18 +11,20 @@
  * all that is not open, watched or a working directory. What it keeps is in use, and we try again after twice as many
  * changes. A directory that was only listed ahead is let go at its first change.
  *
- * Everything here runs in the client thread, without a lock. */
+ * All but unused_read_ahead runs in the client thread, without a lock. */
 #ifndef PACT_UNUSED_H
 #define PACT_UNUSED_H
 
 #include "fs/mount/view/mount.h"
 
-enum { UNUSED_CHANGES = 16 };
+enum { UNUSED_CHANGES = 16, WALK_AHEAD = 8 };
 
 struct unused;
 
 struct unused *unused_new(void);
 void unused_free(struct unused *unused);
+/* Notes that thread `tid` has opened a directory. Call it outside the gate and the tree's lock. */
+void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid);
 /* Counts other hosts' changes, which the tree already shows. */
 void unused_changed(struct mount *mount, const struct changes *changes);
 /* Lets go of what the kernel has forgotten since the last call, and asks it to forget more. */

@@ -6,6 +6,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/unused.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/listing.h"
@@ -112,14 +113,17 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 {
     struct mount *mount = mount_of(req);
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
+    const pid_t tid = fuse_req_ctx(req)->pid; /* the reply frees req */
     if (control_is(ino) || !hold_lacks(mount, id, NEED_NAMES)) {
         open_listed(req, ino, fi);
-        return;
+    } else {
+        struct call *call = hold_call(req, open_held);
+        call->fi = *fi;
+        call->fi.fh = ino; /* until it is opened */
+        hold_submit(call, id, NEED_NAMES);
     }
-    struct call *call = hold_call(req, open_held);
-    call->fi = *fi;
-    call->fi.fh = ino; /* until it is opened */
-    hold_submit(call, id, NEED_NAMES);
+    if (!control_is(ino))
+        unused_read_ahead(mount, id, tid);
 }
 
 static void finish_sync(struct call *call, const struct result *result)
