@@ -39,8 +39,8 @@ double bench_quantile(const struct bench_latencies *latencies, double quantile)
     uint64_t wanted = (uint64_t)(quantile * (double)latencies->count), seen = 0;
     for (int i = 0; i < BENCH_BUCKETS; i++) {
         seen += latencies->bucket[i];
-        if (seen > wanted)
-            return exp2((i + 0.5) / 16) / 1000;
+        if (seen > wanted) /* Buckets are 4 % apart, so the place within one counts as well. */
+            return exp2((i + 1 - ((double)(seen - wanted) - 0.5) / (double)latencies->bucket[i]) / 16) / 1000;
     }
     return 0;
 }

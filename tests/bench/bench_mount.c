@@ -9,8 +9,11 @@
  *   ask      a single request to the daemon: an attribute of an open file
  *   disk     what a log does for each write, in any directory: 512 bytes past the page cache, and fdatasync
  *
- * bench_mount look DIR-A DIR-B COUNT - the first look into so many directories, made in one mount and never seen in the
- * other: a listing of each, and a file read.
+ * bench_mount OPERATION DIR-A DIR-B COUNT turns - one process does the operation so many times in each of two mounts, a
+ * few at a time, so that the machine's changes of pace meet both alike. Prints the two medians in us. One more:
+ *
+ *   look     the first look into a directory that `bench_mount sights DIR COUNT` made elsewhere: a listing, a file read
+ *
  * bench_mount event DIR-A DIR-B COUNT - from the call of close() in one mount to the inotify event in another.
  * bench_mount handover DIR-A DIR-B COUNT - from the call of flock(LOCK_UN) in one mount to the lock in another, where a
  * process waits for it. */
@@ -39,7 +42,8 @@
 
 struct place {
     char dir[PATH_MAX - 16], file[PATH_MAX], made[PATH_MAX];
-    int fd; /* of the file */
+    int fd;     /* of the file */
+    int sights; /* that have not been looked into */
     struct bench_log log;
 };
 
@@ -100,15 +104,20 @@ static int step_stat(void *context)
     return stat(((struct place *)context)->file, &attr);
 }
 
-static int step_cat(void *context)
+static int read_file(const char *path)
 {
     char value[BENCH_VALUE_BYTES * 2];
-    int fd = open(((struct place *)context)->file, O_RDONLY);
+    int fd = open(path, O_RDONLY);
     if (fd < 0)
         return -1;
     ssize_t got = read(fd, value, sizeof value);
     close(fd);
     return got != BENCH_VALUE_BYTES;
+}
+
+static int step_cat(void *context)
+{
+    return read_file(((struct place *)context)->file);
 }
 
 static int step_lock(void *context)
@@ -220,47 +229,52 @@ static int make_directory(const char *directory)
     return mkdir(directory, 0755) != 0 || write_file(file, O_EXCL) != 0;
 }
 
-/* How many bytes its file has; -1: it cannot be read. */
-static ssize_t look_into(const char *directory)
+static int make_sights(const char *directory, int count)
 {
-    char file[PATH_MAX], value[BENCH_VALUE_BYTES * 2];
+    char path[PATH_MAX - 16];
+    for (int i = 0; i < count; i++) {
+        snprintf(path, sizeof path, "%s/sight-%d", directory, i);
+        if (make_directory(path) != 0)
+            bench_fail("bench_mount: %s: %s", path, strerror(errno));
+    }
+    return 0;
+}
+
+/* Goes from the last to the first, since a mount reads ahead in the other direction. */
+static int step_look(void *context)
+{
+    struct place *place = context;
+    char directory[PATH_MAX];
+    snprintf(directory, sizeof directory, "%.4000s/../sight-%d", place->dir, --place->sights);
     DIR *names = opendir(directory);
     if (names == NULL)
         return -1;
     while (readdir(names) != NULL)
         ;
     closedir(names);
-    snprintf(file, sizeof file, "%s/file", directory);
-    int fd = open(file, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return -1;
-    ssize_t got = read(fd, value, sizeof value);
-    close(fd);
-    return got;
+    snprintf(place->made, sizeof place->made, "%.4000s/file", directory);
+    return read_file(place->made);
 }
 
-static int measure_looks(const char *a, const char *b, int count)
+/* The order is A B B A, so that neither always follows the other. */
+static int measure_in_turns(int (*step)(void *context), const char *a, const char *b, int count)
 {
-    char path[PATH_MAX - 16];
-    struct bench_latencies latencies = {0};
-    for (int i = 0; i < count; i++) {
-        snprintf(path, sizeof path, "%s/look-%d", a, i);
-        if (make_directory(path) != 0)
-            bench_fail("bench_mount: %s: %s", path, strerror(errno));
+    enum { AT_A_TIME = 10 };
+    static struct bench_latencies latencies[2];
+    struct place *places[2] = {begin(a, 0), begin(b, 0)};
+    if (places[0] == NULL || places[1] == NULL || count % AT_A_TIME != 0)
+        bench_fail("bench_mount: needs two directories, and a multiple of %d", AT_A_TIME);
+    places[0]->sights = places[1]->sights = count;
+    for (int i = 0; i < 2 * count; i++) {
+        const int side = (i / AT_A_TIME + 1) / 2 % 2;
+        const double from = bench_now_us();
+        if (step(places[side]) != 0)
+            bench_fail("bench_mount: %s: %s", places[side]->dir, strerror(errno));
+        bench_add(&latencies[side], bench_now_us() - from);
     }
-    int fd = open(b, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || fsync(fd) != 0) /* it shows all of them */
-        bench_fail("bench_mount: %s: %s", b, strerror(errno));
-    close(fd);
-    double begun = bench_now_us();
-    for (int i = 0; i < count; i++) {
-        snprintf(path, sizeof path, "%s/look-%d", b, i);
-        double from = bench_now_us();
-        if (look_into(path) != BENCH_VALUE_BYTES)
-            bench_fail("bench_mount: %s: %s", path, strerror(errno));
-        bench_add(&latencies, bench_now_us() - from);
-    }
-    bench_print(&latencies, (bench_now_us() - begun) / 1e6);
+    printf("%.2f %.2f\n", bench_quantile(&latencies[0], 0.5), bench_quantile(&latencies[1], 0.5));
+    end(places[0]);
+    end(places[1]);
     return 0;
 }
 
@@ -332,11 +346,17 @@ int main(int argc, char **argv)
     static const struct bench_step steps[] = {{"write", step_write}, {"create", step_create}, {"mkdir", step_mkdir},
                                               {"stat", step_stat},   {"cat", step_cat},       {"lock", step_lock},
                                               {"ask", step_ask},     {"disk", step_disk},     {NULL, NULL}};
+    if (argc == 4 && strcmp(argv[1], "sights") == 0)
+        return make_sights(argv[2], atoi(argv[3]));
+    if (argc == 6 && strcmp(argv[1], "look") == 0)
+        return measure_in_turns(step_look, argv[2], argv[3], atoi(argv[4]));
+    if (argc == 6 && bench_step(steps, argv[1]) != NULL)
+        return measure_in_turns(bench_step(steps, argv[1]), argv[2], argv[3], atoi(argv[4]));
     if (argc != 5)
         bench_fail("usage: bench_mount write|create|mkdir|stat|cat|lock|ask|disk DIR PROCESSES SECONDS\n"
-                   "       bench_mount look|event|handover DIR-A DIR-B COUNT");
-    if (strcmp(argv[1], "look") == 0)
-        return measure_looks(argv[2], argv[3], atoi(argv[4]));
+                   "       bench_mount OPERATION|look DIR-A DIR-B COUNT turns\n"
+                   "       bench_mount sights DIR COUNT\n"
+                   "       bench_mount event|handover DIR-A DIR-B COUNT");
     if (strcmp(argv[1], "event") == 0)
         return measure_events(argv[2], argv[3], atoi(argv[4]));
     if (strcmp(argv[1], "handover") == 0)

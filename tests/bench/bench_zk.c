@@ -2,13 +2,15 @@
  *
  *   set|get|exists|create HOST:PORT PROCESSES SECONDS   one outstanding request each; create is create and delete
  *   pipe HOST:PORT OUTSTANDING SECONDS                  sets by one client, that many outstanding
+ *   resolved HOST:PORT OUTSTANDING SECONDS              the same by a client that resolves its servers' names once
  *   event HOST:PORT COUNT                               from the call of set in one client to the watch in another
- *   gap HOST:PORT,... SECONDS                           sets by one client of each server; prints the longest time in
- * ms in which one of them got nothing done populate HOST:PORT COUNT                            znodes of 100 bytes,
- * 1,000 in each directory first HOST:PORT                                     returns once a first set is done; retries
- * until then */
+ *   gap HOST:PORT,... SECONDS                           sets by one client of each server; prints the longest time
+ *                                                       in ms in which one of them got nothing done
+ *   populate HOST:PORT COUNT                            znodes of 100 bytes, 1,000 in each directory
+ *   first HOST:PORT                                     tries a set until it is done */
 #define THREADED
 #include <semaphore.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -147,10 +149,13 @@ static void wait_all(int outstanding)
         sem_wait(&room);
 }
 
-static int pipe_sets(const char *server, int outstanding, double seconds)
+/* Unless it is told not to, the client resolves its servers' names and reseeds its random numbers for each request. */
+static int pipe_sets(const char *server, int outstanding, double seconds, bool resolves)
 {
     zhandle_t *zk = connect_to(server);
     struct bench_latencies latencies = {0};
+    if (!resolves)
+        zoo_set_servers_resolution_delay(zk, -1);
     make(zk, "/pipe");
     sem_init(&room, 0, (unsigned)outstanding);
     double begun = bench_now_us();
@@ -311,8 +316,8 @@ int main(int argc, char **argv)
         if (strcmp(name, operations[i].name) == 0)
             return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
     }
-    if (strcmp(name, "pipe") == 0 && argc == 5)
-        return pipe_sets(server, atoi(argv[3]), atof(argv[4]));
+    if ((strcmp(name, "pipe") == 0 || strcmp(name, "resolved") == 0) && argc == 5)
+        return pipe_sets(server, atoi(argv[3]), atof(argv[4]), strcmp(name, "pipe") == 0);
     if (strcmp(name, "event") == 0 && argc == 4)
         return measure_events(server, atoi(argv[3]));
     if (strcmp(name, "gap") == 0 && argc == 4)
