@@ -118,8 +118,6 @@ int encode(pack_function pack, const void *from, size_t limit, struct buffer *to
         return serialise(packed, limit, to);
 
     struct arena *arena = arena_new();
-    if (arena == NULL)
-        return ERR_TOO_MANY;
     packed = pack(arena, from);
     const int err = arena->full ? ERR_TOO_BIG : serialise(packed, limit, to);
     arena_free(arena);

@@ -12,7 +12,7 @@
 #include "proto/request.h"
 
 struct arena;
-struct arena *arena_new(void); /* NULL: no memory. Room grows on demand up to LIMIT_ARENA_BYTES and is kept */
+struct arena *arena_new(void); /* Never NULL. Room grows on demand up to LIMIT_ARENA_BYTES and is kept */
 void arena_reset(struct arena *arena);
 void arena_free(struct arena *arena);
 

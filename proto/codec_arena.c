@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 static void *allocate(void *arg, size_t size)
 {
     return arena_alloc(arg, size);
@@ -21,14 +23,8 @@ void arena_on(struct arena *arena, void *at, size_t size)
 
 struct arena *arena_new(void)
 {
-    struct arena *arena = malloc(sizeof *arena);
-    void *at = malloc(LIMIT_ARENA_BYTES);
-    if (arena == NULL || at == NULL) {
-        free(arena);
-        free(at);
-        return NULL;
-    }
-    arena_on(arena, at, LIMIT_ARENA_BYTES);
+    struct arena *arena = mem_alloc(sizeof *arena);
+    arena_on(arena, mem_alloc(LIMIT_ARENA_BYTES), LIMIT_ARENA_BYTES);
     return arena;
 }
 

@@ -163,15 +163,6 @@ bool jute_next_acl(struct jute_list *list, struct zk_acl *acl)
     return list_end(list, &reader);
 }
 
-bool jute_next_id(struct jute_list *list, struct zk_id *id)
-{
-    struct jute_reader reader;
-    if (!list_begin(list, &reader))
-        return false;
-    *id = read_id(&reader);
-    return list_end(list, &reader);
-}
-
 /* --- writing --- */
 
 static void writer_put(struct jute_writer *writer, const void *at, size_t len)

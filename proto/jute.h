@@ -22,7 +22,7 @@ struct jute_bytes {
     int32_t len; /* bytes; -1: null */
 };
 
-/* The items of a vector, still encoded: texts (jute_next_text), ACL entries or ids (jute_next_acl, jute_next_id). What
+/* The items of a vector, still encoded: texts (jute_next_text), ACL entries (jute_next_acl) or ids. What
  * was read is sound to its last item. */
 struct jute_list {
     int32_t count; /* items; -1: null, which has none */
@@ -278,7 +278,6 @@ bool jute_next_result(struct jute_reader *reader, struct zk_reply *reply, int32_
 /* Take the next item off a list; false: there is none. */
 bool jute_next_text(struct jute_list *list, struct jute_bytes *text);
 bool jute_next_acl(struct jute_list *list, struct zk_acl *acl);
-bool jute_next_id(struct jute_list *list, struct zk_id *id);
 
 /* Single fields, for records that are not the client protocol's (ZooKeeper's files). */
 int32_t jute_read_int(struct jute_reader *reader);

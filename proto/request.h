@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "proto/little_endian.h"
+
 struct bytes {
     const void *at;
     size_t len; /* bytes */
@@ -279,10 +281,7 @@ enum { PRINCIPAL_KEY_BYTES = 32 };
 /* A public key goes by its first bytes, as a number. */
 static inline uint64_t principal_key_name(const uint8_t key[PRINCIPAL_KEY_BYTES])
 {
-    uint64_t name = 0;
-    for (unsigned i = 0; i < sizeof name; i++)
-        name |= (uint64_t)key[i] << (8 * i);
-    return name;
+    return le_get(key, sizeof(uint64_t));
 }
 
 /* Lets a principal read, or read and change, a directory and all below it, in place of what it was allowed there. A new

@@ -1,12 +1,12 @@
 #include "fs/client/ask.h"
 
-#include <assert.h>
 #include <stdlib.h>
+
+#include "proto/memory.h"
 
 void ask_add(struct ask **asks, uint64_t until_ms, client_told told, void *arg)
 {
-    struct ask *ask = malloc(sizeof *ask);
-    assert(ask != NULL);
+    struct ask *ask = mem_alloc(sizeof *ask);
     *ask = (struct ask){.until_ms = until_ms, .told = told, .arg = arg};
     while (*asks != NULL)
         asks = &(*asks)->next;

@@ -11,6 +11,7 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/learner_handover.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 /* --- opening --- */
@@ -82,8 +83,7 @@ int client_open(const struct client_options *options, struct client **client, ch
         snprintf(text, text_len, "eventfd: %s", strerror(errno));
         return ERR_TOO_MANY;
     }
-    struct client *opened = calloc(1, sizeof *opened);
-    assert(opened != NULL);
+    struct client *opened = mem_new(sizeof *opened);
     opened->events = options->events;
     opened->keys = options->keys;
     opened->key_file = options->key_file;
@@ -100,7 +100,6 @@ int client_open(const struct client_options *options, struct client **client, ch
     client_view_open(opened, options);
     opened->learner = make_learner(options, opened);
     opened->arena = arena_new();
-    assert(opened->arena != NULL);
     tree_open(&opened->tree);
     pthread_mutex_init(&opened->mutex, NULL);
     pthread_cond_init(&opened->moved, NULL);

@@ -1,11 +1,11 @@
 #include "fs/client/client_view.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
 #include "fs/client/client_internal.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 /* --- opening --- */
@@ -17,17 +17,14 @@ void client_view_open(struct client *client, const struct client_options *option
         return;
     while (options->keep != NULL && options->keep[count] != NULL)
         count++;
-    client->view.root = strdup(options->view);
-    client->view.keep = calloc(count + 1, sizeof(char *));
-    assert(client->view.root != NULL && client->view.keep != NULL);
-    client->view.known = calloc(options->known_count + 1, sizeof *client->view.known);
-    assert(client->view.known != NULL);
+    client->view.root = mem_text(options->view);
+    client->view.keep = mem_array(count + 1, sizeof(char *));
+    client->view.known = mem_array(options->known_count + 1, sizeof *client->view.known);
     client->view.known_count = options->known_count;
     if (options->known_count > 0)
         memcpy(client->view.known, options->known, options->known_count * sizeof *options->known);
     for (size_t i = 0; i < count; i++) {
-        client->view.keep[i] = strdup(options->keep[i]);
-        assert(client->view.keep[i] != NULL);
+        client->view.keep[i] = mem_text(options->keep[i]);
     }
 }
 
@@ -110,8 +107,7 @@ static struct hold_wait *find_wait(const struct client_view *view, enum hold_kin
 static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind, uint64_t id)
 {
     struct client_view *view = &client->view;
-    struct hold_wait *wait = malloc(sizeof *wait);
-    assert(wait != NULL);
+    struct hold_wait *wait = mem_alloc(sizeof *wait);
     *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
                                .until_ms = clock_boot_ms() + client->op_timeout_ms,
                                .vacant = true};
@@ -181,9 +177,8 @@ void client_let_go(struct client *client, const uint64_t *ids, size_t count, boo
                    void *arg)
 {
     struct state *view = client->tree.state;
-    uint64_t *gone = calloc(count + 1, sizeof *gone);
+    uint64_t *gone = mem_array(count + 1, sizeof *gone);
     size_t gone_count = 0;
-    assert(gone != NULL);
     if (!state_is_view(view) || client->view.loading != NULL) {
         free(gone);
         return;
@@ -215,11 +210,7 @@ struct asks {
 
 static void add_ask(struct asks *asks, enum hold_kind kind, uint64_t id, const char *path)
 {
-    if (asks->count == asks->capacity) {
-        asks->capacity = asks->capacity * 2 + 16;
-        asks->list = realloc(asks->list, asks->capacity * sizeof *asks->list);
-        assert(asks->list != NULL);
-    }
+    asks->list = mem_reserve(asks->list, &asks->capacity, asks->count + 1, sizeof *asks->list);
     path += strspn(path, "/"); /* further slashes mean nothing, as anywhere */
     size_t len = strlen(path);
     while (len > 0 && path[len - 1] == '/')
@@ -272,8 +263,7 @@ static void note_kept(struct client *client, const struct state *loaded)
     for (char **path = view->keep; *path != NULL; path++)
         add_ask(&asks, HOLD_ALL, ROOT_ID, *path);
     free(view->kept);
-    view->kept = calloc(asks.count + 1, sizeof *view->kept);
-    assert(view->kept != NULL);
+    view->kept = mem_array(asks.count + 1, sizeof *view->kept);
     view->kept_count = 0;
     for (size_t i = 0; i < asks.count; i++) {
         const struct node *node = state_find(loaded, (struct where){ROOT_ID, asks.list[i].path}, &code);

@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 /* --- items --- */
 
 static struct item *find_item(const struct mirror *mirror, uint64_t id)
@@ -26,8 +28,7 @@ static struct item *find_item(const struct mirror *mirror, uint64_t id)
 
 struct item *mirror_add(struct mirror *mirror, uint64_t id)
 {
-    struct item *item = calloc(1, sizeof *item);
-    assert(item != NULL);
+    struct item *item = mem_new(sizeof *item);
     item->id = id;
     item->before = state_named(mirror->before, id);
     item->after = state_named(mirror->after, id);
@@ -320,8 +321,7 @@ static struct item **children_of(struct mirror *mirror, const struct item *direc
             node_stat(trees[i], &stat);
         room += trees[i] != NULL ? stat.children : 0;
     }
-    struct item **children = calloc(room, sizeof(struct item *));
-    assert(children != NULL);
+    struct item **children = mem_array(room, sizeof(struct item *));
     *count = 0;
     for (int i = 0; i < 2; i++) {
         const struct node *child = trees[i] != NULL ? node_first_child(trees[i]) : NULL;

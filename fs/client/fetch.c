@@ -157,7 +157,6 @@ static int fetch_from(const struct fetch_options *options, const char *address, 
         .options = options, .heard_ms = clock_boot_ms(), .arena = arena_new(), .text = text, .text_len = text_len};
     const struct link_events events = {
         .arg = &fetch, .up = on_fetch_up, .down = on_fetch_down, .message = on_fetch_message};
-    assert(fetch.arena != NULL);
     int code = dial_open(address, &options->keys, &events, &fetch.dial, text, text_len);
     if (code == ERR_OK) {
         converse_until_over(&fetch);

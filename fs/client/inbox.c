@@ -1,19 +1,16 @@
 #include "fs/client/inbox.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "proto/memory.h"
 
 enum { KEPT_BYTES = 1024 * 1024 }; /* room kept when empty; a rare larger burst gives it back */
 
 void inbox_add(struct inbox *inbox, const struct inbox_item *item, const void *message)
 {
     size_t need = inbox->len + sizeof *item + item->len;
-    if (need > inbox->capacity) {
-        inbox->capacity = need > 2 * inbox->capacity ? need : 2 * inbox->capacity;
-        inbox->at = realloc(inbox->at, inbox->capacity);
-        assert(inbox->at != NULL);
-    }
+    inbox->at = mem_reserve(inbox->at, &inbox->capacity, need, 1);
     memcpy(inbox->at + inbox->len, item, sizeof *item);
     if (item->len > 0)
         memcpy(inbox->at + inbox->len + sizeof *item, message, item->len);

@@ -5,15 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 /* --- output --- */
 
 struct learner_action *learner_output_add(struct learner_output *output, enum learner_action_kind kind)
 {
-    if (output->count == output->capacity) {
-        output->capacity = output->capacity ? 2 * output->capacity : 16;
-        output->list = realloc(output->list, output->capacity * sizeof *output->list);
-        assert(output->list != NULL);
-    }
+    output->list = mem_reserve(output->list, &output->capacity, output->count + 1, sizeof *output->list);
     struct learner_action *action = &output->list[output->count++];
     memset(action, 0, sizeof *action);
     action->kind = kind;
@@ -55,8 +53,7 @@ void learner_set_state(struct learner *learner, enum client_state state, struct 
 
 static struct bytes copy_bytes(struct bytes from)
 {
-    void *copy = malloc(from.len > 0 ? from.len : 1);
-    assert(copy != NULL);
+    void *copy = mem_alloc(from.len > 0 ? from.len : 1);
     if (from.len > 0)
         memcpy(copy, from.at, from.len);
     return (struct bytes){copy, from.len};

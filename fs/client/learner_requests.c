@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 bool requests_have_room(const struct requests *requests, size_t bytes)
 {
     return requests->unsent_count < LIMIT_UNSENT && requests->unsent_bytes + bytes <= LIMIT_UNSENT_BYTES;
@@ -11,9 +13,8 @@ bool requests_have_room(const struct requests *requests, size_t bytes)
 
 static struct pending *append(struct requests *requests, struct bytes request, uint64_t deadline_ms)
 {
-    struct pending *pending = calloc(1, sizeof *pending);
-    void *copy = malloc(request.len > 0 ? request.len : 1);
-    assert(pending != NULL && copy != NULL);
+    struct pending *pending = mem_new(sizeof *pending);
+    void *copy = mem_alloc(request.len > 0 ? request.len : 1);
     if (request.len > 0)
         memcpy(copy, request.at, request.len);
     pending->request = (struct bytes){copy, request.len};

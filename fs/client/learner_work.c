@@ -1,9 +1,10 @@
 /* The requests and syncs that wait. */
 #include "fs/client/learner_internal.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "proto/memory.h"
 
 /* --- requests --- */
 
@@ -230,8 +231,7 @@ int learner_sync(struct learner *learner, uint64_t now_ms, client_done done, voi
     if (learner->sync_count >= LIMIT_SYNCS)
         return ERR_TOO_MANY;
     learner_pass_time(learner, now_ms);
-    struct sync *sync = calloc(1, sizeof *sync);
-    assert(sync != NULL);
+    struct sync *sync = mem_new(sizeof *sync);
     sync->id = ++learner->last_sync;
     sync->deadline_ms = learner->now_ms + learner->op_timeout_ms;
     sync->done = done;

@@ -1,17 +1,16 @@
 #include "fs/client/queries.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/tell.h"
 
 void queries_add(struct queries *queries, const struct query *query, uint64_t now_ms, client_answered answered,
                  void *arg)
 {
     const struct bytes path = query->at.path;
-    struct inquiry *inquiry = malloc(sizeof *inquiry + path.len), **end = &queries->list;
-    assert(inquiry != NULL);
+    struct inquiry *inquiry = mem_alloc(sizeof *inquiry + path.len), **end = &queries->list;
     *inquiry = (struct inquiry){.until_ms = now_ms + queries->wait_ms, .answered = answered, .arg = arg};
     inquiry->asked = (struct message_query){.id = ++queries->last_id, .query = *query};
     if (path.len > 0)
@@ -78,11 +77,7 @@ void queries_known(struct queries *queries, uint32_t kinds)
 
 static void append_records(struct buffer *to, struct bytes from)
 {
-    if (from.len > to->capacity - to->len) {
-        to->capacity = 2 * to->capacity + from.len;
-        to->at = realloc(to->at, to->capacity);
-        assert(to->at != NULL);
-    }
+    to->at = mem_reserve(to->at, &to->capacity, to->len + from.len, 1);
     if (from.len > 0)
         memcpy(to->at + to->len, from.at, from.len);
     to->len += from.len;

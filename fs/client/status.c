@@ -2,10 +2,10 @@
 #include <assert.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "fs/client/client_internal.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 struct exchange {
@@ -32,8 +32,7 @@ static void on_status_message(void *arg, const void *message, size_t len)
     struct exchange *exchange = arg;
     if (exchange->answered)
         return;
-    void *copy = malloc(len > 0 ? len : 1);
-    assert(copy != NULL);
+    void *copy = mem_alloc(len > 0 ? len : 1);
     memcpy(copy, message, len);
     buffer_free(exchange->reply);
     *exchange->reply = (struct buffer){copy, len, len};

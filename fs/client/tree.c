@@ -1,7 +1,5 @@
 #include "fs/client/tree.h"
 
-#include <assert.h>
-
 void tree_open(struct tree *tree)
 {
     pthread_rwlockattr_t attributes;
@@ -12,7 +10,6 @@ void tree_open(struct tree *tree)
     tree->state = state_new();
     tree->arena = arena_new();
     tree->loader = NULL;
-    assert(tree->arena != NULL);
 }
 
 void tree_close(struct tree *tree)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/principal.h"
 
 bool reply_next(struct reply *reply, struct told *told)
@@ -30,9 +31,7 @@ static void take_answer(void *arg, const struct client_answer *answer)
     struct waiting *waiting = arg;
     struct reply *reply = waiting->reply;
     waiting->code = answer->code;
-    reply->records = malloc(answer->records.len + 1);
-    if (reply->records == NULL)
-        abort();
+    reply->records = mem_alloc(answer->records.len + 1);
     if (answer->records.len > 0)
         memcpy(reply->records, answer->records.at, answer->records.len);
     reply->left = (struct bytes){reply->records, answer->records.len};
@@ -64,9 +63,7 @@ static int ask_copy(struct tool *tool, const struct query *query, struct reply *
     struct state *state = (struct state *)client_lock(tool->client); /* it notes who reads, and is not changed */
     struct telling *telling = tell_begin(state, PRINCIPAL_REPLICA, query, &code);
     while (telling != NULL && !last && code == ERR_OK) {
-        records = realloc(records, len + PART_BYTES);
-        if (records == NULL)
-            abort();
+        records = mem_grow(records, len + PART_BYTES);
         code = tell_read(telling, records + len, PART_BYTES, &part, &last);
         len += part;
     }

@@ -8,6 +8,7 @@
 
 #include "fs/client/fetch.h"
 #include "fs/pactctl/ask.h"
+#include "proto/memory.h"
 #include "proto/text.h"
 #include "replica/net/descriptors.h"
 #include "replica/runtime/embedded.h"
@@ -206,8 +207,7 @@ static int fetch_view(struct tool *tool, const char *path, bool is_directory, st
 {
     const struct where above = parent_of(where_of(path));
     char *view = NULL;
-    if (asprintf(&view, "/%.*s", (int)above.path.len, (const char *)above.path.at) < 0)
-        abort();
+    view = mem_format("/%.*s", (int)above.path.len, (const char *)above.path.at);
     const char *keep[] = {path, NULL};
     const struct client_options options = {
         .observer = true, .view = is_directory ? "" : view, .keep = is_directory ? keep : NULL};

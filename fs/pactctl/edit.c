@@ -8,6 +8,7 @@
 
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/runner.h"
+#include "proto/memory.h"
 
 struct text {
     char *at;
@@ -35,9 +36,7 @@ static int read_node(struct editing *editing)
         editing->id = told.node.stat.id;
         editing->version = told.node.stat.version;
         editing->before.len = told.node.data.len;
-        editing->before.at = malloc(editing->before.len + 1);
-        if (editing->before.at == NULL)
-            abort();
+        editing->before.at = mem_alloc(editing->before.len + 1);
         memcpy(editing->before.at, told.node.data.at, editing->before.len);
         if (told.node.stat.kind == KIND_SYMLINK)
             code = fail("%s is a symbolic link: edit what it leads to", editing->path);
@@ -54,12 +53,10 @@ static int make_copy(struct editing *editing)
     struct where at = where_of(editing->path);
     uint32_t len = last_name_bytes(at);
     const char *name = (const char *)at.path.at + at.path.len - len, *above = getenv("TMPDIR");
-    if (asprintf(&editing->directory, "%s/pactctl-XXXXXX", above != NULL && *above != '\0' ? above : "/tmp") < 0)
-        abort();
+    editing->directory = mem_format("%s/pactctl-XXXXXX", above != NULL && *above != '\0' ? above : "/tmp");
     if (mkdtemp(editing->directory) == NULL)
         return fail("%s: %s", editing->directory, strerror(errno));
-    if (asprintf(&editing->copy, "%s/%.*s", editing->directory, len > 0 ? (int)len : 4, len > 0 ? name : "root") < 0)
-        abort();
+    editing->copy = mem_format("%s/%.*s", editing->directory, len > 0 ? (int)len : 4, len > 0 ? name : "root");
     int fd = open(editing->copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
     bool written = file != NULL && fwrite(editing->before.at, 1, editing->before.len, file) == editing->before.len;
@@ -106,8 +103,7 @@ static const char *editor(void)
 static int run_editor(struct runner *runner, const struct editing *editing)
 {
     char shell[] = "sh", option[] = "-c", *script;
-    if (asprintf(&script, "%s \"$@\"", editor()) < 0)
-        abort();
+    script = mem_format("%s \"$@\"", editor());
     char *const command[] = {shell, option, script, shell, editing->copy, NULL};
     int code = runner_start(runner, command);
     free(script);

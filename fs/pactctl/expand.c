@@ -4,16 +4,14 @@
 #include <string.h>
 
 #include "fs/pactctl/ask.h"
+#include "proto/memory.h"
 
 #define WILDCARDS "*?["
 
 static void add_path(struct paths *paths, char *path)
 {
-    char **list = realloc(paths->list, (paths->count + 1) * sizeof *list);
-    if (list == NULL || path == NULL)
-        abort();
-    paths->list = list;
-    paths->list[paths->count++] = path;
+    paths->list = mem_grow(paths->list, (paths->count + 1) * sizeof path);
+    paths->list[paths->count++] = mem_check(path);
 }
 
 static int by_name(const void *a, const void *b)
@@ -51,13 +49,10 @@ static int match_below(struct tool *tool, const char *path, const char *pattern,
         add_path(paths, strdup(*path != '\0' ? path : "/"));
         return ERR_OK;
     }
-    char *name = strndup(pattern, strcspn(pattern, "/")), *below = NULL;
-    if (name == NULL)
-        abort();
+    char *name = mem_check(strndup(pattern, strcspn(pattern, "/"))), *below = NULL;
     int code = list_names(tool, path, name, &names);
     for (size_t i = 0; i < names.count && code == ERR_OK; i++) {
-        if (asprintf(&below, "%s/%s", path, names.list[i]) < 0)
-            abort();
+        below = mem_format("%s/%s", path, names.list[i]);
         code = match_below(tool, below, pattern + strlen(name), paths);
         free(below);
     }
@@ -72,9 +67,7 @@ static int match(struct tool *tool, const char *pattern, struct paths *paths)
     size_t end = strcspn(pattern, WILDCARDS "\\"), len = 0;
     while (end > 0 && pattern[end - 1] != '/')
         end--;
-    char *above = malloc(end + 1);
-    if (above == NULL)
-        abort();
+    char *above = mem_alloc(end + 1);
     for (size_t i = 0; i < end; i++)
         if (pattern[i] != '/' || (pattern[i + 1] != '/' && i + 1 < end))
             above[len++] = pattern[i];

@@ -1,5 +1,4 @@
 /* health: one question with an exit status for an answer, for monitors and scripts. */
-#include <assert.h>
 #include <stdio.h>
 
 #include "fs/pactctl/pactctl.h"
@@ -50,7 +49,6 @@ int command_health(struct tool *tool, int count, char **words)
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     struct arena *arena = arena_new();
-    assert(arena != NULL);
     int code = status_ask(tool, arena, &message, text, sizeof text);
     bool answered = code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY;
     if (answered && leader_answers(&message.status)) {

@@ -9,6 +9,7 @@
 #include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/hold.h"
+#include "proto/memory.h"
 
 struct election {
     struct hold hold;
@@ -112,10 +113,8 @@ static void tell_leader(struct election *election)
 static void export_entry(const struct election *election)
 {
     struct where at = where_of(election->hold.path);
-    char *path;
-    if (asprintf(&path, "/%.*s%s%s", (int)at.path.len, (const char *)at.path.at, at.path.len > 0 ? "/" : "",
-                 election->name) < 0)
-        abort();
+    char *path =
+        mem_format("/%.*s%s%s", (int)at.path.len, (const char *)at.path.at, at.path.len > 0 ? "/" : "", election->name);
     setenv("PACTFS_ENTRY", path, 1);
     free(path);
 }

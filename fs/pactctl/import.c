@@ -13,6 +13,7 @@
 #include "fs/pactctl/zk_files.h"
 #include "fs/pactctl/zk_live.h"
 #include "fs/pactctl/zk_restore.h"
+#include "proto/memory.h"
 
 enum { TEXT_BYTES = 8192, AROUND_BYTES = 256 /* of an encoded request, beside its path, data and ACL list */ };
 
@@ -169,11 +170,9 @@ static int batch_add(struct import *import, struct batch *batch, const struct zk
 /* Makes what is new, and replaces what has changed. */
 static int send_changes(struct import *import, bool is_first)
 {
-    struct batch *batch = calloc(1, sizeof *batch);
+    struct batch *batch = mem_new(sizeof *batch);
     struct zk_znode *znode = NULL;
     int code = EXIT_DONE;
-    if (batch == NULL)
-        abort();
     import->sent = 0;
     while (code == EXIT_DONE && (znode = zk_tree_next(&import->tree, znode)) != NULL)
         if ((znode->fate == ZK_NEW || znode->fate == ZK_CHANGED) && !zk_is_left_out(znode))

@@ -10,6 +10,7 @@
 #include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/tar.h"
+#include "proto/memory.h"
 
 enum { TEXT_BYTES = 8192, AROUND_BYTES = 256 /* of an encoded request, beside its path and what it carries */ };
 
@@ -161,9 +162,7 @@ static void print_tar_summary(const struct tar_job *job)
 
 int import_tar(struct tool *tool, const struct tar_import *import)
 {
-    struct tar_job *job = calloc(1, sizeof *job);
-    if (job == NULL)
-        abort();
+    struct tar_job *job = mem_new(sizeof *job);
     *job = (struct tar_job){.tool = tool, .options = import, .is_dry = true};
     int code = read_archive(job);
     if (code == EXIT_DONE)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "fs/pactctl/pactctl.h"
+#include "proto/memory.h"
 
 json_t *json_text(const void *at, size_t len)
 {
@@ -32,9 +33,7 @@ static json_t *escaped(const json_t *string)
 {
     const char *at = json_string_value(string);
     size_t len = json_string_length(string), to = 0;
-    char *text = malloc(4 * len + 1);
-    if (text == NULL)
-        abort();
+    char *text = mem_alloc(4 * len + 1);
     for (size_t i = 0; i < len; i++) {
         unsigned char byte = (unsigned char)at[i];
         if (byte < ' ' || byte > '~')
@@ -59,9 +58,7 @@ static json_t *base64(const json_t *value)
     }
     size_t len = json_string_length(value);
     size_t room = sodium_base64_encoded_len(len, sodium_base64_VARIANT_ORIGINAL);
-    char *text = malloc(room);
-    if (text == NULL)
-        abort();
+    char *text = mem_alloc(room);
     sodium_bin2base64(text, room, (const unsigned char *)json_string_value(value), len, sodium_base64_VARIANT_ORIGINAL);
     json_t *made = json_string(text);
     free(text);

@@ -6,6 +6,7 @@
 
 #include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
+#include "proto/memory.h"
 
 struct listed {
     size_t at, parent; /* places in the answer, of itself and its directory; that of the path asked for is 0 */
@@ -28,12 +29,7 @@ struct listing {
 
 static void add_listed(struct listing *listing, const struct listed *listed)
 {
-    if (listing->count == listing->capacity) {
-        listing->capacity = 2 * listing->capacity + 64;
-        listing->list = realloc(listing->list, listing->capacity * sizeof *listing->list);
-        if (listing->list == NULL)
-            abort();
-    }
+    listing->list = mem_reserve(listing->list, &listing->capacity, listing->count + 1, sizeof *listing->list);
     listing->list[listing->count++] = *listed;
 }
 
@@ -97,12 +93,7 @@ static void print_listed(const struct tool *tool, const struct node_stat *stat, 
 static size_t extend_path(struct listing *listing, size_t len, const char *name)
 {
     size_t name_len = strlen(name), end = len + 1 + name_len;
-    if (end >= listing->path_capacity) {
-        listing->path_capacity = 2 * end + 1;
-        listing->path = realloc(listing->path, listing->path_capacity);
-        if (listing->path == NULL)
-            abort();
-    }
+    listing->path = mem_reserve(listing->path, &listing->path_capacity, end + 1, 1);
     listing->path[len] = '/';
     memcpy(listing->path + len + 1, name, name_len + 1);
     return end;
@@ -130,9 +121,7 @@ static size_t begin_path(struct listing *listing, const char *path)
     const struct where at = where_of(path);
     if (at.path.len == 0)
         return 0;
-    char *name = strndup(at.path.at, at.path.len);
-    if (name == NULL)
-        abort();
+    char *name = mem_check(strndup(at.path.at, at.path.len));
     size_t len = extend_path(listing, 0, name);
     free(name);
     return len;

@@ -1,6 +1,5 @@
 /* member: changes who the replicas of an ensemble are, and waits until the change has taken effect: a new replica has
  * to be fed before it can take its place. */
-#include <assert.h>
 #include <string.h>
 #include <time.h>
 
@@ -181,7 +180,6 @@ static int await(struct tool *tool, const struct wish *wish)
     uint64_t seen_ms = clock_boot_ms();
     int code = EXIT_DONE;
     struct arena *arena = arena_new();
-    assert(arena != NULL);
     for (;;) {
         code = status_ask(tool, arena, &message, text, sizeof text);
         const struct message_member *member = told_member(&message, wish->op.id);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/pactctl.h"
+#include "proto/memory.h"
 
 enum { PRIVATE_MODE = 0600 };
 
@@ -67,8 +68,9 @@ int output_open(struct output *output, const char *name)
     if (exists && !S_ISREG(there.st_mode))
         return open_in_place(output, name);
     output->path = exists ? realpath(name, NULL) : strdup(name); /* of a symlink, what it leads to */
-    if (output->path == NULL || asprintf(&output->partial, "%s.partial", output->path) < 0)
-        abort();
+    if (output->path == NULL)
+        return fail("%s: %s", name, strerror(errno));
+    output->partial = mem_format("%s.partial", output->path);
     int code = open_partial(output);
     if (code != EXIT_DONE)
         output_forget(output);
@@ -78,9 +80,7 @@ int output_open(struct output *output, const char *name)
 /* False: errno says why. */
 static bool sync_directory_of(const char *path)
 {
-    char *copy = strdup(path);
-    if (copy == NULL)
-        abort();
+    char *copy = mem_text(path);
     int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     free(copy);
     if (fd < 0)

@@ -4,14 +4,13 @@
 
 #include "fs/client/escape.h"
 #include "fs/pactctl/pactctl.h"
+#include "proto/memory.h"
 
 /* It ends with a NUL from the first time on. */
 static void grow_path(struct path *path, size_t more)
 {
     size_t used = path->room != NULL ? path->capacity - path->start : 1, capacity = 2 * (path->capacity + more) + 1;
-    char *room = malloc(capacity);
-    if (room == NULL)
-        abort();
+    char *room = mem_alloc(capacity);
     memcpy(room + capacity - used, path->room != NULL ? path->room + path->start : "", used);
     free(path->room);
     *path = (struct path){room, capacity - used, capacity};
@@ -44,18 +43,14 @@ char *path_of(const struct state *state, const struct node *node)
 
 char *created_path(struct where at, const char *name)
 {
-    char *path;
-    if (asprintf(&path, "/%.*s%s", (int)(at.path.len - last_name_bytes(at)), (const char *)at.path.at, name) < 0)
-        abort();
+    char *path = mem_format("/%.*s%s", (int)(at.path.len - last_name_bytes(at)), (const char *)at.path.at, name);
     return path;
 }
 
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap))
 {
     size_t cap = ESCAPED * strlen(text) + ESCAPED + 1;
-    char *escaped = malloc(cap);
-    if (escaped == NULL)
-        abort();
+    char *escaped = mem_alloc(cap);
     escape(text, escaped, cap);
     fputs(escaped, stdout);
     free(escaped);

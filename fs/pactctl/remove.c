@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/ask.h"
+#include "proto/memory.h"
 
 struct doomed_node {
     size_t at; /* its place in the answer: after its directory's */
@@ -20,12 +21,7 @@ struct doomed {
 static void doom(struct doomed *doomed, const struct told *told)
 {
     const struct node_stat *stat = &told->node.stat;
-    if (doomed->count == doomed->capacity) {
-        doomed->capacity = 2 * doomed->capacity + 256;
-        doomed->list = realloc(doomed->list, doomed->capacity * sizeof *doomed->list);
-        if (doomed->list == NULL)
-            abort();
-    }
+    doomed->list = mem_reserve(doomed->list, &doomed->capacity, doomed->count + 1, sizeof *doomed->list);
     struct bytes name = stat->names > 1 ? told->node.name : (struct bytes){"", 0};
     doomed->list[doomed->count] = (struct doomed_node){doomed->count, stat->id, stat->parent, name};
     doomed->count++;

@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -174,7 +173,6 @@ int command_status(struct tool *tool, int count, char **words)
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     struct arena *arena = arena_new();
-    assert(arena != NULL);
     int code = status_ask(tool, arena, &message, text, sizeof text);
     if (code == EXIT_DONE && message.kind != MESSAGE_STATUS_REPLY)
         code = fail("%s", text);

@@ -1,6 +1,5 @@
 #include <archive.h>
 #include <archive_entry.h>
-#include <assert.h>
 #include <inttypes.h>
 #include <locale.h>
 #include <stdlib.h>
@@ -13,6 +12,8 @@
 #define UTHASH_FATAL(text)         abort()
 #define HASH_FUNCTION(at, len, to) (to) = (unsigned)hash_bytes((at), (len), 0)
 #include <uthash.h>
+
+#include "proto/memory.h"
 
 enum { IMPLIED_MODE = 0755, READ_BYTES = 64 * 1024, TOLD_PATH_BYTES = 512 };
 
@@ -33,9 +34,7 @@ struct tar_reader {
 
 __attribute__((returns_nonnull)) static void *copy_of(const void *at, size_t len)
 {
-    char *copy = malloc(len + 1);
-    if (copy == NULL)
-        abort();
+    char *copy = mem_alloc(len + 1);
     if (len > 0)
         memcpy(copy, at, len);
     copy[len] = '\0';
@@ -103,13 +102,8 @@ const struct tar_znode *tar_first_name(const struct tar *tar, const struct tar_z
 /* Takes the path. */
 static struct tar_znode *add_znode(struct tar *tar, char *path)
 {
-    struct tar_place *place = calloc(1, sizeof *place);
-    if (tar->count == tar->capacity) {
-        tar->capacity = 2 * tar->capacity + 64;
-        tar->list = realloc(tar->list, tar->capacity * sizeof *tar->list);
-    }
-    if (place == NULL || tar->list == NULL)
-        abort();
+    struct tar_place *place = mem_new(sizeof *place);
+    tar->list = mem_reserve(tar->list, &tar->capacity, tar->count + 1, sizeof *tar->list);
     *place = (struct tar_place){.path = path, .index = tar->count};
     HASH_ADD_KEYPTR(hh, tar->places, place->path, strlen(path), place);
     struct tar_znode *znode = &tar->list[tar->count++];
@@ -223,9 +217,7 @@ static void replace_bytes(struct bytes *old, struct bytes copy)
 
 static void add_xattr(struct tar_znode *znode, const char *name, struct bytes copy)
 {
-    znode->xattrs = realloc(znode->xattrs, (znode->xattr_count + 1) * sizeof *znode->xattrs);
-    if (znode->xattrs == NULL)
-        abort();
+    znode->xattrs = mem_grow(znode->xattrs, (znode->xattr_count + 1) * sizeof *znode->xattrs);
     znode->xattrs[znode->xattr_count++] =
         (struct tar_xattr){znode->is_plain ? copy_of(name, strlen(name)) : written_name(name), copy};
 }
@@ -317,10 +309,8 @@ static bool take_data(const struct tar_reader *reader, struct tar_znode *znode)
         return true;
     if (archive_entry_size(reader->entry) > LIMIT_DATA_BYTES)
         return refuse_member(reader, znode->path, "it has more than 1 MiB, which is the limit of a file here");
-    char *data = malloc((size_t)archive_entry_size(reader->entry) + 1);
+    char *data = mem_alloc((size_t)archive_entry_size(reader->entry) + 1);
     const size_t room = (size_t)archive_entry_size(reader->entry) + 1;
-    if (data == NULL)
-        abort();
     znode->data.at = data;
     while (len < room && (got = archive_read_data(reader->archive, data + len, room - len)) != 0) {
         if (got < 0)
@@ -355,9 +345,7 @@ static bool take_more(const struct tar_reader *reader, struct tar_znode *znode, 
     const size_t len = znode->data.len + more.len;
     if (znode->stat.kind != KIND_DIRECTORY || len > LIMIT_DATA_BYTES)
         return refuse_member(reader, znode->path, TAR_MORE " does not fit to what is before");
-    char *data = realloc((void *)(uintptr_t)znode->data.at, len + 1);
-    if (data == NULL)
-        abort();
+    char *data = mem_grow((void *)(uintptr_t)znode->data.at, len + 1);
     memcpy(data + znode->data.len, more.at, more.len);
     znode->data = (struct bytes){data, len};
     return true;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/tar.h"
+#include "proto/memory.h"
 
 void tar_place(struct tar *tar, const char *below)
 {
@@ -12,8 +13,7 @@ void tar_place(struct tar *tar, const char *below)
         struct tar_znode *znode = &tar->list[i];
         const char *slash = *znode->path != '\0' || *below == '\0' ? "/" : "";
         free(znode->place);
-        if (asprintf(&znode->place, "%s%s%s", below, slash, znode->path) < 0)
-            abort();
+        znode->place = mem_format("%s%s%s", below, slash, znode->path);
     }
 }
 

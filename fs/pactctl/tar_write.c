@@ -9,6 +9,8 @@
 #define UTHASH_FATAL(text) abort()
 #include <uthash.h>
 
+#include "proto/memory.h"
+
 enum { NS_PER_SECOND = 1000000000 };
 
 /* Where a file with several names was written: the others lead there. */
@@ -61,9 +63,7 @@ static void describe(const struct tar_writer *writer, const struct node *node, c
     add_attribute(entry, TAR_POLICY, node_policy(node));
     add_attribute(entry, TAR_ACL, node_acl(node));
     for (size_t i = 0; node_xattr_at(node, i, &name, &value); i++) {
-        char *copy = strndup(name.at, name.len);
-        if (copy == NULL)
-            abort();
+        char *copy = mem_check(strndup(name.at, name.len));
         archive_entry_xattr_add_entry(entry, copy, value.at, value.len);
         free(copy);
     }
@@ -80,9 +80,8 @@ static bool is_further_name(struct tar_writer *writer, const struct node_stat *s
         archive_entry_copy_hardlink(writer->entry, first->path);
         return true;
     }
-    first = calloc(1, sizeof *first);
-    if (first == NULL || (first->path = strdup(path)) == NULL)
-        abort();
+    first = mem_new(sizeof *first);
+    first->path = mem_text(path);
     first->id = stat->id;
     HASH_ADD(hh, writer->first_names, id, sizeof first->id, first);
     return false;
@@ -213,8 +212,7 @@ static bool put_tree(struct tar_writer *writer, const struct node *node, const c
             continue;
         }
         const char *end = child.kind == KIND_DIRECTORY ? "/" : "";
-        if (asprintf(&below, "%s%s%s", path, (const char *)node_name(children[i]).at, end) < 0)
-            abort();
+        below = mem_format("%s%s%s", path, (const char *)node_name(children[i]).at, end);
         put = put_tree(writer, children[i], below, false);
         free(below);
     }
@@ -227,8 +225,8 @@ static bool put_archive(struct tar_writer *writer, const struct node *top, FILE 
     struct node_stat stat;
     node_stat(top, &stat);
     char *path = NULL;
-    if (stat.kind != KIND_DIRECTORY && asprintf(&path, "./%s", (const char *)node_name(top).at) < 0)
-        abort();
+    if (stat.kind != KIND_DIRECTORY)
+        path = mem_format("./%s", (const char *)node_name(top).at);
     bool put = archive_write_set_format_pax(writer->archive) == ARCHIVE_OK &&
                archive_write_set_options(writer->archive, "xattrheader=SCHILY") == ARCHIVE_OK &&
                archive_write_open_FILE(writer->archive, to) == ARCHIVE_OK &&

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/ask.h"
+#include "proto/memory.h"
 #include "proto/text.h"
 
 struct txn {
@@ -114,8 +115,8 @@ static void note_made(struct txn *txn, size_t beside, struct bytes name)
         const struct request *op = &txn->ops[i];
         if (op->kind != OP_CREATE || txn->made[i] != NULL || !is_beside(op, &txn->ops[beside]) || !can_make(op, name))
             continue;
-        if (is_numbered(op) && (txn->made[i] = strdup(name.at)) == NULL)
-            abort();
+        if (is_numbered(op))
+            txn->made[i] = mem_text(name.at);
         return;
     }
 }
@@ -129,9 +130,7 @@ static void add_name(struct names *names, struct bytes name)
 {
     if (name.len < SEQUENCE_DIGITS || names->count == sizeof names->list / sizeof names->list[0])
         return;
-    char *copy = strndup(name.at, name.len);
-    if (copy == NULL)
-        abort();
+    char *copy = mem_check(strndup(name.at, name.len));
     names->list[names->count++] = copy;
 }
 
@@ -199,9 +198,7 @@ static void tell_made(const struct txn *txn, json_t *list)
             continue;
         const struct where at = op->create.at;
         const uint32_t len = last_name_bytes(at);
-        char *name = strndup((const char *)at.path.at + at.path.len - len, len);
-        if (name == NULL)
-            abort();
+        char *name = mem_check(strndup((const char *)at.path.at + at.path.len - len, len));
         char *path = created_path(at, txn->made[i] != NULL ? txn->made[i] : name);
         if (list != NULL)
             json_array_append_new(list, json_text(path, strlen(path)));

@@ -12,6 +12,7 @@
 
 #include "fs/pactctl/watch_gap.h"
 #include "fs/pactctl/watch_run.h"
+#include "proto/memory.h"
 
 struct entry_name {
     uint64_t id, parent;
@@ -44,17 +45,13 @@ static void entry_put(struct watch *watch, uint64_t id, uint64_t parent, const c
 {
     struct entry_name *entry = lookup(watch, id);
     if (entry == NULL) {
-        entry = calloc(1, sizeof *entry);
-        if (entry == NULL)
-            abort();
+        entry = mem_new(sizeof *entry);
         entry->id = id;
         HASH_ADD(hh, watch->mirror, id, sizeof entry->id, entry);
     }
     free(entry->name);
     entry->parent = parent;
-    entry->name = strdup(name);
-    if (entry->name == NULL)
-        abort();
+    entry->name = mem_text(name);
 }
 
 static void forget_node(struct watch *watch, uint64_t id)

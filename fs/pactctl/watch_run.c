@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fs/pactctl/watch_run.h"
+#include "proto/memory.h"
 
 struct watch_run {
     struct runner runner;
@@ -20,9 +21,7 @@ struct watch_run {
 
 struct watch_run *watch_run_new(struct tool *tool, char *const *command)
 {
-    struct watch_run *run = calloc(1, sizeof *run);
-    if (run == NULL)
-        abort();
+    struct watch_run *run = mem_new(sizeof *run);
     run->command = command;
     pthread_mutex_init(&run->mutex, NULL);
     runner_begin(&run->runner);
@@ -32,10 +31,7 @@ struct watch_run *watch_run_new(struct tool *tool, char *const *command)
 
 static char *copy_text(const char *text)
 {
-    char *copy = text != NULL ? strdup(text) : NULL;
-    if (text != NULL && copy == NULL)
-        abort();
-    return copy;
+    return text != NULL ? mem_text(text) : NULL;
 }
 
 void watch_run_note(struct watch_run *run, uint64_t zxid, const char *event, const char *path, const char *to)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "proto/limits.h"
+#include "proto/memory.h"
 #include "replica/net/address.h"
 
 enum {
@@ -75,9 +76,7 @@ static bool receive_frame(struct zk_connection *connection, struct jute_reader *
     if ((size_t)len > connection->capacity) {
         free(connection->frame);
         connection->capacity = 2 * (size_t)len;
-        connection->frame = malloc(connection->capacity);
-        if (connection->frame == NULL)
-            abort();
+        connection->frame = mem_alloc(connection->capacity);
     }
     *reader = (struct jute_reader){connection->frame, (size_t)len, false};
     return socket_receive_all(connection->socket, connection->frame, (size_t)len);
@@ -155,9 +154,7 @@ struct zk_connection *zk_connect_to(const char *server, const char *auth, char *
     const int fd = socket_connect_to(server, &addresses, text, text_len);
     if (fd < 0)
         return NULL;
-    struct zk_connection *connection = calloc(1, sizeof *connection);
-    if (connection == NULL)
-        abort();
+    struct zk_connection *connection = mem_new(sizeof *connection);
     connection->socket = fd;
     if (!session_open(connection))
         snprintf(text, text_len, "%s does not answer as a ZooKeeper", server);

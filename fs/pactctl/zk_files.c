@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "proto/memory.h"
+
 /* A file of the directory: "snapshot.ZXID", perhaps with ".gz" or ".snappy", or "log.ZXID". */
 struct entry {
     uint64_t zxid;
@@ -39,9 +41,7 @@ static bool name_read(const char *name, const char *prefix, uint64_t *zxid)
 
 static void entries_add(struct entries *entries, const char *name, uint64_t zxid)
 {
-    entries->list = realloc(entries->list, (entries->count + 1) * sizeof *entries->list);
-    if (entries->list == NULL)
-        abort();
+    entries->list = mem_grow(entries->list, (entries->count + 1) * sizeof *entries->list);
     struct entry *entry = &entries->list[entries->count++];
     entry->zxid = zxid;
     snprintf(entry->name, sizeof entry->name, "%s", name);
@@ -96,9 +96,7 @@ static bool file_take(const struct reading *reading, const char *name,
     const char *wrong = zk_file_read(path, &file);
     if (wrong != NULL)
         return reading_fail(reading, name, wrong);
-    files->list = realloc(files->list, (files->count + 1) * sizeof *files->list);
-    if (files->list == NULL)
-        abort();
+    files->list = mem_grow(files->list, (files->count + 1) * sizeof *files->list);
     files->list[files->count++] = file;
     wrong = take(&file, reading->tree);
     return wrong == NULL || reading_fail(reading, name, wrong);

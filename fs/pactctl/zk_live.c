@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/zk_connection.h"
+#include "proto/memory.h"
 
 /* New znodes are asked for while fewer requests than this are under way; each answer may lead to two more. */
 enum { WINDOW = 128, UNDER_WAY = 3 * WINDOW };
@@ -41,12 +42,7 @@ static bool question_ask(struct pass *pass, int32_t op, struct zk_znode *znode)
 
 static void znode_queue(struct pass *pass, struct zk_znode *znode)
 {
-    if (pass->found_count == pass->found_capacity) {
-        pass->found_capacity = 2 * pass->found_capacity + 1024;
-        pass->found = realloc(pass->found, pass->found_capacity * sizeof(struct zk_znode *));
-        if (pass->found == NULL)
-            abort();
-    }
+    pass->found = mem_reserve(pass->found, &pass->found_capacity, pass->found_count + 1, sizeof(struct zk_znode *));
     pass->found[pass->found_count++] = znode;
 }
 
@@ -169,10 +165,8 @@ static bool pass_run(struct pass *pass)
 
 bool zk_live_read(const char *server, const char *auth, struct zk_tree *tree, char *text, size_t text_len)
 {
-    struct pass *pass = calloc(1, sizeof *pass);
+    struct pass *pass = mem_new(sizeof *pass);
     struct zk_znode *znode = NULL;
-    if (pass == NULL)
-        abort();
     *pass = (struct pass){.tree = tree, .text = text, .text_len = text_len};
     while ((znode = zk_tree_next(tree, znode)) != NULL)
         znode->fate = ZK_GONE; /* until it is seen */

@@ -3,6 +3,7 @@
 #include <zlib.h>
 
 #include "fs/pactctl/zk_files.h"
+#include "proto/memory.h"
 
 enum { MAGIC = 0x5a4b534e /* "ZKSN" */, OPEN_ACL = -1 };
 
@@ -18,9 +19,7 @@ struct acl {
 static void acls_read(struct jute_reader *reader, struct acl **acls)
 {
     for (int32_t count = jute_read_int(reader); count > 0 && !reader->bad; count--) {
-        struct acl *acl = calloc(1, sizeof *acl), *old;
-        if (acl == NULL)
-            abort();
+        struct acl *acl = mem_new(sizeof *acl), *old;
         acl->number = jute_read_long(reader);
         acl->list = jute_read_acls(reader);
         HASH_REPLACE(hh, *acls, number, sizeof acl->number, acl, old);

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
+
 /* The root's path is "/" for clients, and "" in the files. */
 static struct jute_bytes plain_path(struct jute_bytes path)
 {
@@ -36,9 +38,8 @@ struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path)
     struct zk_znode *parent = path.len > 0 ? zk_tree_find(tree, parent_path(path)) : NULL;
     if (path.len < 0 || (path.len > 0 && parent == NULL) || zk_tree_find(tree, path) != NULL)
         return NULL;
-    struct zk_znode *znode = calloc(1, sizeof *znode);
-    if (znode == NULL || (znode->path = calloc(1, (size_t)path.len + 1)) == NULL)
-        abort();
+    struct zk_znode *znode = mem_new(sizeof *znode);
+    znode->path = mem_new((size_t)path.len + 1);
     memcpy(znode->path, path.at, (size_t)path.len);
     znode->path_len = (size_t)path.len;
     znode->parent = parent;
@@ -52,9 +53,7 @@ struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path)
 
 static void *copy_of(const void *at, size_t len)
 {
-    void *copy = malloc(len + 1);
-    if (copy == NULL)
-        abort();
+    void *copy = mem_alloc(len + 1);
     if (len > 0)
         memcpy(copy, at, len);
     return copy;
@@ -115,9 +114,7 @@ void zk_tree_own(struct zk_tree *tree, struct zk_znode *znode, int64_t session)
         return;
     struct zk_owner *owner = owner_find(tree, session);
     if (owner == NULL) {
-        owner = calloc(1, sizeof *owner);
-        if (owner == NULL)
-            abort();
+        owner = mem_new(sizeof *owner);
         owner->session = session;
         HASH_ADD(hh, tree->owners, session, sizeof owner->session, owner);
     }

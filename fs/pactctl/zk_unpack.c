@@ -8,19 +8,9 @@
 
 #include "proto/jute.h"
 #include "proto/limits.h"
+#include "proto/memory.h"
 
 static const char not_packed_so[] = "it is not what its name says, or damaged";
-
-/* Makes room for `more` bytes behind what is there. */
-static void file_reserve(struct zk_file *file, size_t *capacity, size_t more)
-{
-    if (file->len + more <= *capacity)
-        return;
-    *capacity = 2 * *capacity + more + 1;
-    file->at = realloc(file->at, *capacity);
-    if (file->at == NULL)
-        abort();
-}
 
 void zk_file_free(struct zk_file *file)
 {
@@ -121,7 +111,7 @@ static const char *unpack_blocks(const struct zk_file *packed, struct zk_file *f
         struct zk_file block;
         const char *wrong = bytes.len < 0 ? not_packed_so : snappy_unpack(bytes.at, (size_t)bytes.len, &block);
         if (bytes.len >= 0 && wrong == NULL) {
-            file_reserve(file, &capacity, block.len);
+            file->at = mem_reserve(file->at, &capacity, file->len + block.len, 1);
             memcpy(file->at + file->len, block.at, block.len);
             file->len += block.len;
         }
@@ -144,7 +134,7 @@ static const char *read_all(const char *path, struct zk_file *file)
     size_t capacity = 0;
     int got;
     do {
-        file_reserve(file, &capacity, MIB);
+        file->at = mem_reserve(file->at, &capacity, file->len + MIB, 1);
         got = gzread(from, file->at + file->len, MIB);
         file->len += got > 0 ? (size_t)got : 0;
     } while (got > 0);

@@ -2,19 +2,7 @@
 
 #include <string.h>
 
-static void put_field(uint8_t *to, uint64_t value, size_t bytes)
-{
-    for (size_t i = 0; i < bytes; i++)
-        to[i] = (uint8_t)(value >> (8 * i));
-}
-
-static uint64_t get(const uint8_t *from, size_t bytes)
-{
-    uint64_t value = 0;
-    for (size_t i = 0; i < bytes; i++)
-        value |= (uint64_t)from[i] << (8 * i);
-    return value;
-}
+#include "proto/little_endian.h"
 
 void frame_write(uint8_t to[FRAME_HEADER_BYTES], const struct frame *frame)
 {
@@ -22,10 +10,10 @@ void frame_write(uint8_t to[FRAME_HEADER_BYTES], const struct frame *frame)
     to[1] = 'F';
     to[2] = frame->version;
     to[3] = (uint8_t)frame->type;
-    put_field(to + 4, frame->link, 8);
-    put_field(to + 12, frame->sequence, 8);
-    put_field(to + 20, frame->acknowledged, 8);
-    put_field(to + 28, frame->rest, 4);
+    le_put(to + 4, frame->link, 8);
+    le_put(to + 12, frame->sequence, 8);
+    le_put(to + 20, frame->acknowledged, 8);
+    le_put(to + 28, frame->rest, 4);
 }
 
 static bool size_fits(enum frame_type type, size_t len)
@@ -54,16 +42,16 @@ bool frame_read(const uint8_t *at, size_t len, struct frame *frame)
         return false;
     *frame = (struct frame){.version = at[2],
                             .type = (enum frame_type)at[3],
-                            .link = get(at + 4, 8),
-                            .sequence = get(at + 12, 8),
-                            .acknowledged = get(at + 20, 8),
-                            .rest = (uint32_t)get(at + 28, 4)};
+                            .link = le_get(at + 4, 8),
+                            .sequence = le_get(at + 12, 8),
+                            .acknowledged = le_get(at + 20, 8),
+                            .rest = (uint32_t)le_get(at + 28, 4)};
     return size_fits(frame->type, len) || (frame->version != PROTOCOL_VERSION && frame->type == FRAME_HELLO);
 }
 
 void batch_write(uint8_t *body, size_t *body_len, const void *message, size_t len)
 {
-    put_field(body + *body_len, len, BATCH_LENGTH_BYTES);
+    le_put(body + *body_len, len, BATCH_LENGTH_BYTES);
     if (len > 0)
         memcpy(body + *body_len + BATCH_LENGTH_BYTES, message, len);
     *body_len += BATCH_LENGTH_BYTES + len;
@@ -74,7 +62,7 @@ bool batch_read(const uint8_t *body, size_t body_len, size_t *offset, const uint
     const size_t left = body_len - *offset;
     if (left < BATCH_LENGTH_BYTES)
         return false;
-    *len = get(body + *offset, BATCH_LENGTH_BYTES);
+    *len = le_get(body + *offset, BATCH_LENGTH_BYTES);
     if (*len > left - BATCH_LENGTH_BYTES)
         return false;
     *message = body + *offset + BATCH_LENGTH_BYTES;

@@ -16,6 +16,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/little_endian.h"
+
 /* --- events of its link --- */
 
 static void on_member_send(void *arg, const void *frame, size_t len)
@@ -91,12 +93,6 @@ static uint64_t member_refusals(void *arg)
 
 /* --- opening and closing --- */
 
-static void put_id(uint8_t *to, uint32_t id)
-{
-    for (size_t i = 0; i < sizeof id; i++)
-        to[i] = (uint8_t)(id >> (8 * i));
-}
-
 static void keys_to(const struct member *member, const struct link_keys *keys, struct link_keys *between)
 {
     const uint32_t self = member->mesh->id, id = member->id;
@@ -131,8 +127,8 @@ int member_open(struct member *member, const struct mesh_peer *peer, const struc
     const uint32_t self = member->mesh->id;
     member->id = peer->id;
     member->side = self < peer->id ? LINK_CLIENT : LINK_REPLICA;
-    put_id(member->head, self);
-    put_id(member->head + 4, peer->id);
+    le_put(member->head, self, sizeof(uint32_t));
+    le_put(member->head + 4, peer->id, sizeof(uint32_t));
     int err = socket_open(&member->socket, text, text_len);
     if (err != ERR_OK)
         return err;

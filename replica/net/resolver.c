@@ -1,14 +1,13 @@
 #include "replica/net/resolver.h"
 
-#include <assert.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 struct host { /* as long as the process: a thread may be asking for it */
@@ -114,8 +113,7 @@ static struct host *known(const char *name)
 
 static struct host *add(const char *name, time_t now_s)
 {
-    struct host *host = calloc(1, sizeof *host);
-    assert(host != NULL);
+    struct host *host = mem_new(sizeof *host);
     *host = (struct host){.next = hosts, .asking = true, .asked_s = now_s};
     snprintf(host->name, sizeof host->name, "%s", name);
     return hosts = host;

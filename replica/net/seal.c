@@ -4,6 +4,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "proto/little_endian.h"
+
 _Static_assert(LINK_KEY_BYTES == crypto_aead_chacha20poly1305_ietf_KEYBYTES, "sealing key");
 _Static_assert(LINK_KEY_BYTES == crypto_scalarmult_BYTES, "X25519 key");
 _Static_assert(LINK_KEY_BYTES == crypto_kdf_KEYBYTES, "derivation key");
@@ -219,8 +221,7 @@ int reject_read(const struct handshake *handshake, const uint8_t at[FRAME_REJECT
 static void nonce_of(uint64_t sequence, uint8_t to[crypto_aead_chacha20poly1305_ietf_NPUBBYTES])
 {
     memset(to, 0, crypto_aead_chacha20poly1305_ietf_NPUBBYTES);
-    for (size_t i = 0; i < sizeof sequence; i++)
-        to[4 + i] = (uint8_t)(sequence >> (8 * i));
+    le_put(to + 4, sequence, sizeof sequence);
 }
 
 size_t seal(const struct seal_keys *keys, const struct frame *frame, const void *body, size_t len,

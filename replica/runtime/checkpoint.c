@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 
@@ -139,8 +140,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     if (!checkpoint->cursor)
         return; /* all cursors are in use; one is kept free, so this does not last */
     checkpoint->begun_ms = now_ms;
-    checkpoint->slice = malloc(SLICE_BYTES);
-    assert(checkpoint->slice);
+    checkpoint->slice = mem_alloc(SLICE_BYTES);
     int code = snapshot_writer_begin(replica->store, snapshot_zxid(checkpoint->cursor), &checkpoint->writer);
     if (code != ERR_OK) {
         give_up(replica, code);
@@ -173,9 +173,8 @@ static bool worthwhile(const struct replica *replica)
 int checkpoint_write(struct store *store, struct snapshot_cursor *cursor)
 {
     struct snapshot_writer *writer;
-    uint8_t *slice = malloc(SLICE_BYTES);
+    uint8_t *slice = mem_alloc(SLICE_BYTES);
     size_t len;
-    assert(slice);
     int code = snapshot_writer_begin(store, snapshot_zxid(cursor), &writer);
     if (code != ERR_OK)
         goto out;

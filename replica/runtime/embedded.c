@@ -17,6 +17,7 @@
 
 #include <sodium.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/replica.h"
 #include "replica/runtime/report.h"
 #include "replica/store/disk.h"
@@ -278,10 +279,8 @@ int embedded_start(const char *directory, const struct embedded_options *options
     errno = -disk_make_directory(directory);
     if (errno != 0)
         return fail(text, text_len, directory);
-    struct embedded *embedded = calloc(1, sizeof *embedded);
-    assert(embedded);
-    embedded->directory = strdup(directory);
-    assert(embedded->directory);
+    struct embedded *embedded = mem_new(sizeof *embedded);
+    embedded->directory = mem_text(directory);
     embedded->failed = failed;
     embedded->arg = arg;
     pthread_mutex_init(&embedded->lock, NULL);

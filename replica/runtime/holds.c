@@ -2,9 +2,9 @@
  * holds what, and holds_list.c writes the listings. */
 #include "replica/runtime/holds_internal.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/principal.h"
 
 /* --- whom an entry concerns --- */
@@ -21,11 +21,7 @@ static struct told *add_told(struct holds *holds, struct holder *holder)
 {
     if (holder->serial == holds->serial)
         return &holds->told[holder->told];
-    if (holds->told_count == holds->told_capacity) {
-        holds->told_capacity = holds->told_capacity * 2 + 64;
-        holds->told = realloc(holds->told, holds->told_capacity * sizeof *holds->told);
-        assert(holds->told);
-    }
+    holds->told = mem_reserve(holds->told, &holds->told_capacity, holds->told_count + 1, sizeof *holds->told);
     holder->serial = holds->serial;
     holder->told = holds->told_count++;
     holds->told[holder->told] = (struct told){.holder = holder};
@@ -126,9 +122,8 @@ static void find_audiences(struct holds *holds, const struct state *state)
     const struct touches *touches = &holds->touches;
     if (touches->count > holds->span_capacity) {
         holds->span_capacity = touches->count * 2;
-        holds->spans = realloc(holds->spans, holds->span_capacity * sizeof *holds->spans);
-        holds->order = realloc(holds->order, holds->span_capacity * sizeof *holds->order);
-        assert(holds->spans && holds->order);
+        holds->spans = mem_grow(holds->spans, holds->span_capacity * sizeof *holds->spans);
+        holds->order = mem_grow(holds->order, holds->span_capacity * sizeof *holds->order);
     }
     holds->told_count = 0;
     for (size_t i = 0; i < touches->count; i++) {

@@ -1,7 +1,7 @@
 /* holds_list.c - lists what a mount asks for, in slices between the entries' steps: see holds.h. */
-#include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/holds_internal.h"
 #include "replica/state/principal.h"
 
@@ -9,8 +9,7 @@
 
 void holder_add_job(struct holder *holder, const struct job *job, bool first)
 {
-    struct job *added = malloc(sizeof *added);
-    assert(added);
+    struct job *added = mem_alloc(sizeof *added);
     *added = *job;
     if (first)
         DL_PREPEND(holder->jobs, added);
@@ -300,8 +299,7 @@ static uint64_t *keep_children(struct holds *holds, struct holder *holder, const
                                const struct node *directory, size_t *count)
 {
     size_t capacity = 16;
-    uint64_t *ids = malloc(capacity * sizeof *ids);
-    assert(ids);
+    uint64_t *ids = mem_alloc(capacity * sizeof *ids);
     *count = 0;
     for (const struct node *child = node_first_child(directory); child; child = node_next_sibling(child)) {
         const uint64_t id = node_own_id(child);
@@ -309,11 +307,7 @@ static uint64_t *keep_children(struct holds *holds, struct holder *holder, const
             hold_add(holds, holder, id, HOLD_NODE);
         if (!hold_find(holder, id))
             continue;
-        if (*count == capacity) {
-            capacity *= 2;
-            ids = realloc(ids, capacity * sizeof *ids);
-            assert(ids);
-        }
+        ids = mem_reserve(ids, &capacity, *count + 1, sizeof *ids);
         ids[(*count)++] = id;
     }
     return ids;

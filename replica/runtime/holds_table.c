@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/holds_internal.h"
 #include "replica/state/principal.h"
 
@@ -9,8 +10,7 @@
 
 struct holds *holds_new(void)
 {
-    struct holds *holds = calloc(1, sizeof *holds);
-    assert(holds);
+    struct holds *holds = mem_new(sizeof *holds);
     return holds;
 }
 
@@ -60,13 +60,11 @@ void hold_add(struct holds *holds, struct holder *holder, uint64_t id, enum hold
         return;
     }
     if (!held) {
-        held = calloc(1, sizeof *held);
-        assert(held);
+        held = mem_new(sizeof *held);
         held->id = id;
         HASH_ADD(hh, holds->nodes, id, sizeof held->id, held);
     }
-    hold = calloc(1, sizeof *hold);
-    assert(hold);
+    hold = mem_new(sizeof *hold);
     *hold = (struct hold){.id = id, .kind = kind, .holder = holder};
     HASH_ADD(hh, holder->holds, id, sizeof hold->id, hold);
     DL_APPEND(held->list, hold);
@@ -95,8 +93,7 @@ void hold_remove(struct holds *holds, struct hold *hold)
 struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, void (*wake)(void *arg),
                           void *arg)
 {
-    struct holder *holder = calloc(1, sizeof *holder), *before;
-    assert(holder);
+    struct holder *holder = mem_new(sizeof *holder), *before;
     holder->session = session;
     holder->wake = wake;
     holder->arg = arg;
@@ -255,11 +252,8 @@ struct view_bytes *holder_step(struct holds *holds, struct holder *holder)
 {
     if (holder->stepping)
         return &holder->owed;
-    if (holds->stepping_count == holds->stepping_capacity) {
-        holds->stepping_capacity = holds->stepping_capacity * 2 + 16;
-        holds->stepping = realloc(holds->stepping, holds->stepping_capacity * sizeof(struct holder *));
-        assert(holds->stepping);
-    }
+    holds->stepping =
+        mem_reserve(holds->stepping, &holds->stepping_capacity, holds->stepping_count + 1, sizeof(struct holder *));
     holder->stepping = true;
     holder->way = 0;
     if (holder->wake)

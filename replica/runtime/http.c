@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/net/address.h"
 #include "replica/runtime/metrics.h"
 #include "replica/runtime/page.h"
@@ -94,8 +95,7 @@ static enum MHD_Result answer_request(struct http *http, struct MHD_Connection *
 {
     char *text = NULL;
     size_t len = 0;
-    FILE *to = open_memstream(&text, &len);
-    assert(to);
+    FILE *to = mem_check(open_memstream(&text, &len));
     answer->print(http, to);
     fclose(to);
     bool is_well = !answer->is_well || answer->is_well(http->replica);
@@ -104,8 +104,7 @@ static enum MHD_Result answer_request(struct http *http, struct MHD_Connection *
 
 static enum MHD_Result refuse_request(struct MHD_Connection *connection, unsigned status, const char *why)
 {
-    char *text = strdup(why);
-    assert(text);
+    char *text = mem_text(why);
     return answer_text(connection, status, "text/plain; charset=utf-8", text, strlen(text));
 }
 
@@ -172,8 +171,7 @@ int http_open(struct replica *replica, const char *address, bool locks, char *te
     int code = address_find(address, &found, text, text_len);
     if (code != ERR_OK)
         return code;
-    struct http *http = calloc(1, sizeof *http);
-    assert(http);
+    struct http *http = mem_new(sizeof *http);
     http->replica = replica;
     http->page.locks = locks;
     const struct sockaddr *at = (const struct sockaddr *)&found.list[0].at;

@@ -1,10 +1,10 @@
 #include "replica/runtime/inquiries.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/leader_query.h"
 #include "replica/runtime/past.h"
@@ -72,8 +72,7 @@ void inquiries_add(struct replica *replica, struct attachment *attachment, const
         refuse_inquiry(replica, attachment, asked->id, count >= LIMIT_QUERIES ? ERR_TOO_MANY : ERR_NO_QUORUM);
         return;
     }
-    struct inquiry *inquiry = malloc(sizeof *inquiry + path.len);
-    assert(inquiry);
+    struct inquiry *inquiry = mem_alloc(sizeof *inquiry + path.len);
     *inquiry =
         (struct inquiry){.id = asked->id, .level_zxid = asked->seen, .query = asked->query, .moved_ms = clock_ms()};
     if (path.len)

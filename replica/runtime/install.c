@@ -1,6 +1,5 @@
 /* The follower writes each chunk of a snapshot to disk and loads it into a new tree; the old tree serves nobody
  * meanwhile. The snapshot replaces the old state, on disk and in memory, only when all of it is durable. */
-#include <assert.h>
 #include <inttypes.h>
 
 #include "replica/runtime/attach.h"

@@ -1,10 +1,10 @@
 #include "replica/runtime/leader_query.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/attachment.h"
 
 /* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; a follower
@@ -16,8 +16,7 @@ static struct leader_query *add(struct replica *replica, enum leader_query_kind 
     struct leader_queries *queries = &replica->leader_queries;
     if (queries->count >= QUESTIONS_MAX)
         return NULL;
-    struct leader_query *query = calloc(1, sizeof *query);
-    assert(query);
+    struct leader_query *query = mem_new(sizeof *query);
     query->kind = kind;
     query->attachment = attachment;
     DL_APPEND(queries->list, query);
@@ -80,8 +79,7 @@ void leader_query_sessions(struct replica *replica, uint32_t peer, const struct 
         return;
     query->peer = peer;
     query->tag = heartbeats->tag;
-    query->sessions = calloc(heartbeats->count + 1, sizeof *query->sessions);
-    assert(query->sessions);
+    query->sessions = mem_array(heartbeats->count + 1, sizeof *query->sessions);
     if (heartbeats->count)
         memcpy(query->sessions, heartbeats->sessions, heartbeats->count * sizeof *query->sessions);
     query->session_count = heartbeats->count;
@@ -101,11 +99,10 @@ void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag)
 /* A follower's heartbeats and its other queries go to the leader in one message each, under one token. */
 static void ask_leader(struct replica *replica, uint64_t token)
 {
-    uint64_t *sessions = calloc(LIMIT_HEARTBEATS, sizeof *sessions);
+    uint64_t *sessions = mem_array(LIMIT_HEARTBEATS, sizeof *sessions);
     struct leader_query *query;
     size_t count = 0;
     bool beats = false, barrier = false;
-    assert(sessions);
     DL_FOREACH(replica->leader_queries.list, query)
     {
         if (query->token != token)

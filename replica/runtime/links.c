@@ -7,6 +7,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/members.h"
@@ -34,10 +35,9 @@ void members_told(struct replica *replica, struct bytes list, uint64_t zxid)
 
 static struct sources *collect(const struct replica *replica, uint64_t now_ms)
 {
-    struct sources *sources = calloc(1, sizeof *sources);
+    struct sources *sources = mem_new(sizeof *sources);
     struct membership own;
     uint64_t zxid;
-    assert(sources);
     const bool logged = members_now(replica, &own, &zxid);
     if (replica->told_zxid > zxid)
         sources->lists[sources->count++] = replica->told;
@@ -150,8 +150,7 @@ static void name_self(struct replica *replica, struct membership *members)
     if (strcmp(address, replica->member_address) == 0)
         return;
     free(replica->member_address);
-    replica->member_address = strdup(address);
-    assert(replica->member_address);
+    replica->member_address = mem_text(address);
 }
 
 static void tell_mounts(struct replica *replica)

@@ -1,8 +1,7 @@
 /* Handles the messages that mounts send once their link is up. */
-#include <assert.h>
-#include <stdlib.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/inquiries.h"
@@ -124,8 +123,7 @@ static void on_message(void *arg, struct peer *peer, const void *bytes, size_t l
 static void on_up(void *arg, struct peer *peer)
 {
     struct replica *replica = arg;
-    struct attachment *attachment = calloc(1, sizeof *attachment);
-    assert(attachment);
+    struct attachment *attachment = mem_new(sizeof *attachment);
     attachment->replica = replica;
     attachment->peer = peer;
     principals_welcome(replica, attachment);

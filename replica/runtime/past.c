@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/pipeline.h"
 
 enum { SLICE_BYTES = 256 * 1024 };
@@ -159,14 +160,12 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
         snprintf(text, text_len, "the replica shows its past to another client");
         return ERR_TOO_MANY;
     }
-    struct past *past = calloc(1, sizeof *past);
-    assert(past);
+    struct past *past = mem_new(sizeof *past);
     past->replica = replica;
     past->until_zxid = zxid == 0 || zxid > applied ? applied : zxid;
     past->until_ns = ns;
-    past->slice = malloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
+    past->slice = mem_alloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
     past->arena = arena_new();
-    assert(past->slice && past->arena);
     int code = open_snapshot(past);
     if (code == ERR_OK) {
         past->loader = loader_new();

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/compare.h"
@@ -202,9 +203,8 @@ static void ask_followers(struct replica *replica, const uint64_t *sessions, siz
 
 void peers_ask_again(struct replica *replica)
 {
-    uint64_t *sessions = calloc(LIMIT_HEARTBEATS, sizeof *sessions);
+    uint64_t *sessions = mem_array(LIMIT_HEARTBEATS, sizeof *sessions);
     size_t count = 0;
-    assert(sessions);
     replica->turned_down = false;
     attach_resend(replica);
     for (const struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/limits.h"
+#include "proto/memory.h"
 
 enum { FIRST_CAPACITY = 1024 };
 
@@ -16,8 +17,7 @@ static struct recent_entry *slot(const struct recent *recent, size_t index)
 void recent_start(struct recent *recent, uint64_t floor)
 {
     *recent = (struct recent){.capacity = FIRST_CAPACITY, .floor = floor};
-    recent->ring = calloc(recent->capacity, sizeof *recent->ring);
-    assert(recent->ring);
+    recent->ring = mem_array(recent->capacity, sizeof *recent->ring);
 }
 
 void recent_free(struct recent *recent)
@@ -40,8 +40,7 @@ static void drop_oldest(struct recent *recent)
 
 static void grow(struct recent *recent)
 {
-    struct recent_entry *ring = calloc(recent->capacity * 2, sizeof *ring);
-    assert(ring);
+    struct recent_entry *ring = mem_array(recent->capacity * 2, sizeof *ring);
     for (size_t i = 0; i < recent->count; i++)
         ring[i] = *slot(recent, i);
     free(recent->ring);
@@ -56,8 +55,7 @@ void recent_push(struct recent *recent, uint64_t zxid, struct bytes entry, uint6
         drop_oldest(recent);
     if (recent->count == recent->capacity)
         grow(recent);
-    void *copy = malloc(entry.len);
-    assert(copy);
+    void *copy = mem_alloc(entry.len);
     memcpy(copy, entry.at, entry.len);
     *slot(recent, recent->count) = (struct recent_entry){zxid, {copy, entry.len}};
     recent->count++;

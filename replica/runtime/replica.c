@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/net/descriptors.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/compare.h"
@@ -193,9 +194,8 @@ static int open_ports(struct replica *replica, const struct replica_options *opt
 /* Returns "1=HOST:PEERPORT:CLIENTPORT,…", which members compare to detect different lists. The caller frees it. */
 static char *ensemble_text(const struct replica_options *options)
 {
-    char *text = calloc(1, LIMIT_ENSEMBLE_BYTES);
+    char *text = mem_new(LIMIT_ENSEMBLE_BYTES);
     size_t len = 0;
-    assert(text);
     for (size_t i = 0; i < options->member_count && len < LIMIT_ENSEMBLE_BYTES; i++) {
         const struct replica_member *member = &options->members[i];
         const char *port = strrchr(member->address, ':');
@@ -228,8 +228,7 @@ static void take_members(struct replica *replica, const struct replica_options *
 
 static struct replica *new_replica(const struct replica_options *options)
 {
-    struct replica *replica = calloc(1, sizeof *replica);
-    assert(replica);
+    struct replica *replica = mem_new(sizeof *replica);
     replica->id = options->id;
     replica->turn = turn;
     replica->left = attach_left;
@@ -250,8 +249,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->holds = holds_new();
     replica->arena = arena_new();
     replica->request_arena = arena_new();
-    replica->scratch = malloc(STREAM_SCRATCH_BYTES);
-    assert(replica->arena && replica->request_arena && replica->scratch);
+    replica->scratch = mem_alloc(STREAM_SCRATCH_BYTES);
     replica->started_ms = replica->alone_ms = clock_ms();
     replica->slow_writes = (struct slow){.what = "a write", .advice = "`pactctl status` shows which member lags"};
     replica->slow_syncs = (struct slow){.what = "syncing the log", .advice = "give --data a disk that is less busy"};

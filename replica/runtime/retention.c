@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/state.h"
 
 enum { HEAD_BYTES = 256 }; /* of a snapshot: its stamp is among them */
@@ -68,8 +69,7 @@ void retention_note_snapshots(struct retention *retention, struct store *store)
     const uint64_t known = retention->points ? retention->points->zxid : 0;
     struct point **link = &retention->points, found = {0};
     while (read_point(store, found.zxid, &found) && found.zxid > known) {
-        struct point *point = malloc(sizeof *point);
-        assert(point);
+        struct point *point = mem_alloc(sizeof *point);
         *point = found;
         point->next = *link;
         *link = point;

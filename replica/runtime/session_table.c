@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/state.h"
 
 /* A longer gap between two turns of the loop counts as this machine's pause, not as the mounts' silence. */
@@ -36,8 +37,7 @@ struct live_session *session_table_find(struct session_table *table, uint64_t id
 
 struct live_session *session_table_add(struct session_table *table, uint64_t id, uint32_t timeout_ms)
 {
-    struct live_session *session = calloc(1, sizeof *session);
-    assert(session);
+    struct live_session *session = mem_new(sizeof *session);
     session->id = id;
     session->timeout_ms = timeout_ms;
     HASH_ADD(hh, table->sessions, id, sizeof session->id, session);

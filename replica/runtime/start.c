@@ -7,6 +7,7 @@
 
 #include <sodium.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/members.h"
@@ -34,10 +35,9 @@ static bool progress_due(struct progress *progress)
 
 static int feed_snapshot(struct snapshot_reader *reader, struct snapshot_loader *loader, struct progress *progress)
 {
-    uint8_t *piece = malloc(READ_BYTES);
+    uint8_t *piece = mem_alloc(READ_BYTES);
     uint64_t done = 0;
     size_t len = 0;
-    assert(piece);
     int code = ERR_OK;
     while (code == ERR_OK) {
         code = snapshot_reader_next(reader, piece, READ_BYTES, &len);
@@ -118,11 +118,7 @@ static bool history_add(struct history *history, uint64_t zxid)
     bool follows = !last && history->base >> 32 == epoch;
     if (counter != (follows ? (uint32_t)history->base + 1 : 1))
         return false;
-    if (history->count == history->capacity) {
-        history->capacity = history->capacity ? 2 * history->capacity : 16;
-        history->runs = realloc(history->runs, history->capacity * sizeof *history->runs);
-        assert(history->runs);
-    }
+    history->runs = mem_reserve(history->runs, &history->capacity, history->count + 1, sizeof *history->runs);
     history->runs[history->count++] = (struct zab_run){epoch, counter, counter};
     return true;
 }

@@ -73,7 +73,6 @@ static int64_t stamp_of(struct bytes encoded)
 {
     struct entry entry;
     struct arena *arena = arena_new();
-    assert(arena);
     int64_t stamp_ns = decode_entry(encoded, arena, &entry) == ERR_OK ? entry.stamp_ns : 0;
     arena_free(arena);
     return stamp_ns;

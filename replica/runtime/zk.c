@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/net/address.h"
 #include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
@@ -257,8 +258,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
 {
     if (!options->address && !options->tls_address)
         return ERR_OK;
-    struct zk *zk = calloc(1, sizeof *zk);
-    assert(zk);
+    struct zk *zk = mem_new(sizeof *zk);
     zk->replica = replica;
     zk->timeout_min_ms = options->timeout_min_ms ? options->timeout_min_ms : LIMIT_SESSION_TIMEOUT_MIN_MS;
     zk->timeout_max_ms = options->timeout_max_ms ? options->timeout_max_ms : LIMIT_SESSION_TIMEOUT_MAX_MS;

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/submit.h"
 #include "replica/runtime/zk_internal.h"
@@ -253,8 +254,7 @@ static uint32_t clamp_timeout(const struct zk *zk, int32_t timeout_ms)
 void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect)
 {
     struct zk *zk = arg;
-    struct zk_link *link = calloc(1, sizeof *link);
-    assert(link);
+    struct zk_link *link = mem_new(sizeof *link);
     link->client = client;
     link->stage = LINK_ASKING;
     link->session = (uint64_t)connect->session;

@@ -1,9 +1,8 @@
 /* access.c - whether a ZooKeeper client may do what it asks for, and the lists that say so. */
-#include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 /* What is left to judge by when a znode has gone. */
 struct lost_access {

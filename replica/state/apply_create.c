@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <string.h>
 
 #include "replica/state/internal.h"

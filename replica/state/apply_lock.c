@@ -2,8 +2,8 @@
  * changed: locks are not in the journal. */
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 #include "replica/state/plant.h"
 
 static void note(struct apply *apply, const struct locked *locked, const struct lock *granted)

@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 #include "replica/state/plant.h"
 
 int apply_create_session(struct apply *apply, const struct op_create_session *op)

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/hash.h"
-#include "replica/state/mem.h"
 
 struct blob *blob_new(const void *at, size_t len)
 {

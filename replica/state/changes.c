@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 void changes_clear(struct changes *changes)
 {
@@ -37,10 +37,7 @@ struct change *changes_add(struct changes *changes, enum change_kind kind, const
 {
     if (changes == NULL)
         return NULL;
-    if (changes->count == changes->capacity) {
-        changes->capacity = changes->capacity * 2 + 8;
-        changes->list = mem_grow(changes->list, changes->capacity * sizeof *changes->list);
-    }
+    changes->list = mem_reserve(changes->list, &changes->capacity, changes->count + 1, sizeof *changes->list);
     struct change *change = &changes->list[changes->count++];
     *change = (struct change){.kind = kind};
     if (name == NULL)
@@ -71,10 +68,8 @@ struct change *changes_add_nameless(struct changes *changes, enum change_kind ki
 
 void changes_add_outcome(struct changes *changes, const struct node *node, struct bytes name)
 {
-    if (changes->outcome_count == changes->outcome_capacity) {
-        changes->outcome_capacity = changes->outcome_capacity * 2 + 1;
-        changes->outcomes = mem_grow(changes->outcomes, changes->outcome_capacity * sizeof *changes->outcomes);
-    }
+    changes->outcomes = mem_reserve(changes->outcomes, &changes->outcome_capacity, changes->outcome_count + 1,
+                                    sizeof *changes->outcomes);
     struct op_outcome *outcome = &changes->outcomes[changes->outcome_count++];
     *outcome = (struct op_outcome){.name = changes_name(name)};
     if (node != NULL)

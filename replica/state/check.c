@@ -1,6 +1,6 @@
 /* check.c - whether what is kept agrees with what it follows from (internal.h, invariants 1, 3, 5, 6). */
+#include "proto/memory.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 
 struct sums {
     uint64_t bytes, nodes;

@@ -7,8 +7,8 @@
 
 #include "proto/errors.h"
 #include "proto/limits.h"
+#include "proto/memory.h"
 #include "replica/state/hash.h"
-#include "replica/state/mem.h"
 
 enum { BLOCK = LIMIT_BLOCK_BYTES, BLOCKS_MAX = LIMIT_DATA_BYTES / LIMIT_BLOCK_BYTES };
 
@@ -61,7 +61,7 @@ static uint64_t block_hash(const void *at, size_t len, size_t index)
 
 static struct block *block_new(void)
 {
-    struct block *block = mem_grow(NULL, sizeof *block + BLOCK);
+    struct block *block = mem_alloc(sizeof *block + BLOCK);
     atomic_init(&block->refs, 1);
     return block;
 }
@@ -81,7 +81,7 @@ static void block_unref(struct block *block)
 
 static struct data *data_blank(size_t size, size_t room)
 {
-    struct data *data = mem_grow(NULL, sizeof *data + room);
+    struct data *data = mem_alloc(sizeof *data + room);
     atomic_init(&data->refs, 1);
     data->size = (uint32_t)size;
     data->hash = 0;

@@ -14,8 +14,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 static void image_take(struct image *image, const struct node *node)
 {
@@ -51,10 +51,8 @@ static void image_drop(struct image *image, bool handed_back)
 struct step *journal_step(struct state *state, enum step_kind kind, struct node *node)
 {
     struct journal *journal = &state->journal;
-    if (journal->step_count == journal->step_capacity) {
-        journal->step_capacity = journal->step_capacity * 2 + 16;
-        journal->steps = mem_grow(journal->steps, journal->step_capacity * sizeof *journal->steps);
-    }
+    journal->steps =
+        mem_reserve(journal->steps, &journal->step_capacity, journal->step_count + 1, sizeof *journal->steps);
     struct step *step = &journal->steps[journal->step_count++];
     *step = (struct step){.kind = kind, .node = node};
     return step;
@@ -65,10 +63,8 @@ void journal_touch(struct state *state, struct node *node)
     if (node->attr.touch != 0)
         return;
     struct journal *journal = &state->journal;
-    if (journal->image_count == journal->image_capacity) {
-        journal->image_capacity = journal->image_capacity * 2 + 8;
-        journal->images = mem_grow(journal->images, journal->image_capacity * sizeof *journal->images);
-    }
+    journal->images =
+        mem_reserve(journal->images, &journal->image_capacity, journal->image_count + 1, sizeof *journal->images);
     image_take(&journal->images[journal->image_count], node);
     journal_step(state, STEP_TOUCH, node)->image = journal->image_count++;
     node->attr.touch = TOUCHED;

@@ -2,8 +2,8 @@
  * follow from the znodes. */
 #include <assert.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 #include "replica/state/plant.h"
 
 static bool may_become_due(const struct node *node)

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 #include "replica/state/wire.h"
@@ -111,10 +111,7 @@ static int load_node(struct snapshot_loader *loader, struct bytes payload)
     }
     if (node_is_link(node))
         node->attr.change_zxid = loader->state->zxid;
-    if (loader->count == loader->capacity) {
-        loader->capacity = loader->capacity * 2 + 64;
-        loader->orphans = mem_grow(loader->orphans, loader->capacity * sizeof *loader->orphans);
-    }
+    loader->orphans = mem_reserve(loader->orphans, &loader->capacity, loader->count + 1, sizeof *loader->orphans);
     loader->orphans[loader->count++] = orphan;
     return ERR_OK;
 }
@@ -198,10 +195,7 @@ static size_t wanted(const struct snapshot_loader *loader, size_t len)
 /* Room follows what has come, not what the frame promises. */
 static void keep(struct snapshot_loader *loader, struct bytes from)
 {
-    if (loader->pending_len + from.len > loader->pending_capacity) {
-        loader->pending_capacity = (loader->pending_len + from.len) * 2;
-        loader->pending = mem_grow(loader->pending, loader->pending_capacity);
-    }
+    loader->pending = mem_reserve(loader->pending, &loader->pending_capacity, loader->pending_len + from.len, 1);
     if (from.len > 0)
         memcpy(loader->pending + loader->pending_len, from.at, from.len);
     loader->pending_len += from.len;

@@ -1,10 +1,9 @@
 /* lock.c - the table of locks: see lock.h. */
 #include "replica/state/lock.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 
 static struct locked *locked_of(struct branch *by_id)
 {

@@ -19,8 +19,8 @@
 #ifndef PACT_LOCK_H
 #define PACT_LOCK_H
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 struct lock {
     struct hook order;   /* among its znode's holders or waiters */

@@ -2,9 +2,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/hash.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 
 static struct lock_owner *owner_at(const struct link *by_owner)
 {
@@ -62,10 +62,8 @@ static struct lock_owner *new_owner(struct lock_table *locks, const struct lock 
     owner->space = lock->space;
     owner->flocked = flocked_by(lock);
     table_insert(&locks->by_owner, &owner->by_owner);
-    if (locks->owner_count == locks->owner_capacity) {
-        locks->owner_capacity = locks->owner_capacity * 2 + 8;
-        locks->owners = mem_grow(locks->owners, locks->owner_capacity * sizeof(struct lock_owner *));
-    }
+    locks->owners =
+        mem_reserve(locks->owners, &locks->owner_capacity, locks->owner_count + 1, sizeof(struct lock_owner *));
     owner->at = locks->owner_count;
     locks->owners[locks->owner_count++] = owner;
     return owner;

@@ -1,8 +1,8 @@
 /* lock_read.c - locks as readers see them. */
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 
 static bool fill_info(const struct lock *lock, struct lock_info *info)
 {
@@ -60,19 +60,6 @@ bool state_lock_awaited(const struct state *state, uint64_t id)
 uint64_t state_locks(const struct state *state)
 {
     return state->locks.count;
-}
-
-bool state_lock_conflict(const struct state *state, uint64_t session, const struct op_lock *op, struct lock_info *info)
-{
-    struct locked *locked = locked_find(state, op->id);
-    const struct lock lock = {.locked = locked,
-                              .session = session,
-                              .space = op->space,
-                              .owner = op->owner,
-                              .start = op->start,
-                              .end = op->end,
-                              .exclusive = op->exclusive};
-    return fill_info(lock_blocker(state, &lock), info);
 }
 
 static const struct lock *list_named(const struct hook *list, uint64_t name)

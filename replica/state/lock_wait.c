@@ -4,8 +4,8 @@
  * Readers search too, several at once: what a search has seen is noted beside the state. */
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 #include "replica/state/plant.h"
 
 struct search {

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 struct node *node_new(uint64_t id, unsigned kind)
 {

@@ -2,11 +2,10 @@
  * before it changes anything: the table is not in the journal. */
 #include "replica/state/principal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 #include "replica/state/record.h"
 
 static const char mount_name[] = "mount", replica_name[] = "replica";

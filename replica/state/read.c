@@ -1,8 +1,8 @@
 /* read.c - the tree as readers see it. */
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 const struct node *state_node(const struct state *state, uint64_t id)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/state/snapshot.h"
 #include "replica/state/wire.h"
 
@@ -23,7 +23,7 @@ void record_queue_init(struct record_queue *queue)
 void record_queue_add(struct record_queue *queue, uint8_t kind, const struct payload *payload)
 {
     size_t len = payload->head.len + payload->first.len + payload->second.len;
-    struct queued_record *record = mem_grow(NULL, sizeof *record + RECORD_FRAME_BYTES + len);
+    struct queued_record *record = mem_alloc(sizeof *record + RECORD_FRAME_BYTES + len);
     struct writer out = {record->head};
     put_u32(&out, (uint32_t)(len + data_size(payload->data)));
     put_u8(&out, kind);

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/state/membership.h"
 #include "replica/state/wire.h"
 

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/hash.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 
 static struct session *session_of_id(const struct link *link)
 {

@@ -16,11 +16,10 @@
  */
 #include "replica/state/snapshot.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/state/record.h"
 #include "replica/state/record_queue.h"
 #include "replica/state/wire.h"
@@ -50,7 +49,7 @@ static void write_node(struct snapshot_cursor *cursor, const struct node *node)
 static void write_session(struct snapshot_cursor *cursor, const struct session *session)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
-    uint8_t *results = mem_grow(NULL, session->kept * RECORD_RESULT_MAX_BYTES + 1);
+    uint8_t *results = mem_alloc(session->kept * RECORD_RESULT_MAX_BYTES + 1);
     size_t len = 0;
     for (uint32_t i = 0; i < session->kept; i++)
         len += record_result(session_kept_number(session, i), session_kept(session, i), results + len);

@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
-#include "replica/state/mem.h"
 
 struct state *state_blank(void)
 {

@@ -1,7 +1,7 @@
 /* state.h - the replicated state machine: the tree, sessions and their results.
  *
  * Pure and deterministic: no clock, file, socket, thread or random. The same entries in the same order give the same
- * state, results and changes on every replica and every mount. Memory exhaustion ends the process (asserted): the
+ * state, results and changes on every replica and every mount. Memory exhaustion ends the process (memory.h): the
  * state has no way to refuse that would be the same everywhere. Not thread-safe: the caller locks; data versions
  * taken with node_data may outlive the lock. */
 #ifndef PACT_STATE_H
@@ -310,8 +310,6 @@ bool state_lock_next(const struct state *state, struct lock_walk *walk, struct l
 bool state_next_locked(const struct state *state, uint64_t *id);
 bool state_lock_awaited(const struct state *state, uint64_t id); /* whether anybody waits for a lock of this znode */
 uint64_t state_locks(const struct state *state);                 /* how many there are, held and waited for */
-/* What would keep this request of `session` from being granted, a holder or a waiter that was first; false: nothing. */
-bool state_lock_conflict(const struct state *state, uint64_t session, const struct op_lock *op, struct lock_info *info);
 /* The lock of that name, held or waiting, as it is now; a lock that was cut: its first part. False: there is none. */
 bool state_lock_named(const struct state *state, uint64_t id, uint64_t lock, struct lock_info *info);
 /* The fencing token: the zxid of the last acquisition among the locks held now on a znode; 0: nobody holds one. It

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 
 enum { BUCKETS_MIN = 16, LOAD = 3 /* elements per bucket */ };
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/state/principal.h"
 #include "replica/state/tell_record.h"
 #include "replica/state/walk.h"
@@ -108,7 +108,7 @@ static struct bytes path_from_root(const struct node *node)
     size_t len = node->parent == NULL;
     for (const struct node *at = node; at->parent != NULL; at = at->parent)
         len += 1 + node_name(at).len;
-    char *path = mem_grow(NULL, len), *to = path + len;
+    char *path = mem_alloc(len), *to = path + len;
     *path = '/';
     for (const struct node *at = node; at->parent != NULL; at = at->parent) {
         struct bytes name = node_name(at);

@@ -1,6 +1,7 @@
 /* touched.c - what an entry has done to the tree and to the locks, for those who keep a part of them: see view.h. */
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
 #include "replica/state/wire.h"
 
@@ -58,10 +59,7 @@ static uint64_t owner_of(const struct more_attr *more)
 
 static struct touched *add_touched(struct touches *touches, const struct node *node)
 {
-    if (touches->count == touches->capacity) {
-        touches->capacity = touches->capacity * 2 + 8;
-        touches->list = mem_grow(touches->list, touches->capacity * sizeof *touches->list);
-    }
+    touches->list = mem_reserve(touches->list, &touches->capacity, touches->count + 1, sizeof *touches->list);
     struct touched *touched = &touches->list[touches->count++];
     *touched = (struct touched){.id = node->id,
                                 .znode = node_is_link(node) ? node->more->attr.target : node->id,
@@ -105,10 +103,8 @@ void touches_note_nodes(struct state *state)
 void touches_note_lock(struct state *state, const struct lock *lock, bool enters)
 {
     struct touches *touches = state->touches;
-    if (touches->lock_count == touches->lock_capacity) {
-        touches->lock_capacity = touches->lock_capacity * 2 + 8;
-        touches->locks = mem_grow(touches->locks, touches->lock_capacity * sizeof *touches->locks);
-    }
+    touches->locks =
+        mem_reserve(touches->locks, &touches->lock_capacity, touches->lock_count + 1, sizeof *touches->locks);
     size_t at = touches->lock_records.len;
     view_write_lock(&touches->lock_records, state, lock, enters);
     touches->locks[touches->lock_count++] = (struct touched_lock){

@@ -1,8 +1,8 @@
 #include <assert.h>
 
+#include "proto/memory.h"
 #include "replica/state/hash.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 #include "replica/state/walk.h"
 
 /* Ids made one after the other lie side by side, as they are likely to be used together; runs of them lie anywhere. */

@@ -1,6 +1,7 @@
 /* view_read.c - a view is brought to what the next step says: see view.h. Nothing in it is trusted. */
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 #include "replica/state/view_locks.h"
@@ -367,10 +368,7 @@ static int take_result(struct state *view, struct reader *in, struct view_step *
 
 static void add_number(uint64_t **list, size_t *count, size_t *capacity, uint64_t id)
 {
-    if (*count == *capacity) {
-        *capacity = *capacity * 2 + 8;
-        *list = mem_grow(*list, *capacity * sizeof **list);
-    }
+    *list = mem_reserve(*list, capacity, *count + 1, sizeof **list);
     (*list)[(*count)++] = id;
 }
 

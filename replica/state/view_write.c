@@ -1,7 +1,7 @@
 /* view_write.c - the records that views are made of: see view.h. */
-#include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/lock.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
@@ -16,10 +16,7 @@ void view_bytes_free(struct view_bytes *bytes)
 /* Room for so much more, at the end. */
 static uint8_t *reserve(struct view_bytes *to, size_t len)
 {
-    if (to->len + len > to->capacity) {
-        to->capacity = (to->len + len) * 2;
-        to->at = mem_grow(to->at, to->capacity);
-    }
+    to->at = mem_reserve(to->at, &to->capacity, to->len + len, 1);
     return to->at + to->len;
 }
 

@@ -1,8 +1,8 @@
 /* xattr.c - the xattrs of a znode, packed one behind the other: u8 length of the name, u32 of the value, both. */
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/internal.h"
-#include "replica/state/mem.h"
 #include "replica/state/wire.h"
 
 enum { FRAME_BYTES = 5 };
@@ -41,7 +41,7 @@ static void pack(struct writer *out, struct bytes name, struct bytes value)
 int xattr_edit(struct bytes packed, struct bytes name, const struct bytes *value, struct blob **to)
 {
     size_t sum = value == NULL ? 0 : name.len + value->len;
-    uint8_t *room = mem_grow(NULL, packed.len + FRAME_BYTES + sum + 1);
+    uint8_t *room = mem_alloc(packed.len + FRAME_BYTES + sum + 1);
     struct writer out = {room};
     struct bytes other, content;
     while (xattr_next(&packed, &other, &content)) {

@@ -132,8 +132,6 @@ int store_final(struct store *store, int code);
 int store_alive(struct store *store); /* ERR_OK, or ERR_IO after a final error */
 /* What recovery did that the operator should know; the first note stays. */
 void store_note(struct store *store, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* A larger array, if need be, for one more element; elements of `size` bytes. */
-void *array_grow(void *array, size_t count, size_t *room, size_t size);
 uint8_t *sectors_alloc(size_t sectors); /* aligned memory; asserted */
 
 /* --- meta.c --- */

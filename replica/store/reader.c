@@ -1,8 +1,9 @@
 /* reader.c - entries in order, for replicas and mounts that lag. Sees what is durable. */
 #include "replica/store/internal.h"
 
-#include <assert.h>
 #include <stdlib.h>
+
+#include "proto/memory.h"
 
 struct log_reader {
     struct store *store;
@@ -18,8 +19,7 @@ int log_reader_open(struct store *store, uint64_t after, struct log_reader **ope
     *opened = NULL;
     if (after < store->base)
         return store_fail(store, ERR_NO_NODE, "the log begins after zxid 0x%llx", (unsigned long long)store->base);
-    struct log_reader *reader = calloc(1, sizeof *reader);
-    assert(reader != NULL);
+    struct log_reader *reader = mem_new(sizeof *reader);
     reader->store = store;
     reader->last = after;
     cursor_init(&reader->cursor, store, READ_SECTORS);

@@ -7,7 +7,6 @@
  * store_open must be durable. A power loss during recovery leaves a state of the same kind. */
 #include "replica/store/internal.h"
 
-#include <assert.h>
 #include <string.h>
 
 struct recovery {

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 enum { SEGMENT_NUMBER, SEGMENT_SECTORS };
 
 /* --- in memory --- */
@@ -13,8 +15,7 @@ enum { SEGMENT_NUMBER, SEGMENT_SECTORS };
 static struct segment segment_new(uint64_t number, uint64_t sectors)
 {
     struct segment segment = {.number = number, .sectors = sectors, .end = 1};
-    segment.points = calloc(sectors / INDEX_SECTORS + 1, sizeof *segment.points);
-    assert(segment.points != NULL);
+    segment.points = mem_array(sectors / INDEX_SECTORS + 1, sizeof *segment.points);
     return segment;
 }
 
@@ -27,7 +28,7 @@ void segment_free(struct segment *segment)
 static void list_add(struct store *store, const struct segment *segment)
 {
     store->segments =
-        array_grow(store->segments, store->segment_count, &store->segment_room, sizeof store->segments[0]);
+        mem_reserve(store->segments, &store->segment_room, store->segment_count + 1, sizeof store->segments[0]);
     store->segments[store->segment_count++] = *segment;
 }
 

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 /* --- the list --- */
 
 void snapshot_add(struct store *store, uint64_t zxid)
@@ -22,7 +24,7 @@ void snapshot_add(struct store *store, uint64_t zxid)
         return;
     }
     store->snapshots =
-        array_grow(store->snapshots, store->snapshot_count, &store->snapshot_room, sizeof store->snapshots[0]);
+        mem_reserve(store->snapshots, &store->snapshot_room, store->snapshot_count + 1, sizeof store->snapshots[0]);
     memmove(store->snapshots + at + 1, store->snapshots + at,
             (store->snapshot_count - at) * sizeof store->snapshots[0]);
     store->snapshots[at] = (struct snapshot){.zxid = zxid};
@@ -134,8 +136,7 @@ int snapshot_writer_begin(struct store *store, uint64_t zxid, struct snapshot_wr
         return ERR_IO;
     if (atomic_exchange(&store->writing, true))
         return text_fail(store->writer_text, ERR_BUSY, "another snapshot is being written");
-    struct snapshot_writer *writer = calloc(1, sizeof *writer);
-    assert(writer != NULL);
+    struct snapshot_writer *writer = mem_new(sizeof *writer);
     *writer = (struct snapshot_writer){.store = store, .zxid = zxid};
     writer->block = sectors_alloc(BLOCK_BYTES / LOG_SECTOR_BYTES);
     int rc = store->disk.unlink(store->disk.self, SNAPSHOT_TMP);

@@ -1,9 +1,10 @@
 /* snapshot_read.c - reading snapshots, and verifying them. Every byte is checked before it is given out. */
 #include "replica/store/internal.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "proto/memory.h"
 
 /* An open snapshot file, read block by block. It has no use of the store, so that any thread may. */
 struct source {
@@ -176,8 +177,7 @@ int snapshot_reader_open(struct store *store, uint64_t before, struct snapshot_r
     *opened = NULL;
     struct snapshot *newest;
     while ((newest = snapshot_newest(store, before)) != NULL) {
-        struct snapshot_reader *reader = calloc(1, sizeof *reader);
-        assert(reader != NULL);
+        struct snapshot_reader *reader = mem_new(sizeof *reader);
         reader->store = store;
         snapshot_name(newest->zxid, reader->name);
         int code = source_open(&reader->source, store, reader->name, newest->zxid, DISK_READ, store->text);

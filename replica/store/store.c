@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 /* --- errors --- */
 
 int store_fail(struct store *store, int code, const char *format, ...)
@@ -80,16 +82,6 @@ const char *store_notice(const struct store *store)
 
 /* --- memory --- */
 
-void *array_grow(void *array, size_t count, size_t *room, size_t size)
-{
-    if (count < *room)
-        return array;
-    *room = *room == 0 ? 8 : *room * 2;
-    void *grown = realloc(array, *room * size);
-    assert(grown != NULL);
-    return grown;
-}
-
 uint8_t *sectors_alloc(size_t sectors)
 {
     void *memory = NULL;
@@ -111,11 +103,11 @@ static int list_name(void *arg, const char *name)
     uint64_t number;
     if (segment_name_parse(name, &number)) {
         listing->segments =
-            array_grow(listing->segments, listing->segment_count, &listing->segment_room, sizeof number);
+            mem_reserve(listing->segments, &listing->segment_room, listing->segment_count + 1, sizeof number);
         listing->segments[listing->segment_count++] = number;
     } else if (snapshot_name_parse(name, &number)) {
         listing->snapshots =
-            array_grow(listing->snapshots, listing->snapshot_count, &listing->snapshot_room, sizeof number);
+            mem_reserve(listing->snapshots, &listing->snapshot_room, listing->snapshot_count + 1, sizeof number);
         listing->snapshots[listing->snapshot_count++] = number;
     }
     return 0; /* other files of the directory are not ours */
@@ -260,8 +252,7 @@ int store_open(const struct disk *disk, const struct store_options *options, str
     static const struct store_options defaults = {0};
     if (options == NULL)
         options = &defaults;
-    struct store *store = calloc(1, sizeof *store);
-    assert(store != NULL);
+    struct store *store = mem_new(sizeof *store);
     uint64_t bytes = options->segment_bytes != 0 ? options->segment_bytes : LOG_SEGMENT_BYTES;
     assert(bytes % LOG_SECTOR_BYTES == 0 && bytes / LOG_SECTOR_BYTES >= SEGMENT_SECTORS_MIN);
     store->disk = *disk;

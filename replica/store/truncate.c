@@ -8,11 +8,11 @@
  * zxid from the log's base on. */
 #include "replica/store/internal.h"
 
-#include <stdlib.h>
+#include "proto/memory.h"
 
 static void add_mark(struct store *store, uint64_t batch, uint64_t zxid, bool restart)
 {
-    store->marks = array_grow(store->marks, store->mark_count, &store->mark_room, sizeof store->marks[0]);
+    store->marks = mem_reserve(store->marks, &store->mark_room, store->mark_count + 1, sizeof store->marks[0]);
     store->marks[store->mark_count++] = (struct mark){.batch = batch, .zxid = zxid, .restart = restart};
     for (size_t i = 0; i < store->segment_count; i++)
         if (restart || store->segments[i].first > zxid)

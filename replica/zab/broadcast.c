@@ -1,8 +1,8 @@
 /* broadcast.c - phase 3 at the leader: proposals and their stamps, commits, pings, barriers. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/zab/internal.h"
 
 /* Trap: this commit point is the latest, not the one from before the synchronisation: the follower serves from it. */
@@ -81,12 +81,7 @@ void broadcast_barrier(struct zab *zab, uint64_t token)
     if (zab->phase != ZAB_BROADCAST)
         return; /* it does not lead: the caller asks again when it knows who does */
     assert(zab->barrier_count < ZAB_BARRIERS);
-    if (zab->barrier_count == zab->barrier_capacity) {
-        zab->barrier_capacity = zab->barrier_capacity == 0 ? 16 : 2 * zab->barrier_capacity;
-        zab->barriers = realloc(zab->barriers, zab->barrier_capacity * sizeof *zab->barriers);
-        if (zab->barriers == NULL)
-            abort();
-    }
+    zab->barriers = mem_reserve(zab->barriers, &zab->barrier_capacity, zab->barrier_count + 1, sizeof *zab->barriers);
     zab->barriers[zab->barrier_count++] = (struct barrier){.token = token, .zxid = zab->commit, .ping = zab->ping + 1};
     if (first)
         broadcast_ping(zab);

@@ -1,5 +1,4 @@
 /* follower.c - following: discovery, synchronisation and broadcast as the follower sees them. */
-#include <assert.h>
 #include <string.h>
 
 #include "replica/zab/internal.h"

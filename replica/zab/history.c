@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 static uint64_t run_first(const struct zab_run *run)
 {
     return ZXID(run->epoch, run->first);
@@ -18,12 +20,7 @@ static uint64_t run_last(const struct zab_run *run)
 /* Runs are few (one for each term that logged something): exhaustion of memory ends the process. */
 static struct zab_run *new_run(struct history *history)
 {
-    if (history->count == history->capacity) {
-        history->capacity = history->capacity == 0 ? 8 : 2 * history->capacity;
-        history->runs = realloc(history->runs, history->capacity * sizeof *history->runs);
-        if (history->runs == NULL)
-            abort();
-    }
+    history->runs = mem_reserve(history->runs, &history->capacity, history->count + 1, sizeof *history->runs);
     return &history->runs[history->count++];
 }
 

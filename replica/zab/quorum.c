@@ -6,7 +6,6 @@
  * While an entry that changes the list of voters is in this history and not known to be committed, a quorum is one of
  * the old list and one of the new. So whoever does not have the entry yet, and goes by the old list, shares a member
  * with every quorum formed here; and once the entry is committed nobody without it can be elected. */
-#include <assert.h>
 #include <string.h>
 
 #include "replica/zab/internal.h"

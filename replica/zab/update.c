@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/zab/internal.h"
 
 void zab_update_free(struct zab_update *update)
@@ -14,12 +15,7 @@ void zab_update_free(struct zab_update *update)
 struct zab_action *emit(struct zab *zab, enum zab_action_kind kind)
 {
     struct zab_update *out = zab->out;
-    if (out->count == out->capacity) {
-        out->capacity = out->capacity == 0 ? 16 : 2 * out->capacity;
-        out->list = realloc(out->list, out->capacity * sizeof *out->list);
-        if (out->list == NULL)
-            abort();
-    }
+    out->list = mem_reserve(out->list, &out->capacity, out->count + 1, sizeof *out->list);
     struct zab_action *action = &out->list[out->count++];
     memset(action, 0, sizeof *action);
     action->kind = kind;

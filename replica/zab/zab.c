@@ -45,6 +45,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/zab/internal.h"
 
 enum { LATE_MS = 5 }; /* of a step that comes later than asked for, at most this much counts as running time */
@@ -199,9 +200,7 @@ static void take_lists(struct zab *zab, const struct zab_options *options)
 
 struct zab *zab_new(const struct zab_options *options, uint64_t now_ms)
 {
-    struct zab *zab = calloc(1, sizeof *zab);
-    if (zab == NULL)
-        abort();
+    struct zab *zab = mem_new(sizeof *zab);
     assert(options->epochs.current <= options->epochs.accepted);
     zab->id = options->id;
     zab->tag = options->tag;

@@ -1,9 +1,9 @@
 #include "replica/zk/convert_request.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/zk/builtin.h"
 #include "replica/zk/convert_acl.h"
 #include "replica/zk/quota.h"
@@ -16,8 +16,7 @@ struct conversion_block {
 
 static void *take_memory(struct conversion *conversion, size_t count, size_t size)
 {
-    struct conversion_block *block = calloc(1, sizeof *block + count * size);
-    assert(block);
+    struct conversion_block *block = mem_new(sizeof *block + count * size);
     block->next = conversion->blocks;
     conversion->blocks = block;
     return block->at;

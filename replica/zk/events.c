@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/zk/convert.h"
 #include "replica/zk/names.h"
 #include "replica/zk/past.h"
@@ -378,15 +378,4 @@ void events_end(struct firing *firing)
         return;
     past_free(&firing->past);
     free(firing);
-}
-
-void events_fire(struct watches *watches, const struct state *state, const struct changes *changes,
-                 events_tell tell_one, void *arg)
-{
-    if (changes->count == 0 || watches_count(watches).watches == 0)
-        return;
-    struct firing *firing = events_begin(watches, state, changes, tell_one, arg);
-    while (events_step(firing))
-        continue;
-    events_end(firing);
 }

@@ -22,12 +22,8 @@ typedef void (*events_tell)(void *arg, struct watcher *watcher, const struct wat
 
 /* Tells what `changes` mean, in their order, to each who watches; what one change means is told to a connection once
  * for each path. The state is as the entry has left it, and the changes were made with `for_clients`. `tell` must not
- * call any function of watches.h. */
-void events_fire(struct watches *watches, const struct state *state, const struct changes *changes, events_tell tell,
-                 void *arg);
-
-/* The same in steps, as thousands may watch each of many znodes that go with a session. In between state and changes
- * stay as they are. */
+ * call any function of watches.h. It goes in steps, as thousands may watch each of many znodes that go with a session.
+ * In between state and changes stay as they are. */
 struct firing;
 struct firing *events_begin(struct watches *watches, const struct state *state, const struct changes *changes,
                             events_tell tell, void *arg);

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "proto/limits.h"
+#include "proto/memory.h"
 #include "replica/state/hash.h"
-#include "replica/state/mem.h"
 
 static uint32_t name_hash(const void *record)
 {

@@ -1,8 +1,9 @@
 #include "replica/zk/output.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "proto/memory.h"
 
 enum { FIRST_BYTES = 512, KEPT_BYTES = 16 * 1024 };
 
@@ -13,8 +14,7 @@ static void make_room(struct output *output, size_t len)
         capacity *= 2;
     if (capacity == output->capacity)
         return;
-    output->at = realloc(output->at, capacity);
-    assert(output->at);
+    output->at = mem_grow(output->at, capacity);
     output->capacity = capacity;
 }
 

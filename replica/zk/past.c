@@ -1,10 +1,9 @@
 #include "replica/zk/past.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 #include "replica/zk/convert.h"
 
 /* A name appeared somewhere or went away. */

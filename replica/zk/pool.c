@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/mem.h"
+#include "proto/memory.h"
 
 enum { CHUNK_RECORDS = 1024, BUCKETS_MIN = 64 };
 

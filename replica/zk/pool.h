@@ -1,7 +1,7 @@
 /* pool.h - small records of one size, known by numbers of four bytes, and found by a hash. Pure.
  *
  * A million watches must be cheap: no allocation has a head of its own, a link is a number, and the hash table grows by
- * one bucket at a time, so that no call takes long. Exhausted memory ends the process (replica/state/mem.h). */
+ * one bucket at a time, so that no call takes long. Exhausted memory ends the process (proto/memory.h). */
 #ifndef PACT_ZK_POOL_H
 #define PACT_ZK_POOL_H
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/zk/events.h"
 #include "replica/zk/port_internal.h"
 
@@ -298,8 +299,7 @@ void zk_port_close(struct zk_port *port)
 
 struct zk_port *zk_port_new(uv_loop_t *loop, const struct zk_host *host)
 {
-    struct zk_port *port = calloc(1, sizeof *port);
-    assert(port);
+    struct zk_port *port = mem_new(sizeof *port);
     port->common.host = host;
     port->common.watches = watches_new();
     port->max = clients_max();

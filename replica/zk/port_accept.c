@@ -2,9 +2,9 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/zk/port_internal.h"
 
 enum { KEEP_ALIVE_S = 60, TELL_FULL_MS = 60000 };
@@ -78,8 +78,7 @@ static void tell_full(struct zk_port *port)
 void zk_client_accept(struct zk_listener *listener)
 {
     struct zk_port *port = listener->port;
-    struct zk_client *client = calloc(1, sizeof *client);
-    assert(client);
+    struct zk_client *client = mem_new(sizeof *client);
     client->port = port;
     client->queue.common = &port->common;
     client->queue.watcher.owner = client;

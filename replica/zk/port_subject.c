@@ -1,6 +1,5 @@
 #include "replica/zk/port_subject.h"
 
-#include <assert.h>
 #include <openssl/asn1.h>
 #include <openssl/objects.h>
 #include <string.h>

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "proto/errors.h"
+#include "proto/memory.h"
 #include "replica/zk/port_subject.h"
 
 enum { CERTIFICATE, KEY, AUTHORITIES, FILES };
@@ -195,8 +196,7 @@ static BIO_METHOD *make_between(void)
 
 int port_tls_open(const struct port_tls_files *files, struct port_tls **out, char *text, size_t text_len)
 {
-    struct port_tls *tls = calloc(1, sizeof *tls);
-    assert(tls);
+    struct port_tls *tls = mem_new(sizeof *tls);
     tls->paths[CERTIFICATE] = strdup(files->certificate);
     tls->paths[KEY] = strdup(files->key);
     tls->paths[AUTHORITIES] = files->authorities ? strdup(files->authorities) : NULL;

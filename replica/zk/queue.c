@@ -5,6 +5,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
 #include "replica/zk/convert_request.h"
 #include "replica/zk/identity.h"
 #include "replica/zk/plant_zk.h"
@@ -258,8 +259,7 @@ void zk_queue_go_on(struct zk_queue *queue)
 
 static void add_ids(struct zk_queue *queue, const uint8_t *added, size_t len)
 {
-    queue->ids = realloc(queue->ids, queue->ids_len + len);
-    assert(queue->ids);
+    queue->ids = mem_grow(queue->ids, queue->ids_len + len);
     memcpy(queue->ids + queue->ids_len, added, len);
     queue->ids_len += len;
 }
@@ -300,8 +300,7 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
         queue->common->counts.sent++;
         return;
     }
-    struct zk_item *item = calloc(1, sizeof *item + len);
-    assert(item);
+    struct zk_item *item = mem_new(sizeof *item + len);
     item->kind = kind_of(header.op);
     item->xid = header.xid;
     item->op = header.op;

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 #include "proto/limits.h"
+#include "proto/memory.h"
 #include "replica/state/hash.h"
-#include "replica/state/mem.h"
 #include "replica/zk/names.h"
 
 struct watch {

@@ -64,7 +64,10 @@ static bool apply(struct world *world, const struct request *request)
                                 .awaited = world->number,
                                 .request = *request};
     state_apply(world->state, &entry, &world->result, &world->changes);
-    events_fire(world->watches, world->state, &world->changes, say, world);
+    struct firing *firing = events_begin(world->watches, world->state, &world->changes, say, world);
+    while (events_step(firing))
+        continue;
+    events_end(firing);
     return world->result.code == ERR_OK;
 }
 

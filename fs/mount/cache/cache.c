@@ -17,7 +17,6 @@
  * 5. Filling the page cache never waits at the gate, because it holds a page lock that dropping pages waits for. */
 #include "fs/mount/cache/cache.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -27,6 +26,7 @@
 #include "fs/mount/cache/cache_names.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/view/inode_attr.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 /* No name in a directory is cached for this long after a local change of names there: the next change by another host
@@ -45,10 +45,8 @@ struct cache {
 
 struct cache *cache_new(struct mount *mount)
 {
-    struct cache *cache = calloc(1, sizeof *cache);
+    struct cache *cache = mem_new(sizeof *cache);
     pthread_rwlockattr_t attributes;
-    if (!cache)
-        return NULL;
     cache->mount = mount;
     pthread_rwlockattr_init(&attributes);
     pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
@@ -82,8 +80,6 @@ void cache_start(struct cache *cache)
 
 void cache_free(struct cache *cache)
 {
-    if (!cache)
-        return;
     cache_names_free(cache->names);
     pthread_rwlock_destroy(&cache->gate);
     free(cache);

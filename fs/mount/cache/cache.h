@@ -10,7 +10,7 @@
 
 struct cache;
 
-/* Returns NULL if memory runs out. Nothing is cached before cache_start. */
+/* Nothing is cached before cache_start. */
 struct cache *cache_new(struct mount *mount);
 /* Finds out what the kernel can do; call it once the mount answers. A worker that takes over calls it before answering,
  * which makes the kernel ask again for what it has cached. */

@@ -24,6 +24,7 @@
 #include "fs/mount/cache/submounts.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 enum {
@@ -126,8 +127,7 @@ static bool new_epoch(struct mount *mount)
 static void note_old_name(struct cache_names *names, const struct change *change)
 {
     bool further = change->kind == CHANGE_CREATE;
-    struct name *name = malloc(sizeof *name);
-    assert(name);
+    struct name *name = mem_alloc(sizeof *name);
     *name = (struct name){further ? change->to_parent : change->parent,
                           strdup(further ? change->to_name : change->name), NULL};
     assert(name->name);
@@ -206,10 +206,8 @@ void cache_names_replaced(struct cache_names *names)
 
 struct cache_names *cache_names_new(struct mount *mount)
 {
-    struct cache_names *names = calloc(1, sizeof *names);
+    struct cache_names *names = mem_new(sizeof *names);
     sigset_t all, before;
-    if (!names)
-        return NULL;
     names->mount = mount;
     names->session = mount->session;
     names->root = mount->root;

@@ -1,6 +1,5 @@
 #include "fs/mount/cache/inode.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/mount.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 struct inode {
@@ -46,9 +46,7 @@ struct inodes {
 
 struct inodes *inodes_new(struct handover *handover)
 {
-    struct inodes *inodes = calloc(1, sizeof *inodes);
-    if (!inodes)
-        return NULL;
+    struct inodes *inodes = mem_new(sizeof *inodes);
     pthread_mutex_init(&inodes->lock, NULL);
     inodes->handover = handover;
     inodes->inherits = handover_left(handover);
@@ -79,8 +77,6 @@ static void note_for_next_worker(struct inodes *inodes, uint64_t id, bool known)
 
 void inodes_free(struct inodes *inodes)
 {
-    if (!inodes)
-        return;
     struct inode *inode = inodes->table, *next;
     HASH_CLEAR(hh, inodes->table); /* they are still a list */
     for (; inode; inode = next) {
@@ -104,25 +100,17 @@ static struct inode *find_or_add(struct inodes *inodes, uint64_t id)
     struct inode *inode = inode_find(inodes, id);
     if (inode)
         return inode;
-    inode = calloc(1, sizeof *inode);
-    assert(inode);
+    inode = mem_new(sizeof *inode);
     inode->id = id;
     inode->inherited = inode->seen = is_left(inodes, id);
     HASH_ADD(hh, inodes->table, id, sizeof inode->id, inode);
     return inode;
 }
 
-/* If memory runs out, the znode stays held, which is wasteful but correct. */
 static void note_forgotten(struct inodes *inodes, uint64_t id)
 {
-    if (inodes->forgotten_count == inodes->forgotten_capacity) {
-        size_t capacity = 2 * inodes->forgotten_capacity + 64;
-        uint64_t *more = realloc(inodes->forgotten, capacity * sizeof *more);
-        if (!more)
-            return;
-        inodes->forgotten = more;
-        inodes->forgotten_capacity = capacity;
-    }
+    inodes->forgotten =
+        mem_reserve(inodes->forgotten, &inodes->forgotten_capacity, inodes->forgotten_count + 1, sizeof id);
     inodes->forgotten[inodes->forgotten_count++] = id;
 }
 
@@ -292,9 +280,8 @@ bool inodes_take_late(struct inodes *inodes, uint64_t id)
 uint64_t *inodes_take_attrs(struct inodes *inodes, size_t *count)
 {
     pthread_mutex_lock(&inodes->lock);
-    uint64_t *ids = calloc(HASH_COUNT(inodes->table) + 1, sizeof *ids);
+    uint64_t *ids = mem_array(HASH_COUNT(inodes->table) + 1, sizeof *ids);
     struct inode *inode, *next;
-    assert(ids);
     *count = 0;
     HASH_ITER(hh, inodes->table, inode, next)
     {

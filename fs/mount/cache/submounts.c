@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/mount/view/mount.h"
+#include "proto/memory.h"
 
 /* A place where this file system is mounted: the mount itself, or a bind mount of a part of it. */
 struct mine {
@@ -15,9 +16,7 @@ struct mine {
 
 static void add_mine(struct mine **list, const struct mountinfo *line)
 {
-    struct mine *mine = calloc(1, sizeof *mine);
-    if (!mine)
-        return;
+    struct mine *mine = mem_new(sizeof *mine);
     mine->id = line->id;
     mine->root = strdup(line->root);
     mine->point = strdup(line->point);
@@ -40,14 +39,13 @@ static void free_mine(struct mine *list)
 static void add_path(struct ghost_mounts *mounts, const struct mine *mine, const struct mountinfo *line)
 {
     size_t skip = mine->point ? strlen(mine->point) : 0;
-    char **paths = realloc(mounts->paths, (mounts->count + 1) * sizeof *paths), *path = NULL;
-    if (paths)
-        mounts->paths = paths;
-    if (!paths || !mine->root || !mine->point || strncmp(line->point, mine->point, skip) ||
+    char *path = NULL;
+    if (!mine->root || !mine->point || strncmp(line->point, mine->point, skip) ||
         asprintf(&path, "%s%s", mine->root, line->point + skip) < 0) {
         mounts->unknown = true;
         return;
     }
+    mounts->paths = mem_grow(mounts->paths, (mounts->count + 1) * sizeof *mounts->paths);
     mounts->paths[mounts->count++] = path;
 }
 

@@ -1,6 +1,5 @@
 #include "fs/mount/cache/unused.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/view/inode_attr.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 enum {
@@ -43,16 +43,13 @@ struct unused {
 
 struct unused *unused_new(void)
 {
-    struct unused *unused = calloc(1, sizeof *unused);
-    if (unused)
-        pthread_mutex_init(&unused->lock, NULL);
+    struct unused *unused = mem_new(sizeof *unused);
+    pthread_mutex_init(&unused->lock, NULL);
     return unused;
 }
 
 void unused_free(struct unused *unused)
 {
-    if (!unused)
-        return;
     pthread_mutex_destroy(&unused->lock);
     free(unused->stale.list);
     free(unused->ahead.list);
@@ -106,11 +103,7 @@ static void note_id(struct ids *ids, uint64_t id)
 {
     if (ids->count && ids->list[ids->count - 1] == id)
         return;
-    if (ids->count == ids->capacity) {
-        ids->capacity = 2 * ids->capacity + 16;
-        ids->list = realloc(ids->list, ids->capacity * sizeof *ids->list);
-        assert(ids->list);
-    }
+    ids->list = mem_reserve(ids->list, &ids->capacity, ids->count + 1, sizeof *ids->list);
     ids->list[ids->count++] = id;
 }
 

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
+
 enum { KINDS = FUSE_SYNCFS + 1 };
 
 struct calls {
@@ -34,16 +36,14 @@ static const char *const names[KINDS] = {
 
 struct calls *calls_new(void)
 {
-    struct calls *calls = calloc(1, sizeof *calls);
-    if (calls)
-        pthread_mutex_init(&calls->mutex, NULL);
+    struct calls *calls = mem_new(sizeof *calls);
+    pthread_mutex_init(&calls->mutex, NULL);
     return calls;
 }
 
 void calls_free(struct calls *calls)
 {
-    if (calls)
-        pthread_mutex_destroy(&calls->mutex);
+    pthread_mutex_destroy(&calls->mutex);
     free(calls);
 }
 

@@ -9,7 +9,7 @@
 
 struct calls;
 
-struct calls *calls_new(void); /* NULL: no memory */
+struct calls *calls_new(void);
 void calls_free(struct calls *calls);
 /* Counts a request as it was read from the kernel. Any thread may call it. */
 void calls_count(struct calls *calls, const void *request, size_t len);

@@ -1,6 +1,5 @@
 #include "fs/mount/control/control.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -20,6 +19,7 @@
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/token.h"
+#include "proto/memory.h"
 #include "proto/text.h"
 
 static const struct {
@@ -157,8 +157,7 @@ static struct data *ensemble_text(struct mount *mount, const struct message_stat
     size_t len = 0;
     struct client_info info;
     client_info(mount->client, &info);
-    FILE *to = open_memstream(&text, &len);
-    assert(to);
+    FILE *to = mem_check(open_memstream(&text, &len));
     print_mount(to, &info, status);
     if (status)
         print_status(to, status);

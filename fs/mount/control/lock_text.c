@@ -1,11 +1,11 @@
 #include "fs/mount/control/lock_text.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "fs/client/lock_words.h"
+#include "proto/memory.h"
 
 static void print_lock(FILE *to, const struct state *state, const char *name, const struct lock_info *info)
 {
@@ -53,8 +53,7 @@ int locks_text(struct mount *mount, uint64_t directory, struct data **text)
 {
     char *at = NULL;
     size_t len = 0;
-    FILE *to = open_memstream(&at, &len);
-    assert(to);
+    FILE *to = mem_check(open_memstream(&at, &len));
     const struct state *state = client_lock(mount->client);
     bool there = state_node(state, directory);
     if (there)

@@ -1,6 +1,5 @@
 #include "fs/mount/control/metrics.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
 #include "proto/figures.h"
+#include "proto/memory.h"
 
 static void print_request(void *arg, const char *kind, uint64_t count)
 {
@@ -89,8 +89,7 @@ struct data *metrics_text(struct mount *mount, const struct message_status *stat
     char *text = NULL;
     size_t len = 0;
     struct client_info info;
-    FILE *to = open_memstream(&text, &len);
-    assert(to);
+    FILE *to = mem_check(open_memstream(&text, &len));
     client_info(mount->client, &info);
     print_session(to, &info, status);
     print_calls(to, mount->calls);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "fs/mount/processes/process.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 enum {
@@ -34,16 +35,13 @@ struct templates {
 
 struct templates *templates_new(void)
 {
-    struct templates *templates = calloc(1, sizeof *templates);
-    if (templates)
-        pthread_mutex_init(&templates->lock, NULL);
+    struct templates *templates = mem_new(sizeof *templates);
+    pthread_mutex_init(&templates->lock, NULL);
     return templates;
 }
 
 void templates_free(struct templates *templates)
 {
-    if (!templates)
-        return;
     pthread_mutex_destroy(&templates->lock);
     free(templates);
 }

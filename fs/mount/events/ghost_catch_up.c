@@ -13,7 +13,6 @@
  * Changes of content and attributes are announced too. Some may have been announced already: twice is better than
  * never. A removed name that the kernel does not have leaves no trace but its directory's pzxid. So a directory that
  * gained or lost names gets an ATTRIB event, and its watchers look again. */
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -27,6 +26,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_thread.h"
+#include "proto/memory.h"
 
 enum { BATCH = 256 }; /* znodes looked at under one lock of the tree */
 
@@ -59,8 +59,7 @@ static uint64_t last_change(const struct node_stat *stat)
 
 static void add_known(struct catching *catching, uint64_t id, bool there, enum node_kind kind)
 {
-    struct known *known = calloc(1, sizeof *known);
-    assert(known);
+    struct known *known = mem_new(sizeof *known);
     *known = (struct known){.id = id, .there = there, .kind = kind};
     HASH_ADD(hh, catching->by_id, id, sizeof known->id, known);
 }

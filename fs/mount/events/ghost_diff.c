@@ -21,6 +21,8 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "proto/memory.h"
+
 struct slot {
     uint64_t parent;
     char name[]; /* NUL-terminated */
@@ -68,11 +70,9 @@ struct ghost_diff {
 
 struct ghost_diff *ghost_diff_new(ghost_parent_of parent_of, void *arg)
 {
-    struct ghost_diff *diff = calloc(1, sizeof *diff);
-    if (diff) {
-        diff->parent_of = parent_of;
-        diff->arg = arg;
-    }
+    struct ghost_diff *diff = mem_new(sizeof *diff);
+    diff->parent_of = parent_of;
+    diff->arg = arg;
     return diff;
 }
 
@@ -86,8 +86,7 @@ size_t ghost_diff_count(const struct ghost_diff *diff)
 static struct slot *slot_new(uint64_t parent, const char *name)
 {
     size_t size = strlen(name) + 1;
-    struct slot *slot = malloc(sizeof *slot + size);
-    assert(slot);
+    struct slot *slot = mem_alloc(sizeof *slot + size);
     slot->parent = parent;
     memcpy(slot->name, name, size);
     return slot;
@@ -133,8 +132,7 @@ static void index_leaving(struct ghost_diff *diff, struct record *record)
 {
     struct left *left = left_of(diff, record->at->parent);
     if (!left) {
-        left = calloc(1, sizeof *left);
-        assert(left);
+        left = mem_new(sizeof *left);
         left->directory = record->at->parent;
         HASH_ADD(hh, diff->left, directory, sizeof left->directory, left);
     }
@@ -188,8 +186,7 @@ static struct who other_of(const struct ghost_change *change)
 
 static struct record *record_add(struct ghost_diff *diff, const struct ghost_change *change, struct who who)
 {
-    struct record *record = calloc(1, sizeof *record);
-    assert(record);
+    struct record *record = mem_new(sizeof *record);
     record->id = who.id;
     record->znode = who.znode;
     record->kind = who.kind;
@@ -584,8 +581,6 @@ bool ghost_diff_next(struct ghost_diff *diff, bool (*room)(void *arg, uint64_t d
 
 void ghost_diff_free(struct ghost_diff *diff)
 {
-    if (!diff)
-        return;
     release_spent(diff);
     struct record *record, *next;
     DL_FOREACH_SAFE(diff->list, record, next)

@@ -15,7 +15,7 @@ struct ghost_diff;
 /* Returns a directory's current parent, or 0 if it is the root or is gone. */
 typedef uint64_t (*ghost_parent_of)(void *arg, uint64_t id);
 
-struct ghost_diff *ghost_diff_new(ghost_parent_of parent_of, void *arg); /* NULL: out of memory */
+struct ghost_diff *ghost_diff_new(ghost_parent_of parent_of, void *arg);
 void ghost_diff_free(struct ghost_diff *diff);
 
 size_t ghost_diff_count(const struct ghost_diff *diff); /* records */

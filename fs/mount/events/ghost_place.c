@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "fs/mount/view/mountinfo.h"
+#include "proto/memory.h"
 
 /* How long the mount may outlive its last copy in another namespace. */
 enum { LOOK_MS = 200 };
@@ -73,11 +74,8 @@ static bool has_namespace(const struct namespaces *namespaces, ino_t ino)
 
 static void add_namespace(struct namespaces *namespaces, ino_t ino)
 {
-    ino_t *list = realloc(namespaces->list, (namespaces->count + 1) * sizeof *list);
-    if (!list) /* it is looked into once more */
-        return;
-    namespaces->list = list;
-    list[namespaces->count++] = ino;
+    namespaces->list = mem_grow(namespaces->list, (namespaces->count + 1) * sizeof ino);
+    namespaces->list[namespaces->count++] = ino;
 }
 
 /* Returns whether the mount is in the process's namespace. Namespaces in `without` are skipped, and one that lacks the

@@ -13,6 +13,7 @@
 #include "fs/mount/events/ghost_place.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/view/log.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 /* --- whose requests are ghosts' --- */
@@ -281,9 +282,7 @@ static uint64_t parent_of_znode(void *arg, uint64_t id)
 
 static struct ghosts *ghosts_new(struct mount *mount)
 {
-    struct ghosts *ghosts = calloc(1, sizeof *ghosts);
-    if (!ghosts)
-        return NULL;
+    struct ghosts *ghosts = mem_new(sizeof *ghosts);
     ghosts->mount = mount;
     ghosts->handover = mount->handover;
     ghosts->root = mount->root;
@@ -294,7 +293,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
     condition_init(&ghosts->stuck);
     condition_init(&ghosts->ended);
     ghosts->queue = ghost_queue_new(LIMIT_GHOSTS, parent_of_znode, mount);
-    ghosts->mountpoint = strdup(mount->mountpoint);
+    ghosts->mountpoint = mem_text(mount->mountpoint);
     ghosts->place = -1;
     ghosts->stop = eventfd(0, EFD_CLOEXEC);
     return ghosts;
@@ -322,11 +321,9 @@ static bool start_threads(struct ghosts *ghosts)
 int ghosts_start(struct mount *mount, struct ghosts **out)
 {
     struct ghosts *ghosts = ghosts_new(mount);
-    if (!ghosts)
-        return ERR_IO;
     pthread_mutex_lock(&ghosts->lock);
     ghosts->device = mount->device;
-    bool started = ghosts->queue && ghosts->mountpoint && ghosts->stop >= 0 && start_threads(ghosts);
+    bool started = ghosts->stop >= 0 && start_threads(ghosts);
     pthread_mutex_unlock(&ghosts->lock);
     if (!started) {
         ghosts_stop(ghosts);

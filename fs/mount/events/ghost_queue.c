@@ -4,6 +4,7 @@
 #include <utlist.h>
 
 #include "fs/mount/events/ghost_queue_internal.h"
+#include "proto/memory.h"
 
 enum {
     MOVES = 0,     /* the lane of directories that go to other directories */
@@ -13,17 +14,11 @@ enum {
 struct ghost_queue *ghost_queue_new(size_t limit, ghost_parent_of parent_of, void *arg)
 {
     assert(limit >= 2);
-    struct ghost_queue *queue = calloc(1, sizeof *queue);
-    if (!queue)
-        return NULL;
+    struct ghost_queue *queue = mem_new(sizeof *queue);
     queue->limit = limit;
     queue->fresh.tail = &queue->fresh.head;
     queue->backlog.tail = &queue->backlog.head;
     queue->diff = ghost_diff_new(parent_of, arg);
-    if (!queue->diff) {
-        free(queue);
-        return NULL;
-    }
     return queue;
 }
 
@@ -97,8 +92,7 @@ static struct lane *lane_of(struct ghost_queue *queue, uint64_t directory)
     HASH_FIND(hh, queue->lanes, &directory, sizeof directory, lane);
     if (lane)
         return lane;
-    lane = calloc(1, sizeof *lane);
-    assert(lane);
+    lane = mem_new(sizeof *lane);
     lane->directory = directory;
     lane->tail = &lane->head;
     HASH_ADD(hh, queue->lanes, directory, sizeof lane->directory, lane);
@@ -221,8 +215,7 @@ static struct waiting *copy(const struct ghost_change *change)
 {
     const char *name = change->name ? change->name : "", *to_name = change->to_name ? change->to_name : "";
     size_t name_size = strlen(name) + 1, to_size = strlen(to_name) + 1;
-    struct waiting *job = calloc(1, sizeof *job + name_size + to_size);
-    assert(job);
+    struct waiting *job = mem_new(sizeof *job + name_size + to_size);
     char *names = (char *)(job + 1);
     memcpy(names, name, name_size);
     memcpy(names + name_size, to_name, to_size);
@@ -411,8 +404,6 @@ static void drop_lane(struct lane *lane)
 
 void ghost_queue_free(struct ghost_queue *queue)
 {
-    if (!queue)
-        return;
     HASH_CLEAR(hh, queue->repeated);
     struct lane *lane, *next;
     HASH_ITER(hh, queue->lanes, lane, next)

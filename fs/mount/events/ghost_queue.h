@@ -32,7 +32,7 @@ struct ghost_job {
     bool is_void;               /* the kernel is not to be told any more */
 };
 
-/* Returns NULL if memory runs out. `limit` is at least 2. The functions below may call `parent_of`, except for _done,
+/* `limit` is at least 2. The functions below may call `parent_of`, except for _done,
  * _info and _free. */
 struct ghost_queue *ghost_queue_new(size_t limit, ghost_parent_of parent_of, void *arg);
 void ghost_queue_free(struct ghost_queue *queue);

@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <stdlib.h>
 #include <time.h>
 #include <utlist.h>
@@ -6,13 +5,12 @@
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/view/inode_attr.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 struct files *files_new(void)
 {
-    struct files *files = calloc(1, sizeof *files);
-    if (!files)
-        return NULL;
+    struct files *files = mem_new(sizeof *files);
     pthread_mutex_init(&files->lock, NULL);
     condition_init(&files->released);
     return files;
@@ -30,8 +28,6 @@ static void file_drop(struct files *files, struct file *file)
 void files_free(struct files *files)
 {
     struct file *file, *next;
-    if (!files)
-        return;
     HASH_ITER(hh, files->table, file, next)
     {
         file_drop(files, file);
@@ -53,8 +49,7 @@ struct file *files_open(struct files *files, fuse_ino_t ino, uint64_t id, struct
     pthread_mutex_lock(&files->lock);
     struct file *file = file_find(files, ino);
     if (!file) {
-        file = calloc(1, sizeof *file);
-        assert(file);
+        file = mem_new(sizeof *file);
         file->ino = ino;
         file->id = id;
         file->last = data_ref(last);
@@ -210,9 +205,8 @@ static void fetch(struct mount *mount, fuse_ino_t ino, bool lost)
 static fuse_ino_t *open_inodes(struct files *files, size_t *count)
 {
     pthread_mutex_lock(&files->lock);
-    fuse_ino_t *inodes = calloc(HASH_COUNT(files->table) + 1, sizeof *inodes);
+    fuse_ino_t *inodes = mem_array(HASH_COUNT(files->table) + 1, sizeof *inodes);
     struct file *file, *next;
-    assert(inodes);
     *count = 0;
     HASH_ITER(hh, files->table, file, next)
     {

@@ -1,11 +1,11 @@
 /* Open files without a name: removed, or never named (O_TMPFILE). The tree does not have them, so their state is kept
  * here. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
+#include "proto/memory.h"
 
 /* Returns NULL if the file is not open or has a name. The caller holds the lock. */
 static struct file *find_unnamed(struct files *files, fuse_ino_t ino)
@@ -44,8 +44,7 @@ bool files_name(struct files *files, fuse_ino_t ino, uint64_t id, struct data **
 
 static struct xattr *xattr_new(struct bytes name, struct bytes value)
 {
-    struct xattr *xattr = malloc(sizeof *xattr + name.len + value.len);
-    assert(xattr);
+    struct xattr *xattr = mem_alloc(sizeof *xattr + name.len + value.len);
     char *at = (char *)(xattr + 1);
     memcpy(at, name.at, name.len);
     if (value.len)

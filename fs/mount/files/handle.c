@@ -1,6 +1,5 @@
 #include "fs/mount/files/handle.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <uthash.h>
 
@@ -9,6 +8,7 @@
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/request_id.h"
+#include "proto/memory.h"
 
 struct slot {
     uint64_t fh;
@@ -31,9 +31,7 @@ struct handles {
 
 struct handles *handles_new(struct handover *handover)
 {
-    struct handles *handles = calloc(1, sizeof *handles);
-    if (!handles)
-        return NULL;
+    struct handles *handles = mem_new(sizeof *handles);
     pthread_mutex_init(&handles->lock, NULL);
     handles->handover = handover;
     bool left = handover_left(handover); /* if not, all slots are free, and reading them would take memory */
@@ -71,8 +69,6 @@ static void destroy(struct handle *handle)
 
 void handles_free(struct handles *handles)
 {
-    if (!handles)
-        return;
     struct slot *slot = handles->table, *next;
     HASH_CLEAR(hh, handles->table); /* they are still a list */
     for (; slot; slot = next) {
@@ -87,9 +83,8 @@ void handles_free(struct handles *handles)
 /* Under the lock. */
 static struct handle *handle_add(struct mount *mount, struct handover_handle *left)
 {
-    struct slot *slot = calloc(1, sizeof *slot);
-    struct handle *handle = calloc(1, sizeof *handle);
-    assert(slot && handle);
+    struct slot *slot = mem_new(sizeof *slot);
+    struct handle *handle = mem_new(sizeof *handle);
     *handle = (struct handle){.fh = atomic_load(&left->fh), .left = left, .mount = mount, .refs = 1, .ino = left->ino};
     *slot = (struct slot){.fh = handle->fh, .handle = handle};
     HASH_ADD(hh, mount->handles->table, fh, sizeof slot->fh, slot);

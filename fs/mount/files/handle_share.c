@@ -1,8 +1,8 @@
 /* Routes the writes of handles that see one file to their carrier, and merges what they had staged separately. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "fs/mount/files/handle.h"
+#include "proto/memory.h"
 
 /* Locks another handle in place of the one that is held: never two at once. Both are counted. */
 static void lock_instead(struct handle *held, struct handle *next)
@@ -76,8 +76,7 @@ static struct writers lock_writers(struct mount *mount, fuse_ino_t ino)
     struct handle *writer;
     pthread_mutex_lock(&one_locks_all);
     for (uint64_t fh = 0; (writer = files_next_writer(mount->files, ino, fh)); fh = writer->fh) {
-        writers.list = realloc(writers.list, (writers.count + 1) * sizeof(struct handle *));
-        assert(writers.list);
+        writers.list = mem_grow(writers.list, (writers.count + 1) * sizeof(struct handle *));
         handle_relock(writer);
         writers.list[writers.count++] = writer;
     }

@@ -1,8 +1,9 @@
 #include "fs/mount/files/listing.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "proto/memory.h"
 
 struct name {
     fuse_ino_t ino;
@@ -19,8 +20,7 @@ struct listing {
 
 struct listing *listing_new(void)
 {
-    struct listing *listing = calloc(1, sizeof *listing);
-    assert(listing);
+    struct listing *listing = mem_new(sizeof *listing);
     return listing;
 }
 
@@ -33,22 +33,11 @@ void listing_free(struct listing *listing)
     free(listing);
 }
 
-/* Makes room for `more` elements of a size in an array. */
-static void *grow_array(void *at, size_t count, size_t more, size_t *capacity, size_t size)
-{
-    if (count + more <= *capacity)
-        return at;
-    *capacity = 2 * (count + more) + 64;
-    at = realloc(at, *capacity * size);
-    assert(at);
-    return at;
-}
-
 void listing_add(struct listing *listing, const char *name, fuse_ino_t ino, mode_t type)
 {
     size_t len = strlen(name) + 1;
-    listing->names = grow_array(listing->names, listing->count, 1, &listing->capacity, sizeof *listing->names);
-    listing->text = grow_array(listing->text, listing->len, len, &listing->text_capacity, 1);
+    listing->names = mem_reserve(listing->names, &listing->capacity, listing->count + 1, sizeof *listing->names);
+    listing->text = mem_reserve(listing->text, &listing->text_capacity, listing->len + len, 1);
     listing->names[listing->count++] = (struct name){ino, type, listing->len};
     memcpy(listing->text + listing->len, name, len);
     listing->len += len;

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 static uint64_t min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -20,11 +22,7 @@ static void replace(struct stage *stage, size_t first, size_t last, struct range
     for (size_t i = first; i < last; i++)
         stage->bytes -= stage->ranges[i].end - stage->ranges[i].offset;
     size_t count = stage->count - (last - first) + 1;
-    if (count > stage->capacity) {
-        stage->capacity = max(16, 2 * stage->capacity);
-        stage->ranges = realloc(stage->ranges, stage->capacity * sizeof *stage->ranges);
-        assert(stage->ranges);
-    }
+    stage->ranges = mem_reserve(stage->ranges, &stage->capacity, count, sizeof *stage->ranges);
     memmove(stage->ranges + first + 1, stage->ranges + last, (stage->count - last) * sizeof *stage->ranges);
     stage->ranges[first] = by;
     stage->count = count;
@@ -114,10 +112,9 @@ int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
 
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
 {
-    uint8_t *at = malloc(stage->bytes + 1);
+    uint8_t *at = mem_alloc(stage->bytes + 1);
     size_t count = 0;
     uint64_t size = stage->low; /* after the edits so far, if truncated */
-    assert(at);
     *bytes = at;
     if (stage->truncated)
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = stage->low};
@@ -140,18 +137,16 @@ void stage_copy(const struct stage *stage, struct stage *to)
     *to = *stage;
     data_ref(to->view);
     to->capacity = stage->count;
-    to->ranges = malloc((stage->count + 1) * sizeof *to->ranges);
-    assert(to->ranges);
+    to->ranges = mem_alloc((stage->count + 1) * sizeof *to->ranges);
     for (size_t i = 0; i < stage->count; i++)
         to->ranges[i] = stage->ranges[i];
 }
 
 void stage_apply(const struct stage *stage, struct data **data)
 {
-    struct edit *edits = malloc(STAGE_EDITS * sizeof *edits);
+    struct edit *edits = mem_alloc(STAGE_EDITS * sizeof *edits);
     struct data *after = NULL;
     void *bytes = NULL;
-    assert(edits);
     int code = data_edit(*data, edits, stage_edits(stage, edits, &bytes), &after);
     assert(code == ERR_OK); /* no edit reaches beyond what a file may have */
     data_unref(*data);
@@ -162,9 +157,8 @@ void stage_apply(const struct stage *stage, struct data **data)
 
 void stage_resume(struct stage *stage, struct stage *older)
 {
-    struct edit *edits = malloc(STAGE_EDITS * sizeof *edits);
+    struct edit *edits = mem_alloc(STAGE_EDITS * sizeof *edits);
     void *bytes = NULL;
-    assert(edits);
     size_t count = stage->open ? stage_edits(stage, edits, &bytes) : 0;
     for (size_t i = 0; i < count; i++) {
         int code = edits[i].kind == EDIT_TRUNCATE

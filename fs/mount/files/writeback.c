@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "fs/mount/files/handle.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 struct writeback {
@@ -21,9 +22,7 @@ struct writeback {
 
 struct writeback *writeback_new(void (*commit)(struct handle *handle), uint32_t after_ms)
 {
-    struct writeback *writeback = calloc(1, sizeof *writeback);
-    if (!writeback)
-        return NULL;
+    struct writeback *writeback = mem_new(sizeof *writeback);
     writeback->commit = commit;
     writeback->after_ms = after_ms ? after_ms : DEFAULT_COMMIT_MS;
     pthread_mutex_init(&writeback->lock, NULL);
@@ -33,8 +32,6 @@ struct writeback *writeback_new(void (*commit)(struct handle *handle), uint32_t 
 
 void writeback_free(struct writeback *writeback)
 {
-    if (!writeback)
-        return;
     pthread_cond_destroy(&writeback->changed);
     pthread_mutex_destroy(&writeback->lock);
     free(writeback);

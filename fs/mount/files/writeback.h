@@ -12,9 +12,9 @@ struct handle;
 struct writeback;
 
 /* `commit` is called by the thread for a handle that has owed a commit for `after_ms` (0: DEFAULT_COMMIT_MS); it gets a
- * count of it. NULL: no memory. */
+ * count of it. */
 struct writeback *writeback_new(void (*commit)(struct handle *handle), uint32_t after_ms);
-void writeback_free(struct writeback *writeback);  /* stopped; NULL is allowed */
+void writeback_free(struct writeback *writeback);  /* stopped */
 bool writeback_start(struct writeback *writeback); /* false: no thread */
 void writeback_stop(struct writeback *writeback);
 

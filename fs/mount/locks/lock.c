@@ -1,7 +1,6 @@
 /* Handles the close of descriptors and the end of a session, and runs the thread for timeouts and retries. */
 #include "fs/mount/locks/lock.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -16,6 +15,7 @@
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
 
 enum { RETRY_MS = 100 }; /* between attempts to submit an unlock */
 
@@ -58,9 +58,7 @@ static void *run_locks(void *arg)
 
 struct locks *locks_new(struct mount *mount)
 {
-    struct locks *locks = calloc(1, sizeof *locks);
-    if (!locks)
-        return NULL;
+    struct locks *locks = mem_new(sizeof *locks);
     locks->mount = mount;
     pthread_mutex_init(&locks->order, NULL);
     pthread_mutex_init(&locks->mutex, NULL);

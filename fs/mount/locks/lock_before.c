@@ -1,11 +1,11 @@
 /* Records what the owner of a POSIX wait held of the range before. An unwanted wait may still be granted before it is
  * withdrawn. The earlier locks are then put back, so that an interrupted call changes nothing. The record is made when
  * the lock is requested, and updated whenever another thread of the owner gets or releases a lock. */
-#include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "proto/memory.h"
 
 static bool is_of(const struct wait *wait, enum lock_space space, uint64_t owner, uint64_t start, uint64_t end)
 {
@@ -15,8 +15,7 @@ static bool is_of(const struct wait *wait, enum lock_space space, uint64_t owner
 
 static void before_add(struct wait *wait, const struct lock_info *info, uint64_t start, uint64_t end)
 {
-    wait->before = realloc(wait->before, (wait->before_count + 1) * sizeof *wait->before);
-    assert(wait->before);
+    wait->before = mem_grow(wait->before, (wait->before_count + 1) * sizeof *wait->before);
     struct lock_info *part = &wait->before[wait->before_count++];
     *part = *info;
     part->start = start > wait->op.start ? start : wait->op.start;

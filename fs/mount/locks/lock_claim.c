@@ -1,10 +1,10 @@
 /* Tracks what this mount's open descriptions hold, to know what a close must release and what an expiry has lost. */
-#include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/processes/holder.h"
+#include "proto/memory.h"
 
 struct lock_node *lock_node_find(struct locks *locks, uint64_t id)
 {
@@ -18,8 +18,7 @@ struct lock_node *lock_node_get(struct locks *locks, uint64_t id)
     struct lock_node *node = lock_node_find(locks, id);
     if (node)
         return node;
-    node = calloc(1, sizeof *node);
-    assert(node);
+    node = mem_new(sizeof *node);
     node->id = id;
     HASH_ADD(hh, locks->nodes, id, sizeof node->id, node);
     return node;
@@ -41,8 +40,7 @@ struct claim *claim_get(struct lock_node *node, struct handle *handle, const str
         if (claim->handle == handle && claim->space == op->space && claim->owner == op->owner)
             return claim;
     }
-    claim = calloc(1, sizeof *claim);
-    assert(claim);
+    claim = mem_new(sizeof *claim);
     *claim = (struct claim){.handle = handle, .space = op->space, .owner = op->owner};
     DL_APPEND(node->claims, claim);
     return claim;

@@ -1,11 +1,11 @@
 /* Submits unlocks. The process that unlocked may be gone while the cluster has no quorum, so each unlock is remembered
  * until the state machine has taken it or the session ends. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "proto/memory.h"
 
 struct op_unlock lock_unlock_of(const struct op_lock *op)
 {
@@ -91,8 +91,7 @@ static void release_submit(struct release *release)
 static void submit_release(const struct release *what)
 {
     struct locks *locks = what->locks;
-    struct release *release = calloc(1, sizeof *release);
-    assert(release);
+    struct release *release = mem_new(sizeof *release);
     *release = *what;
     release->session = atomic_load(&locks->mount->own_session);
     release->in_flight = true;
@@ -147,8 +146,7 @@ bool releases_wait(const struct locks *locks)
 /* Queues a copy of a release, limited to these bytes, in front of it. */
 static void keep_part(struct locks *locks, struct release *release, uint64_t start, uint64_t end)
 {
-    struct release *part = malloc(sizeof *part);
-    assert(part);
+    struct release *part = mem_alloc(sizeof *part);
     *part = *release;
     part->op.start = part->put_back.start = start;
     part->op.end = part->put_back.end = end;

@@ -1,9 +1,9 @@
 /* Rebuilds the claims and waits of a killed worker from the locks that the tree has for its session. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/processes/holder.h"
+#include "proto/memory.h"
 
 enum { RESTORED_KEEP_MS = 1000 }; /* until a call that waited must have been sent again */
 
@@ -18,8 +18,7 @@ static void find_of_znode(const struct state *state, uint64_t session, uint64_t 
     for (struct lock_walk walk = {.id = id}; state_lock_next(state, &walk, &info);) {
         if (info.session != session)
             continue;
-        found->list = realloc(found->list, (found->count + 1) * sizeof *found->list);
-        assert(found->list);
+        found->list = mem_grow(found->list, (found->count + 1) * sizeof *found->list);
         found->list[found->count++] = info;
     }
 }

@@ -1,12 +1,12 @@
 #include "fs/mount/locks/lock_unnamed.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "proto/memory.h"
 
 /* A lock that is held or awaited. The list is in the order in which the locks were granted or began to wait. */
 struct own_lock {
@@ -36,8 +36,7 @@ static struct own_lock *find_conflict(struct locks *locks, const struct lock_inf
 
 static struct own_lock *add_lock(struct locks *locks, const struct lock_info *info, fuse_req_t req)
 {
-    struct own_lock *lock = malloc(sizeof *lock);
-    assert(lock);
+    struct own_lock *lock = mem_alloc(sizeof *lock);
     *lock = (struct own_lock){.info = *info, .req = req};
     DL_APPEND(locks->unnamed, lock);
     return lock;

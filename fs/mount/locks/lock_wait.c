@@ -1,10 +1,10 @@
 /* Follows a lock request from the kernel to its answer, and keeps a request that a signal interrupted. */
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "proto/memory.h"
 
 /* --- under the mutex --- */
 
@@ -21,8 +21,7 @@ static struct wait *wait_new(struct locks *locks, struct handle *handle, const s
                              const struct lock_holders *holders)
 {
     struct lock_node *node = lock_node_get(locks, op->id);
-    struct wait *wait = calloc(1, sizeof *wait);
-    assert(wait);
+    struct wait *wait = mem_new(sizeof *wait);
     *wait = (struct wait){.locks = locks,
                           .op = *op,
                           .claim = claim_get(node, handle, op),
@@ -372,8 +371,7 @@ static struct op_unlock *names(struct locks *locks, size_t *count)
         {
             if (!wait->lock || wait->code != ERR_LOCK_WAITS)
                 continue;
-            list = realloc(list, (*count + 1) * sizeof *list);
-            assert(list);
+            list = mem_grow(list, (*count + 1) * sizeof *list);
             list[(*count)++] = (struct op_unlock){.id = node->id, .lock = wait->lock};
         }
     }

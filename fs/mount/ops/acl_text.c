@@ -1,9 +1,9 @@
 #include "fs/mount/ops/acl_text.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/state/acl.h"
 
 static const struct {
@@ -27,8 +27,7 @@ char *acl_text(struct bytes acl, bool is_masked)
     char *text = NULL;
     size_t len = 0;
     struct acl_item item;
-    FILE *to = open_memstream(&text, &len);
-    assert(to);
+    FILE *to = mem_check(open_memstream(&text, &len));
     for (const char *between = ""; acl_next(&acl, &item); between = ",") {
         const int shown = is_masked ? len_of_user(item.id) : (int)item.id.len;
         fprintf(to, "%s%.*s%s:", between, shown, (const char *)item.id.at, shown < (int)item.id.len ? "x" : "");

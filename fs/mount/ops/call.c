@@ -1,18 +1,17 @@
 #include "fs/mount/ops/call.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "fs/mount/control/calls.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/view/request_id.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result))
 {
-    struct call *call = calloc(1, sizeof *call);
-    assert(call);
+    struct call *call = mem_new(sizeof *call);
     call->mount = mount;
     call->finish = finish;
     call->refs = 1;
@@ -28,10 +27,16 @@ struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const st
     return call;
 }
 
+struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi)
+{
+    call->fi = *fi;
+    call->fi.fh = ino;
+    return call;
+}
+
 void call_set_name(struct call *call, const char *name)
 {
-    call->name = strdup(name);
-    assert(call->name);
+    call->name = mem_text(name);
 }
 
 void call_free(struct call *call)

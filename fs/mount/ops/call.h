@@ -52,6 +52,8 @@ struct call {
 struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const struct result *result));
 /* Returns a new call that the mount makes on its own, without a kernel request. */
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
+/* Notes what the call is to open, and returns it. Until there is a handle, its fi.fh is the inode. */
+struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi);
 void call_set_name(struct call *call, const char *name);
 void call_free(struct call *call); /* one that was not submitted */
 

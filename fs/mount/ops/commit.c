@@ -1,6 +1,5 @@
 #include "fs/mount/ops/commit.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +19,7 @@
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/log.h"
 #include "fs/mount/view/request_id.h"
+#include "proto/memory.h"
 
 static void commit_owed(struct handle *handle, struct call *call);
 
@@ -215,10 +215,9 @@ struct commit {
 /* The next three functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
-    struct edit *edits = malloc(LIMIT_EDITS * sizeof *edits);
+    struct edit *edits = mem_alloc(LIMIT_EDITS * sizeof *edits);
     struct request *ops = commit->ops;
     size_t count = 0;
-    assert(edits);
     bool made_empty = handle->unborn && !handle->written; /* with O_TRUNC or without: it is empty already */
     /* A write-only creator started from an empty file, so it replaces what another process or host has written since. A
      * creator that also reads, such as a database, shares the file with them. */
@@ -278,8 +277,7 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
 static void wait_for_commit(struct handle *handle, struct call *call)
 {
     if (call->appends && !call->copy) {
-        call->copy = malloc(call->append.len + 1);
-        assert(call->copy);
+        call->copy = mem_alloc(call->append.len + 1);
         memcpy(call->copy, call->append.at, call->append.len);
         call->append.at = call->copy;
     }
@@ -372,10 +370,7 @@ void commit_append(struct handle *handle, fuse_req_t req, const void *at, size_t
     if (code == ERR_OK && control_is(handle->ino) && handle->control != CONTROL_DATA) {
         code = handle_write(handle, size, at, len);
         handle_unlock(handle);
-        if (code != ERR_OK)
-            reply_code(req, code);
-        else
-            fuse_reply_write(req, len);
+        reply_written(req, code, len);
         return;
     }
     if (code != ERR_OK) {
@@ -399,10 +394,7 @@ void commit_synced(struct handle *handle, fuse_req_t req, const void *at, size_t
         return;
     }
     handle_unlock(handle);
-    if (code != ERR_OK)
-        reply_code(req, code);
-    else
-        fuse_reply_write(req, len);
+    reply_written(req, code, len);
 }
 
 void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
@@ -467,8 +459,7 @@ void commit_due(struct handle *handle)
         return;
     }
     struct call *call = call_new_own(handle->mount, finish_due);
-    call->stage = calloc(1, sizeof *call->stage);
-    assert(call->stage);
+    call->stage = mem_new(sizeof *call->stage);
     handle->writing_back = true;
     commit_begin(handle, call);
 }

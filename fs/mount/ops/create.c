@@ -1,6 +1,5 @@
 /* Making names: mkdir, mknod, symlink, open(O_CREAT). One transaction each; the tokens of the name and the policy of
  * the directory decide how the new znode lives. */
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 /* Directories: their names. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,6 +16,7 @@
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/view/inode_attr.h"
+#include "proto/memory.h"
 
 static void list_children(struct mount *mount, const struct node *directory, struct listing *listing)
 {
@@ -117,21 +117,16 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
     if (control_is(ino) || !hold_lacks(mount, id, NEED_NAMES)) {
         open_listed(req, ino, fi);
     } else {
-        struct call *call = hold_call(req, open_held);
-        call->fi = *fi;
-        call->fi.fh = ino; /* until it is opened */
+        struct call *call = call_opening(hold_call(req, open_held), ino, fi);
         hold_submit(call, id, NEED_NAMES);
     }
     if (!control_is(ino))
         unused_read_ahead(mount, id, tid);
 }
 
-static void finish_sync(struct call *call, const struct result *result)
+static void open_synced(struct call *call)
 {
-    if (result->code != ERR_OK)
-        reply_code(call->req, result->code);
-    else
-        open_names(call->req, call->fi.fh, &call->fi);
+    open_names(call->req, call->fi.fh, &call->fi);
 }
 
 void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -145,10 +140,7 @@ void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_names(req, ino, fi);
         return;
     }
-    struct call *call = call_new(req, finish_sync);
-    call->fi = *fi;
-    call->fi.fh = ino; /* until it is opened */
-    call_sync(call);
+    call_sync(call_opening(hold_call(req, open_synced), ino, fi));
 }
 
 void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
@@ -167,8 +159,7 @@ void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struc
         handle->listing = list_directory(mount, ino);
         cache_end_read(mount->cache);
     }
-    char *buffer = malloc(size);
-    assert(buffer);
+    char *buffer = mem_alloc(size);
     size_t len = handle->listing ? listing_pack(req, handle->listing, (size_t)offset, buffer, size) : 0;
     handle_unlock(handle);
     fuse_reply_buf(req, buffer, len);

@@ -142,12 +142,9 @@ static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name)
     hold_submit(call, id, need);
 }
 
-static void finish_sync(struct call *call, const struct result *result)
+static void lookup_synced(struct call *call)
 {
-    if (result->code != ERR_OK)
-        reply_code(call->req, result->code);
-    else
-        lookup_now(call->req, call->parent, call->name);
+    lookup_now(call->req, call->parent, call->name);
 }
 
 /* With linearizable a name that another host just made must be found. */
@@ -159,7 +156,7 @@ void op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
         lookup_now(req, parent, name);
         return;
     }
-    struct call *call = call_new(req, finish_sync);
+    struct call *call = hold_call(req, lookup_synced);
     call->parent = parent;
     call_set_name(call, name);
     call_sync(call);

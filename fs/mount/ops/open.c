@@ -1,5 +1,4 @@
 /* Opening, reading and writing files. Handles are FOPEN_DIRECT_IO: the page cache would mix versions. */
-#include <assert.h>
 #include <fcntl.h>
 #include <linux/falloc.h>
 #include <stdlib.h>
@@ -23,6 +22,7 @@
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
 #include "replica/state/acl.h"
 #include "replica/state/principal.h"
 
@@ -192,9 +192,7 @@ static void finish_ask(void *arg, const struct message_status *status)
 /* Opens a control file whose text is requested anew at each open. */
 static void open_asking(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
-    struct call *call = call_new(req, NULL);
-    call->fi = *fi;
-    call->fi.fh = ino; /* until it is opened */
+    struct call *call = call_opening(call_new(req, NULL), ino, fi);
     client_ask(call->mount->client, finish_ask, call);
 }
 
@@ -215,18 +213,13 @@ static void open_with_sums(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info
         open_now(req, ino, fi);
         return;
     }
-    struct call *call = hold_call(req, open_held);
-    call->fi = *fi;
-    call->fi.fh = ino; /* until it is opened */
+    struct call *call = call_opening(hold_call(req, open_held), ino, fi);
     hold_submit(call, id, NEED_SUMS);
 }
 
-static void finish_sync_open(struct call *call, const struct result *result)
+static void open_synced(struct call *call)
 {
-    if (result->code != ERR_OK)
-        reply_code(call->req, result->code);
-    else
-        open_with_sums(call->req, call->fi.fh, &call->fi);
+    open_with_sums(call->req, call->fi.fh, &call->fi);
 }
 
 /* --- writing where the replicas judge as well --- */
@@ -269,9 +262,7 @@ static void finish_judged(struct call *call, const struct result *result)
 static void open_judged(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
     const struct op_set_attr nothing = {.at = {.id = znode_of(mount_of(req), ino)}, .aversion = NO_VERSION_CHECK};
-    struct call *call = call_new(req, finish_judged);
-    call->fi = *fi;
-    call->fi.fh = ino; /* until it is opened */
+    struct call *call = call_opening(call_new(req, finish_judged), ino, fi);
     call_submit(call, &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
 }
 
@@ -291,10 +282,7 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_with_sums(req, ino, fi);
         return;
     }
-    struct call *call = call_new(req, finish_sync_open);
-    call->fi = *fi;
-    call->fi.fh = ino; /* until it is opened */
-    call_sync(call);
+    call_sync(call_opening(hold_call(req, open_synced), ino, fi));
 }
 
 /* --- reading --- */
@@ -349,8 +337,7 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
                               : read_version(handle, (uint64_t)offset, fuse_req_ctx(req)->pid);
     size_t left = data_size(data) > (uint64_t)offset ? data_size(data) - (size_t)offset : 0;
     size_t len = left < size ? left : size;
-    char *at = malloc(len + 1);
-    assert(at);
+    char *at = mem_alloc(len + 1);
     len = data_read(data, (uint64_t)offset, at, len);
     if (!pages)
         handle_has_read(handle, (uint64_t)offset, len);
@@ -395,10 +382,7 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
     if (code == ERR_OK)
         code = handle_write(handle, (uint64_t)offset, at, len);
     handle_unlock(handle);
-    if (code != ERR_OK)
-        reply_code(req, code);
-    else
-        fuse_reply_write(req, len);
+    reply_written(req, code, len);
 }
 
 /* Writes zeros within the file, since there are no blocks to free. */
@@ -408,8 +392,7 @@ static int punch_hole(struct handle *handle, uint64_t size, uint64_t offset, uin
         end = size;
     if (offset >= end)
         return ERR_OK;
-    void *zeros = calloc(1, end - offset);
-    assert(zeros);
+    void *zeros = mem_new(end - offset);
     int code = handle_write(handle, offset, zeros, end - offset);
     free(zeros);
     return code;

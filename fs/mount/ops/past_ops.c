@@ -1,6 +1,5 @@
 #include "fs/mount/ops/past_ops.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "fs/mount/past/past.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
+#include "proto/memory.h"
 
 /* The kernel may cache for this many seconds: a past never changes, but a key may be taken away. */
 #define KEEP_S 1.0
@@ -203,8 +203,7 @@ static void answer_readdir(const struct past_call *call, const struct past_tree 
     size_t len = 0;
     if (!get_told(call, tree, &told))
         return;
-    char *buffer = malloc(call->size);
-    assert(buffer);
+    char *buffer = mem_alloc(call->size);
     for (uint64_t i = (uint64_t)call->offset;; i++) {
         const char *name = entry_at(call, tree, i, &ino);
         struct stat attr;
@@ -255,8 +254,7 @@ static void answer_listxattr(const struct past_call *call, const struct past_tre
     size_t len = 0;
     if (!get_told(call, tree, &told))
         return;
-    char *names = malloc(told.node.xattrs.len + 1);
-    assert(names);
+    char *names = mem_alloc(told.node.xattrs.len + 1);
     for (struct bytes left = told.node.xattrs; told_xattr(&left, &name, &value);) {
         memcpy(names + len, name.at, name.len); /* a value has a length as well: there is room for the NUL */
         names[len + name.len] = 0;

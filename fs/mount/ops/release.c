@@ -1,5 +1,4 @@
 /* Ends descriptors (FLUSH, RELEASE), and new files that end without a commit. */
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -14,6 +13,7 @@
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/log.h"
+#include "proto/memory.h"
 
 /* --- an unborn file that goes without commit --- */
 
@@ -92,8 +92,7 @@ static void abandon(struct handle *handle, fuse_req_t req)
         reply_released(handle, req);
         return;
     }
-    struct abandoned *abandoned = malloc(sizeof *abandoned);
-    assert(abandoned);
+    struct abandoned *abandoned = mem_alloc(sizeof *abandoned);
     *abandoned = (struct abandoned){handle, req};
     struct request request = {
         .kind = OP_DELETE,

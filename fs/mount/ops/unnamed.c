@@ -1,6 +1,5 @@
 #include "fs/mount/ops/unnamed.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -17,6 +16,7 @@
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/request_id.h"
 #include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 /* --- open(O_TMPFILE) --- */
@@ -75,8 +75,7 @@ static void ignore_result(void *arg, const struct result *result)
 static void write_rest(struct mount *mount, uint64_t id, const struct data *last)
 {
     const size_t size = data_size(last);
-    char *bytes = malloc(size + 1);
-    assert(bytes);
+    char *bytes = mem_alloc(size + 1);
     const struct edit edits[] = {{.kind = EDIT_TRUNCATE},
                                  {.kind = EDIT_PUT, .data = {bytes, data_read(last, 0, bytes, size)}}};
     const struct request request = {
@@ -128,8 +127,7 @@ static struct xattr **copy_xattrs(struct files *files, fuse_ino_t ino, size_t *c
     struct xattr **list = NULL;
     *count = 0;
     do {
-        list = realloc(list, (*count + 1) * sizeof(struct xattr *));
-        assert(list);
+        list = mem_grow(list, (*count + 1) * sizeof(struct xattr *));
     } while ((list[*count] = files_xattr_at(files, ino, *count)) && ++*count);
     return list;
 }
@@ -138,8 +136,7 @@ static void submit_naming(struct call *call, const struct op_create *create, con
 {
     size_t xattrs;
     struct xattr **list = copy_xattrs(call->mount->files, call->fi.fh, &xattrs);
-    struct request *ops = malloc((2 + xattrs) * sizeof *ops);
-    assert(ops);
+    struct request *ops = mem_alloc((2 + xattrs) * sizeof *ops);
     size_t count = describe(create, attr, list, ops);
     call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = count}});
     for (size_t i = 0; i < xattrs; i++)
@@ -174,8 +171,7 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
             reply_code(req, ERR_SESSION_EXPIRED);
         return;
     }
-    char *bytes = malloc(data_size(data) + 1);
-    assert(bytes);
+    char *bytes = mem_alloc(data_size(data) + 1);
     making.data = (struct bytes){bytes, data_read(data, 0, bytes, data_size(data))};
     int code = create_prepare(req, parent, name, &making, &create);
     if (code != ERR_OK) {

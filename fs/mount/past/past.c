@@ -11,6 +11,7 @@
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 #define PAST_BIT (1ull << 62)
@@ -452,8 +453,7 @@ static void on_waiting_interrupted(fuse_req_t req, void *arg)
 
 static void await(struct pasts *pasts, const struct past_call *call)
 {
-    struct waiting *waiting = malloc(sizeof *waiting);
-    assert(waiting);
+    struct waiting *waiting = mem_alloc(sizeof *waiting);
     *waiting = (struct waiting){.pasts = pasts, .call = *call};
     fuse_req_interrupt_func(call->req, on_waiting_interrupted, waiting);
     pthread_mutex_lock(&pasts->mutex);
@@ -562,9 +562,7 @@ void pasts_info(struct pasts *pasts, struct pasts_info *info)
 
 struct pasts *pasts_new(struct handover *handover, const struct client_options *reach)
 {
-    struct pasts *pasts = calloc(1, sizeof *pasts);
-    if (!pasts)
-        return NULL;
+    struct pasts *pasts = mem_new(sizeof *pasts);
     pasts->handover = handover;
     pasts->options = *reach;
     pasts->options.asks_only = pasts->options.unknown_hosts = true;
@@ -589,8 +587,6 @@ void pasts_stop(struct pasts *pasts)
 
 void pasts_free(struct pasts *pasts)
 {
-    if (!pasts)
-        return;
     pasts_drop(pasts);
     pthread_cond_destroy(&pasts->moved);
     pthread_mutex_destroy(&pasts->mutex);

@@ -37,10 +37,10 @@ struct past_call {
     bool is_lookup; /* it looks up a moment; set by pasts_look_up */
 };
 
-/* `reach`: servers, keys, key_file and op_timeout_ms, as for the mount's own client. NULL: no memory. */
+/* `reach`: servers, keys, key_file and op_timeout_ms, as for the mount's own client. */
 struct pasts *pasts_new(struct handover *handover, const struct client_options *reach);
 void pasts_stop(struct pasts *pasts); /* waiting and later calls are answered with an error */
-void pasts_free(struct pasts *pasts); /* NULL is fine */
+void pasts_free(struct pasts *pasts);
 
 /* Answers the call from the past that its inode belongs to, or with ESTALE if that past has been forgotten. */
 void pasts_answer(struct pasts *pasts, const struct past_call *call);

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+
 static const uint32_t NOWHERE = UINT32_MAX;
 
 struct name {
@@ -95,9 +97,8 @@ int past_tree_new(struct bytes records, struct past_tree **made)
     struct past_tree *tree = malloc(sizeof *tree + records.len);
     assert(tree && records.len < UINT32_MAX);
     *tree = (struct past_tree){.refs = 1, .len = records.len};
-    tree->names = calloc(count + 1, sizeof *tree->names);
-    tree->sorted = calloc(count + 1, sizeof *tree->sorted);
-    assert(tree->names && tree->sorted);
+    tree->names = mem_array(count + 1, sizeof *tree->names);
+    tree->sorted = mem_array(count + 1, sizeof *tree->sorted);
     if (records.len)
         memcpy(tree->records, records.at, records.len);
     struct bytes left = {tree->records, tree->len};

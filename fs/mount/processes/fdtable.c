@@ -1,6 +1,5 @@
 #include "fs/mount/processes/fdtable.h"
 
-#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +14,7 @@
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/log.h"
 #include "proto/limits.h"
+#include "proto/memory.h"
 
 struct fdtable {
     pid_t pid;
@@ -37,17 +37,14 @@ struct fdtables {
 
 struct fdtables *fdtables_new(void)
 {
-    struct fdtables *tables = calloc(1, sizeof *tables);
-    if (tables)
-        pthread_mutex_init(&tables->lock, NULL);
+    struct fdtables *tables = mem_new(sizeof *tables);
+    pthread_mutex_init(&tables->lock, NULL);
     return tables;
 }
 
 void fdtables_free(struct fdtables *tables)
 {
     struct fdtable *table, *next;
-    if (!tables)
-        return;
     DL_FOREACH_SAFE(tables->kept, table, next)
     {
         fdtable_close(table);
@@ -58,8 +55,7 @@ void fdtables_free(struct fdtables *tables)
 
 struct fdtable *fdtable_open(pid_t pid)
 {
-    struct fdtable *table = calloc(1, sizeof *table);
-    assert(table);
+    struct fdtable *table = mem_new(sizeof *table);
     table->pid = pid;
     table->pidfd = pid > 0 ? process_open(pid) : -1;
     table->identity = table->pidfd >= 0 ? process_identity(table->pidfd) : 0;

@@ -12,7 +12,7 @@
 struct fdtable;
 struct fdtables;
 
-struct fdtables *fdtables_new(void); /* NULL: no memory */
+struct fdtables *fdtables_new(void);
 void fdtables_free(struct fdtables *tables);
 
 /* Returns the table of the process that has this pid now. The caller owns it until fdtables_put. It is never NULL: if

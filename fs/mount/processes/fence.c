@@ -1,6 +1,5 @@
 #include "fs/mount/processes/fence.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -12,6 +11,7 @@
 #include "fs/mount/processes/record.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
+#include "proto/memory.h"
 
 enum { FIRST = 1 }; /* init: fencing it, or its group, would fence every process */
 
@@ -29,9 +29,7 @@ struct fence {
 
 struct fence *fence_new(int signal, struct handover *handover)
 {
-    struct fence *fence = calloc(1, sizeof *fence);
-    if (!fence)
-        return NULL;
+    struct fence *fence = mem_new(sizeof *fence);
     fence->signal = signal;
     fence->handover = handover;
     pthread_mutex_init(&fence->lock, NULL);
@@ -42,8 +40,6 @@ struct fence *fence_new(int signal, struct handover *handover)
 
 void fence_free(struct fence *fence)
 {
-    if (!fence)
-        return;
     for (size_t i = 0; i < fence->count; i++)
         if (fence->list[i].pidfd >= 0)
             close(fence->list[i].pidfd);
@@ -79,11 +75,7 @@ static bool has_group(const struct fence *fence, pid_t group)
 
 static void fence_append(struct fence *fence, const struct fenced *fenced)
 {
-    if (fence->count == fence->capacity) {
-        fence->capacity = fence->capacity ? 2 * fence->capacity : 16;
-        fence->list = realloc(fence->list, fence->capacity * sizeof *fence->list);
-        assert(fence->list);
-    }
+    fence->list = mem_reserve(fence->list, &fence->capacity, fence->count + 1, sizeof *fence->list);
     fence->list[fence->count] = *fenced;
     if (!fenced->noted)
         fence->list[fence->count].noted = process_now();
@@ -192,11 +184,7 @@ struct snapshot {
 static bool note_process(void *arg, const struct process *process)
 {
     struct snapshot *snapshot = arg;
-    if (snapshot->count == snapshot->capacity) {
-        snapshot->capacity = snapshot->capacity ? 2 * snapshot->capacity : 256;
-        snapshot->list = realloc(snapshot->list, snapshot->capacity * sizeof *snapshot->list);
-        assert(snapshot->list);
-    }
+    snapshot->list = mem_reserve(snapshot->list, &snapshot->capacity, snapshot->count + 1, sizeof *snapshot->list);
     snapshot->list[snapshot->count++] = (struct member){process->pid, process->parent, process->group, false};
     return false;
 }

@@ -15,6 +15,7 @@
 #include "fs/mount/processes/record.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/mount.h"
+#include "proto/memory.h"
 
 enum {
     IDLE = 64,       /* idle processes that are remembered, as most will hold something again */
@@ -291,9 +292,8 @@ void holders_lose(struct mount *mount)
     struct holders *holders = mount->holders;
     struct holder *holder, *next;
     pthread_mutex_lock(&holders->lock);
-    struct fenced *lost = calloc(holders->holding + 1, sizeof *lost);
+    struct fenced *lost = mem_array(holders->holding + 1, sizeof *lost);
     size_t lost_count = 0;
-    assert(lost);
     HASH_ITER(hh, holders->by_key, holder, next)
     {
         if (!holds_any(holder))
@@ -355,10 +355,8 @@ void holders_wake(struct mount *mount)
 
 struct holders *holders_new(struct mount *mount, size_t limit)
 {
-    struct holders *holders = calloc(1, sizeof *holders);
+    struct holders *holders = mem_new(sizeof *holders);
     struct epoll_event event = {.events = EPOLLIN};
-    if (!holders)
-        return NULL;
     holders->mount = mount;
     holders->limit = limit;
     holders->epoll = epoll_create1(EPOLL_CLOEXEC);

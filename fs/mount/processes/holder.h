@@ -25,7 +25,7 @@ enum holding {
     HOLDINGS
 };
 
-/* At most `limit` processes are noted. NULL: no memory or no descriptors. */
+/* At most `limit` processes are noted. NULL: there are no descriptors. */
 struct holders *holders_new(struct mount *mount, size_t limit);
 int holders_start(struct holders *holders); /* the thread: ERR_OK or TOO_MANY */
 void holders_stop(struct holders *holders); /* ends it; the functions below still work */

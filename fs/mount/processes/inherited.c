@@ -1,6 +1,5 @@
 #include "fs/mount/processes/inherited.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
 #include "proto/limits.h"
+#include "proto/memory.h"
 
 /* An open description of a file. */
 struct opening {
@@ -25,7 +25,7 @@ struct inherited {
     struct mount *mount;
     uint64_t until; /* process_now() */
     size_t skipped; /* processes, for lack of time */
-    size_t count;
+    size_t count, capacity;
     struct opening *list; /* by file, those that are locked first */
 };
 
@@ -35,10 +35,7 @@ static bool add_opening(void *arg, const struct handover_handle *handle)
 {
     struct inherited *inherited = arg;
     bool locked = handle->bits & (HANDOVER_LOCKED | HANDOVER_LOCK_LOST);
-    if (!(inherited->count & (inherited->count - 1))) { /* the list is full: its room is the next power of two */
-        inherited->list = realloc(inherited->list, (2 * inherited->count + 1) * sizeof *inherited->list);
-        assert(inherited->list);
-    }
+    inherited->list = mem_reserve(inherited->list, &inherited->capacity, inherited->count + 1, sizeof *inherited->list);
     inherited->list[inherited->count++] = (struct opening){handle->ino, handle->tgid, handle->identity, locked};
     return false;
 }
@@ -53,9 +50,8 @@ static int compare_openings(const void *a, const void *b)
 
 struct inherited *inherited_new(struct mount *mount)
 {
-    struct inherited *inherited = calloc(1, sizeof *inherited);
+    struct inherited *inherited = mem_new(sizeof *inherited);
     bool any = false;
-    assert(inherited);
     inherited->mount = mount;
     inherited->until = process_now() + LIMIT_INHERITED_S * (uint64_t)sysconf(_SC_CLK_TCK);
     handover_each_handle(mount->handover, add_opening, inherited);

@@ -1,6 +1,5 @@
 #include "fs/mount/processes/owner.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
@@ -12,6 +11,7 @@
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/handover.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 enum { RETRY_MS = 50 };
@@ -58,9 +58,7 @@ struct removal {
 
 struct owners *owners_new(struct handover *handover)
 {
-    struct owners *owners = calloc(1, sizeof *owners);
-    if (!owners)
-        return NULL;
+    struct owners *owners = mem_new(sizeof *owners);
     pthread_mutex_init(&owners->lock, NULL);
     owners->handover = handover;
     bool left = handover_left(handover); /* else all are free: see handles_new */
@@ -112,16 +110,14 @@ static struct owner *find_owner(struct owners *owners, uint64_t key)
 
 static void owned_add(struct owners *owners, uint64_t key, uint64_t id, bool stays, struct handover_owned *left)
 {
-    struct owned *owned = calloc(1, sizeof *owned);
-    assert(owned);
+    struct owned *owned = mem_new(sizeof *owned);
     *owned = (struct owned){.id = id, .stays = stays, .key = key, .left = left};
     if (!stays)
         owners->hanging++;
     HASH_ADD(hh, owners->nodes, id, sizeof owned->id, owned);
     owned->owner = find_owner(owners, key);
     if (!owned->owner) {
-        owned->owner = calloc(1, sizeof *owned->owner);
-        assert(owned->owner);
+        owned->owner = mem_new(sizeof *owned->owner);
         owned->owner->key = key;
         HASH_ADD(hh, owners->owners, key, sizeof owned->owner->key, owned->owner);
     }
@@ -168,8 +164,6 @@ static void owned_clear(struct owners *owners)
 
 void owners_free(struct owners *owners)
 {
-    if (!owners)
-        return;
     owned_clear(owners);
     pthread_mutex_destroy(&owners->lock);
     free(owners);
@@ -230,8 +224,7 @@ static void finish_removal(void *arg, const struct result *result)
 
 static void submit_removal(struct mount *mount, struct removal *removal)
 {
-    struct request *ops = calloc(removal->count, sizeof *ops);
-    assert(ops);
+    struct request *ops = mem_array(removal->count, sizeof *ops);
     for (size_t i = 0; i < removal->count; i++)
         ops[i] = remove_request(removal->ids[i]);
     struct request multi = {.kind = OP_MULTI, .multi = {ops, removal->count}};
@@ -262,9 +255,8 @@ static bool remove_some(struct mount *mount)
 {
     struct owners *owners = mount->owners;
     struct owner *owner, *next;
-    struct removal *removal = calloc(1, sizeof *removal);
+    struct removal *removal = mem_new(sizeof *removal);
     bool some = false;
-    assert(removal);
     pthread_mutex_lock(&owners->lock);
     HASH_ITER(hh, owners->owners, owner, next)
     {

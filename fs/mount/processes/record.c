@@ -1,6 +1,5 @@
 #include "fs/mount/processes/record.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,6 +14,7 @@
 #include <uthash.h>
 
 #include "fs/mount/view/log.h"
+#include "proto/memory.h"
 #include "replica/state/hash.h"
 
 enum {
@@ -117,8 +117,7 @@ static void add_line(struct record *record, const struct record_holder *holder)
     struct line *line;
     HASH_FIND(hh, record->lines, &holder->key, sizeof holder->key, line);
     if (!line) {
-        line = calloc(1, sizeof *line);
-        assert(line);
+        line = mem_new(sizeof *line);
         line->holder.key = holder->key;
         HASH_ADD(hh, record->lines, holder.key, sizeof line->holder.key, line);
     }
@@ -191,8 +190,7 @@ static void clear_lines(struct record *record)
 static void take_previous(struct record *record)
 {
     const struct line *line;
-    record->previous_holders = calloc(HASH_COUNT(record->lines) + 1, sizeof *record->previous_holders);
-    assert(record->previous_holders);
+    record->previous_holders = mem_array(HASH_COUNT(record->lines) + 1, sizeof *record->previous_holders);
     for (line = record->rebooted ? NULL : record->lines; line; line = line->hh.next)
         record->previous_holders[record->previous_count++] = line->holder;
     clear_lines(record);
@@ -216,8 +214,7 @@ static bool read_record(struct record *record, int fd)
         stat_of.st_size > RECORD_BYTES)
         return false;
     size_t len = (size_t)stat_of.st_size;
-    char *text = malloc(len + 1);
-    assert(text);
+    char *text = mem_alloc(len + 1);
     bool read_all = pread(fd, text, len, 0) == (ssize_t)len && !memchr(text, 0, len);
     text[len] = 0;
     read_all = read_all && parse_record(record, text);
@@ -259,11 +256,9 @@ static int open_file(struct record *record)
 
 struct record *record_open(const char *servers, const char *mountpoint)
 {
-    struct record *record = calloc(1, sizeof *record);
-    assert(record);
-    record->servers = strdup(servers);
-    record->mountpoint = strdup(mountpoint);
-    assert(record->servers && record->mountpoint);
+    struct record *record = mem_new(sizeof *record);
+    record->servers = mem_text(servers);
+    record->mountpoint = mem_text(mountpoint);
     pthread_mutex_init(&record->lock, NULL);
     find_boot(record);
     find_path(record);

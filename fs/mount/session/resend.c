@@ -1,9 +1,7 @@
 #include "fs/mount/session/resend.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <linux/fuse.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,6 +12,7 @@
 #include "fs/mount/view/log.h"
 #include "fs/mount/view/request_id.h"
 #include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
 
 /* Linux 6.1 added this request; libfuse 3.14 does not know it. */
 enum { REQUEST_TMPFILE = 51 };
@@ -127,8 +126,7 @@ static void take_ghosts(struct resumed *resumed, struct handover *handover)
 
 void resume_calls(struct mount *mount)
 {
-    mount->resumed = calloc(1, sizeof *mount->resumed);
-    assert(mount->resumed);
+    mount->resumed = mem_new(sizeof *mount->resumed);
     take_requests(mount->resumed, &mount->handover->client);
     take_ghosts(mount->resumed, mount->handover);
 }

@@ -3,7 +3,6 @@
  * replicas, and last the kernel's descriptor, which the session's final results still need. */
 #include "fs/mount/session/start.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <linux/fuse.h>
 #include <pthread.h>
@@ -42,6 +41,7 @@
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
 #include "fs/mount/view/recent_lookups.h"
+#include "proto/memory.h"
 #include "replica/net/clock.h"
 
 enum {
@@ -200,16 +200,13 @@ static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
 /* Returns the ids of the inodes that the previous worker had given to the kernel. The caller frees the array. */
 static uint64_t *find_known(const struct mount *mount, size_t *count)
 {
-    size_t capacity = 64;
-    uint64_t *known = malloc(capacity * sizeof *known);
+    size_t capacity = 0;
+    uint64_t *known = NULL;
     *count = 0;
-    for (uint64_t id = 0; known && handover_left(mount->handover) && inodes_next_left(mount->inodes, &id);) {
-        if (*count == capacity)
-            known = realloc(known, (capacity *= 2) * sizeof *known);
-        if (known)
-            known[(*count)++] = id;
+    for (uint64_t id = 0; handover_left(mount->handover) && inodes_next_left(mount->inodes, &id);) {
+        known = mem_reserve(known, &capacity, *count + 1, sizeof *known);
+        known[(*count)++] = id;
     }
-    assert(known);
     return known;
 }
 
@@ -380,9 +377,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
     mount->cache = cache_new(mount);
     mount->holders = holders_new(mount, LIMIT_HOLDERS);
     mount->locks = locks_new(mount);
-    return mount->inodes && mount->calls && mount->pasts && mount->unused && mount->files && mount->fdtables &&
-           mount->handles && mount->writeback && mount->templates && mount->recent_lookups && mount->owners &&
-           mount->fence && mount->cache && mount->holders && mount->locks;
+    return mount->holders && mount->locks;
 }
 
 /* Gives the root of a namespace that a user's own replica keeps to that user instead of root, unless it was already
@@ -401,9 +396,7 @@ static void own_tree(struct mount *mount)
 
 int mount_start(const struct mount_options *options, struct mount **mount, char *text, size_t text_len)
 {
-    struct serving *serving = calloc(1, sizeof *serving);
-    if (!serving)
-        return ERR_TOO_MANY;
+    struct serving *serving = mem_new(sizeof *serving);
     serving->options = options;
     serving->device = options->device;
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
@@ -446,8 +439,7 @@ void mount_stop(struct mount *mount)
     if (serving->looping && mount->kernel_permissions && !serving->stays && !fuse_session_exited(mount->session))
         attach_unmount(mount->session, mount->mountpoint, mount->device);
     end_loop(serving);
-    if (mount->pasts)
-        pasts_stop(mount->pasts);
+    pasts_stop(mount->pasts);
     if (mount->locks)
         locks_stop(mount->locks);
     holders_stop(mount->holders);

@@ -55,6 +55,14 @@ void reply_code(fuse_req_t req, int code)
     fuse_reply_err(req, code != ERR_OK ? error_errno(code) : 0);
 }
 
+void reply_written(fuse_req_t req, int code, size_t len)
+{
+    if (code != ERR_OK)
+        reply_code(req, code);
+    else
+        fuse_reply_write(req, len);
+}
+
 void reply_inode_code(fuse_req_t req, int code)
 {
     if (code == ERR_NO_NODE)

@@ -3,6 +3,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
+
 struct slot {
     struct node_stat stat; /* id 0: empty */
     struct data *data;
@@ -16,16 +18,13 @@ struct recent_lookups {
 
 struct recent_lookups *recent_lookups_new(void)
 {
-    struct recent_lookups *lookups = calloc(1, sizeof *lookups);
-    if (lookups)
-        pthread_mutex_init(&lookups->lock, NULL);
+    struct recent_lookups *lookups = mem_new(sizeof *lookups);
+    pthread_mutex_init(&lookups->lock, NULL);
     return lookups;
 }
 
 void recent_lookups_free(struct recent_lookups *lookups)
 {
-    if (!lookups)
-        return;
     for (size_t i = 0; i < FOUND_LOOKUPS; i++)
         data_unref(lookups->slots[i].data);
     pthread_mutex_destroy(&lookups->lock);
