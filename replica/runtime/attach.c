@@ -427,7 +427,7 @@ static void go_on_with(struct replica *replica, const struct attachment *next)
     }
 }
 
-bool attach_pump(struct replica *replica)
+bool attach_pump(struct replica *replica, uint64_t *due_ms)
 {
     const uint64_t until_ms = clock_ms() + APPLY_BUDGET_MS;
     bool more = false;
@@ -438,7 +438,9 @@ bool attach_pump(struct replica *replica)
             answer_level(replica, attachment, 0, attachment->level_zxid);
         attach_send_past(replica, attachment);
         more |= inquiries_pump(replica, attachment);
-        more |= stream_pump(replica, &attachment->stream) || views_pump(replica, attachment);
+        /* A client without a session takes a snapshot for a backup or an export, which can wait. */
+        if (attachment->session || !stream_rests(replica, &attachment->stream, due_ms))
+            more |= stream_pump(replica, &attachment->stream) || views_pump(replica, attachment);
         if (stream_stalled(&attachment->stream))
             attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount does not take its snapshot");
         if (!attachment->peer)

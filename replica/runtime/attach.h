@@ -29,8 +29,9 @@ uint32_t attach_clients_version(const struct replica *replica);
 void attach_new_version(struct replica *replica);
 /* Sends clients away, as when this replica has had no leader for too long: another replica may have one. */
 void attach_send_away(struct replica *replica);
-/* Streams to all attachments, and frees those whose link is down. Returns true if more may be left for another turn. */
-bool attach_pump(struct replica *replica);
+/* Streams to all attachments, and frees those whose link is down. Returns true if more may be left for another turn. It
+ * lowers *due_ms (clock_ms) if something is to go on before. */
+bool attach_pump(struct replica *replica, uint64_t *due_ms);
 void attach_free(struct replica *replica);
 size_t attach_count(const struct replica *replica); /* of those attached */
 

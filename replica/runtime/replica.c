@@ -69,7 +69,7 @@ static void turn(struct replica *replica)
     leader_queries_ask(replica);
     ensemble_run(replica);
     more |= zk_run(replica);
-    more |= attach_pump(replica);
+    more |= attach_pump(replica, &due_ms);
     more |= replica->event_count > 0 || (replica->serving && replica->leader_queries.fresh);
     more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* what answers led to */
     replica_wake(replica, more ? 0 : earlier(due_ms, zab_deadline(replica->zab)));

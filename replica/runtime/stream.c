@@ -121,6 +121,21 @@ void stream_end(struct replica *replica, struct stream *stream)
     stream->sink = NULL;
 }
 
+bool stream_rests(const struct replica *replica, struct stream *stream, uint64_t *due_ms)
+{
+    if (!stream->cursor)
+        return false;
+    const uint64_t now_ms = clock_ms(), zxid = state_zxid(replica->state);
+    const bool rests = now_ms < stream->rests_until_ms;
+    if (rests && stream->rests_until_ms < *due_ms)
+        *due_ms = stream->rests_until_ms;
+    if (!rests && zxid != stream->seen_zxid) {
+        stream->seen_zxid = zxid;
+        stream->rests_until_ms = now_ms + STREAM_REST_MS;
+    }
+    return rests;
+}
+
 bool stream_stalled(const struct stream *stream)
 {
     return stream->cursor && clock_ms() - stream->moved_ms > SNAPSHOT_STALL_MS;

@@ -19,6 +19,7 @@ enum {
     STREAM_TURN_BYTES = 64 * 1024,    /* to one receiver, before the others and what arrives have their turn */
     STREAM_CHUNK_BYTES = 64 * 1024,   /* of a snapshot */
     STREAM_MESSAGE_BYTES = 32 * 1024, /* a message takes another entry until it has this much */
+    STREAM_REST_MS = 4,               /* between two turns of a snapshot that gives way to writes */
     STREAM_MESSAGE_ENTRIES = 512,
     STREAM_SCRATCH_BYTES = STREAM_MESSAGE_BYTES + LIMIT_ENTRY_BYTES,
 };
@@ -52,7 +53,8 @@ struct stream {
     struct snapshot_cursor *cursor; /* of the snapshot being sent: of the tree, or … */
     struct snapshot_reader *stored; /* … one on disk, where what the tree has is not known to be committed */
     struct log_reader *reader;
-    uint64_t moved_ms; /* when something was last sent */
+    uint64_t moved_ms;                  /* when something was last sent */
+    uint64_t seen_zxid, rests_until_ms; /* of stream_rests */
 };
 
 /* Keeps a message encoded for one receiver, so that the next can reuse it. */
@@ -79,6 +81,9 @@ int64_t stream_stamp_ns(struct replica *replica, uint64_t zxid);
 void stream_end(struct replica *replica, struct stream *stream);
 /* Sends as much as the receiver can take, up to one turn's share. Returns true if there may be more. */
 bool stream_pump(struct replica *replica, struct stream *stream);
+/* Returns whether a snapshot that is not urgent should skip this turn, because others have been writing; *due_ms is
+ * then lowered to when it goes on. An idle replica sends at full speed, a busy one some 16 MB a second. */
+bool stream_rests(const struct replica *replica, struct stream *stream, uint64_t *due_ms);
 /* Returns whether the stream has a snapshot of the tree open and its receiver has taken none of it for too long. */
 bool stream_stalled(const struct stream *stream);
 
