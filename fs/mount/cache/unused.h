@@ -23,7 +23,7 @@ struct unused;
 
 struct unused *unused_new(void);
 void unused_free(struct unused *unused);
-/* Notes that thread `tid` has opened a directory. Call it outside the gate and the tree's lock. */
+/* Notes that thread `tid` opens a directory. Call it outside the gate and the tree's lock. */
 void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid);
 /* Counts other hosts' changes, which the tree already shows. */
 void unused_changed(struct mount *mount, const struct changes *changes);

@@ -113,15 +113,12 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 {
     struct mount *mount = mount_of(req);
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
-    const pid_t tid = fuse_req_ctx(req)->pid; /* the reply frees req */
-    if (control_is(ino) || !hold_lacks(mount, id, NEED_NAMES)) {
-        open_listed(req, ino, fi);
-    } else {
-        struct call *call = call_opening(hold_call(req, open_held), ino, fi);
-        hold_submit(call, id, NEED_NAMES);
-    }
     if (!control_is(ino))
-        unused_read_ahead(mount, id, tid);
+        unused_read_ahead(mount, id, fuse_req_ctx(req)->pid); /* before the reply, which lets the next step come */
+    if (control_is(ino) || !hold_lacks(mount, id, NEED_NAMES))
+        open_listed(req, ino, fi);
+    else
+        hold_submit(call_opening(hold_call(req, open_held), ino, fi), id, NEED_NAMES);
 }
 
 static void open_synced(struct call *call)
