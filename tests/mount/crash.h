@@ -5,6 +5,7 @@
  *
  *   +  the call returned 0: it is durable
  *   -  refused for certain (EROFS): it must not have been done
+ *   0  a file was created, and its content refused: it is gone, or shown empty because its host was cut off
  *   ?  not known (ETIMEDOUT, or the mount went away): done once or not at all
  *   !  any other error, with its errno: always a fault */
 #ifndef PACT_TESTS_CRASH_H

@@ -104,10 +104,12 @@ static void check_created(const struct writer *writer, struct tally *tally, long
 {
     char removed = outcome_at(writer, k + (STEP_UNLINK - STEP_CREATE));
     long value = read_value(writer, "f-", k);
+    if (value == EMPTY && writer->outcome[k] == '0')
+        return;
     bool unwritten = value == EMPTY && writer->outcome[k] == '?'; /* the name was made, the content may not have been */
     if (value != MISSING && value != k && !unwritten) {
-        fprintf(stderr, "crash_check: what f-%ld of writer %d has is not what was written, '%c'\n", k, writer->number,
-                writer->outcome[k]);
+        fprintf(stderr, "crash_check: what f-%ld of writer %d has (%ld) is not what was written, '%c'\n", k,
+                writer->number, value, writer->outcome[k]);
         tally->torn++;
     }
     if (removed == '+')
@@ -189,7 +191,7 @@ static void read_queue(struct writer *writers, int count, struct tally *tally)
 static void count_outcome(struct tally *tally, char outcome)
 {
     tally->acknowledged += outcome == '+';
-    tally->refused += outcome == '-';
+    tally->refused += outcome == '-' || outcome == '0';
     tally->unknown += outcome == '?';
     tally->fault += outcome == '!';
 }

@@ -30,6 +30,7 @@ struct writer {
 };
 
 static volatile sig_atomic_t stopping;
+static bool opened; /* the file of the last write */
 
 static void stop(int signal)
 {
@@ -48,6 +49,7 @@ static const char *own_path(struct writer *writer, const char *name, long k)
 static int write_whole(const char *path, int flags, const char *text, size_t len)
 {
     int fd = open(path, O_WRONLY | O_CREAT | flags, 0644);
+    opened = fd >= 0;
     if (fd < 0)
         return -1;
     ssize_t wrote = write(fd, text, len);
@@ -122,6 +124,8 @@ static bool possible(const struct writer *writer, enum step step)
 static char outcome_of(const struct writer *writer, enum step step, int error)
 {
     bool writes = step == STEP_CREATE || step == STEP_REPLACE || step == STEP_APPEND;
+    if (error == EROFS && step == STEP_CREATE && opened)
+        return '0';
     if (error == EROFS || (writer->worker && writes && error == ESTALE))
         return '-';
     if (error == ETIMEDOUT)
