@@ -163,7 +163,7 @@ echo x >"$B/again"
 kept() { [[ $(asked "$B" stat "$B/again") == 0 ]]; }
 [[ ! $names_kept ]] || eventually kept || fail "its name is not kept"
 # Announcing MODIFY here, every 2 ms, makes the kernel ask anew; so does a second's passing.
-check "most times without asking for its attributes" python3 -c 'import os, sys
+[[ ! $names_kept ]] || check "most times without asking for its attributes" python3 -c 'import os, sys
 def asked():
     calls = dict(line.split() for line in open(sys.argv[2]))
     return sum(int(calls.get(kind, 0)) for kind in ("lookup", "getattr"))

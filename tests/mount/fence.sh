@@ -155,7 +155,7 @@ check "holders are counted" eval '(($(value "$a" holders) >= 4 && $(value "$a" f
 register
 lock_after_the_opener
 expire
-check "nor one who has the number of somebody who ended" eventually says innocent OK
+! needs process_identities || check "nor one who has the number of somebody who ended" eventually says innocent OK
 kill -9 -- "-$heir"
 echo again >"$WORK/again"
 check "a script that registers by mkdir(1) does so anew" wait "$script"

@@ -1,6 +1,7 @@
-/* kernel_can FEATURE - whether this kernel's FUSE has it: a mount is begun, and the kernel lists its features in the
+/* kernel_can FEATURE - whether this kernel has it: a mount is begun, and the kernel lists its FUSE's features in the
  * first request. What it does not list is tried. Exits 0 if it has it, 1 if not, and then says what is missing; 2: it
  * could not be asked. */
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <poll.h>
@@ -10,11 +11,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 60000, NOTIFY_INC_EPOCH = 8, NOTIFY_PRUNE = 9 };
+enum { WAIT_MS = 60000, NOTIFY_INC_EPOCH = 8, NOTIFY_PRUNE = 9, MOVE_BENEATH = 0x200 };
 #define NEW_EPOCHS (1ull << 63) /* no flags of the kernel */
 #define PRUNING    (1ull << 62)
+#define BENEATH    (1ull << 61)
+#define IDENTITIES (1ull << 60)
 
 /* linux/fuse.h of Debian 12 does not know these yet: bits of the request's two flag words, and a notification. */
 static const struct feature {
@@ -26,6 +31,8 @@ static const struct feature {
      1ull << 39},
     {"new_epochs", "all names cannot be voided at once, so none are kept (Linux 6.16 can)", NEW_EPOCHS},
     {"pruning", "it cannot be told to forget what is not in use (Linux 6.18 can)", PRUNING},
+    {"mounting_beneath", "a mount cannot take the place of a dead one at once (Linux 6.5 can)", BENEATH},
+    {"process_identities", "a process cannot be told from an earlier one with its number (Linux 6.9 can)", IDENTITIES},
 };
 
 static bool begins_epoch(int fd)
@@ -42,6 +49,21 @@ static bool prunes_nothing(int fd)
         uint64_t spare;
     } notification = {.header = {sizeof notification, NOTIFY_PRUNE, 0}};
     return write(fd, &notification, sizeof notification) == (ssize_t)sizeof notification;
+}
+
+/* The flags are checked before the descriptors. */
+static bool mounts_beneath(void)
+{
+    return syscall(SYS_move_mount, -1, "", -1, "", MOVE_BENEATH) != 0 && errno != EINVAL;
+}
+
+static ino_t identity_of(pid_t pid)
+{
+    struct stat attr = {0};
+    const int fd = (int)syscall(SYS_pidfd_open, pid, 0);
+    if (fd >= 0 && fstat(fd, &attr) == 0)
+        close(fd);
+    return attr.st_ino;
 }
 
 /* Newer kernels refuse every notification until their first request is answered. */
@@ -74,7 +96,8 @@ static bool ask(const char *dir, uint64_t *flags)
     bool begun =
         len > (ssize_t)sizeof request.header && request.header.opcode == FUSE_INIT && answer(fd, request.header.unique);
     *flags = request.init.flags | (uint64_t)request.init.flags2 << 32 | (begins_epoch(fd) ? NEW_EPOCHS : 0) |
-             (prunes_nothing(fd) ? PRUNING : 0);
+             (prunes_nothing(fd) ? PRUNING : 0) | (mounts_beneath() ? BENEATH : 0) |
+             (identity_of(getpid()) != identity_of(1) ? IDENTITIES : 0);
     umount2(dir, MNT_DETACH);
     close(fd);
     return begun;
@@ -88,7 +111,8 @@ int main(int argc, char **argv)
     while (feature < end && (argc != 2 || strcmp(feature->name, argv[1]) != 0))
         feature++;
     if (feature == end || !mkdtemp(dir)) {
-        fprintf(stderr, "usage: kernel_can shared_mappings|resent_calls|new_epochs|pruning\n");
+        fprintf(stderr, "usage: kernel_can shared_mappings|resent_calls|new_epochs|pruning|mounting_beneath|"
+                        "process_identities\n");
         return 2;
     }
     bool asked = ask(dir, &flags);

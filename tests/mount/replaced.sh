@@ -4,6 +4,7 @@
 # In a namespace of its own, so that what is shared is so with those of the test only.
 # shellcheck source=tests/mount/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs mounting_beneath || skip "what is below shows for a moment"
 
 outer=$WORK/outer mnt=$WORK/outer/mnt rounds=20
 mounted() { grep " $mnt " /proc/self/mounts; }

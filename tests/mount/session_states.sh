@@ -32,6 +32,7 @@ holder=$!
 setsid "$PACT_TESTS/owners" knock mkdir "$a/bystander" >"$WORK/bystander" &
 bystander=$!
 eventually eval '[[ -d $b/owned && $(tail -n 1 "$WORK/holder") == OK && $(tail -n 1 "$WORK/bystander") == OK ]]' || fail "nobody holds anything"
+exec {kept}<"$b/owned" # else the kernel may forget it, and only a replica could tell of it again
 before=$(events)
 for i in 1 2 3; do kill -STOP "${REPLICA_PIDS[$i]}"; done
 check "it is suspended" eventually is "$a" state suspended
@@ -42,6 +43,7 @@ check "it takes itself for expired" eventually is "$a" state expired
 check "which is one, too" eventually eval '(($(events) > before))'
 check "who held something is fenced" eventually eval '(($(value "$a" fenced) >= 1)) && [[ $(tail -n 1 "$WORK/holder") == ESTALE ]]'
 check "while what it held is there for all others" test -d "$b/owned"
+exec {kept}<&-
 before=$(events)
 for i in 1 2 3; do kill -CONT "${REPLICA_PIDS[$i]}"; done
 check "a new session begins" eventually eval 'is "$a" state connected && ! is "$a" session "$session"'
