@@ -40,7 +40,7 @@ static void add_path(struct ghost_mounts *mounts, const struct mine *mine, const
 {
     size_t skip = mine->point ? strlen(mine->point) : 0;
     char *path = NULL;
-    if (!mine->root || !mine->point || strncmp(line->point, mine->point, skip) ||
+    if (!mine->root || !mine->point || strncmp(line->point, mine->point, skip) != 0 ||
         asprintf(&path, "%s%s", mine->root, line->point + skip) < 0) {
         mounts->unknown = true;
         return;
