@@ -135,10 +135,6 @@ static void close_loop(struct replica *replica)
     uv_close((uv_handle_t *)&replica->tick_timer, NULL);
     uv_close((uv_handle_t *)&replica->key_poll, NULL);
     uv_close((uv_handle_t *)&replica->stop, NULL);
-    if (replica->polling)
-        uv_close((uv_handle_t *)&replica->poll, NULL);
-    if (replica->mesh_polling)
-        uv_close((uv_handle_t *)&replica->mesh_poll, NULL);
     while (uv_run(&replica->loop, UV_RUN_DEFAULT) != 0) {
         /* A loop that was stopped before it ran returns at once, with its handles still open. */
     }
@@ -418,9 +414,20 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
     return ERR_OK;
 }
 
+/* This must precede the close of their descriptors: libuv uses the numbers once more, which may be reused by then. */
+static void stop_polling(struct replica *replica)
+{
+    if (replica->polling)
+        uv_close((uv_handle_t *)&replica->poll, NULL);
+    if (replica->mesh_polling)
+        uv_close((uv_handle_t *)&replica->mesh_poll, NULL);
+    replica->polling = replica->mesh_polling = false;
+}
+
 /* Closes all connections, so that clients move to another replica. */
 static void hang_up(struct replica *replica)
 {
+    stop_polling(replica);
     http_close(replica);
     zk_close(replica);
     port_close(replica->port);
@@ -446,9 +453,7 @@ int replica_run(struct replica *replica)
     turn(replica); /* alone, it leads from here */
     if (replica->failure == ERR_OK)
         serve(replica);
-    uv_poll_stop(&replica->poll);
-    if (replica->mesh_polling)
-        uv_poll_stop(&replica->mesh_poll);
+    stop_polling(replica);
     key_file_leave(replica);
     uv_timer_stop(&replica->tick_timer);
     uv_timer_stop(&replica->due_timer);
