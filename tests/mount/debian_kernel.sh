@@ -65,12 +65,13 @@ END
 chmod +x "$WORK/first/init"
 (cd "$WORK/first" && find . | busybox cpio -o -H newc) 2>/dev/null | gzip -1 >"$WORK/initrd"
 
+# Emulated AVX is slow, and QEMU reuses the code it has translated only where programs are mapped at the same addresses.
 : >"$WORK/console"
-setpriv --pdeathsig KILL qemu-system-x86_64 -accel kvm -accel tcg,thread=multi -cpu max -smp 2 -m 4G -nodefaults -display none \
+setpriv --pdeathsig KILL qemu-system-x86_64 -accel kvm -accel tcg,thread=multi -cpu Nehalem -smp 2 -m 4G -nodefaults -display none \
     -no-reboot -serial "file:$WORK/console" -kernel "$WORK/kernel/boot/vmlinuz-$version" -initrd "$WORK/initrd" \
     -fsdev local,id=files,path=/,security_model=none,readonly=on,multidevs=remap \
     -device virtio-9p-pci,fsdev=files,mount_tag=machine -device virtio-rng-pci \
-    -append "console=ttyS0 quiet panic=-1 mitigations=off SCRIPT=$here/debian_kernel.sh PACT_BIN=$PACT_BIN \
+    -append "console=ttyS0 quiet panic=-1 mitigations=off norandmaps SCRIPT=$here/debian_kernel.sh PACT_BIN=$PACT_BIN \
 KERNEL=$WORK/kernel CHOSEN=$pattern" </dev/null >"$WORK/qemu.log" 2>&1 &
 machine=$!
 tail -f --pid=$machine "$WORK/console" | tr -d '\r' | sed -un '/^boots/,$s/^/    /p'
