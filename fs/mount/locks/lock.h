@@ -22,7 +22,7 @@ enum { LOCK_RELEASE_MS = 20 };
 
 struct locks;
 
-/* Starts its thread. NULL: no memory, or no thread. */
+/* Starts its thread. NULL: the thread cannot be started. */
 struct locks *locks_new(struct mount *mount);
 void locks_stop(struct locks *locks); /* ends its thread; nothing is tried again */
 /* Frees the locks after the client has ended. Remaining waiters get ESTALE. NULL is allowed. */
