@@ -62,6 +62,10 @@ void snapshot_count_from(struct store *store)
     const struct index_point *point = newest != NULL ? log_point(store, newest->zxid, &segment) : NULL;
     bool all = newest != NULL && newest->zxid >= store->last;
     store->since_entries = all ? store->entries : point != NULL ? point->entries : 0;
+    /* The index point may be hundreds of entries before the snapshot. Zxids ascend, so their distance is a closer
+     * bound, and exact within an epoch. */
+    if (newest != NULL && !all && store_since_snapshot_entries(store) > store->last - newest->zxid)
+        store->since_entries = store->entries - (store->last - newest->zxid);
     store->since_bytes = all ? store->bytes : point != NULL ? point->bytes : 0;
 }
 

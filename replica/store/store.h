@@ -50,7 +50,7 @@ uint64_t store_log_bytes(const struct store *store);
 /* How much log had been written when this entry was, from any origin that stays while the store is open; give or take
  * 256 KiB. */
 uint64_t store_log_offset(struct store *store, uint64_t zxid);
-/* Log written after the newest snapshot's zxid, give or take 256 KiB. */
+/* Log written after the newest snapshot's zxid, give or take 256 KiB. Entries are exact within one epoch. */
 uint64_t store_since_snapshot_bytes(const struct store *store);
 uint64_t store_since_snapshot_entries(const struct store *store);
 

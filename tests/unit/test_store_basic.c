@@ -312,6 +312,22 @@ static void test_truncate_between(void **state)
     close_store(f);
 }
 
+/* Small entries share an index point. Those up to the snapshot must not count, or the next one is due at once. */
+static void test_entries_since_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    open_store(f, &small);
+    append_sync(f, 1, 50);
+    write_snapshot(f, 47, KIB);
+    assert_int_equal(store_since_snapshot_entries(f->store), 3);
+    append_sync(f, 51, 60);
+    assert_int_equal(store_since_snapshot_entries(f->store), 13);
+    close_store(f);
+    open_store(f, &small);
+    assert_int_equal(store_since_snapshot_entries(f->store), 13);
+    close_store(f);
+}
+
 /* Snapshots: two are kept and the log from before the older; older ones and their segments go. */
 static void test_snapshots_and_purge(void **state)
 {
@@ -407,6 +423,7 @@ int main(void)
         TEST(test_member_ids),
         TEST(test_truncate),
         TEST(test_truncate_between),
+        TEST(test_entries_since_snapshot),
         TEST(test_snapshots_and_purge),
         TEST(test_snapshot_ahead_of_the_log),
         TEST(test_helper),
