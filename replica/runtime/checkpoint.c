@@ -37,12 +37,8 @@ static void give_up(struct replica *replica, int code)
 /* Decides what the purge after the next snapshot keeps. */
 static void plan_history(struct replica *replica)
 {
-    struct checkpoint *checkpoint = &replica->checkpoint;
-    const bool was_cut = checkpoint->history_is_cut;
-    if (!checkpoint->retention)
-        return;
-    checkpoint->history_is_cut = !retention_plan(checkpoint->retention, replica->store, state_stamp_ns(replica->state));
-    if (checkpoint->history_is_cut && !was_cut)
+    struct retention *retention = replica->checkpoint.retention;
+    if (retention && retention_plan(retention, replica->store, state_stamp_ns(replica->state)))
         report(REPORT_WARN,
                "the past goes back less far than --history says: it would take more than --history-size, or than %u "
                "snapshots (--snapshot-every)",

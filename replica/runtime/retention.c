@@ -20,6 +20,7 @@ struct point {
 struct retention {
     int64_t span_ns;
     uint64_t max_bytes;
+    bool is_cut;          /* a limit has removed a part of the span, and time has not made up for it yet */
     struct point *points; /* owned; the newest first */
 };
 
@@ -83,6 +84,7 @@ void retention_note_snapshots(struct retention *retention, struct store *store)
 bool retention_plan(struct retention *retention, struct store *store, int64_t now_ns)
 {
     const uint64_t log_end = store_log_offset(store, UINT64_MAX);
+    const bool was_cut = retention->is_cut;
     uint64_t bytes = 0;
     uint32_t count = 1; /* the one that is being written */
     bool reaches = false, fits = true;
@@ -98,5 +100,7 @@ bool retention_plan(struct retention *retention, struct store *store, int64_t no
         count += fits;
     }
     store_keep_snapshots(store, count > LOG_SNAPSHOTS_KEPT ? count : LOG_SNAPSHOTS_KEPT);
-    return fits;
+    /* What is left after a cut fits, but is still too short. */
+    retention->is_cut = !fits || (retention->is_cut && !reaches);
+    return retention->is_cut && !was_cut;
 }

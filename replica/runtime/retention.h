@@ -14,7 +14,8 @@ void retention_free(struct retention *retention); /* NULL is allowed */
 /* Reads the beginning of each snapshot that it does not know yet. Called at the start, when they may be many. */
 void retention_note_snapshots(struct retention *retention, struct store *store);
 /* Tells the store how many snapshots to keep when the next one is done. now_ns is the stamp of the newest entry.
- * Returns false if max_bytes, or LIMIT_HISTORY_SNAPSHOTS, makes the past shorter than it is to be. */
+ * Returns true when max_bytes, or LIMIT_HISTORY_SNAPSHOTS, makes the past shorter than it is to be: once, and again
+ * only after the past has had its whole span. */
 bool retention_plan(struct retention *retention, struct store *store, int64_t now_ns);
 
 #endif

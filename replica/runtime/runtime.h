@@ -137,7 +137,6 @@ struct checkpoint {
     uint64_t every_bytes, every_entries; /* log since the last one that calls for the next */
     uint64_t begun_ms, not_before_ms;
     struct retention *retention; /* NULL: no more is kept than a start needs */
-    bool history_is_cut;         /* by its size, as was reported */
     uv_work_t work;
 };
 
