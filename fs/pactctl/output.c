@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/pactctl.h"
+#include "fs/pactctl/write_behind.h"
 #include "proto/memory.h"
 
 enum { PRIVATE_MODE = 0600 };
@@ -40,10 +41,11 @@ static int open_partial(struct output *output)
         close(fd);
         return fail("%s: another process is writing it", output->partial);
     }
-    if (ftruncate(fd, 0) == 0 && fchmod(fd, PRIVATE_MODE) == 0)
-        output->file = fdopen(fd, "w");
-    if (output->file != NULL)
+    if (ftruncate(fd, 0) == 0 && fchmod(fd, PRIVATE_MODE) == 0) {
+        output->file = write_behind_open(fd);
+        output->fd = fd;
         return EXIT_DONE;
+    }
     int code = fail("%s: %s", output->partial, strerror(errno));
     close(fd);
     return code;
@@ -95,7 +97,7 @@ int output_keep(struct output *output)
     const char *name = output->path == NULL ? "the output" : output->path;
     bool is_kept = fflush(output->file) == 0 && !ferror(output->file);
     if (output->path != NULL)
-        is_kept = is_kept && fsync(fileno(output->file)) == 0 && rename(output->partial, output->path) == 0 &&
+        is_kept = is_kept && fsync(output->fd) == 0 && rename(output->partial, output->path) == 0 &&
                   sync_directory_of(output->path);
     if (!is_kept) {
         int code = fail("%s: %s", name, strerror(errno));

@@ -7,6 +7,7 @@
 struct output {
     FILE *file;           /* to write to */
     char *path, *partial; /* where it goes, and where it grows: PATH.partial. NULL: it is written in place */
+    int fd;               /* of `partial`; `file` owns it */
 };
 
 /* "-" is standard output, which may not be a terminal. A pipe or a device is written in place, anything else takes the

@@ -51,5 +51,17 @@ check "the next one replaces both" eventually ctl backup "$backup"
 check "with what is there now" test "$(fact "$backup" znodes)" = 4
 check "and nothing is left over" test ! -e "$backup.partial"
 
+# A file that waits in memory is written in one burst, and the syncs of a replica on that disk wait behind it.
+cached() { fincore --bytes --noheadings --output RES "$1"; }
+for i in {1..4}; do ctl create "/large$i" - >/dev/null < <(head -c 1000000 /dev/urandom); done
+ctl backup "$backup" >/dev/null
+dd if=/dev/zero of="$WORK/probe" bs=1M count=1 conv=fsync status=none && dd if="$WORK/probe" iflag=nocache count=0 status=none
+if (($(cached "$WORK/probe") == 0)); then
+    check "a large one goes to the disk as it is written" test "$(cached "$backup")" -le $((512 * 1024))
+else
+    echo "# skipped: this file system keeps what is written in memory"
+fi
+check "a large one is whole" test "$(fact "$backup" znodes)" = 8
+
 stop_ensemble
 finish
