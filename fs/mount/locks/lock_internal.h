@@ -43,6 +43,21 @@ struct claim {
     struct claim *prev, *next;
 };
 
+enum wait_progress {
+    WAIT_NEW,
+    WAIT_SUBMITTED, /* It is submitted, or about to be. */
+    WAIT_TIMED_OUT, /* Its caller was told that the outcome is unknown; the result is still to come. */
+};
+
+/* Whether anybody still wants the lock. lock_withdraw.c has the transitions. */
+enum wait_interest {
+    WAIT_WANTED,
+    WAIT_WITHDRAWN,         /* Nobody does: a grant is given up. */
+    WAIT_SUPERSEDED,        /* Its owner has asked anew: a grant stays, as giving it up would undo the new request. */
+    WAIT_CLOSED,            /* Its handle is closed: a grant is given up with all that the handle holds. */
+    WAIT_CLOSED_SUPERSEDED, /* The same, and its owner has asked anew through another handle. */
+};
+
 struct wait {
     struct locks *locks;
     struct op_lock op;           /* without the command */
@@ -55,12 +70,9 @@ struct wait {
     uint64_t ticket;
     uint64_t until_ms; /* kept until then; 0: not kept */
     int code;          /* ended while nobody was to be answered: ERR_OK, it is held; LOCK_WAITS: it has not ended */
-    bool submitted;    /* or about to be */
-    bool withdrawn;    /* nobody wants it any more */
-    bool superseded;   /* nor is anything to be given up: its owner has asked anew */
-    bool closed;       /* nor is its handle there */
-    bool unknown;      /* its caller was told so; what became of it will be known later */
-    bool interrupted;  /* while a handler was at work on it */
+    enum wait_progress progress;
+    enum wait_interest interest;
+    bool interrupted; /* while a handler was at work on it */
     bool listed;
     unsigned refs; /* the list's, the request's, and that of a handler at work on it */
     struct wait *prev, *next;
@@ -155,8 +167,11 @@ void before_put_back(struct wait *wait);
  * up a place in the queue. The caller holds `order`. */
 void wait_give_up_granted(struct wait *wait);
 void wait_give_up_place(struct wait *wait);
-/* The next three need the mutex. wait_unwanted returns whether a lock that was, or may have been, granted must be
- * released. */
+/* The next four need the mutex. wait_lose_interest notes why nobody wants the lock any more, and stops keeping the
+ * wait. */
+enum wait_cause { CALLER_LEFT, OWNER_ASKED_ANEW, HANDLE_CLOSED, WAIT_CAUSES };
+void wait_lose_interest(struct wait *wait, enum wait_cause cause);
+/* Returns whether a lock that was, or may have been, granted must be released. */
 bool wait_unwanted(const struct wait *wait);
 /* Unlists a withdrawn wait that has left the queue, and releases one reference to it. */
 void wait_is_gone(struct wait *wait);

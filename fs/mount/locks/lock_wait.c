@@ -40,7 +40,7 @@ void wait_restore(struct locks *locks, struct handle *handle, const struct op_lo
 {
     struct wait *wait = wait_new(locks, handle, op, holders);
     wait->lock = lock;
-    wait->submitted = true;
+    wait->progress = WAIT_SUBMITTED;
     wait->until_ms = until_ms;
     before_look(wait);
     pthread_cond_signal(&locks->moved);
@@ -97,7 +97,7 @@ static void answer(fuse_req_t req, int code)
 /* Records the result of a wait. Returns the request to answer, or NULL. */
 static fuse_req_t wait_note(struct wait *wait, uint64_t lock, int code)
 {
-    bool waits = code == ERR_LOCK_WAITS, withdrawn = wait->withdrawn;
+    bool waits = code == ERR_LOCK_WAITS, withdrawn = wait->interest != WAIT_WANTED;
     fuse_req_t req = waits ? NULL : wait->req;
     wait->lock = lock;
     wait->code = code;
@@ -134,12 +134,12 @@ static enum debt find_debt(const struct wait *wait, int code)
     bool converts = wait->op.space == LOCK_FLOCK && wait->claim && wait->claim->held;
     switch (code) {
     case ERR_LOCK_WAITS:
-        return wait->withdrawn ? OWES_PLACE : NO_DEBT;
+        return wait->interest == WAIT_WANTED ? NO_DEBT : OWES_PLACE;
     case ERR_OK:
     case ERR_OUTCOME_UNKNOWN:
         return wait_unwanted(wait) ? OWES_LOCK : NO_DEBT;
     case ERR_LOCKED:
-        return converts && wait->req && !wait->withdrawn ? OWES_OLD_LOCK : NO_DEBT;
+        return converts && wait->req && wait->interest == WAIT_WANTED ? OWES_OLD_LOCK : NO_DEBT;
     default:
         return NO_DEBT;
     }
@@ -188,14 +188,14 @@ static int look_up_lock(struct locks *locks, uint64_t id, uint64_t lock)
 }
 
 /* Tells the caller that no result came in time. The result arrives later, and whatever was granted is released then. */
-static void forsake(struct wait *wait)
+static void wait_time_out(struct wait *wait)
 {
     struct locks *locks = wait->locks;
     pthread_mutex_lock(&locks->mutex);
     fuse_req_t req = wait->req;
     wait->req = NULL;
-    wait->unknown = wait->withdrawn = true;
-    wait->until_ms = 0;
+    wait->progress = WAIT_TIMED_OUT;
+    wait_lose_interest(wait, CALLER_LEFT);
     wait->code = ERR_OUTCOME_UNKNOWN;
     pthread_mutex_unlock(&locks->mutex);
     answer(req, ERR_OUTCOME_UNKNOWN);
@@ -206,8 +206,8 @@ static void finish_lock(void *arg, const struct result *result)
     struct wait *wait = arg;
     struct locks *locks = wait->locks;
     int code = result->code;
-    if (code == ERR_OUTCOME_UNKNOWN && !wait->unknown) {
-        forsake(wait);
+    if (code == ERR_OUTCOME_UNKNOWN && wait->progress != WAIT_TIMED_OUT) {
+        wait_time_out(wait);
         return; /* this is called again */
     }
     if (code == ERR_LOCK_WAITS)
@@ -240,7 +240,7 @@ static void on_interrupt(fuse_req_t req, void *arg)
         fuse_reply_err(req, EINTR);
 }
 
-static bool same(const struct op_lock *a, const struct op_lock *b)
+static bool is_same_request(const struct op_lock *a, const struct op_lock *b)
 {
     return a->space == b->space && a->exclusive == b->exclusive && a->wait == b->wait && a->owner == b->owner &&
            a->handle == b->handle && a->start == b->start && a->end == b->end;
@@ -258,7 +258,7 @@ static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, 
     if (node)
         DL_FOREACH(node->waits, wait)
         {
-            if (wait->until_ms && same(&wait->op, op))
+            if (wait->until_ms && is_same_request(&wait->op, op))
                 break;
         }
     *is_new = !wait;
@@ -305,7 +305,7 @@ static void wait_submit(struct wait *wait, const struct op_lock *op, uint64_t se
     releases_run(locks, op->id); /* an older unlock goes first */
     pthread_mutex_lock(&locks->mutex);
     wait->refs++;
-    wait->submitted = true;
+    wait->progress = WAIT_SUBMITTED;
     pthread_mutex_unlock(&locks->mutex);
     uint64_t ticket = client_submit_on(locks->mount->client, &request, &terms, finish_lock, wait);
     pthread_mutex_lock(&locks->mutex);
@@ -358,7 +358,7 @@ void locks_changed(struct locks *locks, const struct changes *changes)
 }
 
 /* Returns the znode and name of each queued lock, in an array that the caller frees. */
-static struct op_unlock *names(struct locks *locks, size_t *count)
+static struct op_unlock *list_queued(struct locks *locks, size_t *count)
 {
     struct lock_node *node, *following;
     struct wait *wait;
@@ -382,7 +382,7 @@ static struct op_unlock *names(struct locks *locks, size_t *count)
 void locks_resynced(struct locks *locks)
 {
     size_t count;
-    struct op_unlock *list = names(locks, &count);
+    struct op_unlock *list = list_queued(locks, &count);
     for (size_t i = 0; i < count; i++) {
         int code = look_up_lock(locks, list[i].id, list[i].lock);
         if (code != ERR_LOCK_WAITS)

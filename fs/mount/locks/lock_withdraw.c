@@ -3,12 +3,34 @@
 
 #include "fs/mount/locks/lock_internal.h"
 
+/* --- who still wants the lock --- */
+
+static const enum wait_interest interest_after[][WAIT_CAUSES] = {
+    /* The columns are CALLER_LEFT, OWNER_ASKED_ANEW and HANDLE_CLOSED. */
+    [WAIT_WANTED] = {WAIT_WITHDRAWN, WAIT_SUPERSEDED, WAIT_CLOSED},
+    [WAIT_WITHDRAWN] = {WAIT_WITHDRAWN, WAIT_SUPERSEDED, WAIT_CLOSED},
+    [WAIT_SUPERSEDED] = {WAIT_SUPERSEDED, WAIT_SUPERSEDED, WAIT_CLOSED_SUPERSEDED},
+    [WAIT_CLOSED] = {WAIT_CLOSED, WAIT_CLOSED_SUPERSEDED, WAIT_CLOSED},
+    [WAIT_CLOSED_SUPERSEDED] = {WAIT_CLOSED_SUPERSEDED, WAIT_CLOSED_SUPERSEDED, WAIT_CLOSED_SUPERSEDED},
+};
+
+void wait_lose_interest(struct wait *wait, enum wait_cause cause)
+{
+    wait->interest = interest_after[wait->interest][cause];
+    wait->until_ms = 0;
+}
+
+bool wait_unwanted(const struct wait *wait)
+{
+    return wait->interest != WAIT_WANTED && wait->interest != WAIT_SUPERSEDED;
+}
+
 /* --- giving up --- */
 
 void wait_give_up_granted(struct wait *wait)
 {
     struct op_unlock unlock = {.id = wait->op.id, .scope = UNLOCK_HANDLE, .handle = wait->op.handle};
-    if (wait->closed)
+    if (wait->interest == WAIT_CLOSED || wait->interest == WAIT_CLOSED_SUPERSEDED)
         lock_give_up(wait->locks, &unlock, NULL, NULL, ERR_OK);
     else
         before_put_back(wait);
@@ -27,11 +49,6 @@ void wait_is_gone(struct wait *wait)
     wait_unref(wait);
 }
 
-bool wait_unwanted(const struct wait *wait)
-{
-    return wait->withdrawn && (wait->closed || !wait->superseded);
-}
-
 /* --- the owner asks anew --- */
 
 static bool concerns(const struct wait *wait, enum lock_space space, uint64_t owner, uint64_t start, uint64_t end)
@@ -46,8 +63,8 @@ bool waits_undone(struct locks *locks, const struct op_unlock *op)
     if (node)
         DL_FOREACH(node->waits, wait)
         {
-            if (wait->submitted && !wait->withdrawn && !wait->lock && wait->code == ERR_LOCK_WAITS &&
-                concerns(wait, op->space, op->owner, op->start, op->end))
+            if (wait->progress == WAIT_SUBMITTED && wait->interest == WAIT_WANTED && !wait->lock &&
+                wait->code == ERR_LOCK_WAITS && concerns(wait, op->space, op->owner, op->start, op->end))
                 return true;
         }
     return false;
@@ -62,8 +79,10 @@ static struct wait *find_older(const struct wait *than)
     if (node)
         DL_FOREACH(node->waits, wait)
         {
-            bool unused = wait != than && !wait->superseded && (wait->until_ms || wait->withdrawn);
-            if (!unused || !concerns(wait, op->space, op->owner, op->start, op->end))
+            bool unused = wait->interest == WAIT_WANTED
+                              ? wait->until_ms != 0
+                              : wait->interest == WAIT_WITHDRAWN || wait->interest == WAIT_CLOSED;
+            if (wait == than || !unused || !concerns(wait, op->space, op->owner, op->start, op->end))
                 continue;
             wait->refs++;
             return wait;
@@ -77,18 +96,14 @@ void waits_supersede(const struct wait *by)
     struct wait *wait;
     pthread_mutex_lock(&locks->mutex);
     while ((wait = find_older(by))) {
-        bool granted = wait->code == ERR_OK, waits = wait->lock && !granted && !wait->withdrawn;
-        wait->withdrawn = true;
-        wait->until_ms = 0;
-        bool gives_up = wait_unwanted(wait);
-        wait->superseded = true;
+        bool granted = wait->code == ERR_OK, waits = wait->lock && !granted && wait->interest == WAIT_WANTED;
+        wait_lose_interest(wait, OWNER_ASKED_ANEW);
         if (granted)
             wait_unlist(wait);
         pthread_mutex_unlock(&locks->mutex);
         if (waits)
             wait_give_up_place(wait);
-        if (gives_up)
-            wait_give_up_granted(wait); /* it may have been granted by now */
+        wait_give_up_granted(wait); /* it may have been granted by now */
         pthread_mutex_lock(&locks->mutex);
         wait_unref(wait);
     }
@@ -103,8 +118,7 @@ static void withdraw(struct wait *wait)
 {
     struct locks *locks = wait->locks;
     bool granted = wait->code == ERR_OK;
-    wait->withdrawn = true;
-    wait->until_ms = 0;
+    wait_lose_interest(wait, CALLER_LEFT);
     wait->refs++;
     uint64_t lock = wait->lock, ticket = wait->ticket;
     bool gives_up = granted && wait_unwanted(wait);
@@ -198,8 +212,7 @@ bool waits_close(struct locks *locks, const struct handle *handle)
         if (wait->op.handle != handle->fh)
             continue;
         any = true;
-        wait->withdrawn = wait->closed = true;
-        wait->until_ms = 0;
+        wait_lose_interest(wait, HANDLE_CLOSED);
         if (wait->lock)
             wait_unlist(wait); /* the handle's unlock ends it */
         else
