@@ -17,12 +17,12 @@ struct item {
     bool anew;                         /* deleted and made anew on the way */
     bool done;                         /* as it is in `after` */
     bool queued;
-    uint64_t parent;    /* its place in the mirror, if present */
-    struct bytes name;  /* the same; borrowed from one of the trees */
-    struct item *home;  /* whose place in `before` it takes up; NULL: it is done or absent */
-    struct item *heir;  /* who takes up its own place in `before`; NULL: nobody */
-    size_t children;    /* leaving: how many it still has in the mirror */
-    struct item *waits; /* who has to go away or to come first */
+    uint64_t parent;       /* its place in the mirror, if present */
+    struct bytes name;     /* the same; borrowed from one of the trees */
+    struct item *home;     /* whose place in `before` it takes up; NULL: it is done or absent */
+    struct item *occupant; /* who takes up its own place in `before`; NULL: nobody */
+    size_t children;       /* leaving: how many it still has in the mirror */
+    struct item *waits;    /* who has to go away or to come first */
     struct item *waiters, *next_waiter;
     struct item *next; /* in the queue */
     uint64_t mark;     /* scratch of the search for circles */

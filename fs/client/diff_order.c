@@ -40,7 +40,7 @@ struct item *mirror_add(struct mirror *mirror, uint64_t id)
         item->parent = stat.parent;
         item->name = node_name(item->before);
         item->children = stat.children;
-        item->home = item->heir = item;
+        item->home = item->occupant = item;
     } else {
         struct node_stat stat;
         node_stat(item->after, &stat);
@@ -134,7 +134,7 @@ static struct item *holder_of(const struct mirror *mirror, const struct item *it
     if (child == NULL)
         return NULL;
     const struct item *first = find_item(mirror, node_name_id(child));
-    return first != NULL ? first->heir : NULL;
+    return first != NULL ? first->occupant : NULL;
 }
 
 static bool is_below(const struct mirror *mirror, uint64_t id, uint64_t top)
@@ -165,7 +165,7 @@ static void leave_place(struct mirror *mirror, struct item *item)
     if (parent != NULL && parent->leaving && --parent->children == 0)
         enqueue(mirror, parent);
     if (item->home != NULL)
-        item->home->heir = NULL;
+        item->home->occupant = NULL;
     item->home = NULL;
 }
 
@@ -230,9 +230,9 @@ static void exchange_items(struct mirror *mirror, struct item *item, struct item
     struct bytes name = item->name;
     announce_move(mirror, item, holder->parent, holder->name)->exchange = true;
     announce_move(mirror, holder, parent, name)->exchange = true;
-    holder->home->heir = NULL;
+    holder->home->occupant = NULL;
     holder->home = item->home;
-    holder->home->heir = holder;
+    holder->home->occupant = holder;
     holder->parent = parent;
     holder->name = name;
     item->home = NULL;
@@ -283,7 +283,7 @@ static void try_item(struct mirror *mirror, struct item *item)
         return;
     }
     if (item->present && same_place(item) && stands(find_item(mirror, item->parent))) { /* by an exchange */
-        item->home->heir = NULL;
+        item->home->occupant = NULL;
         item->home = NULL;
         take_place(mirror, item);
         return;
@@ -328,7 +328,7 @@ static struct item **children_of(struct mirror *mirror, const struct item *direc
         for (; child != NULL; child = node_next_sibling(child)) {
             struct item *item = find_item(mirror, node_name_id(child));
             if (i == 0) /* whoever takes up a place of `before` … */
-                item = item == NULL ? mirror_add(mirror, node_name_id(child)) : item->heir;
+                item = item == NULL ? mirror_add(mirror, node_name_id(child)) : item->occupant;
             else if (item != NULL && item->home != NULL) /* … or has come to one of `after` */
                 item = NULL;
             if (item != NULL && item->present && item->parent == directory->id)

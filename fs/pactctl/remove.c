@@ -7,29 +7,29 @@
 #include "fs/pactctl/ask.h"
 #include "proto/memory.h"
 
-struct doomed_node {
+struct deletion {
     size_t at; /* its place in the answer: after its directory's */
     uint64_t id, parent;
     struct bytes name; /* of a file with other names, which stay; else empty: it goes by its id. Borrowed */
 };
 
-struct doomed {
-    struct doomed_node *list;
+struct deletions {
+    struct deletion *list;
     size_t count, capacity;
 };
 
-static void doom(struct doomed *doomed, const struct told *told)
+static void add_deletion(struct deletions *deletions, const struct told *told)
 {
     const struct node_stat *stat = &told->node.stat;
-    doomed->list = mem_reserve(doomed->list, &doomed->capacity, doomed->count + 1, sizeof *doomed->list);
+    deletions->list = mem_reserve(deletions->list, &deletions->capacity, deletions->count + 1, sizeof *deletions->list);
     struct bytes name = stat->names > 1 ? told->node.name : (struct bytes){"", 0};
-    doomed->list[doomed->count] = (struct doomed_node){doomed->count, stat->id, stat->parent, name};
-    doomed->count++;
+    deletions->list[deletions->count] = (struct deletion){deletions->count, stat->id, stat->parent, name};
+    deletions->count++;
 }
 
 static int by_id(const void *a, const void *b)
 {
-    const struct doomed_node *x = a, *y = b;
+    const struct deletion *x = a, *y = b;
     if (x->id != y->id)
         return x->id < y->id ? -1 : 1;
     return x->at < y->at ? -1 : 1;
@@ -37,42 +37,43 @@ static int by_id(const void *a, const void *b)
 
 static int by_place(const void *a, const void *b)
 {
-    const struct doomed_node *x = a, *y = b;
+    const struct deletion *x = a, *y = b;
     return x->at < y->at ? -1 : 1;
 }
 
 /* What was moved while the answer was made may be in it twice: it is where it was told last. */
-static void forget_doubles(struct doomed *doomed)
+static void forget_doubles(struct deletions *deletions)
 {
     size_t count = 0;
-    qsort(doomed->list, doomed->count, sizeof *doomed->list, by_id);
-    for (size_t i = 0; i < doomed->count; i++) {
-        const struct doomed_node *node = &doomed->list[i];
-        if (i + 1 == doomed->count || node[1].id != node->id || node->name.len > 0)
-            doomed->list[count++] = *node;
+    qsort(deletions->list, deletions->count, sizeof *deletions->list, by_id);
+    for (size_t i = 0; i < deletions->count; i++) {
+        const struct deletion *node = &deletions->list[i];
+        if (i + 1 == deletions->count || node[1].id != node->id || node->name.len > 0)
+            deletions->list[count++] = *node;
     }
-    doomed->count = count;
-    qsort(doomed->list, count, sizeof *doomed->list, by_place);
+    deletions->count = count;
+    qsort(deletions->list, count, sizeof *deletions->list, by_place);
 }
 
-static int delete_doomed(struct tool *tool, const struct doomed *doomed, size_t keep, const char *path, uint64_t *zxid)
+static int delete_all(struct tool *tool, const struct deletions *deletions, size_t keep, const char *path,
+                      uint64_t *zxid)
 {
     static struct request ops[LIMIT_MULTI_OPS];
-    size_t left = doomed->count;
+    size_t left = deletions->count;
     struct result result = {0};
     struct progress progress = {.what = "deleted"};
     int code = EXIT_DONE;
     while (code == EXIT_DONE && left > keep) {
         size_t count = 0;
         for (; count < LIMIT_MULTI_OPS && left > keep; count++) {
-            const struct doomed_node *node = &doomed->list[--left];
+            const struct deletion *node = &deletions->list[--left];
             ops[count] = (struct request){.kind = OP_DELETE, .delete = {.version = NO_VERSION_CHECK}};
             ops[count].delete.at = (struct where){node->name.len > 0 ? node->parent : node->id, node->name};
         }
         struct request multi = {.kind = OP_MULTI, .multi = {ops, count}};
         code = tool_call(tool, &multi, path, &result);
         if (left > keep)
-            progress_show(&progress, doomed->count - left, doomed->count - keep);
+            progress_show(&progress, deletions->count - left, deletions->count - keep);
     }
     progress_end(&progress);
     if (zxid != NULL)
@@ -82,19 +83,19 @@ static int delete_doomed(struct tool *tool, const struct doomed *doomed, size_t 
 
 int delete_tree(struct tool *tool, const char *path, uint64_t *zxid)
 {
-    struct doomed doomed = {0};
+    struct deletions deletions = {0};
     struct reply reply = {0};
     struct told told;
     int code = ask_path(tool, path, QUERY_ALL_BELOW, TELL_LISTED, &reply, &told);
     if (code == EXIT_DONE) {
         do
-            doom(&doomed, &told);
+            add_deletion(&deletions, &told);
         while (reply_next(&reply, &told));
-        forget_doubles(&doomed);
-        code = delete_doomed(tool, &doomed, where_of(path).path.len == 0 ? 1 : 0, path, zxid); /* the root stays */
+        forget_doubles(&deletions);
+        code = delete_all(tool, &deletions, where_of(path).path.len == 0 ? 1 : 0, path, zxid); /* the root stays */
     }
     reply_free(&reply);
-    free(doomed.list);
+    free(deletions.list);
     return code;
 }
 

@@ -81,19 +81,19 @@ void locks_stop(struct locks *locks)
 
 /* --- the end of a session --- */
 
-static void lose_claims(struct locks *locks)
+static void lose_held_locks(struct locks *locks)
 {
     struct lock_node *node, *following;
-    struct claim *claim, *next;
+    struct held_lock *held_lock, *next;
     HASH_ITER(hh, locks->nodes, node, following)
     {
-        DL_FOREACH_SAFE(node->claims, claim, next)
+        DL_FOREACH_SAFE(node->held_locks, held_lock, next)
         {
-            if (claim->held)
-                handle_lose_lock(claim->handle);
-            claim->held = false;
-            claim->holders = (struct lock_holders){0}; /* they went with the session */
-            claim_trim(locks, claim);                  /* a request under way keeps the claim */
+            if (held_lock->granted)
+                handle_lose_lock(held_lock->handle);
+            held_lock->granted = false;
+            held_lock->holders = (struct lock_holders){0}; /* they went with the session */
+            held_lock_trim(locks, held_lock);              /* a request under way keeps the held_lock */
         }
     }
 }
@@ -102,7 +102,7 @@ void locks_expired(struct locks *locks)
 {
     waits_end(locks);
     pthread_mutex_lock(&locks->mutex);
-    lose_claims(locks);
+    lose_held_locks(locks);
     releases_forget(locks);
     pthread_mutex_unlock(&locks->mutex);
     fence_unseen(locks->mount);
@@ -132,8 +132,8 @@ void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, in
         unnamed_unlock(locks, &op);
     bool withdrawn = waits_withdraw(locks, handle, owner);
     pthread_mutex_lock(&locks->mutex);
-    bool held = claims_owned(locks, handle->id, LOCK_POSIX, owner);
-    claims_flushed(locks, handle);
+    bool held = held_locks_owned(locks, handle->id, LOCK_POSIX, owner);
+    held_locks_flushed(locks, handle);
     pthread_mutex_unlock(&locks->mutex);
     if (held || withdrawn) /* the unlock follows the withdrawals, so its reply covers them */
         lock_give_up(locks, &op, NULL, req, code);
@@ -141,7 +141,7 @@ void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, in
         reply_code(req, code);
 }
 
-/* The claims end only after the unlock is submitted, so a request that waited for this RELEASE is submitted after
+/* The held_locks end only after the unlock is submitted, so a request that waited for this RELEASE is submitted after
  * it. */
 void locks_release(struct locks *locks, const struct handle *handle)
 {
@@ -149,13 +149,13 @@ void locks_release(struct locks *locks, const struct handle *handle)
     if (unnamed_is(handle->id))
         unnamed_unlock(locks, &op);
     pthread_mutex_lock(&locks->mutex);
-    bool waited = waits_close(locks, handle), any = claims_of(locks, handle) || waited;
+    bool waited = waits_close(locks, handle), any = held_locks_of(locks, handle) || waited;
     pthread_mutex_unlock(&locks->mutex);
     if (!any)
         return;
     lock_give_up(locks, &op, NULL, NULL, ERR_OK);
     pthread_mutex_lock(&locks->mutex);
-    claims_end(locks, handle);
+    held_locks_end(locks, handle);
     pthread_cond_broadcast(&locks->released);
     pthread_mutex_unlock(&locks->mutex);
 }
@@ -171,8 +171,8 @@ void locks_unlock(struct locks *locks, const struct op_unlock *op, fuse_req_t re
 void locks_wait_for_release(struct locks *locks, const struct handle *handle)
 {
     pthread_mutex_lock(&locks->mutex);
-    uint64_t until_ms = claims_closing_ms(locks, handle), now_ms;
-    while ((now_ms = clock_ms()) < until_ms && claims_closing_ms(locks, handle) > now_ms)
+    uint64_t until_ms = held_locks_closing_ms(locks, handle), now_ms;
+    while ((now_ms = clock_ms()) < until_ms && held_locks_closing_ms(locks, handle) > now_ms)
         sleep_until(locks, &locks->released, until_ms);
     pthread_mutex_unlock(&locks->mutex);
 }
@@ -180,7 +180,7 @@ void locks_wait_for_release(struct locks *locks, const struct handle *handle)
 bool locks_hold(struct locks *locks, const struct op_unlock *op)
 {
     pthread_mutex_lock(&locks->mutex);
-    bool any = claims_owned(locks, op->id, op->space, op->owner);
+    bool any = held_locks_owned(locks, op->id, op->space, op->owner);
     pthread_mutex_unlock(&locks->mutex);
     return any;
 }

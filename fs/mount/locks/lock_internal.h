@@ -4,7 +4,7 @@
  *  1. Each request for a lock is answered once, by whoever takes `req` out of its wait, under the mutex.
  *  2. A lock that was asked for and whose caller was told of a failure is given up as soon as it is known, and what its
  *     owner had of those bytes is put back.
- *  3. What a description may hold has a claim, from before the request is submitted until nothing is left.
+ *  3. What a description may hold has a held_lock, from before the request is submitted until nothing is left.
  *  4. An unlock is tried again until the state machine has taken it or the session is over; and never for bytes
  *     of which the same owner was granted a new lock since.
  *  5. Nothing is submitted and nobody is answered under the mutex.
@@ -31,16 +31,16 @@ struct lock_holders {
     uint64_t asker, opener; /* of the file: who holds it in a script that calls `flock 9` */
 };
 
-/* What an open description may hold on its znode, for one owner. */
-struct claim {
-    struct handle *handle; /* open: RELEASE takes its claims away first */
+/* What an open description holds on its znode for one owner, or may hold once its waits are answered. */
+struct held_lock {
+    struct handle *handle; /* open: RELEASE takes its held_locks away first */
     enum lock_space space;
     uint64_t owner;
     struct lock_holders holders; /* while it is held, as of the last grant */
-    bool held;
-    unsigned waits;      /* of this claim */
+    bool granted;
+    unsigned waits;      /* of this held_lock */
     uint64_t flushed_ms; /* when a descriptor of the handle was closed; 0: never */
-    struct claim *prev, *next;
+    struct held_lock *prev, *next;
 };
 
 enum wait_progress {
@@ -61,8 +61,8 @@ enum wait_interest {
 struct wait {
     struct locks *locks;
     struct op_lock op;           /* without the command */
-    struct claim *claim;         /* NULL: its handle was closed */
-    struct lock_holders holders; /* until it is held: then the claim has them */
+    struct held_lock *held_lock; /* NULL: its handle was closed */
+    struct lock_holders holders; /* until it is held: then the held_lock has them */
     struct lock_info *before;    /* POSIX: what its owner held of the range before */
     size_t before_count;
     fuse_req_t req; /* NULL: nobody is to be answered now */
@@ -81,7 +81,7 @@ struct wait {
 /* A znode on which this mount holds locks or waits for some. */
 struct lock_node {
     uint64_t id;
-    struct claim *claims;
+    struct held_lock *held_locks;
     struct wait *waits;
     UT_hash_handle hh;
 };
@@ -103,7 +103,7 @@ struct locks {
     pthread_mutex_t order; /* of submissions; taken before the mutex */
     pthread_mutex_t mutex;
     pthread_cond_t moved;    /* something is kept or to be tried again */
-    pthread_cond_t released; /* a handle that had claims */
+    pthread_cond_t released; /* a handle that had held_locks */
     struct lock_node *nodes;
     struct release *releases; /* not done yet, in order */
     struct own_lock *unnamed; /* of files without a name: lock_unnamed.c */
@@ -111,28 +111,29 @@ struct locks {
     bool stopping;
 };
 
-/* --- lock_claim.c: under the mutex --- */
+/* --- lock_held.c: under the mutex --- */
 
 struct lock_node *lock_node_find(struct locks *locks, uint64_t id);
 struct lock_node *lock_node_get(struct locks *locks, uint64_t id); /* never NULL */
 void lock_node_drop(struct locks *locks, struct lock_node *node);  /* if nothing is left of it; NULL is allowed */
-struct claim *claim_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
+struct held_lock *held_lock_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
 /* Registers the asker and the opener before a lock is requested. Returns NO_LOCKS if there are too many holders. */
 int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t asker, struct lock_holders *holders);
-void lock_holders_drop(struct locks *locks, const struct lock_holders *holders);         /* of what was never held */
-void claim_hold(struct locks *locks, struct claim *claim, struct lock_holders *holders); /* takes them over */
-void claim_lose(struct locks *locks, struct claim *claim); /* NULL is allowed; the claim may be gone */
-void claim_trim(struct locks *locks, struct claim *claim); /* takes away a claim to nothing */
-/* Updates the claims after a RANGE unlock was applied. It runs in the client thread. */
-void claims_unlocked(struct locks *locks, const struct op_unlock *op);
-bool claims_of(struct locks *locks, const struct handle *handle); /* whether it has any */
-void claims_end(struct locks *locks, const struct handle *handle);
+void lock_holders_drop(struct locks *locks, const struct lock_holders *holders); /* of what was never held */
+void held_lock_grant(struct locks *locks, struct held_lock *held_lock,
+                     struct lock_holders *holders);                    /* takes them over */
+void held_lock_lose(struct locks *locks, struct held_lock *held_lock); /* NULL is allowed; the held_lock may be gone */
+void held_lock_trim(struct locks *locks, struct held_lock *held_lock); /* frees it if neither granted nor asked for */
+/* Updates the held_locks after a RANGE unlock was applied. It runs in the client thread. */
+void held_locks_unlocked(struct locks *locks, const struct op_unlock *op);
+bool held_locks_of(struct locks *locks, const struct handle *handle); /* whether it has any */
+void held_locks_end(struct locks *locks, const struct handle *handle);
 /* Notes that a descriptor of this handle was closed. */
-void claims_flushed(struct locks *locks, const struct handle *handle);
-/* Returns the time until which the RELEASE of another handle with a claim may be under way, or 0 if there is none. */
-uint64_t claims_closing_ms(struct locks *locks, const struct handle *handle);
+void held_locks_flushed(struct locks *locks, const struct handle *handle);
+/* Returns the time until which the RELEASE of another handle with a held_lock may be under way, or 0. */
+uint64_t held_locks_closing_ms(struct locks *locks, const struct handle *handle);
 /* Returns whether an owner holds or requests any lock on a znode. */
-bool claims_owned(struct locks *locks, uint64_t id, enum lock_space space, uint64_t owner);
+bool held_locks_owned(struct locks *locks, uint64_t id, enum lock_space space, uint64_t owner);
 
 /* --- lock_wait.c --- */
 
@@ -143,8 +144,8 @@ void wait_restore(struct locks *locks, struct handle *handle, const struct op_lo
 /* Ends all waits with ESTALE. */
 void waits_end(struct locks *locks);
 /* The next three need the mutex. */
-void wait_leave_claim(struct wait *wait); /* its handle is closed, or it is unlisted */
-void wait_unlist(struct wait *wait);      /* it may be gone on return */
+void wait_leave_held_lock(struct wait *wait); /* its handle is closed, or it is unlisted */
+void wait_unlist(struct wait *wait);          /* it may be gone on return */
 void wait_unref(struct wait *wait);
 
 /* --- lock_before.c --- */

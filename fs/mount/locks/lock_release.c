@@ -25,7 +25,7 @@ static bool failed(int code)
 
 static void gave_up(struct locks *locks, const struct op_unlock *op)
 {
-    claims_unlocked(locks, op);
+    held_locks_unlocked(locks, op);
     before_gave_up(locks, op);
 }
 
@@ -33,12 +33,12 @@ static void gave_up(struct locks *locks, const struct op_unlock *op)
 static void put_back(struct locks *locks, const struct release *release, int code)
 {
     struct lock_node *node = lock_node_find(locks, release->op.id);
-    const struct claim *claim;
+    const struct held_lock *held_lock;
     if (node && code == ERR_LOCKED)
-        DL_FOREACH(node->claims, claim)
+        DL_FOREACH(node->held_locks, held_lock)
         {
-            if (claim->handle->fh == release->put_back.handle)
-                atomic_store(&claim->handle->lock_lost, true);
+            if (held_lock->handle->fh == release->put_back.handle)
+                atomic_store(&held_lock->handle->lock_lost, true);
         }
 }
 

@@ -1,4 +1,4 @@
-/* Rebuilds the claims and waits of a killed worker from the locks that the tree has for its session. */
+/* Rebuilds the held_locks and waits of a killed worker from the locks that the tree has for its session. */
 #include <stdlib.h>
 
 #include "fs/mount/locks/lock_internal.h"
@@ -76,7 +76,7 @@ static void restore_lock(struct locks *locks, const struct lock_info *info)
     if (info->waiting)
         wait_restore(locks, handle, &op, &holders, info->lock, clock_ms() + RESTORED_KEEP_MS);
     else
-        claim_hold(locks, claim_get(lock_node_get(locks, info->id), handle, &op), &holders);
+        held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
     pthread_mutex_unlock(&locks->mutex);
     handle_unlock(handle);
 }

@@ -204,7 +204,7 @@ static void pass_on_held(struct locks *locks, struct handle *handle, const struc
     if (lock_holders_note(locks, handle, (pid_t)info->pid, &holders) != ERR_OK)
         holders = (struct lock_holders){0};
     pthread_mutex_lock(&locks->mutex);
-    claim_hold(locks, claim_get(lock_node_get(locks, info->id), handle, &op), &holders);
+    held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
     pthread_mutex_unlock(&locks->mutex);
     lock_put_back(locks, info);
 }

@@ -24,13 +24,13 @@ static struct wait *wait_new(struct locks *locks, struct handle *handle, const s
     struct wait *wait = mem_new(sizeof *wait);
     *wait = (struct wait){.locks = locks,
                           .op = *op,
-                          .claim = claim_get(node, handle, op),
+                          .held_lock = held_lock_get(node, handle, op),
                           .holders = *holders,
                           .code = ERR_LOCK_WAITS,
                           .listed = true,
                           .refs = 1};
     wait->op.command = (struct bytes){0};
-    wait->claim->waits++;
+    wait->held_lock->waits++;
     DL_APPEND(node->waits, wait);
     return wait;
 }
@@ -46,13 +46,13 @@ void wait_restore(struct locks *locks, struct handle *handle, const struct op_lo
     pthread_cond_signal(&locks->moved);
 }
 
-void wait_leave_claim(struct wait *wait)
+void wait_leave_held_lock(struct wait *wait)
 {
-    struct claim *claim = wait->claim;
-    wait->claim = NULL;
-    if (claim) {
-        claim->waits--;
-        claim_trim(wait->locks, claim);
+    struct held_lock *held_lock = wait->held_lock;
+    wait->held_lock = NULL;
+    if (held_lock) {
+        held_lock->waits--;
+        held_lock_trim(wait->locks, held_lock);
     }
 }
 
@@ -64,7 +64,7 @@ void wait_unlist(struct wait *wait)
     struct lock_node *node = lock_node_find(locks, wait->op.id);
     wait->listed = false;
     DL_DELETE(node->waits, wait);
-    wait_leave_claim(wait);
+    wait_leave_held_lock(wait);
     lock_node_drop(locks, lock_node_find(locks, wait->op.id));
     wait_unref(wait);
 }
@@ -106,9 +106,9 @@ static fuse_req_t wait_note(struct wait *wait, uint64_t lock, int code)
     if (code == ERR_OK && !withdrawn)
         releases_supersede(wait->locks, &wait->op);
     if (waits && wait->op.space == LOCK_FLOCK && !withdrawn)
-        claim_lose(wait->locks, wait->claim); /* a flock that has to wait has given up the old one */
-    if (code == ERR_OK && wait->claim && !wait_unwanted(wait)) {
-        claim_hold(wait->locks, wait->claim, &wait->holders);
+        held_lock_lose(wait->locks, wait->held_lock); /* a flock that has to wait has given up the old one */
+    if (code == ERR_OK && wait->held_lock && !wait_unwanted(wait)) {
+        held_lock_grant(wait->locks, wait->held_lock, &wait->holders);
         before_got(wait);
     }
     if (!waits && (withdrawn || req || code != ERR_OK))
@@ -131,7 +131,7 @@ enum debt { NO_DEBT, OWES_PLACE, OWES_LOCK, OWES_OLD_LOCK };
 /* The caller holds the mutex and has not recorded the result yet. */
 static enum debt find_debt(const struct wait *wait, int code)
 {
-    bool converts = wait->op.space == LOCK_FLOCK && wait->claim && wait->claim->held;
+    bool converts = wait->op.space == LOCK_FLOCK && wait->held_lock && wait->held_lock->granted;
     switch (code) {
     case ERR_LOCK_WAITS:
         return wait->interest == WAIT_WANTED ? NO_DEBT : OWES_PLACE;

@@ -216,7 +216,7 @@ bool waits_close(struct locks *locks, const struct handle *handle)
         if (wait->lock)
             wait_unlist(wait); /* the handle's unlock ends it */
         else
-            wait_leave_claim(wait); /* its result is still to come */
+            wait_leave_held_lock(wait); /* its result is still to come */
     }
     return any;
 }
