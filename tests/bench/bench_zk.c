@@ -3,6 +3,7 @@
  *   set|get|exists|create HOST:PORT PROCESSES SECONDS   one outstanding request each; create is create and delete
  *   pipe HOST:PORT OUTSTANDING SECONDS                  sets by one client, that many outstanding
  *   resolved HOST:PORT OUTSTANDING SECONDS              the same by a client that resolves its servers' names once
+ *   ceiling HOST:PORT OUTSTANDING SECONDS               as pipe, but exists, which no server logs: the client's limit
  *   event HOST:PORT COUNT                               from the call of set in one client to the watch in another
  *   gap HOST:PORT,... SECONDS                           sets by one client of each server; prints the longest time
  *                                                       in ms in which one of them got nothing done
@@ -150,8 +151,9 @@ static void wait_all(int outstanding)
 }
 
 /* Unless it is told not to, the client resolves its servers' names and reseeds its random numbers for each request. */
-static int pipe_sets(const char *server, int outstanding, double seconds, bool resolves)
+static int pipe_requests(const char *server, int outstanding, double seconds, const char *operation)
 {
+    const bool resolves = strcmp(operation, "resolved") != 0, writes = strcmp(operation, "ceiling") != 0;
     zhandle_t *zk = connect_to(server);
     struct bench_latencies latencies = {0};
     if (!resolves)
@@ -163,7 +165,9 @@ static int pipe_sets(const char *server, int outstanding, double seconds, bool r
         sem_wait(&room);
         struct sent *sent = malloc(sizeof *sent);
         *sent = (struct sent){bench_now_us(), &latencies};
-        if (zoo_aset(zk, "/pipe", value, sizeof value, -1, set_completed, sent) != ZOK)
+        const int code = writes ? zoo_aset(zk, "/pipe", value, sizeof value, -1, set_completed, sent)
+                                : zoo_aexists(zk, "/pipe", 0, set_completed, sent);
+        if (code != ZOK)
             return 1;
     }
     wait_all(outstanding);
@@ -316,8 +320,8 @@ int main(int argc, char **argv)
         if (strcmp(name, operations[i].name) == 0)
             return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
     }
-    if ((strcmp(name, "pipe") == 0 || strcmp(name, "resolved") == 0) && argc == 5)
-        return pipe_sets(server, atoi(argv[3]), atof(argv[4]), strcmp(name, "pipe") == 0);
+    if ((strcmp(name, "pipe") == 0 || strcmp(name, "resolved") == 0 || strcmp(name, "ceiling") == 0) && argc == 5)
+        return pipe_requests(server, atoi(argv[3]), atof(argv[4]), name);
     if (strcmp(name, "event") == 0 && argc == 4)
         return measure_events(server, atoi(argv[3]));
     if (strcmp(name, "gap") == 0 && argc == 4)
