@@ -288,10 +288,12 @@ for turn in range(3):
     for fd in made[1:]:
         os.close(fd)' "$a/still" "$PACTD_PID"
 # in_flight HOW [OLD]: what a close or an fsync is committing goes on being shown, to other threads of the process, and of
-# a new file (there is no OLD) to all here.
+# a new file (there is no OLD) to all here. No descriptor of the file is closed meanwhile, not even by starting a
+# program: on Linux 6.1 that waits for the fsync.
 in_flight() {
     python3 -c 'import os, signal, subprocess, sys, threading, time
 path, pid, how = sys.argv[1], int(sys.argv[2]), sys.argv[3]
+other = subprocess.Popen(["xargs", "-r", "stat", "-c", "%s"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o644)
 os.write(fd, b"x" * 1000)
 os.kill(pid, signal.SIGSTOP)
@@ -303,10 +305,9 @@ try:
     for i in range(300):
         if time.monotonic() > until: break
         assert os.stat(path).st_size == 1000, os.stat(path).st_size
-        with open(path, "rb") as file:
-            assert len(file.read()) == 1000
+        assert len(os.read(os.open(path, os.O_RDONLY), 2000)) == 1000
     if len(sys.argv) == 4:
-        size = subprocess.run(["stat", "-c", "%s", path], capture_output=True, text=True).stdout
+        size = other.communicate(path)[0]
         assert size == "1000\n", size
 finally:
     os.kill(pid, signal.SIGCONT)
