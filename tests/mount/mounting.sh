@@ -207,6 +207,8 @@ stop_mount "$WORK/outer/mnt"
 umount "$WORK/outer"
 
 echo "# a mount table of a few lines"
+cp "$pactfs" "$WORK/pactfs" # Its own file system may be unmounted next, and other users may not reach it.
+pactfs=$WORK/pactfs
 cat >"$WORK/bare" <<'END'
 while read -r _ _ _ _ point _; do
     case $point in
@@ -229,8 +231,6 @@ echo "# without root"
 home=$WORK/home
 mkdir -m 700 "$home"
 chmod 1777 "$a"
-cp "$pactfs" "$WORK/pactfs" # where it lies, others may not come
-pactfs=$WORK/pactfs
 as_user() { setpriv --reuid=65534 --regid=65534 --clear-groups env HOME="$home" XDG_RUNTIME_DIR="$home" "$@"; }
 mkdir "$home/mnt"
 chown -R 65534:65534 "$home"
