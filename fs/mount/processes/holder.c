@@ -41,6 +41,7 @@ struct holders {
     size_t limit; /* of those noted */
     pthread_t thread;
     bool running;
+    bool inherits; /* A previous worker left owners. Once INIT has come, the handover says so of this one, too. */
     _Atomic bool stopping;
     int epoll, wake;
     pthread_mutex_t lock; /* of what is below */
@@ -333,7 +334,7 @@ static void *watch(void *arg)
     struct epoll_event events[DEATHS];
     eventfd_t woken;
     pthread_setname_np(pthread_self(), "pact-holders");
-    if (handover_left(holders->mount->handover))
+    if (holders->inherits)
         owners_restore(holders->mount);
     while (!atomic_load(&holders->stopping)) {
         int wait_ms = owners_retry(holders->mount) ? RETRY_MS : fence_sweep(holders->mount) ? SWEEP_MS : -1;
@@ -370,6 +371,7 @@ struct holders *holders_new(struct mount *mount, size_t limit)
 
 int holders_start(struct holders *holders)
 {
+    holders->inherits = handover_left(holders->mount->handover);
     holders->running = !pthread_create(&holders->thread, NULL, watch, holders);
     return holders->running ? ERR_OK : ERR_TOO_MANY;
 }
