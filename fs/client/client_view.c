@@ -329,6 +329,16 @@ static void announce_step(struct client *client)
         events->told(events->arg);
 }
 
+/* The replica lists in the order in which it was asked, so nobody has waited in vain as long as names keep coming. */
+static void prolong_waits(struct client *client)
+{
+    const uint64_t until_ms = clock_boot_ms() + client->op_timeout_ms;
+    pthread_mutex_lock(&client->mutex);
+    for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
+        wait->until_ms = until_ms;
+    pthread_mutex_unlock(&client->mutex);
+}
+
 static int take_live_step(struct client *client, struct bytes records)
 {
     struct view_step *step = &client->view.step;
@@ -362,6 +372,12 @@ static int take_loading_step(struct client *client, struct bytes records)
     return ERR_OK;
 }
 
+/* Returns the number of names in the view that steps go into. */
+static uint64_t count_names(const struct client *client)
+{
+    return state_names_here(client->view.loading != NULL ? client->view.loading : client->tree.state);
+}
+
 /* Takes the first step off, if it is there whole. */
 static int take_step(struct client *client, struct bytes *records, size_t *len)
 {
@@ -369,7 +385,10 @@ static int take_step(struct client *client, struct bytes *records, size_t *len)
     if (code != ERR_OK || *len == 0)
         return code;
     const struct bytes step = {records->at, *len};
+    const uint64_t names = count_names(client);
     code = client->view.loading != NULL ? take_loading_step(client, step) : take_live_step(client, step);
+    if (client->view.step.changes.count == 0 && count_names(client) > names)
+        prolong_waits(client);
     *records = (struct bytes){(const uint8_t *)records->at + *len, records->len - *len};
     return code;
 }

@@ -1,6 +1,7 @@
 /* directory DIR COUNT - lists a directory of COUNT names "n000000" …, slowly, while it is being changed: each name that
  * was there from start to end must come exactly once; those that come and go ("c…") at most once. For directory.sh. */
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -79,7 +80,7 @@ int main(int argc, char **argv)
     DIR *directory = opendir(argv[1]);
     seen = calloc(1, (size_t)count + 1);
     if (!directory || !seen)
-        return fault("cannot open", argv[1]);
+        return fault(argv[1], strerror(errno));
     int status = list(directory, count);
     rewinddir(directory);
     status |= list(directory, count);
