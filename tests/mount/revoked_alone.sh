@@ -14,18 +14,20 @@ mkdir "$m"/team/{soon,later}
 for name in soon later; do echo "$name" >"$m/team/$name/file"; done
 ctl grant --key-out "$WORK/team.key" team /team rw || fail "grant"
 ctl grant --key-out "$WORK/left.key" left /team r || fail "grant"
-mount_at "$old" "$SERVERS" -o "key=$WORK/team.key" -o session_timeout=3s
+start_mount_on 3 "$old" -o "key=$WORK/team.key" -o session_timeout=3s
 mkdir "$old/team/{ephemeral}here"
 eventually same_digests || fail "a replica lags behind"
 
 echo "# replica 3 hears nothing of what the others do, and then is alone"
-kill -STOP "${REPLICA_PIDS[3]}"
-all=$SERVERS SERVERS=127.0.0.1:${CLIENT_PORTS[1]},127.0.0.1:${CLIENT_PORTS[2]}
 check "a mount has not all of it" test "$(sed -n 's/^names //p' "$old/.pact/session")" -lt 9
+# The mount stands still with it. If it heard of a later zxid from the others, it would rightly refuse this replica.
+stopped=("$(worker_of "$(mount_pid "$old")")" "${REPLICA_PIDS[3]}")
+kill -STOP "${stopped[@]}"
+all=$SERVERS SERVERS=127.0.0.1:${CLIENT_PORTS[1]},127.0.0.1:${CLIENT_PORTS[2]}
 check "a key is revoked" ctl revoke left
 kill_replica 1
 kill_replica 2
-kill -CONT "${REPLICA_PIDS[3]}"
+kill -CONT "${stopped[@]}"
 SERVERS=$all
 state_is() { [[ $(sed -n 's/^state //p' "$old/.pact/session") == "$1" ]]; }
 check "who was there reads on" eventually eval '[[ $(cat "$old/team/soon/file") == soon ]]'

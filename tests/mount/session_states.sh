@@ -55,6 +55,28 @@ check "elsewhere, too" eventually test ! -e "$b/owned"
 for pid in $holder $bystander $watcher; do kill_hard "$pid"; done
 check "nobody is fenced when they have ended" eventually is "$a" fenced 0
 
+echo "# a new session whose record is slow to be written"
+# The records lie in a mount that can be stopped, which holds the other mount just before it takes changes again.
+start_embedded "$WORK/records"
+mount --bind "$WORK/records" /run/pactfs
+start_mount "$WORK/c" -o session_timeout=2s
+mkdir "$WORK/c/{ephemeral}short"
+eventually test -d "$b/short" || fail "it is not made"
+serving=$(worker_of "$(mount_pid "$WORK/c")") recording=$(worker_of "$(mount_pid "$WORK/records")")
+session=$(value "$WORK/c" session)
+eventually is "$WORK/c" holders 0 || fail "mkdir(1) is still a holder"
+kill -STOP "$serving" "$recording"
+eventually test ! -e "$b/short" || fail "the session does not expire"
+kill -CONT "$serving"
+eventually eval '! is "$WORK/c" session "$session" && ! is "$WORK/c" session 0x0' || fail "no new session is opened"
+check "is not called connected yet" is "$WORK/c" state expired
+kill -CONT "$recording"
+eventually is "$WORK/c" state connected || fail "it is never connected"
+check "once it is, changes are taken" answers OK mkdir "$WORK/c/taken"
+stop_mount "$WORK/c"
+umount /run/pactfs
+stop_mount "$WORK/records"
+
 echo "# a host that dies"
 n=$(repeated 10000)
 stop_mount "$a"

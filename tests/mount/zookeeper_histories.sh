@@ -31,10 +31,10 @@ ln -sf "$PACT_TESTS/pactd_planted" "$WORK/planted/pactd"
 PACT_BIN=$WORK/planted
 bugs=('' 'an old connection writes after the session has moved' "a read does not see the client's own write"
     'a change is seen before its event')
-# Some bugs show only when a client moves at the right moment.
+# Some bugs show only when a client moves at the right moment, and on a busy machine clients move seldom.
 some_are_bad() {
     local i
-    for i in {1..8}; do historians 5 || return 0; done
+    for i in {1..40}; do historians 5 || return 0; done
     return 1
 }
 for bug in 1 2 3; do

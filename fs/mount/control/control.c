@@ -121,7 +121,7 @@ static void say_holders(struct mount *mount, struct text *text)
 static void say_session(struct mount *mount, struct text *text)
 {
     struct client_info info;
-    client_info(mount->client, &info);
+    mount_info(mount, &info);
     say(text, "session 0x%" PRIx64 "\nstate %s\ntimeout_ms %" PRIu32 "\n", info.session, state_name(info.state),
         info.session_timeout_ms);
     say(text, "remaining_ms %" PRId64 "\nop_timeout_ms %" PRIu32 "\nin_flight %" PRIu64 "\n", info.remaining_ms,
@@ -156,7 +156,7 @@ static struct data *ensemble_text(struct mount *mount, const struct message_stat
     char *text = NULL;
     size_t len = 0;
     struct client_info info;
-    client_info(mount->client, &info);
+    mount_info(mount, &info);
     FILE *to = mem_check(open_memstream(&text, &len));
     print_mount(to, &info, status);
     if (status)

@@ -90,7 +90,7 @@ struct data *metrics_text(struct mount *mount, const struct message_status *stat
     size_t len = 0;
     struct client_info info;
     FILE *to = mem_check(open_memstream(&text, &len));
-    client_info(mount->client, &info);
+    mount_info(mount, &info);
     print_session(to, &info, status);
     print_calls(to, mount->calls);
     print_memory(to, mount, &info);

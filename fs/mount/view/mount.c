@@ -15,6 +15,13 @@ int mount_writable(const struct mount *mount)
     return mount->read_only ? ERR_READ_ONLY : client_writable(mount->client);
 }
 
+void mount_info(const struct mount *mount, struct client_info *info)
+{
+    client_info(mount->client, info);
+    if (info->state == CLIENT_CONNECTED && info->session != atomic_load(&mount->own_session))
+        info->state = CLIENT_EXPIRED;
+}
+
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat)
 {
     const struct state *state = client_lock(mount->client);

@@ -59,6 +59,8 @@ struct mount {
 struct mount *mount_of(fuse_req_t req);
 /* Returns ERR_OK if a modifying call is allowed now, else READ_ONLY, NO_QUORUM or SESSION_EXPIRED. */
 int mount_writable(const struct mount *mount);
+/* Works like client_info, but calls a new session connected only once the mount takes changes under it. */
+void mount_info(const struct mount *mount, struct client_info *info);
 /* Reads a znode's stat from the current tree. Returns ERR_OK or ERR_NO_NODE. */
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat);
 /* Reads the stat of a directory's child. Returns false if there is none of that name. */
