@@ -151,7 +151,7 @@ int client_refusal(const struct client *client)
     return known ? client->refusal : ERR_UNREACHABLE;
 }
 
-int client_wait_ready(struct client *client, uint32_t timeout_ms)
+static int wait_ready_once(struct client *client, uint32_t timeout_ms)
 {
     const struct timespec until = clock_at_ms(clock_ms() + timeout_ms);
     int waited = 0;
@@ -160,6 +160,17 @@ int client_wait_ready(struct client *client, uint32_t timeout_ms)
         waited = pthread_cond_clockwait(&client->moved, &client->mutex, CLOCK_MONOTONIC, &until);
     int code = client->ready ? ERR_OK : client_refusal(client);
     pthread_mutex_unlock(&client->mutex);
+    return code;
+}
+
+int client_wait_ready(struct client *client, uint32_t timeout_ms)
+{
+    uint64_t copied;
+    int code;
+    do {
+        copied = atomic_load(&client->copied);
+        code = wait_ready_once(client, timeout_ms);
+    } while ((code == ERR_UNREACHABLE || code == ERR_NO_QUORUM) && atomic_load(&client->copied) != copied);
     return code;
 }
 

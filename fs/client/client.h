@@ -49,10 +49,8 @@ struct client_events {
     void (*state)(void *arg, enum client_state state, uint64_t session);
     /* All replicas refuse it for good (see client_wait_ready): told once, until one takes it again. As `state`. */
     void (*refused)(void *arg, int code);
-    /* Progress while a snapshot is copied: znodes so far and in all. */
+    /* Progress while a snapshot or a view is copied: znodes so far and in all. Of a view the total is 0: unknown. */
     void (*progress)(void *arg, uint64_t nodes, uint64_t of);
-    /* The same of a view, of which nobody knows how many it will have. */
-    void (*filling)(void *arg, uint64_t nodes);
 };
 
 /* What a session is known by; the secret is the mount's own. */
@@ -98,9 +96,9 @@ void client_close(struct client *client);
 struct state *client_close_but_tree(struct client *client);
 
 /* Waits until the tree is there and as new as the commit point was at attaching, and what a handover left under way is
- * answered; of a client that asks only: until a replica answers. ERR_OK; after timeout_ms ERR_UNREACHABLE, or
- * ERR_NO_QUORUM: a replica answers, but has no leader; TOO_MANY: it has no room for another client; or why the replicas
- * refuse for good (BAD_KEY, ACCESS, OTHER_CLUSTER, BAD_FORMAT). */
+ * answered; of a client that asks only: until a replica answers. It gives up after timeout_ms in which no more of the
+ * tree came. Returns ERR_OK; UNREACHABLE; NO_QUORUM: a replica answers, but has no leader; TOO_MANY: it has no room for
+ * another client; or why the replicas refuse for good (BAD_KEY, ACCESS, OTHER_CLUSTER, BAD_FORMAT). */
 int client_wait_ready(struct client *client, uint32_t timeout_ms);
 /* The same without limit, and whatever the replicas say. */
 void client_await_ready(struct client *client);

@@ -8,6 +8,7 @@
 #define PACT_CLIENT_INTERNAL_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "fs/client/ask.h"
 #include "fs/client/client_view.h"
@@ -67,6 +68,7 @@ struct client {
     bool dropped;          /* the dial is to be closed … */
     uint32_t drop_ms;      /* … and its server left alone for so long */
     uint64_t sleep_until;  /* 0: the client thread is awake */
+    _Atomic uint64_t copied; /* znodes so far of the tree that is being copied */
     bool ready;
     int refusal;       /* why the last link or attachment was refused; ERR_OK once attached */
     uint32_t refusals; /* in a row */
@@ -86,6 +88,7 @@ void client_finish_call(struct client *client);
  * comes in chunks; a new tree takes the place of the old one. */
 void client_broken(struct client *client, int code);
 void client_apply_entries(struct client *client, const struct message_entries *entries);
+void client_note_progress(struct client *client, uint64_t nodes, uint64_t of); /* as client_events.progress */
 void client_load_chunk(struct client *client, struct bytes chunk);
 void client_load_end(struct client *client);
 void client_show(struct client *client, struct state *loaded);

@@ -46,13 +46,20 @@ void client_apply_entries(struct client *client, const struct message_entries *e
     }
 }
 
+void client_note_progress(struct client *client, uint64_t nodes, uint64_t of)
+{
+    atomic_store(&client->copied, nodes);
+    if (client->events.progress != NULL)
+        client->events.progress(client->events.arg, nodes, of);
+}
+
 void client_load_chunk(struct client *client, struct bytes chunk)
 {
     int code = tree_load(&client->tree, chunk);
     if (code != ERR_OK)
         client_broken(client, code);
-    else if (client->events.progress != NULL)
-        client->events.progress(client->events.arg, loader_nodes(client->tree.loader), client->tree.nodes);
+    else
+        client_note_progress(client, loader_nodes(client->tree.loader), client->tree.nodes);
 }
 
 /* The first tree is no news: there was none before. */

@@ -359,8 +359,8 @@ static int take_loading_step(struct client *client, struct bytes records)
 {
     struct client_view *view = &client->view;
     int code = view_install(view->loading, records, &view->step);
-    if (code == ERR_OK && client->events.filling != NULL)
-        client->events.filling(client->events.arg, state_names_here(view->loading));
+    if (code == ERR_OK)
+        client_note_progress(client, state_names_here(view->loading), 0);
     if (code != ERR_OK || view->step.answer_count == 0 ||
         view->step.answers[view->step.answer_count - 1] < view->last_number)
         return code;

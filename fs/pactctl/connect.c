@@ -41,33 +41,20 @@ int need_version(const struct state *state, uint32_t version)
 }
 
 static struct progress loading = {.what = "reading the tree, znodes", .after_ms = 500};
-static _Atomic uint64_t loaded; /* znodes */
 
 static void on_loading(void *arg, uint64_t nodes, uint64_t of)
 {
     (void)arg;
-    atomic_store(&loaded, nodes);
     progress_show(&loading, nodes, of);
 }
 
-static void on_filling(void *arg, uint64_t nodes)
-{
-    on_loading(arg, nodes, 0);
-}
-
-/* As long as a large tree goes on coming it is waited for. The threads of the client have the signals blocked by now.
- */
+/* Signals may end the wait. The threads of the client have them blocked by now. */
 static int wait_ready(struct tool *tool)
 {
     sigset_t held;
-    uint64_t before;
-    int error;
     if (tool->mask != NULL)
         pthread_sigmask(SIG_SETMASK, tool->mask, &held);
-    do {
-        before = atomic_load(&loaded);
-        error = client_wait_ready(tool->client, READY_TIMEOUT_MS);
-    } while (error == ERR_UNREACHABLE && atomic_load(&loaded) != before);
+    int error = client_wait_ready(tool->client, READY_TIMEOUT_MS);
     if (tool->mask != NULL)
         pthread_sigmask(SIG_SETMASK, &held, NULL);
     return error;
@@ -82,7 +69,6 @@ static int attach(struct tool *tool, const struct client_options *wanted)
     options.keys = tool->keys;
     options.key_file = tool->key_file;
     options.events.progress = on_loading;
-    options.events.filling = on_filling;
     int code = client_open(&options, &tool->client, text, sizeof text);
     if (code != ERR_OK) {
         fail("%s", text);

@@ -42,11 +42,14 @@ wait "$here" "$there" 2>/dev/null
 
 check "find sees all" test "$(find "$a/d" -name 'n*' | wc -l)" == "$count"
 
-# A name takes some 150 bytes, so the listing takes about three times op_timeout.
-python3 "$(dirname "$0")/slow_link.py" "$PORT" $((count * 50)) >"$WORK/slow.port" &
+# A name takes some 150 bytes, so the listing takes two or three times op_timeout.
+python3 "$(dirname "$0")/slow_link.py" "$PORT" $((count * 60)) >"$WORK/slow.port" &
 eventually test -s "$WORK/slow.port" || fail "the slow link does not start"
 mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o session_timeout=60s
 check "a listing that keeps coming may take longer than op_timeout" "$PACT_TESTS/directory" "$WORK/far/d" "$count"
+stop_mount "$WORK/far"
+mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o session_timeout=60s -o keep=/d
+check "so may what a mount keeps from its start" test "$(sed -n 's/^names //p' "$WORK/far/.pact/session")" -gt "$count"
 stop_mount "$WORK/far"
 stop_mount "$a"
 stop_mount "$b"

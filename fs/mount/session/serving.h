@@ -14,7 +14,6 @@ struct serving {
     bool early; /* mounted before the tree was there */
     bool stays; /* taking over an existing mount failed: the supervisor leaves it dead */
     _Atomic bool stopping;
-    _Atomic uint64_t copied; /* znodes of a snapshot so far */
 };
 
 /* Returns the client's callbacks for changes of the tree and session, and for progress (told.c). They are valid as long

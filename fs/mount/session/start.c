@@ -151,12 +151,7 @@ static int wait_a_while(struct serving *serving, char *text, size_t text_len)
     uint32_t given_ms = serving->options->op_timeout_ms, wait_ms = given_ms ? given_ms : DEFAULT_OP_TIMEOUT_MS;
     if (serving->options->embedded && wait_ms < EMBEDDED_START_MS)
         wait_ms = EMBEDDED_START_MS;
-    uint64_t copied;
-    int code;
-    do {
-        copied = atomic_load(&serving->copied);
-        code = client_wait_ready(serving->mount.client, wait_ms);
-    } while ((code == ERR_UNREACHABLE || code == ERR_NO_QUORUM) && atomic_load(&serving->copied) != copied);
+    int code = client_wait_ready(serving->mount.client, wait_ms);
     if (code != ERR_OK)
         snprintf(text, text_len, "%s: %s", serving->options->name, client_ready_text(&serving->options->keys, code));
     return code;

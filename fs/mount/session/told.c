@@ -186,13 +186,14 @@ static void on_refused_mount(void *arg, int code)
                  code == ERR_OTHER_CLUSTER ? " (unmounted and mounted again it shows what they have)" : "");
 }
 
-/* Logs one line a second while a big tree is being copied. */
+/* Logs one line a second while a big tree is being copied whole. */
 static void on_progress(void *arg, uint64_t nodes, uint64_t of)
 {
-    struct serving *serving = arg;
     static uint64_t said_s;
     uint64_t now_s = clock_ms() / 1000;
-    atomic_store(&serving->copied, nodes);
+    (void)arg;
+    if (!of)
+        return;
     if (!said_s)
         said_s = now_s;
     if (now_s == said_s)
