@@ -76,14 +76,6 @@ uint64_t state_digest(const struct state *state)
            digest_members(state);
 }
 
-static uint64_t all_nodes(const struct state *state)
-{
-    uint64_t sum = 0, cursor = 0;
-    for (const struct node *node; (node = state_each_name(state, &cursor)) != NULL;)
-        sum += digest_node(node);
-    return sum;
-}
-
 static uint64_t results_sum(const struct session *session)
 {
     uint64_t sum = 0;
@@ -98,27 +90,4 @@ uint64_t digest_all_sessions(const struct state *state)
     for (struct session *session = session_first(state); session != NULL; session = session_next(state, session))
         sum += digest_session(session) - session->results_sum + results_sum(session);
     return sum;
-}
-
-static uint64_t list_sum(const struct hook *list)
-{
-    uint64_t sum = 0;
-    for (const struct lock *lock = lock_first(list); lock != NULL; lock = lock_next(list, lock))
-        sum += digest_lock(lock);
-    return sum;
-}
-
-uint64_t digest_all_locks(const struct state *state)
-{
-    uint64_t sum = 0;
-    for (const struct locked *locked = locked_from(state, 0); locked != NULL;
-         locked = locked_from(state, locked->by_id.key + 1))
-        sum += list_sum(&locked->holders) + list_sum(&locked->waiters);
-    return sum;
-}
-
-uint64_t state_digest_recompute(const struct state *state)
-{
-    return all_nodes(state) + digest_all_sessions(state) + digest_all_locks(state) + digest_all_principals(state) +
-           digest_globals(state) + digest_members(state);
 }

@@ -379,7 +379,6 @@ uint64_t digest_result(uint64_t number, const struct kept_result *result, uint64
 uint64_t digest_all_sessions(const struct state *state);
 uint64_t digest_all_principals(const struct state *state);
 uint64_t digest_lock(const struct lock *lock);
-uint64_t digest_all_locks(const struct state *state);
 
 /* --- access.c --- */
 

@@ -109,7 +109,7 @@ static inline bool lock_conflicts(const struct lock *lock, const struct lock *ot
  * there, into everything else. False: it cannot be so. */
 bool lock_append(struct state *state, struct lock *lock, uint64_t id);
 bool lock_adopt_all(struct state *state);
-const char *lock_check_all(const struct state *state); /* as state_check */
+bool lock_holders_agree(const struct locked *locked); /* No two of its holders conflict. */
 
 /* --- lock_owner.c: who has which locks --- */
 
@@ -120,7 +120,6 @@ void lock_owner_free_all(struct lock_table *locks);
 /* Whose this lock is, which need not be in the table; NULL: the owner has none there. */
 struct lock_owner *lock_owner_find(const struct state *state, const struct lock *lock);
 struct lock *lock_of_sibling(const struct hook *sibling);
-const char *lock_owner_check(const struct state *state); /* as state_check */
 
 /* What an owner (NULL: nobody) holds of one znode, in no order. The lock told last may leave the table once the next
  * one has been asked for. */

@@ -138,37 +138,3 @@ struct lock *held_next(struct held_walk *walk)
     }
     return NULL;
 }
-
-/* --- checks --- */
-
-static size_t siblings(const struct lock_owner *owner, const struct hook *list)
-{
-    size_t count = 0;
-    for (const struct hook *hook = list->next; hook != list; hook = hook->next) {
-        const struct lock *lock = lock_of_sibling(hook);
-        bool right = (lock->granted_zxid == 0) == (list == &owner->waits) && lock->whose == owner &&
-                     lock->session == owner->session && lock->owner == owner->number && lock->space == owner->space &&
-                     flocked_by(lock) == owner->flocked;
-        if (!right)
-            return 0;
-        count++;
-    }
-    return count;
-}
-
-const char *lock_owner_check(const struct state *state)
-{
-    const struct lock_table *locks = &state->locks;
-    size_t count = 0, sessions = 0;
-    for (size_t i = 0; i < locks->owner_count; i++) {
-        const struct lock_owner *owner = locks->owners[i];
-        size_t held = siblings(owner, &owner->held), waits = siblings(owner, &owner->waits);
-        if (owner->at != i || held != owner->held_count || held + waits == 0)
-            return "an owner's locks are not in order";
-        count += held + waits;
-    }
-    for (const struct session *session = session_first(state); session != NULL; session = session_next(state, session))
-        sessions += session->info.locks;
-    const bool agree = count == sessions && count == locks->count && locks->by_owner.count == locks->owner_count;
-    return agree ? NULL : "the owners' locks are miscounted";
-}

@@ -141,9 +141,6 @@ int request_check(const struct request *request);
 uint64_t state_zxid(const struct state *state); /* of the last entry applied */
 int64_t state_stamp_ns(const struct state *state);
 uint64_t state_digest(const struct state *state); /* everything that a later entry can depend on; kept, not computed */
-uint64_t state_digest_recompute(const struct state *state); /* the same from scratch: O(size), for tests and checks */
-/* Whether all that is kept agrees with what it follows from: NULL, or a line that says what does not. O(size). */
-const char *state_check(const struct state *state);
 uint32_t state_version(const struct state *state);
 const uint8_t *state_cluster(const struct state *state); /* CLUSTER_ID_BYTES; all zero before OP_SET_CLUSTER */
 uint64_t state_nodes(const struct state *state);         /* names, the root included: znodes, and further names */

@@ -14,6 +14,7 @@
 #include "replica/state/hash.h"
 #include "replica/state/wire.h"
 #include "tests/support/snapshot_mend.h"
+#include "tests/support/state_check.h"
 
 /* As backup.h has the file. */
 enum { FILE_HEAD_BYTES = 12, BLOCK_HEAD_BYTES = 12, INFO_BYTES = 24 + CLUSTER_ID_BYTES };

@@ -9,6 +9,7 @@
 
 #include "replica/state/internal.h"
 #include "tests/support/snapshot_mend.h"
+#include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
 static struct state *load(const uint8_t *bytes, size_t len, size_t step)

@@ -2,6 +2,7 @@
 
 #include "replica/state/record.h"
 #include "replica/state/wire.h"
+#include "tests/support/state_check.h"
 
 enum { GLOBALS_AT = SNAPSHOT_MAGIC_BYTES + 4 };
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
 static struct bytes text_bytes(const char *text)

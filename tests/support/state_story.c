@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "tests/support/state_check.h"
+
 struct story *story_new(void)
 {
     struct story *story = calloc(1, sizeof *story);

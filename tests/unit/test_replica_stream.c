@@ -14,6 +14,7 @@
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 #include "tests/support/sample.h"
+#include "tests/support/state_check.h"
 
 static const struct lifetime plain;
 

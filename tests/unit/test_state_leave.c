@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/state_check.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 

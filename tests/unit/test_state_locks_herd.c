@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "replica/state/state.h"
+#include "tests/support/state_check.h"
 
 enum { SESSIONS = 4, READERS = 400 /* before the writer, and as many after it */, TIMES = 20 };
 enum { FILE_ID = 2, OTHER_ID = 3 };

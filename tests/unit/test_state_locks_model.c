@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "tests/support/effort.h"
+#include "tests/support/state_check.h"
 #include "tests/support/state_model.h"
 #include "tests/support/state_workload.h"
 

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/state_check.h"
 #include "tests/support/state_story.h"
 
 static int begin(void **story)

@@ -10,6 +10,7 @@
 
 #include "replica/state/internal.h"
 #include "tests/support/effort.h"
+#include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
 enum { SEEDS = TIMES(6), ENTRIES = 3000 };

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/state_check.h"
 #include "tests/support/state_story.h"
 
 static int begin(void **story)

@@ -10,6 +10,7 @@
 
 #include "replica/state/hash.h"
 #include "replica/state/snapshot.h"
+#include "tests/support/state_check.h"
 #include "tests/support/state_client.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"

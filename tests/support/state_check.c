@@ -1,4 +1,5 @@
-/* check.c - whether what is kept agrees with what it follows from (internal.h, invariants 1, 3, 5, 6). */
+#include "tests/support/state_check.h"
+
 #include "proto/memory.h"
 #include "replica/state/lock.h"
 
@@ -136,6 +137,22 @@ static const char *check_principals(const struct state *state)
         if (state->principals[i].id <= state->principals[i - 1].id)
             return "the principals are not in order";
     return NULL;
+}
+
+static uint64_t all_nodes(const struct state *state)
+{
+    uint64_t sum = 0, cursor = 0;
+    for (const struct node *node; (node = state_each_name(state, &cursor)) != NULL;)
+        sum += digest_node(node);
+    return sum;
+}
+
+/* What the state does not keep as a sum, state_digest computes each time. */
+uint64_t state_digest_recompute(const struct state *state)
+{
+    const uint64_t kept = state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum;
+    return state_digest(state) - kept + all_nodes(state) + digest_all_sessions(state) + digest_all_locks(state) +
+           digest_all_principals(state);
 }
 
 const char *state_check(const struct state *state)

@@ -1,0 +1,16 @@
+/* state_check.h - whether what a state keeps agrees with what it follows from (replica/state/internal.h, invariants 1,
+ * 3, 5, 6). Each function takes O(size). */
+#ifndef PACT_TESTS_STATE_CHECK_H
+#define PACT_TESTS_STATE_CHECK_H
+
+#include "replica/state/state.h"
+
+/* Returns NULL, or a static text that says what is wrong. */
+const char *state_check(const struct state *state);
+const char *lock_check_all(const struct state *state); /* the part of it that is about locks */
+
+/* Returns what state_digest should be, from scratch. */
+uint64_t state_digest_recompute(const struct state *state);
+uint64_t digest_all_locks(const struct state *state); /* the locks' share of it */
+
+#endif
