@@ -12,12 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "proto/bytes.h"
 #include "proto/little_endian.h"
-
-struct bytes {
-    const void *at;
-    size_t len; /* bytes */
-};
 
 enum { ROOT_ID = 1 };           /* the root's znode id; others count up from 2 and are never reused */
 enum { NO_VERSION_CHECK = -1 }; /* an expected version that accepts any */

@@ -1,14 +1,8 @@
 /* What differs between two trees. Names keep their ids, so a rename is found by id; the order of moves, deletions and
  * creations is diff_order.c's. */
-#include <string.h>
 
 #include "fs/client/client.h"
 #include "fs/client/diff_internal.h"
-
-static bool bytes_equal(struct bytes a, struct bytes b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.at, b.at, a.len) == 0);
-}
 
 /* --- places --- */
 

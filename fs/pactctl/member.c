@@ -143,11 +143,6 @@ static int await_settled(struct tool *tool, const struct wish *wish)
 
 /* --- its effect --- */
 
-static bool has_role(const struct message_member *member, const char *role)
-{
-    return member->role.len == strlen(role) && memcmp(member->role.at, role, member->role.len) == 0;
-}
-
 static const struct message_member *told_member(const struct message *message, uint32_t id)
 {
     for (size_t i = 0; message->kind == MESSAGE_STATUS_REPLY && i < message->status.member_count; i++)
@@ -168,9 +163,9 @@ static bool is_there(const struct wish *wish, const struct message_member *membe
     if (member->address.len != (size_t)len || memcmp(member->address.at, address, member->address.len) != 0)
         return false;
     if (wish->op.change == MEMBER_ADD && wish->op.observes)
-        return has_role(member, "observer");
-    return has_role(member, "follower") || has_role(member, "leader") ||
-           (wish->op.change == MEMBER_REPLACE && has_role(member, "observer"));
+        return bytes_are(member->role, "observer");
+    return bytes_are(member->role, "follower") || bytes_are(member->role, "leader") ||
+           (wish->op.change == MEMBER_REPLACE && bytes_are(member->role, "observer"));
 }
 
 static int await(struct tool *tool, const struct wish *wish)
@@ -185,7 +180,7 @@ static int await(struct tool *tool, const struct wish *wish)
         const struct message_member *member = told_member(&message, wish->op.id);
         if (code != EXIT_DONE || (member && is_there(wish, member)))
             break;
-        if (member && !has_role(member, "unreachable"))
+        if (member && !bytes_are(member->role, "unreachable"))
             seen_ms = clock_boot_ms();
         if (clock_boot_ms() - seen_ms > ABSENT_MS) {
             code = fail("member %s: it is in the list, and takes its part once its pactd is there: it was not in the "

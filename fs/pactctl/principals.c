@@ -9,11 +9,6 @@
 #include "fs/pactctl/ask.h"
 #include "replica/state/principal.h"
 
-static struct bytes text_bytes(const char *text)
-{
-    return (struct bytes){text, strlen(text)};
-}
-
 /* --- the table --- */
 
 static void print_grants_text(const struct state *state, const struct principal_info *info)
@@ -267,7 +262,7 @@ int command_grant(struct tool *tool, int count, char **words)
         return usage("grant takes a name, a directory, and r or rw");
     if (check_path(words[1]) != EXIT_DONE)
         return EXIT_USAGE;
-    request.grant.name = text_bytes(words[0]);
+    request.grant.name = bytes_of_text(words[0]);
     request.grant.at = where_of(words[1]);
     request.grant.write = words[2][1] == 'w';
     return run_grant(tool, words, &request, key_path);
@@ -286,7 +281,7 @@ int command_revoke(struct tool *tool, int count, char **words)
         return code;
     if (!known)
         return fail("%s: no such principal", words[1]);
-    struct request request = {.kind = OP_REVOKE, .revoke = {.name = text_bytes(words[1])}};
+    struct request request = {.kind = OP_REVOKE, .revoke = {.name = bytes_of_text(words[1])}};
     if (count == 3)
         request.revoke.at = where_of(words[2]);
     return submit_change(tool, &request, words[1]);
@@ -315,7 +310,7 @@ int command_rekey(struct tool *tool, int count, char **words)
         return fail("%s: no such principal", name);
     if (end && info.key_count == 0)
         return fail("%s has no newer key: --key-out FILE makes one", name);
-    struct request request = {.kind = OP_REKEY, .rekey = {.name = text_bytes(name)}};
+    struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
     return end ? submit_change(tool, &request, name)
                : submit_with_key(tool, &request, &request.rekey.key, name, key_path);
 }

@@ -46,7 +46,7 @@ static void print_json(const struct message_status *status)
 /* Whether the member that answers has no space on its disk: then it takes no part, whatever the others do. */
 static bool is_full(const struct message_status *status, const struct message_member *member)
 {
-    return member->id == status->replica && member->role.len == 4 && memcmp(member->role.at, "full", 4) == 0;
+    return member->id == status->replica && bytes_are(member->role, "full");
 }
 
 void no_quorum_text(const struct message_status *status, char *to, size_t cap)

@@ -96,8 +96,7 @@ static bool is_numbered(const struct request *op)
 
 static bool is_beside(const struct request *a, const struct request *b)
 {
-    struct where x = parent_of(a->create.at), y = parent_of(b->create.at);
-    return x.path.len == y.path.len && memcmp(x.path.at, y.path.at, x.path.len) == 0;
+    return bytes_equal(parent_of(a->create.at).path, parent_of(b->create.at).path);
 }
 
 /* Whether the create can have led to that name: the one that it asks for, and a number unless it is without. */

@@ -1,7 +1,6 @@
 #include "replica/runtime/page.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <time.h>
 
 #include "replica/runtime/html.h"
@@ -16,16 +15,11 @@ static void print_bytes(FILE *to, struct bytes text)
     html_print(to, text, TEXT_BYTES);
 }
 
-static bool is_role(const struct message_member *member, const char *role)
-{
-    return member->role.len == strlen(role) && memcmp(member->role.at, role, member->role.len) == 0;
-}
-
 /* Returns whether the member is the leader or is synchronised with it. */
 static bool is_well(const struct message_member *member)
 {
-    return is_role(member, "leader") || is_role(member, "follower") || is_role(member, "observer") ||
-           is_role(member, "learner");
+    return bytes_are(member->role, "leader") || bytes_are(member->role, "follower") ||
+           bytes_are(member->role, "observer") || bytes_are(member->role, "learner");
 }
 
 /* --- whether all is well --- */

@@ -18,21 +18,16 @@
 
 /* --- the greeting --- */
 
-static struct bytes bytes_of(const char *text)
-{
-    return (struct bytes){text, strlen(text)};
-}
-
 static void say_hello(struct replica *replica, uint32_t id)
 {
     struct peer_message message = {.kind = PEER_HELLO};
     struct peer_hello *hello = &message.hello;
     hello->id = replica->id;
-    hello->members = bytes_of(replica->ensemble);
+    hello->members = bytes_of_text(replica->ensemble);
     hello->state_version_min = STATE_VERSION_MIN;
     hello->state_version_max = replica->state_version_max;
     hello->state_version = state_version(replica->state);
-    hello->version = bytes_of(PACT_VERSION);
+    hello->version = bytes_of_text(PACT_VERSION);
     memcpy(hello->cluster, state_cluster(replica->state), CLUSTER_ID_BYTES);
     memcpy(hello->identity, store_identity(replica->store), REPLICA_IDENTITY_BYTES);
     hello->list = members_logged(replica, &hello->list_zxid);
@@ -66,8 +61,7 @@ static bool lists_agree(const struct replica *replica, const struct peer_hello *
     uint64_t zxid;
     if (hello->list.len > 0 || members_logged(replica, &zxid).len > 0)
         return true;
-    return hello->members.len == strlen(replica->ensemble) &&
-           memcmp(hello->members.at, replica->ensemble, hello->members.len) == 0;
+    return bytes_are(hello->members, replica->ensemble);
 }
 
 /* Checks that this replica and the peer can belong to one ensemble. On error, `text` describes both sides. */
@@ -96,7 +90,8 @@ static void refuse(struct replica *replica, struct member *member, int code, con
     if (member->refused != code)
         report(REPORT_ERROR, "%s", text);
     member->refused = code;
-    peers_send(replica, member->id, &(struct peer_message){.kind = PEER_REFUSED, .refused = {code, bytes_of(text)}});
+    peers_send(replica, member->id,
+               &(struct peer_message){.kind = PEER_REFUSED, .refused = {code, bytes_of_text(text)}});
 }
 
 static void on_hello(struct replica *replica, struct member *member, const struct peer_hello *hello)
@@ -258,12 +253,11 @@ void peers_untell(struct replica *replica)
 /* Records what a member reports about itself. */
 static void hear_own(struct member *from, const struct message_status *status)
 {
-    static const char full[] = "full";
     for (size_t i = 0; i < status->member_count; i++) {
         const struct message_member *own = &status->members[i];
         if (own->id != from->id)
             continue;
-        from->full = own->role.len == sizeof full - 1 && memcmp(own->role.at, full, own->role.len) == 0;
+        from->full = bytes_are(own->role, "full");
         from->clients_version = own->clients_version;
     }
 }

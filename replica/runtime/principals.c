@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "replica/runtime/attachment.h"
@@ -62,8 +61,7 @@ bool principals_admit(struct replica *replica, struct attachment *attachment, bo
 static bool is_named(const struct replica *replica, const struct attachment *attachment, struct bytes name)
 {
     struct principal_info info;
-    return state_principal(replica->state, attachment->principal, &info) && strlen(info.name) == name.len &&
-           memcmp(info.name, name.at, name.len) == 0;
+    return state_principal(replica->state, attachment->principal, &info) && bytes_are(name, info.name);
 }
 
 /* Rechecks all links after an entry about the named principal. Rights change only with this entry, so a link may still

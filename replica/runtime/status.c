@@ -5,11 +5,6 @@
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 
-static struct bytes text(const char *string)
-{
-    return (struct bytes){string, strlen(string)};
-}
-
 /* Returns the role of a synchronised member. One without a vote is an observer, which never votes, or a learner, which
  * has yet to get its vote. */
 static struct bytes role_in_step(const struct replica *replica, uint32_t id, bool votes)
@@ -17,20 +12,20 @@ static struct bytes role_in_step(const struct replica *replica, uint32_t id, boo
     struct membership members;
     uint64_t zxid;
     if (votes)
-        return text("follower");
+        return bytes_of_text("follower");
     members_now(replica, &members, &zxid);
     const struct listed *listed = membership_find(&members, id);
-    return text(listed && listed->vote == MEMBER_OBSERVES ? "observer" : "learner");
+    return bytes_of_text(listed && listed->vote == MEMBER_OBSERVES ? "observer" : "learner");
 }
 
 static struct bytes own_role(const struct replica *replica)
 {
     if (replica->full)
-        return text("full");
+        return bytes_of_text("full");
     if (!replica->serving)
-        return text("looking");
+        return bytes_of_text("looking");
     if (zab_role(replica->zab) == ZAB_LEADING)
-        return text("leader");
+        return bytes_of_text("leader");
     return role_in_step(replica, replica->id, zab_listed(replica->zab) && zab_voter(replica->zab));
 }
 
@@ -38,11 +33,11 @@ static struct bytes own_role(const struct replica *replica)
 static struct bytes role_of(const struct replica *replica, const struct zab_peer_status *peer)
 {
     if (!peer->linked)
-        return text("unreachable");
+        return bytes_of_text("unreachable");
     if (!peer->following)
-        return text("looking");
+        return bytes_of_text("looking");
     if (!peer->synchronised)
-        return text("synchronising");
+        return bytes_of_text("synchronising");
     return role_in_step(replica, peer->id, peer->listed && peer->voter);
 }
 
@@ -54,7 +49,7 @@ static void see(const struct replica *replica, const struct member *member, stru
     for (size_t i = 0; i < count; i++) {
         if (peers[i].id != member->id)
             continue;
-        to->role = member->full && !peers[i].following ? text("full") : role_of(replica, &peers[i]);
+        to->role = member->full && !peers[i].following ? bytes_of_text("full") : role_of(replica, &peers[i]);
         if (!peers[i].following)
             continue;
         to->zxid = peers[i].durable;
@@ -66,11 +61,11 @@ static void see(const struct replica *replica, const struct member *member, stru
 static void repeat(const struct replica *replica, const struct member *member, struct message_member *to)
 {
     if (replica->serving && member->id == zab_leader(replica->zab))
-        to->role = text("leader");
+        to->role = bytes_of_text("leader");
     else if (replica->serving && *member->role)
-        to->role = text(member->role);
+        to->role = bytes_of_text(member->role);
     else
-        to->role = text(member->full ? "full" : member->greeted ? "unknown" : "unreachable");
+        to->role = bytes_of_text(member->full ? "full" : member->greeted ? "unknown" : "unreachable");
     to->lag = member->lag;
 }
 
@@ -78,7 +73,7 @@ static void fill_member(const struct replica *replica, const struct member *memb
 {
     *to = (struct message_member){
         .id = member->id,
-        .address = text(member->address),
+        .address = bytes_of_text(member->address),
         .zxid = member->applied,
         .lag = -1,
         .reachable = member->greeted,
@@ -99,7 +94,7 @@ static size_t members_of(const struct replica *replica, struct message_member *m
             fill_member(replica, replica->members[i], &members[count++]);
     members[count++] = (struct message_member){.id = replica->id,
                                                .role = own_role(replica),
-                                               .address = text(replica->member_address),
+                                               .address = bytes_of_text(replica->member_address),
                                                .zxid = pipeline_applied(replica),
                                                .lag = replica_leads(replica) ? 0 : replica->lag,
                                                .reachable = true,
@@ -133,8 +128,8 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .log_bytes = store_log_bytes(replica->store),
         .snapshot_zxid = store_snapshot_zxid(replica->store),
         .uptime_ms = clock_ms() - replica->started_ms,
-        .version = text(PACT_VERSION),
-        .notice = text(replica->notice),
+        .version = bytes_of_text(PACT_VERSION),
+        .notice = bytes_of_text(replica->notice),
         .queries = QUERY_LAST,
         .members = members,
         .member_count = members_of(replica, members),

@@ -10,7 +10,7 @@ static bool principal_named(const struct state *state, struct bytes name, uint64
     struct principal_info info;
     for (size_t index = 0; state_next_principal(state, &index, &info);) {
         *principal = info.id;
-        if (info.id > PRINCIPAL_REPLICA && strlen(info.name) == name.len && memcmp(info.name, name.at, name.len) == 0)
+        if (info.id > PRINCIPAL_REPLICA && bytes_are(name, info.name))
             return true;
     }
     return false;

@@ -2,7 +2,6 @@
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/resource.h>
 
 #include "replica/runtime/members.h"
@@ -65,7 +64,7 @@ static void fill_figures(const struct replica *replica, struct words_figures *fi
     };
     for (size_t i = 0; leads && i < status.status.member_count; i++) {
         const struct bytes role = members[i].role;
-        figures->synced_followers += role.len == 8 && memcmp(role.at, "follower", 8) == 0;
+        figures->synced_followers += bytes_are(role, "follower");
         figures->learners += members[i].id != replica->id && members[i].reachable;
     }
     count_files(figures);

@@ -58,17 +58,11 @@ void access_set(struct node *node, struct bytes acl, const struct node *like)
 
 /* --- judging --- */
 
-static bool is_super(struct bytes id)
-{
-    static const char super[] = "super:";
-    return id.len >= sizeof super - 1 && memcmp(id.at, super, sizeof super - 1) == 0;
-}
-
 static bool any_is_super(struct bytes ids)
 {
     struct bytes id;
     while (ids_next(&ids, &id))
-        if (is_super(id))
+        if (bytes_begin_with(id, "super:"))
             return true;
     return false;
 }

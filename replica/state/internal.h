@@ -526,7 +526,6 @@ void apply_take_place(struct apply *apply, struct node *node, const struct place
 
 /* --- path.c --- */
 
-bool bytes_equal(struct bytes a, struct bytes b);
 /* Takes the first component off a path. False if nothing is left. */
 bool path_next(struct bytes *path, struct bytes *component);
 /* The last component and what comes before it, without the '/' between. */

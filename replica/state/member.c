@@ -49,7 +49,7 @@ int apply_set_members(struct apply *apply, const struct op_set_members *op)
     if (op->list.len == 0)
         return ERR_INVALID;
     struct bytes known = blob_bytes(state->membership);
-    if (known.len == op->list.len && memcmp(known.at, op->list.at, known.len) == 0)
+    if (bytes_equal(known, op->list))
         return ERR_OK; /* it says that the one before is committed */
     blob_unref(state->membership);
     state->membership = blob_new(op->list.at, op->list.len);

@@ -31,11 +31,6 @@ void path_split(struct bytes path, struct bytes *before, struct bytes *last)
     *last = part(path, len + 1, path.len - len - 1);
 }
 
-bool bytes_equal(struct bytes a, struct bytes b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.at, b.at, a.len) == 0);
-}
-
 int name_check(struct bytes name)
 {
     if (name.len == 0 || bytes_equal(name, (struct bytes){".", 1}) || bytes_equal(name, (struct bytes){"..", 2}))

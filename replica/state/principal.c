@@ -53,15 +53,10 @@ static void principal_drop(struct state *state, uint64_t id)
     state->principals_sum = digest_all_principals(state);
 }
 
-static bool is_named(const struct principal_info *info, struct bytes name)
-{
-    return bytes_equal((struct bytes){info->name, strlen(info->name)}, name);
-}
-
 static const struct principal_info *find_named(const struct state *state, struct bytes name)
 {
     for (size_t i = 0; i < state->principal_count; i++)
-        if (is_named(&state->principals[i], name))
+        if (bytes_are(name, state->principals[i].name))
             return &state->principals[i];
     return NULL;
 }

@@ -8,12 +8,6 @@ static bool has_nul(struct bytes bytes)
     return bytes.len > 0 && memchr(bytes.at, 0, bytes.len) != NULL;
 }
 
-static bool starts_with(struct bytes bytes, const char *prefix)
-{
-    size_t len = strlen(prefix);
-    return bytes.len >= len && memcmp(bytes.at, prefix, len) == 0;
-}
-
 int target_check(struct bytes target)
 {
     if (target.len == 0 || has_nul(target))
@@ -34,9 +28,9 @@ int timeout_check(uint32_t timeout_ms)
 
 int xattr_name_check(struct bytes name)
 {
-    if (!starts_with(name, "user."))
+    if (!bytes_begin_with(name, "user."))
         return ERR_NOT_SUPPORTED;
-    if (starts_with(name, "user.pact."))
+    if (bytes_begin_with(name, "user.pact."))
         return ERR_NOT_PERMITTED; /* those are computed */
     if (name.len > LIMIT_XATTR_NAME_BYTES)
         return ERR_NAME_TOO_LONG;
@@ -66,7 +60,7 @@ static int place_check(struct where at, const struct lifetime *lifetime)
     path_split(at.path, &before, &last);
     if (at.path.len > LIMIT_PATH_BYTES)
         return ERR_NAME_TOO_LONG;
-    if (starts_with(at.path, "/") || has_nul(last) || lifetime->sequence_at > last.len)
+    if (bytes_begin_with(at.path, "/") || has_nul(last) || lifetime->sequence_at > last.len)
         return ERR_INVALID;
     if (last.len > LIMIT_NAME_BYTES - SEQUENCE_DIGITS)
         return ERR_NAME_TOO_LONG;

@@ -160,11 +160,6 @@ static struct bytes get_text(struct reader *in)
     return in->bad ? (struct bytes){"", 0} : text;
 }
 
-static struct bytes text_of(const char *text)
-{
-    return (struct bytes){text, strlen(text)};
-}
-
 static void get_string(struct reader *in, char *to, size_t cap)
 {
     struct bytes text = get_text(in);
@@ -208,7 +203,7 @@ void tell_add_session(struct record_queue *queue, const struct session_info *inf
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, info, session_fields, COUNT(session_fields));
-    put_text(&out, text_of(info->host));
+    put_text(&out, bytes_of_text(info->host));
     add_head(queue, TOLD_SESSION, head, &out);
 }
 
@@ -227,8 +222,8 @@ void tell_add_lock(struct record_queue *queue, const struct lock_info *info, con
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, info, lock_fields, COUNT(lock_fields));
-    put_text(&out, text_of(info->command));
-    put_text(&out, text_of(host));
+    put_text(&out, bytes_of_text(info->command));
+    put_text(&out, bytes_of_text(host));
     add_head(queue, TOLD_LOCK, head, &out);
 }
 
@@ -237,7 +232,7 @@ void tell_add_access(struct record_queue *queue, const struct told_access *may, 
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, may, access_fields, COUNT(access_fields));
-    put_text(&out, text_of(name));
+    put_text(&out, bytes_of_text(name));
     put_varint(&out, grant.len);
     record_queue_add(queue, TOLD_ACCESS,
                      &(struct payload){.head = {head, (size_t)(out.at - head)}, .first = grant, .second = {"", 1}});

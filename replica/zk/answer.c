@@ -47,7 +47,7 @@ static void fill_children(const struct node *node, const struct node_stat *stat,
         const struct bytes name = node_name(child);
         if (stat->unborn_children > 0)
             node_stat(child, &its);
-        if (its.unborn_of == 0 && !(is_root && convert_is(name, BUILTIN_NAME)))
+        if (its.unborn_of == 0 && !(is_root && bytes_are(name, BUILTIN_NAME)))
             add_text(scratch, &reply->texts, (struct jute_bytes){shown, (int32_t)convert_name(name, shown)});
     }
     /* Last, for clients that take the first child for one that somebody made. */

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "replica/zk/convert.h"
+
 static const struct builtin {
     const char *path;
     const char *children[2];
@@ -13,7 +15,7 @@ static const struct builtin {
 static const struct builtin *builtin_find(struct jute_bytes path)
 {
     for (size_t i = 0; i < sizeof builtins / sizeof *builtins; i++)
-        if (path.len == (int32_t)strlen(builtins[i].path) && memcmp(path.at, builtins[i].path, (size_t)path.len) == 0)
+        if (bytes_are(convert_jute(path), builtins[i].path))
             return &builtins[i];
     return NULL;
 }

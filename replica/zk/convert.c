@@ -6,16 +6,10 @@ enum { NS_PER_MS = 1000000 };
 
 /* --- paths --- */
 
-bool convert_is(struct bytes bytes, const char *text)
-{
-    return bytes.len == strlen(text) && memcmp(bytes.at, text, bytes.len) == 0;
-}
-
 /* ".pact" is the mounts' own, in every directory. None of these remains one once a number follows. */
 static bool is_name(struct bytes name, bool number_follows)
 {
-    const bool has_meaning =
-        name.len == 0 || convert_is(name, ".") || convert_is(name, "..") || convert_is(name, ".pact");
+    const bool has_meaning = name.len == 0 || bytes_are(name, ".") || bytes_are(name, "..") || bytes_are(name, ".pact");
     return name.len <= LIMIT_NAME_BYTES && (number_follows || !has_meaning) && convert_is_text(name);
 }
 

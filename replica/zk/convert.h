@@ -33,7 +33,6 @@ int64_t convert_version(int32_t version);
 enum zk_error convert_error(int code);
 void convert_stat(const struct node_stat *from, struct zk_stat *to);
 
-bool convert_is(struct bytes bytes, const char *text);
 struct jute_bytes convert_bytes(struct bytes bytes); /* never null */
 struct bytes convert_jute(struct jute_bytes bytes);  /* null is empty */
 

@@ -32,13 +32,13 @@ static bool is_network(struct bytes id)
 
 static bool is_known(const struct zk_id *who)
 {
-    if (convert_is(convert_jute(who->scheme), "world"))
-        return convert_is(convert_jute(who->id), "anyone");
-    if (convert_is(convert_jute(who->scheme), "ip"))
+    if (bytes_are(convert_jute(who->scheme), "world"))
+        return bytes_are(convert_jute(who->id), "anyone");
+    if (bytes_are(convert_jute(who->scheme), "ip"))
         return is_network(convert_jute(who->id));
-    if (convert_is(convert_jute(who->scheme), "x509") || convert_is(convert_jute(who->scheme), "sasl"))
+    if (bytes_are(convert_jute(who->scheme), "x509") || bytes_are(convert_jute(who->scheme), "sasl"))
         return who->id.len > 0;
-    return convert_is(convert_jute(who->scheme), "digest") && is_digest(who->id);
+    return bytes_are(convert_jute(who->scheme), "digest") && is_digest(who->id);
 }
 
 /* One that the list has already is passed over. */
@@ -62,7 +62,7 @@ static bool add_own(uint8_t *to, size_t *len, unsigned perms, struct bytes ids)
     bool any = false;
     for (struct bytes id; ids_next(&ids, &id);) {
         struct zk_id own = convert_id(id);
-        if (convert_is(convert_jute(own.scheme), "ip"))
+        if (bytes_are(convert_jute(own.scheme), "ip"))
             continue;
         any = true;
         if (!add_item(to, len, perms, own))
@@ -77,7 +77,7 @@ enum zk_error convert_acl(struct jute_list from, struct bytes ids, uint8_t to[LI
     *len = 0;
     while (jute_next_acl(&from, &item)) {
         const unsigned perms = (unsigned)item.perms & ZK_ALL;
-        if (convert_is(convert_jute(item.who.scheme), "auth")
+        if (bytes_are(convert_jute(item.who.scheme), "auth")
                 ? !add_own(to, len, perms, ids)
                 : !is_known(&item.who) || !add_item(to, len, perms, item.who))
             return ZK_INVALIDACL;
@@ -104,7 +104,7 @@ int32_t convert_write_acl(struct jute_writer *writer, struct bytes acl, bool hid
     for (struct acl_item item; acl_next(&acl, &item); count++) {
         char hidden[LIMIT_ACL_BYTES];
         struct zk_acl to = {(int32_t)item.perms, convert_id(item.id)};
-        if (hide && convert_is(convert_jute(to.who.scheme), "digest"))
+        if (hide && bytes_are(convert_jute(to.who.scheme), "digest"))
             to.who.id = (struct jute_bytes){hidden, (int32_t)hide_hash(hidden, to.who.id)};
         jute_write_acl(writer, &to);
     }

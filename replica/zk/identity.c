@@ -100,17 +100,16 @@ static bool add_digest(struct jute_bytes credentials, const char *super, uint8_t
 bool identity_add(struct jute_bytes scheme, struct jute_bytes credentials, const char *super,
                   uint8_t ids[LIMIT_IDS_BYTES], size_t *len)
 {
-    return convert_is(convert_jute(scheme), "ip") ||
-           (convert_is(convert_jute(scheme), "digest") && add_digest(credentials, super, ids, len));
+    return bytes_are(convert_jute(scheme), "ip") ||
+           (bytes_are(convert_jute(scheme), "digest") && add_digest(credentials, super, ids, len));
 }
 
 bool identity_is_shown(struct bytes ids, struct jute_bytes scheme)
 {
-    static const char x509[] = "x509:";
-    if (!convert_is(convert_jute(scheme), "x509"))
+    if (!bytes_are(convert_jute(scheme), "x509"))
         return false;
     for (struct bytes id; ids_next(&ids, &id);)
-        if (id.len >= sizeof x509 - 1 && memcmp(id.at, x509, sizeof x509 - 1) == 0)
+        if (bytes_begin_with(id, "x509:"))
             return true;
     return false;
 }
@@ -118,7 +117,7 @@ bool identity_is_shown(struct bytes ids, struct jute_bytes scheme)
 static bool has(struct bytes ids, struct bytes wanted)
 {
     for (struct bytes id; ids_next(&ids, &id);)
-        if (id.len == wanted.len && memcmp(id.at, wanted.at, id.len) == 0)
+        if (bytes_equal(id, wanted))
             return true;
     return false;
 }

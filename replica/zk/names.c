@@ -54,8 +54,7 @@ uint32_t name_child(const struct names *names, uint32_t parent, struct bytes tex
     uint32_t number = pool_find(&names->pool, hash);
     while (number != 0) {
         const struct name *name = name_at(names, number);
-        if (name->hash == hash && name->parent == parent && strlen(name->text) == text.len &&
-            memcmp(name->text, text.at, text.len) == 0)
+        if (name->hash == hash && name->parent == parent && bytes_are(text, name->text))
             break;
         number = name->head.next;
     }

@@ -21,7 +21,7 @@ bool quota_has(struct jute_bytes path)
 bool quota_answers(const struct zk_request *request)
 {
     const struct jute_bytes path = request->path;
-    return quota_has(path) || (request->op != ZK_OP_GET_ACL && convert_is(convert_jute(path), TOP));
+    return quota_has(path) || (request->op != ZK_OP_GET_ACL && bytes_are(convert_jute(path), TOP));
 }
 
 /* *of: the znode that it is about. */
@@ -29,9 +29,9 @@ static enum quota_part quota_split(struct jute_bytes path, struct jute_bytes *of
 {
     const char *at = path.at, *slash = memrchr(at, '/', (size_t)path.len);
     const struct bytes last = {slash + 1, (size_t)(at + path.len - slash - 1)};
-    const enum quota_part part = convert_is(last, LIMITS)  ? QUOTA_LIMITS
-                                 : convert_is(last, STATS) ? QUOTA_STATS
-                                                           : QUOTA_DIRECTORY;
+    const enum quota_part part = bytes_are(last, LIMITS)  ? QUOTA_LIMITS
+                                 : bytes_are(last, STATS) ? QUOTA_STATS
+                                                          : QUOTA_DIRECTORY;
     const char *begins = at + strlen(TOP), *ends = part == QUOTA_DIRECTORY ? at + path.len : slash;
     *of = ends == begins ? (struct jute_bytes){"/", 1} : (struct jute_bytes){begins, (int32_t)(ends - begins)};
     return part;
@@ -111,7 +111,7 @@ static void list_quota_name(struct output *scratch, struct zk_reply *reply, stru
 static void fill_quota_names(const struct node *node, bool limited, struct output *scratch, struct zk_reply *reply)
 {
     for (const struct node *child = node ? node_first_child(node) : NULL; child; child = node_next_sibling(child))
-        if (!convert_is(node_name(child), LIMITS))
+        if (!bytes_are(node_name(child), LIMITS))
             list_quota_name(scratch, reply, node_name(child));
     if (!limited)
         return;

@@ -70,7 +70,7 @@ static struct xattr *find_xattr(const struct file *file, struct bytes name)
     struct xattr *xattr;
     LL_FOREACH(file->xattrs, xattr)
     {
-        if (xattr->name.len == name.len && !memcmp(xattr->name.at, name.at, name.len))
+        if (bytes_equal(xattr->name, name))
             break;
     }
     return xattr;

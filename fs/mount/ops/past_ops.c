@@ -239,7 +239,7 @@ static void answer_getxattr(const struct past_call *call, const struct past_tree
         return;
     const int code = past_control(call->ino) ? ERR_NO_XATTR : check_access(call->req, &told, R_OK);
     for (struct bytes left = told.node.xattrs; code == ERR_OK && told_xattr(&left, &name, &value);) {
-        if (name.len == strlen(call->name) && !memcmp(name.at, call->name, name.len)) {
+        if (bytes_are(name, call->name)) {
             reply_sized(call, value.at, value.len);
             return;
         }
