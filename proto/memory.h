@@ -46,6 +46,16 @@ static inline char *mem_text(const char *text)
     return mem_check(strdup(text));
 }
 
+/* Returns a copy with a '\0' behind it. `at` may be NULL if `len` is 0. */
+static inline void *mem_copy(const void *at, size_t len)
+{
+    char *copy = mem_alloc(len + 1);
+    if (len > 0)
+        memcpy(copy, at, len);
+    copy[len] = '\0';
+    return copy;
+}
+
 __attribute__((format(printf, 1, 2))) static inline char *mem_format(const char *format, ...)
 {
     char *text;

@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "fs/client/client_internal.h"
 #include "proto/memory.h"
@@ -32,8 +31,7 @@ static void on_status_message(void *arg, const void *message, size_t len)
     struct exchange *exchange = arg;
     if (exchange->answered)
         return;
-    void *copy = mem_alloc(len > 0 ? len : 1);
-    memcpy(copy, message, len);
+    void *copy = mem_copy(message, len);
     buffer_free(exchange->reply);
     *exchange->reply = (struct buffer){copy, len, len};
     exchange->answered = true;

@@ -2,7 +2,6 @@
 
 #include <semaphore.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "proto/memory.h"
 #include "replica/state/principal.h"
@@ -31,9 +30,7 @@ static void take_answer(void *arg, const struct client_answer *answer)
     struct waiting *waiting = arg;
     struct reply *reply = waiting->reply;
     waiting->code = answer->code;
-    reply->records = mem_alloc(answer->records.len + 1);
-    if (answer->records.len > 0)
-        memcpy(reply->records, answer->records.at, answer->records.len);
+    reply->records = mem_copy(answer->records.at, answer->records.len);
     reply->left = (struct bytes){reply->records, answer->records.len};
     reply->zxid = answer->zxid;
     sem_post(&waiting->answered);

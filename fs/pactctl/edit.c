@@ -36,8 +36,7 @@ static int read_node(struct editing *editing)
         editing->id = told.node.stat.id;
         editing->version = told.node.stat.version;
         editing->before.len = told.node.data.len;
-        editing->before.at = mem_alloc(editing->before.len + 1);
-        memcpy(editing->before.at, told.node.data.at, editing->before.len);
+        editing->before.at = mem_copy(told.node.data.at, told.node.data.len);
         if (told.node.stat.kind == KIND_SYMLINK)
             code = fail("%s is a symbolic link: edit what it leads to", editing->path);
     }

@@ -86,10 +86,9 @@ static int read_source(struct import *import)
 static const char *restore_at(const struct import *import, const struct zk_znode *znode, bool replace, char **path,
                               struct request *request)
 {
-    const int len = asprintf(path, "%s%s", import->below, znode->path);
-    if (len < 0)
-        abort();
-    const struct where at = {ROOT_ID, {*path + (len > 0), (size_t)len - (len > 0)}};
+    *path = mem_format("%s%s", import->below, znode->path);
+    const size_t len = strlen(*path);
+    const struct where at = {ROOT_ID, {*path + (len > 0), len - (len > 0)}};
     const char *wrong = zk_restore(znode, at, replace || len == 0, request);
     if (wrong != NULL)
         free(*path);
@@ -187,12 +186,9 @@ static int send_changes(struct import *import, bool is_first)
 static int delete_one(struct import *import, const struct zk_znode *znode)
 {
     struct result result;
-    char *path;
-    const int len = asprintf(&path, "%s%s", import->below, znode->path);
-    if (len < 0)
-        abort();
-    const struct request request = {
-        .kind = OP_DELETE, .delete = {.at = {ROOT_ID, {path + 1, (size_t)len - 1}}, .version = NO_VERSION_CHECK}};
+    char *path = mem_format("%s%s", import->below, znode->path);
+    const struct request request = {.kind = OP_DELETE,
+                                    .delete = {.at = {ROOT_ID, bytes_of_text(path + 1)}, .version = NO_VERSION_CHECK}};
     client_call(import->tool->client, &request, &result);
     free(path);
     import->deleted += result.code == ERR_OK;

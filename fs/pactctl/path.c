@@ -43,8 +43,7 @@ char *path_of(const struct state *state, const struct node *node)
 
 char *created_path(struct where at, const char *name)
 {
-    char *path = mem_format("/%.*s%s", (int)(at.path.len - last_name_bytes(at)), (const char *)at.path.at, name);
-    return path;
+    return mem_format("/%.*s%s", (int)(at.path.len - last_name_bytes(at)), (const char *)at.path.at, name);
 }
 
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap))

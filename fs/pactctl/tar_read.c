@@ -32,15 +32,6 @@ struct tar_reader {
     size_t text_len;
 };
 
-__attribute__((returns_nonnull)) static void *copy_of(const void *at, size_t len)
-{
-    char *copy = mem_alloc(len + 1);
-    if (len > 0)
-        memcpy(copy, at, len);
-    copy[len] = '\0';
-    return copy;
-}
-
 static void free_bytes(struct bytes bytes)
 {
     free((void *)(uintptr_t)bytes.at);
@@ -118,7 +109,7 @@ static bool need_parents(const struct tar_reader *reader, const char *path)
         const size_t len = (size_t)(end - path);
         struct tar_znode *parent = tar_find(reader->tar, path, len);
         if (parent == NULL) {
-            parent = add_znode(reader->tar, copy_of(path, len));
+            parent = add_znode(reader->tar, mem_copy(path, len));
             parent->is_plain = true;
             parent->stat = (struct node_stat){.kind = KIND_DIRECTORY, .mode = IMPLIED_MODE};
         } else if (parent->stat.kind != KIND_DIRECTORY) {
@@ -139,7 +130,7 @@ static char *clean_path(const struct tar_reader *reader, const char *name)
         refuse_member(reader, name == NULL ? "a member" : name, wrong);
         return NULL;
     }
-    char *path = copy_of(name, strlen(name)), *rest = NULL;
+    char *path = mem_text(name), *rest = NULL;
     size_t len = 0;
     for (char *word = strtok_r(path, "/", &rest); word != NULL; word = strtok_r(NULL, "/", &rest)) {
         const size_t word_len = strlen(word);
@@ -179,7 +170,7 @@ static bool is_passed_over(const struct tar_znode *znode, const char *name)
 
 static bool take_stat_text(const struct tar_reader *reader, struct tar_znode *znode, struct bytes value)
 {
-    char *text = copy_of(value.at, value.len);
+    char *text = mem_copy(value.at, value.len);
     bool is_read = tar_stat_read(text, &znode->stat);
     free(text);
     return is_read ||
@@ -195,7 +186,7 @@ static int digit_of(char letter)
 /* libarchive writes a name's unusual bytes as %XX, and reads them as they are. */
 static char *written_name(const char *name)
 {
-    char *copy = copy_of(name, strlen(name)), *to = copy;
+    char *copy = mem_text(name), *to = copy;
     for (const char *from = copy; *from != '\0'; from++) {
         const int high = *from == '%' ? digit_of(from[1]) : -1, low = high < 0 ? -1 : digit_of(from[2]);
         *to = *from;
@@ -219,12 +210,12 @@ static void add_xattr(struct tar_znode *znode, const char *name, struct bytes co
 {
     znode->xattrs = mem_grow(znode->xattrs, (znode->xattr_count + 1) * sizeof *znode->xattrs);
     znode->xattrs[znode->xattr_count++] =
-        (struct tar_xattr){znode->is_plain ? copy_of(name, strlen(name)) : written_name(name), copy};
+        (struct tar_xattr){znode->is_plain ? mem_text(name) : written_name(name), copy};
 }
 
 static void take_xattr(struct tar_znode *znode, const char *name, struct bytes value)
 {
-    const struct bytes copy = {copy_of(value.at, value.len), value.len};
+    const struct bytes copy = {mem_copy(value.at, value.len), value.len};
     if (strcmp(name, TAR_POLICY) == 0)
         replace_bytes(&znode->policy, copy);
     else if (strcmp(name, TAR_ACL) == 0)
@@ -302,7 +293,7 @@ static bool take_data(const struct tar_reader *reader, struct tar_znode *znode)
         const char *target = archive_entry_symlink(reader->entry);
         if (target == NULL)
             return refuse_member(reader, znode->path, "where it leads cannot be read");
-        znode->data = (struct bytes){copy_of(target, strlen(target)), strlen(target)};
+        znode->data = (struct bytes){mem_text(target), strlen(target)};
         return true;
     }
     if (znode->stat.kind != KIND_FILE)
@@ -332,7 +323,7 @@ static bool take_link(const struct tar_reader *reader, struct tar_znode *znode, 
         target = tar_first_name(reader->tar, target);
     if (target == NULL || target == znode || target->stat.kind == KIND_DIRECTORY)
         return refuse_member(reader, znode->path, "a hard link to a file that is not in the archive before it");
-    znode->link = copy_of(target->path, strlen(target->path));
+    znode->link = mem_text(target->path);
     znode->stat = (struct node_stat){.kind = target->stat.kind};
     return true;
 }
@@ -430,10 +421,9 @@ static bool read_members(struct tar_reader *reader)
 
 bool tar_read(const char *path, struct tar *tar, char *text, size_t text_len)
 {
-    struct tar_reader reader = {.tar = tar, .archive = archive_read_new(), .text = text, .text_len = text_len};
+    struct tar_reader reader = {
+        .tar = tar, .archive = mem_check(archive_read_new()), .text = text, .text_len = text_len};
     struct archive *archive = reader.archive;
-    if (archive == NULL)
-        abort();
     setlocale(LC_CTYPE, "C.UTF-8"); /* names are any bytes, and mostly UTF-8 */
     archive_read_support_filter_gzip(archive);
     archive_read_support_filter_bzip2(archive);

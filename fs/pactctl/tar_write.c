@@ -238,14 +238,12 @@ static bool put_archive(struct tar_writer *writer, const struct node *top, FILE 
 
 bool tar_write(const struct node *top, FILE *to, struct tar_written *written, char *text, size_t text_len)
 {
-    struct tar_writer writer = {.archive = archive_write_new(),
-                                .entry = archive_entry_new(),
+    struct tar_writer writer = {.archive = mem_check(archive_write_new()),
+                                .entry = mem_check(archive_entry_new()),
                                 .written = written,
                                 .members = count_members(top),
-                                .data = malloc(LIMIT_DATA_BYTES)};
+                                .data = mem_alloc(LIMIT_DATA_BYTES)};
     struct first_name *first, *next;
-    if (writer.archive == NULL || writer.entry == NULL || writer.data == NULL)
-        abort();
     setlocale(LC_CTYPE, "C.UTF-8"); /* names that are UTF-8 are told as such, others as bytes */
     *written = (struct tar_written){0};
     bool put = put_archive(&writer, top, to);

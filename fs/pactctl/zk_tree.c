@@ -51,25 +51,17 @@ struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path)
     return znode;
 }
 
-static void *copy_of(const void *at, size_t len)
-{
-    void *copy = mem_alloc(len + 1);
-    if (len > 0)
-        memcpy(copy, at, len);
-    return copy;
-}
-
 void zk_znode_set_data(struct zk_znode *znode, struct jute_bytes data)
 {
     free(znode->data_copy);
-    znode->data_copy = copy_of(data.at, data.len < 0 ? 0 : (size_t)data.len);
+    znode->data_copy = mem_copy(data.at, data.len < 0 ? 0 : (size_t)data.len);
     znode->data = (struct jute_bytes){znode->data_copy, data.len};
 }
 
 void zk_znode_set_acl(struct zk_znode *znode, const struct jute_list *acl)
 {
     free(znode->acl_copy);
-    znode->acl_copy = copy_of(acl->at, acl->len);
+    znode->acl_copy = mem_copy(acl->at, acl->len);
     znode->acl = (struct jute_list){acl->count, znode->acl_copy, acl->len};
 }
 

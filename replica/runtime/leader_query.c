@@ -1,7 +1,6 @@
 #include "replica/runtime/leader_query.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "proto/memory.h"
@@ -79,9 +78,7 @@ void leader_query_sessions(struct replica *replica, uint32_t peer, const struct 
         return;
     query->peer = peer;
     query->tag = heartbeats->tag;
-    query->sessions = mem_array(heartbeats->count + 1, sizeof *query->sessions);
-    if (heartbeats->count)
-        memcpy(query->sessions, heartbeats->sessions, heartbeats->count * sizeof *query->sessions);
+    query->sessions = mem_copy(heartbeats->sessions, heartbeats->count * sizeof *query->sessions);
     query->session_count = heartbeats->count;
 }
 

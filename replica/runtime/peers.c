@@ -419,11 +419,13 @@ static void on_turned_away(void *arg, uint32_t id, int code)
 
 struct member *peers_new(struct replica *replica, uint32_t id, const char *address, const char *peer_address)
 {
-    struct member *member = calloc(1, sizeof *member);
-    assert(member && replica->member_count < MESH_PEERS_MAX);
-    *member = (struct member){
-        .id = id, .mesh = replica->mesh, .lag = -1, .address = strdup(address), .peer_address = strdup(peer_address)};
-    assert(member->address && member->peer_address);
+    struct member *member = mem_new(sizeof *member);
+    assert(replica->member_count < MESH_PEERS_MAX);
+    *member = (struct member){.id = id,
+                              .mesh = replica->mesh,
+                              .lag = -1,
+                              .address = mem_text(address),
+                              .peer_address = mem_text(peer_address)};
     replica->members[replica->member_count++] = member;
     return member;
 }

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "proto/memory.h"
 #include "replica/state/principal.h"
 
 enum { REMOVED_MAX = 64 * 1024 }; /* Slot id % REMOVED_MAX keeps its latest removal. */
@@ -25,8 +26,7 @@ void removed_note(struct replica *replica, const struct changes *changes)
         if (change->kind != CHANGE_DELETE || change->linked || !removed_counts(replica))
             continue;
         if (!replica->removed)
-            replica->removed = calloc(REMOVED_MAX, sizeof *replica->removed);
-        assert(replica->removed);
+            replica->removed = mem_array(REMOVED_MAX, sizeof *replica->removed);
         replica->removed[change->id % REMOVED_MAX] = (struct removed){change->id, change->parent};
     }
 }

@@ -1,5 +1,4 @@
 #include <stdlib.h>
-#include <string.h>
 
 #include "proto/memory.h"
 #include "replica/state/internal.h"
@@ -27,10 +26,7 @@ void changes_free(struct changes *changes)
 
 char *changes_name(struct bytes name)
 {
-    char *copy = mem_new(name.len + 1);
-    if (name.len > 0)
-        memcpy(copy, name.at, name.len);
-    return copy;
+    return mem_copy(name.at, name.len);
 }
 
 struct change *changes_add(struct changes *changes, enum change_kind kind, const struct node *name)

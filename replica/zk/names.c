@@ -71,8 +71,7 @@ uint32_t name_find(const struct names *names, struct bytes path)
 
 static uint32_t name_add(struct names *names, uint32_t parent, struct bytes text)
 {
-    char *copy = mem_new(text.len + 1);
-    memcpy(copy, text.at, text.len);
+    char *copy = mem_copy(text.at, text.len);
     const uint32_t next = name_at(names, parent)->child;
     const uint32_t number = pool_add(
         &names->pool, &(struct name){.hash = text_hash(parent, text), .parent = parent, .next = next, .text = copy});

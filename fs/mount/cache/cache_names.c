@@ -9,7 +9,6 @@
  * LOOKUP. */
 #include "fs/mount/cache/cache_names.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <linux/close_range.h>
 #include <pthread.h>
@@ -129,8 +128,7 @@ static void note_old_name(struct cache_names *names, const struct change *change
     bool further = change->kind == CHANGE_CREATE;
     struct name *name = mem_alloc(sizeof *name);
     *name = (struct name){further ? change->to_parent : change->parent,
-                          strdup(further ? change->to_name : change->name), NULL};
-    assert(name->name);
+                          mem_text(further ? change->to_name : change->name), NULL};
     *names->tail = name;
     names->tail = &name->next;
 }

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <utlist.h>
 
@@ -277,8 +276,7 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
 static void wait_for_commit(struct handle *handle, struct call *call)
 {
     if (call->appends && !call->copy) {
-        call->copy = mem_alloc(call->append.len + 1);
-        memcpy(call->copy, call->append.at, call->append.len);
+        call->copy = mem_copy(call->append.at, call->append.len);
         call->append.at = call->copy;
     }
     LL_APPEND(handle->waiting, call);

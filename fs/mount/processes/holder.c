@@ -1,6 +1,5 @@
 #include "fs/mount/processes/holder.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -118,8 +117,7 @@ static int holder_add(struct holders *holders, const struct process *process, in
         close(pidfd);
         return code;
     }
-    struct holder *holder = *added = calloc(1, sizeof *holder);
-    assert(holder);
+    struct holder *holder = *added = mem_new(sizeof *holder);
     *holder = (struct holder){.key = ++holders->last_key,
                               .pid = process->pid,
                               .group = process->group,
