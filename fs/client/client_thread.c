@@ -11,6 +11,7 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/learner_handover.h"
+#include "proto/number.h"
 #include "replica/net/clock.h"
 
 /* --- carrying out what the learner asks for --- */
@@ -470,13 +471,11 @@ static void sleep_until_due(struct client *client, uint64_t due_ms)
     pthread_mutex_lock(&client->mutex);
     bool busy = client->deliveries.count > 0 || client->inbox.len > 0 || client->dropped;
     uint64_t deadline_ms = learner_deadline(client->learner), now_ms = clock_boot_ms();
-    due_ms = deadline_ms < due_ms ? deadline_ms : due_ms;
-    due_ms = ask_deadline(client->asks) < due_ms ? ask_deadline(client->asks) : due_ms;
-    const uint64_t waits_ms = hold_waits_deadline(client->view.waits);
-    due_ms = waits_ms < due_ms ? waits_ms : due_ms;
-    due_ms = queries_deadline(&client->queries) < due_ms ? queries_deadline(&client->queries) : due_ms;
-    uint64_t wait_ms = due_ms > now_ms ? due_ms - now_ms : 0;
-    wait_ms = wait_ms < CLIENT_SLEEP_MS ? wait_ms : CLIENT_SLEEP_MS;
+    due_ms = number_min(due_ms, deadline_ms);
+    due_ms = number_min(due_ms, ask_deadline(client->asks));
+    due_ms = number_min(due_ms, hold_waits_deadline(client->view.waits));
+    due_ms = number_min(due_ms, queries_deadline(&client->queries));
+    const uint64_t wait_ms = due_ms > now_ms ? number_min(due_ms - now_ms, CLIENT_SLEEP_MS) : 0;
     client->sleep_until = busy ? 0 : now_ms + wait_ms;
     pthread_mutex_unlock(&client->mutex);
     if (busy)

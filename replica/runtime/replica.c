@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/net/descriptors.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/compare.h"
@@ -30,11 +31,6 @@
 
 /* --- the loop --- */
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Handles messages from peers and mounts, up to appending them. Returns when the next timeout is due (clock_ms). */
 static uint64_t receive(struct replica *replica)
 {
@@ -42,8 +38,8 @@ static uint64_t receive(struct replica *replica)
     uint64_t due_ms = UINT64_MAX;
     if (replica->mesh)
         due_ms = mesh_run(replica->mesh, clock_ms(), RECEIVE_BUDGET, &more);
-    due_ms = earlier(due_ms, ensemble_tick(replica));
-    return earlier(due_ms, port_run(replica->port, clock_ms(), RECEIVE_BUDGET, &more));
+    due_ms = number_min(due_ms, ensemble_tick(replica));
+    return number_min(due_ms, port_run(replica->port, clock_ms(), RECEIVE_BUDGET, &more));
 }
 
 /* Runs one turn: receives, sends to the followers, syncs once, applies and streams. */
@@ -72,7 +68,7 @@ static void turn(struct replica *replica)
     more |= attach_pump(replica, &due_ms);
     more |= replica->event_count > 0 || (replica->serving && replica->leader_queries.fresh);
     more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* what answers led to */
-    replica_wake(replica, more ? 0 : earlier(due_ms, zab_deadline(replica->zab)));
+    replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->zab)));
 }
 
 /* Runs a turn first, so that no peer or session is taken for silent while its messages are unread. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/state/lock.h"
 #include "replica/state/plant.h"
 
@@ -307,12 +308,6 @@ int apply_unlock(struct apply *apply, const struct op_unlock *op)
 
 /* --- the end of a session --- */
 
-static int compare_lock_ids(const void *a, const void *b)
-{
-    uint64_t first = *(const uint64_t *)a, second = *(const uint64_t *)b;
-    return (first > second) - (first < second);
-}
-
 /* Takes all locks off a list; the ids of their znodes are added at `ids`. */
 static size_t drop_list(struct state *state, struct hook *list, uint64_t *ids)
 {
@@ -335,7 +330,7 @@ void apply_drop_locks(struct apply *apply, struct session *session)
     uint64_t *ids = mem_new((session->info.locks + 1) * sizeof *ids);
     size_t count = drop_list(apply->state, &session->held, ids);
     count += drop_list(apply->state, &session->waits, ids + count);
-    qsort(ids, count, sizeof *ids, compare_lock_ids);
+    qsort(ids, count, sizeof *ids, number_compare);
     for (size_t i = 0; i < count; i++)
         if ((i == 0 || ids[i] != ids[i - 1]) && !STATE_BUG(NO_WAKE_UP))
             settle(apply, locked_find(apply->state, ids[i]));

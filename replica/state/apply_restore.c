@@ -1,4 +1,5 @@
 /* apply_restore.c - a znode as it was in another ensemble. */
+#include "proto/number.h"
 #include "replica/state/internal.h"
 
 /* Children that are restored are in the cversion that their parent was restored with. */
@@ -70,11 +71,6 @@ static int replace(struct apply *apply, struct node *node, const struct op_resto
     return apply_write(apply, &write);
 }
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static void set_stat(struct node *node, const struct op_restore *op)
 {
     node->attr.version = op->version;
@@ -85,8 +81,8 @@ static void set_stat(struct node *node, const struct op_restore *op)
         return;
     struct directory_attr *directory = &node_directory(node)->attr;
     directory->data_mtime_ns = op->data_mtime_ns;
-    directory->cversion = (uint32_t)larger(directory->cversion, op->cversion);
-    directory->sequence = larger(directory->sequence, op->sequence);
+    directory->cversion = (uint32_t)number_max(directory->cversion, op->cversion);
+    directory->sequence = number_max(directory->sequence, op->sequence);
     if (had_children(op))
         mark_directory(node);
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/state/lock.h"
 #include "replica/state/plant.h"
 
@@ -111,12 +112,6 @@ int apply_add_id(struct apply *apply, const struct op_add_id *op)
 
 /* --- its end --- */
 
-static int compare_session_ids(const void *a, const void *b)
-{
-    uint64_t first = *(const uint64_t *)a, second = *(const uint64_t *)b;
-    return (first > second) - (first < second);
-}
-
 /* The ids of what goes with a session, each once, in order: the same on every replica. */
 static size_t owned_ids(const struct session *session, uint64_t **ids)
 {
@@ -129,7 +124,7 @@ static size_t owned_ids(const struct session *session, uint64_t **ids)
         if (more->attr.ephemeral_owner != session->info.id)
             (*ids)[count++] = more->node->id;
     }
-    qsort(*ids, count, sizeof **ids, compare_session_ids);
+    qsort(*ids, count, sizeof **ids, number_compare);
     return count;
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 #include "replica/state/view_locks.h"
@@ -261,12 +262,6 @@ static int take_node(struct state *view, struct reader *in)
 
 /* --- directories --- */
 
-static int compare_numbers(const void *a, const void *b)
-{
-    uint64_t first = *(const uint64_t *)a, second = *(const uint64_t *)b;
-    return (first > second) - (first < second);
-}
-
 /* Of the children those that are not among `kept`, which is sorted. To be removed one after the other: with a znode its
  * further names go, which may be here as well. */
 static void drop_children(struct state *view, const struct node *directory, const uint64_t *kept, size_t kept_count)
@@ -274,7 +269,7 @@ static void drop_children(struct state *view, const struct node *directory, cons
     uint64_t *ids = mem_new((node_directory(directory)->children + 1u) * sizeof *ids);
     size_t count = 0;
     for (const struct node *child = node_directory(directory)->first; child != NULL; child = child->next)
-        if (kept_count == 0 || bsearch(&child->id, kept, kept_count, sizeof *kept, compare_numbers) == NULL)
+        if (kept_count == 0 || bsearch(&child->id, kept, kept_count, sizeof *kept, number_compare) == NULL)
             ids[count++] = child->id;
     for (size_t i = 0; i < count; i++) {
         struct node *child = tree_entry(view, ids[i]);
@@ -293,7 +288,7 @@ static int leave_directory(struct state *view, struct reader *in)
     uint64_t *kept = mem_new((count + 1) * sizeof *kept);
     for (size_t i = 0; i < count; i++)
         kept[i] = get_u64(in);
-    qsort(kept, count, sizeof *kept, compare_numbers);
+    qsort(kept, count, sizeof *kept, number_compare);
     node_directory(directory)->partial = true;
     drop_children(view, directory, kept, count);
     free(kept);

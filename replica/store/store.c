@@ -1,3 +1,4 @@
+#include "proto/number.h"
 #include "replica/store/internal.h"
 
 #include <assert.h>
@@ -113,21 +114,15 @@ static int list_name(void *arg, const char *name)
     return 0; /* other files of the directory are not ours */
 }
 
-static int compare(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static int list_directory(struct store *store, struct listing *listing)
 {
     int rc = store->disk.list(store->disk.self, list_name, listing);
     if (rc != 0)
         return disk_error(store->text, rc, "data directory", "list");
     if (listing->segment_count > 0)
-        qsort(listing->segments, listing->segment_count, sizeof(uint64_t), compare);
+        qsort(listing->segments, listing->segment_count, sizeof(uint64_t), number_compare);
     if (listing->snapshot_count > 0)
-        qsort(listing->snapshots, listing->snapshot_count, sizeof(uint64_t), compare);
+        qsort(listing->snapshots, listing->snapshot_count, sizeof(uint64_t), number_compare);
     return ERR_OK;
 }
 

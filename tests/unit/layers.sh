@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 rules='
 proto              | proto/ replica/zab/zab.h pact.pb-c.h
 replica/zab        | replica/zab/ proto/limits.h proto/errors.h proto/memory.h
-replica/state      | replica/state/ proto/limits.h proto/errors.h proto/memory.h proto/request.h proto/query.h
+replica/state      | replica/state/ proto/limits.h proto/errors.h proto/memory.h proto/number.h proto/request.h proto/query.h
 replica/backup     | replica/backup/ proto/ replica/state/
 replica/zk         | replica/zk/ proto/ replica/state/
 replica/store      | replica/store/ proto/

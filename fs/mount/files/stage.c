@@ -5,16 +5,7 @@
 #include <string.h>
 
 #include "proto/memory.h"
-
-static uint64_t min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t max(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
+#include "proto/number.h"
 
 /* Replaces ranges [first, last) by one. */
 static void replace(struct stage *stage, size_t first, size_t last, struct range by)
@@ -50,8 +41,8 @@ static void mark(struct stage *stage, struct range range)
     while (first < stage->count && stage->ranges[first].end < range.offset)
         first++;
     for (last = first; last < stage->count && stage->ranges[last].offset <= range.end; last++) {
-        range.offset = min(range.offset, stage->ranges[last].offset);
-        range.end = max(range.end, stage->ranges[last].end);
+        range.offset = number_min(range.offset, stage->ranges[last].offset);
+        range.end = number_max(range.end, stage->ranges[last].end);
     }
     replace(stage, first, last, range);
     if (stage->count > STAGE_RANGES)
@@ -63,7 +54,7 @@ static void cut_ranges(struct stage *stage, uint64_t size)
 {
     while (stage->count && stage->ranges[stage->count - 1].end > size) {
         struct range *last = &stage->ranges[stage->count - 1];
-        stage->bytes -= last->end - max(last->offset, size);
+        stage->bytes -= last->end - number_max(last->offset, size);
         if (last->offset < size) {
             last->end = size;
             return;
@@ -105,7 +96,7 @@ int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
     if (code != ERR_OK)
         return code;
     cut_ranges(stage, size);
-    stage->low = stage->truncated ? min(stage->low, size) : size;
+    stage->low = stage->truncated ? number_min(stage->low, size) : size;
     stage->truncated = true;
     return ERR_OK;
 }
@@ -125,7 +116,7 @@ size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
         assert(got == len);
         edits[count++] = (struct edit){EDIT_PUT, range->offset, {at, len}};
         at += len;
-        size = max(size, range->end);
+        size = number_max(size, range->end);
     }
     if (stage->truncated && size != data_size(stage->view))
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = data_size(stage->view)};
