@@ -92,9 +92,10 @@ target_compile_options(pact_protobuf PRIVATE -w)
 target_include_directories(pact_protobuf SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(pact_protobuf PUBLIC PkgConfig::PROTOBUF_C)
 
-add_library(pact_errors STATIC proto/errors.c)
+# What the pure libraries may use of proto/.
+add_library(pact_errors STATIC proto/errors.c proto/text.c)
 target_include_directories(pact_errors PUBLIC ${PROJECT_SOURCE_DIR})
-file(GLOB codec_sources CONFIGURE_DEPENDS proto/codec*.c proto/errors.c proto/figures.c proto/quantity.c proto/text.c)
+file(GLOB codec_sources CONFIGURE_DEPENDS proto/codec*.c proto/errors.c proto/figures.c proto/quantity.c)
 add_library(pact_proto STATIC ${codec_sources})
 target_link_libraries(pact_proto PUBLIC pact_errors PRIVATE pact_protobuf)
 

@@ -3,6 +3,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+enum { KEEP_BITS = 6, MOST_BYTES = 4 }; /* of a character in UTF-8 */
+
 static const char utf8_mark[] = "\xef\xbb\xbf";
 
 static bool begins_with(const char *at, size_t len, const char *mark, size_t mark_len)
@@ -62,4 +64,31 @@ void text_tighten(char *text, const char *separators)
         *to++ = *at;
     }
     *to = '\0';
+}
+
+size_t text_character(const uint8_t *at, size_t len, uint32_t *character)
+{
+    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
+    const size_t bytes = *at < 0x80   ? 1
+                         : *at < 0xc0 ? 0
+                         : *at < 0xe0 ? 2
+                         : *at < 0xf0 ? 3
+                         : *at < 0xf8 ? MOST_BYTES
+                                      : 0;
+    if (bytes == 0 || bytes > len)
+        return 0;
+    *character = bytes == 1 ? *at : *at & (0x7fu >> bytes);
+    for (size_t i = 1; i < bytes; i++) {
+        if (at[i] >> KEEP_BITS != 2)
+            return 0;
+        *character = *character << KEEP_BITS | (at[i] & 0x3f);
+    }
+    bool is_surrogate = *character >= 0xd800 && *character < 0xe000;
+    return *character < least[bytes] || *character > 0x10ffff || is_surrogate ? 0 : bytes;
+}
+
+int text_hex_digit(char letter)
+{
+    const char *digits = "0123456789ABCDEF", *digit = letter == '\0' ? NULL : strchr(digits, letter);
+    return digit == NULL ? -1 : (int)(digit - digits);
 }

@@ -4,6 +4,7 @@
 #define PACT_TEXT_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 /* Cleans the `*len` bytes at `at` in place and ends them with a '\0', for which there must be room. The byte-order mark
  * of UTF-8 goes. Lines end in '\n' afterwards, whether it was CR LF or, in a text without any '\n', CR alone. Returns
@@ -11,5 +12,11 @@
 const char *text_clean(char *at, size_t *len);
 /* Takes out, in place, the blanks at both ends of a list and on both sides of its separators. */
 void text_tighten(char *text, const char *separators);
+
+/* Decodes the UTF-8 character that begins the `len` bytes at `at`, which are at least one. Returns its length in bytes,
+ * or 0 if it is invalid, overlong or a surrogate. */
+size_t text_character(const uint8_t *at, size_t len, uint32_t *character);
+/* Returns the value of a digit of a %XX escape, whose letters are capitals, or -1. */
+int text_hex_digit(char letter);
 
 #endif

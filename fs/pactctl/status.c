@@ -1,3 +1,4 @@
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,16 +19,10 @@ static json_t *member_json(const struct message_member *member)
                      "clients_state_version", (json_int_t)member->clients_version);
 }
 
-static void cluster_text(const uint8_t *cluster, char *to)
-{
-    for (int i = 0; i < CLUSTER_ID_BYTES; i++)
-        snprintf(to + 2 * i, 3, "%02x", cluster[i]);
-}
-
 static void print_json(const struct message_status *status)
 {
     char cluster[2 * CLUSTER_ID_BYTES + 1], digest[17];
-    cluster_text(status->cluster, cluster);
+    sodium_bin2hex(cluster, sizeof cluster, status->cluster, CLUSTER_ID_BYTES);
     snprintf(digest, sizeof digest, "%016llx", (unsigned long long)status->digest);
     json_t *members = json_array();
     for (size_t i = 0; i < status->member_count; i++)
@@ -72,7 +67,7 @@ void no_quorum_text(const struct message_status *status, char *to, size_t cap)
 static void print_text(const struct message_status *status)
 {
     char cluster[2 * CLUSTER_ID_BYTES + 1];
-    cluster_text(status->cluster, cluster);
+    sodium_bin2hex(cluster, sizeof cluster, status->cluster, CLUSTER_ID_BYTES);
     if (status->leader == 0) { /* the first line, as the exit status does not tell */
         char text[NO_QUORUM_BYTES];
         no_quorum_text(status, text, sizeof text);

@@ -7,6 +7,7 @@
 
 #include "fs/pactctl/tar.h"
 
+#include "proto/text.h"
 #include "replica/state/hash.h"
 
 #define UTHASH_FATAL(text)         abort()
@@ -177,18 +178,12 @@ static bool take_stat_text(const struct tar_reader *reader, struct tar_znode *zn
            refuse_member(reader, znode->path, TAR_STAT " is not understood: a newer pactctl may have written it");
 }
 
-static int digit_of(char letter)
-{
-    const char *digits = "0123456789ABCDEF", *digit = letter == '\0' ? NULL : strchr(digits, letter);
-    return digit == NULL ? -1 : (int)(digit - digits);
-}
-
 /* libarchive writes a name's unusual bytes as %XX, and reads them as they are. */
 static char *written_name(const char *name)
 {
     char *copy = mem_text(name), *to = copy;
     for (const char *from = copy; *from != '\0'; from++) {
-        const int high = *from == '%' ? digit_of(from[1]) : -1, low = high < 0 ? -1 : digit_of(from[2]);
+        const int high = *from == '%' ? text_hex_digit(from[1]) : -1, low = high < 0 ? -1 : text_hex_digit(from[2]);
         *to = *from;
         if (low >= 0) {
             *to = (char)(high * 16 + low);

@@ -1,3 +1,4 @@
+#include "proto/little_endian.h"
 #include "replica/net/mesh_internal.h"
 
 #include <assert.h>
@@ -117,11 +118,6 @@ void mesh_refuse(struct mesh *mesh, uint64_t *last_ms, uint32_t peer, int code)
     mesh->events.refused(mesh->events.arg, peer, code);
 }
 
-static uint32_t get_id(const uint8_t *from)
-{
-    return from[0] | (uint32_t)from[1] << 8 | (uint32_t)from[2] << 16 | (uint32_t)from[3] << 24;
-}
-
 /* Whose frame it is, and whether it is for this replica, are claims: they choose the link that judges it. */
 static void receive_frames(struct mesh *mesh, const uint8_t *at, size_t len)
 {
@@ -129,7 +125,7 @@ static void receive_frames(struct mesh *mesh, const uint8_t *at, size_t len)
         mesh_refuse(mesh, &mesh->stranger_ms, 0, ERR_BAD_FORMAT);
         return;
     }
-    const uint32_t from = get_id(at), to = get_id(at + 4);
+    const uint32_t from = (uint32_t)le_get(at, 4), to = (uint32_t)le_get(at + 4, 4);
     const bool plausible = from > 0 && from <= MESH_ID_MAX && to == mesh->id;
     struct member *member = member_of(mesh, from);
     if (member != NULL && to == mesh->id)

@@ -3,29 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { KEEP_BITS = 6, MOST_BYTES = 4 };
-
-/* Returns the length in bytes of the UTF-8 character at `at`, or 0 if it is invalid or overlong. */
-static size_t read_character(const uint8_t *at, size_t len, uint32_t *character)
-{
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    const size_t bytes = *at < 0x80   ? 1
-                         : *at < 0xc0 ? 0
-                         : *at < 0xe0 ? 2
-                         : *at < 0xf0 ? 3
-                         : *at < 0xf8 ? MOST_BYTES
-                                      : 0;
-    if (bytes == 0 || bytes > len)
-        return 0;
-    *character = bytes == 1 ? *at : *at & (0x7fu >> bytes);
-    for (size_t i = 1; i < bytes; i++) {
-        if (at[i] >> KEEP_BITS != 2)
-            return 0;
-        *character = *character << KEEP_BITS | (at[i] & 0x3f);
-    }
-    bool is_surrogate = *character >= 0xd800 && *character < 0xe000;
-    return *character < least[bytes] || *character > 0x10ffff || is_surrogate ? 0 : bytes;
-}
+#include "proto/text.h"
 
 /* Returns whether the character is a control, a direction mark, or has no width. */
 static bool is_unseen(uint32_t character)
@@ -56,7 +34,7 @@ void html_print(FILE *to, struct bytes text, size_t most)
     const uint8_t *at = text.at;
     for (size_t done = 0; done < text.len;) {
         uint32_t character = 0;
-        const size_t len = read_character(at + done, text.len - done, &character), step = len == 0 ? 1 : len;
+        const size_t len = text_character(at + done, text.len - done, &character), step = len == 0 ? 1 : len;
         if (done + step > most) {
             fputs("\u2026", to);
             return;

@@ -1,6 +1,7 @@
 /* Greets the other members and handles their messages. */
 #include <assert.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,12 +35,6 @@ static void say_hello(struct replica *replica, uint32_t id)
     peers_send(replica, id, &message);
 }
 
-static void name_of(const uint8_t cluster[CLUSTER_ID_BYTES], char name[2 * CLUSTER_ID_BYTES + 1])
-{
-    for (size_t i = 0; i < CLUSTER_ID_BYTES; i++)
-        snprintf(name + 2 * i, 3, "%02x", cluster[i]);
-}
-
 static int other_cluster(const struct replica *replica, const struct peer_hello *hello, char *text, size_t text_len)
 {
     static const uint8_t none[CLUSTER_ID_BYTES];
@@ -48,8 +43,8 @@ static int other_cluster(const struct replica *replica, const struct peer_hello 
     if (memcmp(ours, none, sizeof none) == 0 || memcmp(hello->cluster, none, sizeof none) == 0 ||
         memcmp(ours, hello->cluster, CLUSTER_ID_BYTES) == 0)
         return ERR_OK;
-    name_of(ours, our_name);
-    name_of(hello->cluster, their_name);
+    sodium_bin2hex(our_name, sizeof our_name, ours, CLUSTER_ID_BYTES);
+    sodium_bin2hex(their_name, sizeof their_name, hello->cluster, CLUSTER_ID_BYTES);
     snprintf(text, text_len, "replica %u has data of cluster %s, replica %u of cluster %s", replica->id, our_name,
              hello->id, their_name);
     return ERR_OTHER_CLUSTER;

@@ -4,23 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/text.h"
 #include "replica/zk/convert.h"
-
-/* The length of the UTF-8 character at `at`, and the character; 0: it is none. */
-static size_t read_character(const uint8_t *at, size_t left, uint32_t *character)
-{
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t len = at[0] < 0x80 ? 1 : at[0] >> 5 == 6 ? 2 : at[0] >> 4 == 14 ? 3 : at[0] >> 3 == 30 ? 4 : 0;
-    if (len == 0 || len > left)
-        return 0;
-    *character = len == 1 ? at[0] : at[0] & (0x7fu >> len);
-    for (size_t i = 1; i < len; i++) {
-        if (at[i] >> 6 != 2)
-            return 0;
-        *character = *character << 6 | (at[i] & 0x3f);
-    }
-    return *character < least[len] || *character > 0x10ffff ? 0 : len;
-}
 
 /* ZooKeeper refuses control characters, surrogates, the private use area and the last 16 of the first plane. */
 static bool is_allowed(uint32_t character)
@@ -34,7 +19,7 @@ bool convert_is_text(struct bytes name)
     const uint8_t *at = name.at;
     for (size_t done = 0, len; done < name.len; done += len) {
         uint32_t character;
-        len = read_character(at + done, name.len - done, &character);
+        len = text_character(at + done, name.len - done, &character);
         if (len == 0 || !is_allowed(character))
             return false;
     }
@@ -53,7 +38,7 @@ size_t convert_name(struct bytes name, char to[SHOWN_NAME_BYTES])
     }
     for (size_t done = 0; done < name.len; done += next) {
         uint32_t character = 0;
-        next = read_character(at + done, name.len - done, &character);
+        next = text_character(at + done, name.len - done, &character);
         const bool plain = next > 0 && is_allowed(character) && character != '%';
         next = next ? next : 1;
         for (size_t i = 0; i < next; i++)
@@ -64,12 +49,6 @@ size_t convert_name(struct bytes name, char to[SHOWN_NAME_BYTES])
 
 /* --- from clients --- */
 
-static int digit(char byte)
-{
-    const char *digits = "0123456789ABCDEF", *at = byte ? strchr(digits, byte) : NULL;
-    return at ? (int)(at - digits) : -1;
-}
-
 /* The name that is shown like this; false: there can be none. */
 static bool read_shown(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_t *len)
 {
@@ -77,7 +56,8 @@ static bool read_shown(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_
     char again[SHOWN_NAME_BYTES];
     *len = 0;
     for (size_t i = 0; i < shown.len; i++) {
-        const int high = i + 2 < shown.len ? digit(at[i + 1]) : -1, low = i + 2 < shown.len ? digit(at[i + 2]) : -1;
+        const int high = i + 2 < shown.len ? text_hex_digit(at[i + 1]) : -1,
+                  low = i + 2 < shown.len ? text_hex_digit(at[i + 2]) : -1;
         const bool escaped = at[i] == '%' && high >= 0 && low >= 0;
         if (*len == LIMIT_NAME_BYTES)
             return false;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -90,15 +91,8 @@ static void find_boot(struct record *record)
 
 static bool read_hex(const char *text, uint8_t *to, size_t bytes)
 {
-    if (strlen(text) != 2 * bytes || strspn(text, "0123456789abcdef") != 2 * bytes)
-        return false;
-    for (size_t i = 0; i < bytes; i++) {
-        unsigned byte;
-        if (sscanf(text + 2 * i, "%2x", &byte) != 1)
-            return false;
-        to[i] = (uint8_t)byte;
-    }
-    return true;
+    return strlen(text) == 2 * bytes && strspn(text, "0123456789abcdef") == 2 * bytes &&
+           sodium_hex2bin(to, bytes, text, 2 * bytes, NULL, NULL, NULL) == 0;
 }
 
 static bool read_session(const char *text, struct client_identity *session)
