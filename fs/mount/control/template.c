@@ -114,19 +114,12 @@ static bool is_create(long number, const unsigned long *args)
  * than that `mkdir -m` finds its own. */
 static bool is_creating(pid_t tid)
 {
-    char path[64], text[256];
+    char text[256];
     unsigned long args[3];
     long number;
-    snprintf(path, sizeof path, "/proc/%d/syscall", tid);
     for (int look = 0; look < LOOKS; look++) {
-        int fd = open(path, O_RDONLY | O_CLOEXEC);
-        if (fd < 0)
+        if (!process_file(tid, "syscall", text, sizeof text))
             return true;
-        ssize_t len = read(fd, text, sizeof text - 1);
-        close(fd);
-        if (len <= 0)
-            return true;
-        text[len] = 0;
         if (sscanf(text, "%ld %lx %lx %lx", &number, &args[0], &args[1], &args[2]) == 4)
             return is_create(number, args);
         usleep(10); /* "running" */

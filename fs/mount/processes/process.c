@@ -17,21 +17,14 @@
 #include "proto/errors.h"
 #include "replica/net/clock.h"
 
-/* NULL: it can't be opened. */
-static FILE *open_text(pid_t pid, const char *name)
-{
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
-    return fopen(path, "re");
-}
-
 /* Reads a whole file of /proc/PID, of any size: `status` names up to 65,536 groups. Returns NULL if it cannot be read.
  * The caller frees the text. */
 static char *read_proc_file(pid_t pid, const char *name)
 {
-    char *text = NULL;
+    char path[64], *text = NULL;
     size_t room = 0;
-    FILE *file = open_text(pid, name);
+    snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
+    FILE *file = fopen(path, "re");
     ssize_t len = file ? getdelim(&text, &room, 0, file) : -1;
     if (file)
         fclose(file);
@@ -80,23 +73,15 @@ bool process_read(pid_t tid, struct process *process)
 
 bool process_in_group(pid_t tid, gid_t gid)
 {
-    char *line = NULL;
-    size_t room = 0;
+    char *text = read_proc_file(tid, "status");
+    char *at = text ? strstr(text, "\nGroups:") : NULL;
     bool found = false;
-    FILE *status = open_text(tid, "status");
-    while (status && !found && getline(&line, &room, status) > 0) {
-        if (strncmp(line, "Groups:", 7) != 0)
-            continue;
-        for (char *at = line + 7, *end; !found; at = end) {
-            unsigned long number = strtoul(at, &end, 10);
-            if (end == at)
-                break;
-            found = number == gid;
-        }
+    /* The list ends at the name of the next line, which is no number. */
+    for (char *end = at ? at + strlen("\nGroups:") : NULL; end != at && !found;) {
+        at = end;
+        found = strtoul(at, &end, 10) == gid && end != at;
     }
-    free(line);
-    if (status)
-        fclose(status);
+    free(text);
     return found;
 }
 
