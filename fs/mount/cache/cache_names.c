@@ -25,6 +25,7 @@
 #include "fs/mount/view/log.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
+#include "replica/net/signals.h"
 
 enum {
     EXPIRE_MS = 1,
@@ -205,7 +206,6 @@ void cache_names_replaced(struct cache_names *names)
 struct cache_names *cache_names_new(struct mount *mount)
 {
     struct cache_names *names = mem_new(sizeof *names);
-    sigset_t all, before;
     names->mount = mount;
     names->session = mount->session;
     names->root = mount->root;
@@ -221,11 +221,7 @@ struct cache_names *cache_names_new(struct mount *mount)
     pthread_mutex_init(&names->lock, NULL);
     condition_init(&names->work);
     condition_init(&names->idle);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool started = !pthread_create(&names->thread, NULL, expire_main, names);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (started)
+    if (thread_start_unsignalled(&names->thread, expire_main, names))
         return names;
     free(names);
     return NULL;

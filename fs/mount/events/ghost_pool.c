@@ -15,6 +15,7 @@
 #include "fs/mount/view/log.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
+#include "replica/net/signals.h"
 
 /* --- whose requests are ghosts' --- */
 
@@ -188,13 +189,8 @@ static void *ghost_main(void *arg)
 /* Ghosts must not take the process's signals. Locked. */
 static bool start_detached(struct ghosts *ghosts, void *(*main)(void *), void *arg)
 {
-    sigset_t all, before;
     pthread_t id;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool started = !pthread_create(&id, NULL, main, arg);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (!started)
+    if (!thread_start_unsignalled(&id, main, arg))
         return false;
     pthread_detach(id);
     ghosts->running++;

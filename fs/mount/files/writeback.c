@@ -8,6 +8,7 @@
 #include "fs/mount/files/handle.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
+#include "replica/net/signals.h"
 
 struct writeback {
     void (*commit)(struct handle *handle);
@@ -109,11 +110,7 @@ static void *run_writeback(void *arg)
 
 bool writeback_start(struct writeback *writeback)
 {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are for the threads that wait for them */
-    writeback->started = !pthread_create(&writeback->thread, NULL, run_writeback, writeback);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    writeback->started = thread_start_unsignalled(&writeback->thread, run_writeback, writeback);
     return writeback->started;
 }
 
