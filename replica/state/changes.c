@@ -16,6 +16,14 @@ void changes_clear(struct changes *changes)
     changes->taken = 0;
 }
 
+bool changes_have(const struct changes *changes, enum change_kind kind)
+{
+    for (size_t i = 0; i < changes->count; i++)
+        if (changes->list[i].kind == kind)
+            return true;
+    return false;
+}
+
 void changes_free(struct changes *changes)
 {
     changes_clear(changes);

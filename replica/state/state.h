@@ -120,6 +120,7 @@ struct changes {
 
 void changes_clear(struct changes *changes); /* frees the names, keeps the room */
 void changes_free(struct changes *changes);
+bool changes_have(const struct changes *changes, enum change_kind kind);
 /* Appends a change of a znode, under the name that it is given by; NULL: the caller fills in everything. Returns NULL
  * if `changes` is. */
 struct change *changes_add(struct changes *changes, enum change_kind kind, const struct node *node);

@@ -75,9 +75,8 @@ void ghost_create(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
 void ghost_link(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
 void ghost_symlink(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
 void ghost_remove(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name); /* unlink and rmdir */
-void ghost_rename(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent,
-                  const char *to_name);
-void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+void ghost_rename(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
+void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino);
 void ghost_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 /* FLUSH, RELEASE, WRITE … on a GHOST_FH handle: reply success. */
 

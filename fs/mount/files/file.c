@@ -216,22 +216,13 @@ static fuse_ino_t *open_inodes(struct files *files, size_t *count)
     return inodes;
 }
 
-/* Returns whether these changes close a session. */
-static bool ends_session(const struct changes *changes)
-{
-    for (size_t i = 0; i < changes->count; i++)
-        if (changes->list[i].kind == CHANGE_SESSION_CLOSE)
-            return true;
-    return false;
-}
-
 void files_changed(struct mount *mount, const struct changes *changes)
 {
     size_t count;
     fuse_ino_t *inodes;
     for (size_t i = 0; changes && i < changes->count; i++) {
         const struct change *change = &changes->list[i];
-        bool lost = change->kind == CHANGE_DELETE && change->unborn && ends_session(changes);
+        bool lost = change->kind == CHANGE_DELETE && change->unborn && changes_have(changes, CHANGE_SESSION_CLOSE);
         if (change->kind == CHANGE_DATA || change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE)
             fetch(mount, inode_of(mount, change->id), lost);
     }

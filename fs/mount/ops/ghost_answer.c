@@ -303,12 +303,9 @@ void ghost_remove(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
         reply_removed(mount, req, parent, name, &asked);
 }
 
-void ghost_rename(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent,
-                  const char *to_name)
+void ghost_rename(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     struct asked asked;
-    (void)to_parent;
-    (void)to_name;
     if (ask_ghost_job(mount, req, parent, name, &asked) &&
         expect(req, (asked.kind == GHOST_RENAME || asked.kind == GHOST_EXCHANGE) && asked.named))
         reply_removed(mount, req, parent, name, &asked);
@@ -325,10 +322,9 @@ void ghost_getattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
     fuse_reply_attr(req, &attr, keep_s);
 }
 
-void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 {
     struct stat attr;
-    (void)fi;
     if (lookup_attr(mount, req, ino, &attr, NULL) != ERR_OK)
         fuse_reply_err(req, ESTALE);
     else

@@ -23,7 +23,7 @@ ROUTE(lookup, IN_GATE(ghost_lookup(mount, req, parent, name)), (fuse_req_t req, 
       (req, parent, name))
 ROUTE(getattr, IN_GATE(ghost_getattr(mount, req, ino)), (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi),
       (req, ino, fi))
-ROUTE(setattr, ghost_setattr(mount, req, ino, fi),
+ROUTE(setattr, ghost_setattr(mount, req, ino),
       (fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi),
       (req, ino, attr, to_set, fi))
 ROUTE(open, ghost_open(mount, req, ino, fi), (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi),
@@ -44,7 +44,7 @@ ROUTE(unlink, ghost_remove(mount, req, parent, name), (fuse_req_t req, fuse_ino_
       (req, parent, name))
 ROUTE(rmdir, ghost_remove(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name),
       (req, parent, name))
-ROUTE(rename, ghost_rename(mount, req, parent, name, to, to_name),
+ROUTE(rename, ghost_rename(mount, req, parent, name),
       (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to, const char *to_name, unsigned flags),
       (req, parent, name, to, to_name, flags))
 

@@ -319,11 +319,9 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
         fuse_reply_buf(req, NULL, 0);
         return;
     }
-    struct handle *handle = handle_lock(mount, fi->fh);
-    if (!handle || offset < 0) {
+    struct handle *handle = offset < 0 ? NULL : handle_lock(mount, fi->fh);
+    if (!handle) {
         reply_code(req, ERR_INVALID);
-        if (handle)
-            handle_unlock(handle);
         return;
     }
     if (handle->orphaned) {
@@ -356,11 +354,9 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
         fuse_reply_write(req, len);
         return;
     }
-    struct handle *handle = handle_lock(mount_of(req), fi->fh);
-    if (!handle || offset < 0) {
+    struct handle *handle = offset < 0 ? NULL : handle_lock(mount_of(req), fi->fh);
+    if (!handle) {
         reply_code(req, ERR_INVALID);
-        if (handle)
-            handle_unlock(handle);
         return;
     }
     handle = handle_sharing(handle);

@@ -221,16 +221,6 @@ static void answer_readdir(const struct past_call *call, const struct past_tree 
 
 /* --- the users' attributes --- */
 
-static void reply_sized(const struct past_call *call, const void *at, size_t len)
-{
-    if (!call->size)
-        fuse_reply_xattr(call->req, len);
-    else if (call->size < len)
-        fuse_reply_err(call->req, ERANGE);
-    else
-        fuse_reply_buf(call->req, at, len);
-}
-
 static void answer_getxattr(const struct past_call *call, const struct past_tree *tree)
 {
     struct told told;
@@ -240,7 +230,7 @@ static void answer_getxattr(const struct past_call *call, const struct past_tree
     const int code = past_control(call->ino) ? ERR_NO_XATTR : check_access(call->req, &told, R_OK);
     for (struct bytes left = told.node.xattrs; code == ERR_OK && told_xattr(&left, &name, &value);) {
         if (bytes_are(name, call->name)) {
-            reply_sized(call, value.at, value.len);
+            reply_xattr(call->req, value.at, value.len, call->size);
             return;
         }
     }
@@ -261,7 +251,7 @@ static void answer_listxattr(const struct past_call *call, const struct past_tre
         len += name.len + 1;
     }
     const bool has_none = told.node.stat.kind == KIND_SYMLINK || told.node.stat.special || past_control(call->ino);
-    reply_sized(call, names, has_none ? 0 : len);
+    reply_xattr(call->req, names, has_none ? 0 : len, call->size);
     free(names);
 }
 

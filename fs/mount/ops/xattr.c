@@ -64,16 +64,6 @@ static size_t virtual_value(struct mount *mount, const struct node_stat *stat, c
     return 0;
 }
 
-static void reply_bytes(fuse_req_t req, const void *at, size_t len, size_t size)
-{
-    if (!size)
-        fuse_reply_xattr(req, len);
-    else if (size < len)
-        fuse_reply_err(req, ERANGE);
-    else
-        fuse_reply_buf(req, at, len);
-}
-
 /* Gets the znode's stat, or returns ERR_NO_XATTR for a control file. It does not check permissions. */
 static int find_readable(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat)
 {
@@ -86,7 +76,7 @@ static void get_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, con
 {
     struct xattr *xattr = files_xattr(mount->files, ino, (struct bytes){name, strlen(name)});
     if (xattr)
-        reply_bytes(req, xattr->value.at, xattr->value.len, size);
+        reply_xattr(req, xattr->value.at, xattr->value.len, size);
     else
         reply_code(req, ERR_NO_XATTR);
     free(xattr);
@@ -99,7 +89,7 @@ static void get_acl(struct mount *mount, fuse_req_t req, uint64_t id, size_t siz
     char *text = acl.len ? acl_text(acl, fuse_req_ctx(req)->uid != 0) : NULL;
     client_unlock(mount->client);
     if (text)
-        reply_bytes(req, text, strlen(text), size);
+        reply_xattr(req, text, strlen(text), size);
     else
         reply_code(req, ERR_NO_XATTR);
     free(text);
@@ -128,7 +118,7 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
     if (has_prefix(name, VIRTUAL)) {
         size_t len = virtual_value(mount, &stat, name, text);
         if (len)
-            reply_bytes(req, text, len, size);
+            reply_xattr(req, text, len, size);
         else
             reply_code(req, ERR_NO_XATTR);
         return;
@@ -140,7 +130,7 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
         memcpy(copy, value.at, value.len);
     client_unlock(mount->client);
     if (copy)
-        reply_bytes(req, copy, value.len, size);
+        reply_xattr(req, copy, value.len, size);
     else
         reply_code(req, found ? ERR_TOO_MANY : ERR_NO_XATTR);
     free(copy);
@@ -221,7 +211,7 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 {
     struct mount *mount = mount_of(req);
     if (control_is(ino)) {
-        reply_bytes(req, "", 0, size);
+        reply_xattr(req, "", 0, size);
         return;
     }
     char *names = malloc(LIST_BYTES);
@@ -239,7 +229,7 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
     if (unnamed)
         len = list_unnamed(mount, ino, names);
     if (node || unnamed)
-        reply_bytes(req, names, len, size);
+        reply_xattr(req, names, len, size);
     else
         reply_inode_code(req, ERR_NO_NODE);
     free(names);

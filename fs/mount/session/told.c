@@ -40,14 +40,6 @@ static void fence_if_lost(struct serving *serving)
         holders_lose(mount);
 }
 
-static bool ends_a_session(const struct changes *changes)
-{
-    for (size_t i = 0; i < changes->count; i++)
-        if (changes->list[i].kind == CHANGE_SESSION_CLOSE)
-            return true;
-    return false;
-}
-
 static void on_changing(void *arg)
 {
     struct mount *mount = arg;
@@ -70,7 +62,7 @@ static void on_tree_changes(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
-    if (ends_a_session(changes))
+    if (changes_have(changes, CHANGE_SESSION_CLOSE))
         fence_if_lost(arg);
     files_changed(mount, changes);
     drop_changed_pages(mount, changes);

@@ -70,6 +70,16 @@ void reply_written(fuse_req_t req, int code, size_t len)
         fuse_reply_write(req, len);
 }
 
+void reply_xattr(fuse_req_t req, const void *at, size_t len, size_t size)
+{
+    if (!size)
+        fuse_reply_xattr(req, len);
+    else if (size < len)
+        fuse_reply_err(req, ERANGE);
+    else
+        fuse_reply_buf(req, at, len);
+}
+
 void reply_inode_code(fuse_req_t req, int code)
 {
     if (code == ERR_NO_NODE)

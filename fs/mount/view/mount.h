@@ -72,6 +72,8 @@ int mount_data(struct mount *mount, uint64_t id, struct node_stat *stat, struct 
 /* Replies with the errno of a code; ERR_OK is success. */
 void reply_code(fuse_req_t req, int code);
 void reply_written(fuse_req_t req, int code, size_t len); /* to a write of `len` bytes */
+/* Replies to getxattr or listxattr, whose caller has room for `size` bytes; with 0 it asks for the length. */
+void reply_xattr(fuse_req_t req, const void *at, size_t len, size_t size);
 /* Works like reply_code for a call on an inode that a name led to. If the node is gone it replies ESTALE, so that the
  * kernel looks the name up again. */
 void reply_inode_code(fuse_req_t req, int code);
