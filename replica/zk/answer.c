@@ -26,7 +26,7 @@ static void fill_data(const struct node *node, const struct node_stat *stat, str
     reply->data = (struct jute_bytes){scratch->at, stat->no_data ? -1 : (int32_t)stat->size};
 }
 
-static void add_text(struct output *scratch, struct jute_list *list, struct jute_bytes text)
+void answer_add_text(struct output *scratch, struct jute_list *list, struct jute_bytes text)
 {
     struct jute_writer writer;
     do {
@@ -48,11 +48,11 @@ static void fill_children(const struct node *node, const struct node_stat *stat,
         if (stat->unborn_children > 0)
             node_stat(child, &its);
         if (its.unborn_of == 0 && !(is_root && bytes_are(name, BUILTIN_NAME)))
-            add_text(scratch, &reply->texts, (struct jute_bytes){shown, (int32_t)convert_name(name, shown)});
+            answer_add_text(scratch, &reply->texts, (struct jute_bytes){shown, (int32_t)convert_name(name, shown)});
     }
     /* Last, for clients that take the first child for one that somebody made. */
     if (is_root)
-        add_text(scratch, &reply->texts, (struct jute_bytes){BUILTIN_NAME, sizeof BUILTIN_NAME - 1});
+        answer_add_text(scratch, &reply->texts, (struct jute_bytes){BUILTIN_NAME, sizeof BUILTIN_NAME - 1});
 }
 
 /* Without a list clients are the others. */
@@ -142,7 +142,7 @@ static bool add_ephemeral(void *arg, uint64_t id)
     struct bytes path;
     if (convert_path_of(ephemerals->state, state_node(ephemerals->state, id), room, &path) && path.len >= prefix.len &&
         (prefix.len == 0 || memcmp(path.at, prefix.at, prefix.len) == 0))
-        add_text(ephemerals->scratch, &ephemerals->reply->texts, convert_bytes(path));
+        answer_add_text(ephemerals->scratch, &ephemerals->reply->texts, convert_bytes(path));
     return true;
 }
 

@@ -25,6 +25,9 @@ void answer_ephemerals(const struct asking *asking, const struct zk_request *req
 /* Of whoAmI: users' names, without what proves them. */
 void answer_identity(const struct asking *asking, struct output *scratch, struct zk_reply *reply);
 
+/* Appends a text to a list that is all of `scratch`. */
+void answer_add_text(struct output *scratch, struct jute_list *list, struct jute_bytes text);
+
 /* Of what has been carried out. */
 void answer_change(const struct zk_request *request, const struct op_outcome *outcome, struct output *scratch,
                    struct zk_reply *reply);

@@ -98,12 +98,7 @@ static void list_quota_name(struct output *scratch, struct zk_reply *reply, stru
 {
     char shown[SHOWN_NAME_BYTES];
     const int32_t len = (int32_t)convert_name(name, shown);
-    struct jute_writer writer;
-    do {
-        writer = output_begin(scratch);
-        jute_write_bytes(&writer, (struct jute_bytes){shown, len});
-    } while (!output_end(scratch, &writer));
-    reply->texts = (struct jute_list){reply->texts.count + 1, scratch->at, scratch->len};
+    answer_add_text(scratch, &reply->texts, (struct jute_bytes){shown, len});
     reply->stat.children = reply->number = reply->texts.count;
 }
 
