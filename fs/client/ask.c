@@ -1,6 +1,7 @@
 #include "fs/client/ask.h"
 
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "proto/memory.h"
 
@@ -8,9 +9,7 @@ void ask_add(struct ask **asks, uint64_t until_ms, client_told told, void *arg)
 {
     struct ask *ask = mem_alloc(sizeof *ask);
     *ask = (struct ask){.until_ms = until_ms, .told = told, .arg = arg};
-    while (*asks != NULL)
-        asks = &(*asks)->next;
-    *asks = ask; /* in the order of their deadlines */
+    LL_APPEND(*asks, ask); /* in the order of their deadlines */
 }
 
 struct ask *ask_take(struct ask **asks, uint64_t now_ms)

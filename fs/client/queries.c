@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "proto/memory.h"
 #include "replica/state/tell.h"
@@ -10,27 +11,19 @@ void queries_add(struct queries *queries, const struct query *query, uint64_t no
                  void *arg)
 {
     const struct bytes path = query->at.path;
-    struct inquiry *inquiry = mem_alloc(sizeof *inquiry + path.len), **end = &queries->list;
+    struct inquiry *inquiry = mem_alloc(sizeof *inquiry + path.len);
     *inquiry = (struct inquiry){.until_ms = now_ms + queries->wait_ms, .answered = answered, .arg = arg};
     inquiry->asked = (struct message_query){.id = ++queries->last_id, .query = *query};
     if (path.len > 0)
         memcpy(inquiry->path, path.at, path.len);
     inquiry->asked.query.at.path.at = inquiry->path;
-    while (*end != NULL)
-        end = &(*end)->next;
-    *end = inquiry;
+    LL_APPEND(queries->list, inquiry);
 }
 
 static void end_inquiry(struct queries *queries, struct inquiry *inquiry, int code)
 {
-    struct inquiry **at = &queries->list;
-    while (*at != inquiry)
-        at = &(*at)->next;
-    *at = inquiry->next;
-    for (at = &queries->done; *at != NULL;)
-        at = &(*at)->next;
-    *at = inquiry;
-    inquiry->next = NULL;
+    LL_DELETE(queries->list, inquiry);
+    LL_APPEND(queries->done, inquiry);
     inquiry->answer.code = code;
 }
 
@@ -95,9 +88,8 @@ static int check(const struct buffer *records)
 
 int queries_hear(struct queries *queries, const struct message_answer *part, uint64_t now_ms)
 {
-    struct inquiry *inquiry = queries->list;
-    while (inquiry != NULL && inquiry->asked.id != part->id)
-        inquiry = inquiry->next;
+    struct inquiry *inquiry;
+    LL_SEARCH_SCALAR(queries->list, inquiry, asked.id, part->id);
     if (inquiry == NULL || !inquiry->sent)
         return ERR_OK; /* its time was over */
     if (part->code == ERR_BUSY || part->code == ERR_NO_QUORUM) {

@@ -8,7 +8,7 @@
 
 /* --- opening and closing --- */
 
-static struct member *member_of(struct mesh *mesh, uint32_t id)
+static struct member *member_of(const struct mesh *mesh, uint32_t id)
 {
     for (size_t i = 0; i < mesh->count; i++)
         if (mesh->members[i]->id == id)
@@ -200,26 +200,20 @@ int mesh_send_urgent(struct mesh *mesh, uint32_t peer, const void *message, size
 
 size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
 {
-    for (size_t i = 0; i < mesh->count; i++)
-        if (mesh->members[i]->id == peer)
-            return link_queued_bytes(mesh->members[i]->link);
-    return 0;
+    const struct member *member = member_of(mesh, peer);
+    return member != NULL ? link_queued_bytes(member->link) : 0;
 }
 
 bool mesh_is_up(const struct mesh *mesh, uint32_t peer)
 {
-    for (size_t i = 0; i < mesh->count; i++)
-        if (mesh->members[i]->id == peer)
-            return mesh->members[i]->up;
-    return false;
+    const struct member *member = member_of(mesh, peer);
+    return member != NULL && member->up;
 }
 
 bool mesh_is_mute(const struct mesh *mesh, uint32_t peer)
 {
-    for (size_t i = 0; i < mesh->count; i++)
-        if (mesh->members[i]->id == peer)
-            return mesh->members[i]->unanswered >= MESH_MUTE_TIMES;
-    return false;
+    const struct member *member = member_of(mesh, peer);
+    return member != NULL && member->unanswered >= MESH_MUTE_TIMES;
 }
 
 void mesh_drop(struct mesh *mesh, uint32_t peer, uint64_t now_ms)
