@@ -363,8 +363,7 @@ static void hang_up(struct client *client, uint64_t delay_ms)
     client->dial = NULL;
     client->dropped = false;
     pthread_mutex_unlock(&client->mutex);
-    if (dial != NULL)
-        dial_close(dial);
+    dial_close(dial);
     client->up = false;
     uint64_t now_ms = clock_boot_ms();
     servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
@@ -515,8 +514,7 @@ void *client_thread(void *arg)
             client->events.idle(client->events.arg);
         sleep_until_due(client, due_ms);
     }
-    if (client->dial != NULL)
-        dial_close(client->dial);
+    dial_close(client->dial);
     client->dial = NULL;
     return NULL;
 }

@@ -67,7 +67,6 @@ struct state *tree_exchange(struct tree *tree, struct state *loaded)
 
 void tree_load_stop(struct tree *tree)
 {
-    if (tree->loader != NULL)
-        loader_free(tree->loader);
+    loader_free(tree->loader);
     tree->loader = NULL;
 }

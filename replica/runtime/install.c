@@ -26,8 +26,7 @@ void install_abort(struct replica *replica)
     struct install *install = &replica->install;
     if (install->writer)
         snapshot_writer_abort(install->writer);
-    if (install->loader)
-        loader_free(install->loader);
+    loader_free(install->loader);
     *install = (struct install){0};
 }
 

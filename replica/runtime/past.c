@@ -98,8 +98,7 @@ static int read_slice(struct past *past)
 static void past_free(struct past *past)
 {
     loader_free(past->loader);
-    if (past->state)
-        state_free(past->state);
+    state_free(past->state);
     arena_free(past->arena);
     free(past->slice);
     free(past);

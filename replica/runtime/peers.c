@@ -461,8 +461,7 @@ void peers_close(struct replica *replica)
     for (size_t i = 0; i < replica->member_count; i++)
         follower_unfeed(replica, replica->members[i]);
     install_abort(replica);
-    if (replica->mesh)
-        mesh_close(replica->mesh);
+    mesh_close(replica->mesh);
     replica->mesh = NULL;
     while (replica->member_count > 0) {
         struct member *member = replica->members[--replica->member_count];

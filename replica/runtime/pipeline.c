@@ -233,8 +233,7 @@ static bool apply_log(struct replica *replica, uint64_t until)
     }
     if (code != ERR_OK)
         replica_fail(replica, code, "reading the log");
-    if (reader)
-        log_reader_close(reader);
+    log_reader_close(reader);
     return state_zxid(replica->state) > first;
 }
 

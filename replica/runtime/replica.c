@@ -483,15 +483,11 @@ void replica_free(struct replica *replica)
     removed_free(replica);
     changes_free(&replica->changes);
     session_table_free(&replica->session_table);
-    if (replica->recent.ring)
-        recent_free(&replica->recent);
-    if (replica->zab)
-        zab_free(replica->zab);
+    recent_free(&replica->recent);
+    zab_free(replica->zab);
     zab_update_free(&replica->update);
-    if (replica->state)
-        state_free(replica->state);
-    if (replica->store)
-        store_close(replica->store);
+    state_free(replica->state);
+    store_close(replica->store);
     if (replica->disk_open)
         disk_posix_close(&replica->disk);
     arena_free(replica->arena);

@@ -232,8 +232,7 @@ static int load(struct replica *replica, struct history *history, char *text, si
 
 void start_over(struct replica *replica)
 {
-    if (replica->recent.ring)
-        recent_free(&replica->recent);
+    recent_free(&replica->recent);
     recent_start(&replica->recent, store_last_zxid(replica->store));
     session_table_free(&replica->session_table);
     session_table_load(&replica->session_table, replica->state);

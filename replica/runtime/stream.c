@@ -55,8 +55,7 @@ void stream_start_with(struct replica *replica, struct stream *stream, const str
 
 static void end_reader(struct stream *stream)
 {
-    if (stream->reader)
-        log_reader_close(stream->reader);
+    log_reader_close(stream->reader);
     stream->reader = NULL;
 }
 
@@ -99,8 +98,7 @@ int64_t stream_stamp_ns(struct replica *replica, uint64_t zxid)
 
 static void end_stored(struct stream *stream)
 {
-    if (stream->stored)
-        snapshot_reader_close(stream->stored);
+    snapshot_reader_close(stream->stored);
     stream->stored = NULL;
 }
 
