@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "proto/errors.h"
-#include "replica/net/port.h"
+#include "replica/net/address.h"
 
 static int add_server(struct servers *servers, const char *at, size_t len, char *text, size_t text_len)
 {
-    char url[2 * SERVER_ADDRESS_BYTES];
+    struct address resolved;
     if (servers->count == LIMIT_SERVERS) {
         snprintf(text, text_len, "more than %u servers", LIMIT_SERVERS);
         return ERR_INVALID;
@@ -17,7 +17,7 @@ static int add_server(struct servers *servers, const char *at, size_t len, char 
     snprintf(server->address, sizeof server->address, "%.*s", (int)(len < INT32_MAX ? len : INT32_MAX), at);
     int code = ERR_INVALID;
     if (len > 0 && len < sizeof server->address)
-        code = address_url(server->address, url, sizeof url);
+        code = address_resolve(server->address, &resolved);
     if (code == ERR_UNREACHABLE)
         snprintf(text, text_len, "no such host: '%s'", server->address);
     else if (code != ERR_OK)

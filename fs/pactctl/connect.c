@@ -85,11 +85,9 @@ static int attach(struct tool *tool, const struct client_options *wanted)
     return fail("%s: %s", tool->address, refusal_text(tool, error));
 }
 
-int tool_open(struct tool *tool, bool observer, const struct client_events *events)
+int tool_open(struct tool *tool, bool observer)
 {
-    struct client_options options = {.observer = observer};
-    if (events != NULL)
-        options.events = *events;
+    const struct client_options options = {.observer = observer};
     int code = tool_find(tool);
     return code == EXIT_DONE ? attach(tool, &options) : code;
 }

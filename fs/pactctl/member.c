@@ -199,7 +199,7 @@ int command_member(struct tool *tool, int count, char **words)
     struct wish wish;
     int code = read_words(count, words, &wish);
     if (code == EXIT_DONE)
-        code = tool_open(tool, false, NULL);
+        code = tool_open(tool, false);
     if (code == EXIT_DONE)
         code = submit(tool, &wish);
     if (code == EXIT_DONE && wish.op.change != MEMBER_REMOVE)

@@ -39,12 +39,13 @@ int tool_find(struct tool *tool);
 /* All of a file, `most` bytes of it at most; the caller frees it. NULL: no memory. ferror tells whether it is all. */
 char *read_input(FILE *file, size_t most, size_t *len);
 
-/* tool_find, then attaches and waits for the tree. `events` may be NULL. */
-int tool_open(struct tool *tool, bool observer, const struct client_events *events);
+/* tool_find, then attaches and waits for the tree. */
+int tool_open(struct tool *tool, bool observer);
 /* The same for who observes what is at `path`: with a key that does not open the whole tree he gets what it opens, as a
  * view. */
 int tool_follow(struct tool *tool, const char *path, const struct client_events *events);
-/* As tool_open, for who changes the tree, and needs no more of it than what client_hold asks for. */
+/* As tool_open, for who changes the tree, and needs no more of it than what client_hold asks for. `events` may be NULL.
+ */
 int tool_write(struct tool *tool, const struct client_events *events);
 void tool_close(struct tool *tool);
 struct moment;

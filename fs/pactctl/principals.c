@@ -65,7 +65,7 @@ int command_principals(struct tool *tool, int count, char **words)
     size_t index = 0;
     if (count != 1)
         return usage("%s takes nothing", words[0]);
-    int code = tool_open(tool, true, NULL);
+    int code = tool_open(tool, true);
     if (code != EXIT_DONE)
         return code;
     if (!tool->json)
@@ -148,7 +148,7 @@ static bool find_principal(const struct state *state, const char *name, struct p
 /* Attaches. `known`: whether the principal is there. */
 static int open_for(struct tool *tool, const char *name, bool *known, struct principal_info *info)
 {
-    int code = tool_open(tool, false, NULL);
+    int code = tool_open(tool, false);
     if (code != EXIT_DONE)
         return code;
     const struct state *state = client_lock(tool->client);

@@ -167,15 +167,6 @@ int address_listen(const char *name, int (*listen_at)(void *arg, struct address 
     return err;
 }
 
-int address_url(const char *address, char *url, size_t url_len)
-{
-    struct address resolved;
-    const int err = address_resolve(address, &resolved);
-    if (err != ERR_OK)
-        return err;
-    return snprintf(url, url_len, "%s", resolved.url) < (int)url_len ? ERR_OK : ERR_INVALID;
-}
-
 static bool is_loopback(const struct address *address)
 {
     if (address->inproc)

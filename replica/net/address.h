@@ -1,4 +1,5 @@
-/* address.h - what an address of port.h stands for. */
+/* address.h - what an address stands for: "HOST:PORT" (a numeric address or a name; [v6] in brackets) or "inproc:NAME".
+ */
 #ifndef PACT_ADDRESS_H
 #define PACT_ADDRESS_H
 

@@ -8,9 +8,6 @@
 
 #include "replica/net/link.h"
 
-/* "HOST:PORT" (numeric address or a name; [v6] in brackets) or "inproc:NAME" → a nanomsg URL. Names are looked up as
- * resolver.h says. ERR_INVALID; ERR_UNREACHABLE: a name without an address. */
-int address_url(const char *address, char *url, size_t url_len);
 /* "[HOST:]PORT" → "HOST:PORT", with `host` where there is none. False: it is neither. */
 bool address_complete(const char *spec, const char *host, char *to, size_t to_len);
 /* Of a name: each of its addresses. */

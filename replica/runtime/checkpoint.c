@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 
@@ -111,11 +112,8 @@ static bool is_committed(const struct replica *replica)
 static uint64_t due_bytes(const struct replica *replica)
 {
     enum { LEAST_BYTES = 32 * 1024 * 1024, BYTES_PER_NODE = 150 };
-    uint64_t most = replica->checkpoint.every_bytes;
     uint64_t bytes = state_bytes(replica->state) + BYTES_PER_NODE * state_nodes(replica->state);
-    if (bytes < LEAST_BYTES)
-        bytes = LEAST_BYTES;
-    return bytes < most ? bytes : most;
+    return number_min(number_max(bytes, LEAST_BYTES), LOG_SNAPSHOT_EVERY_BYTES);
 }
 
 static bool wanted(const struct replica *replica, uint64_t now_ms)

@@ -11,6 +11,7 @@
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/priority.h"
+#include "replica/runtime/restore.h"
 
 enum {
     MANY_ENTRIES = 10000,   /* a replica that lacks this many lowers its priority … */
@@ -23,8 +24,7 @@ enum {
 /* The first entry of a new cluster names it. */
 static void name_cluster(struct replica *replica)
 {
-    static const uint8_t none[CLUSTER_ID_BYTES];
-    if (memcmp(state_cluster(replica->state), none, sizeof none) != 0)
+    if (cluster_is_named(replica->state))
         return;
     struct request request = {.kind = OP_SET_CLUSTER};
     randombytes_buf(request.set_cluster.id, sizeof request.set_cluster.id);

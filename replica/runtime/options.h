@@ -45,8 +45,8 @@ struct replica_options {
     const char *http;      /* HOST:PORT for monitoring; NULL: none */
     bool http_locks;       /* its page names who holds which locks */
     const char *log_level; /* error, warn, info, debug; NULL: the process's, as it is */
-    /* Log written since the last snapshot that calls for a new one; 0: LOG_SNAPSHOT_EVERY_… of limits.h. */
-    uint64_t snapshot_every_bytes, snapshot_every_entries;
+    /* This many entries since the last snapshot call for a new one; 0: LOG_SNAPSHOT_EVERY_ENTRIES. */
+    uint64_t snapshot_every_entries;
     struct replica_history history;
     bool needs_space;                        /* begins only where an epoch can be made durable, else ERR_NO_SPACE */
     bool ends_quickly;                       /* no last snapshot: who starts next waits for the data directory */

@@ -231,8 +231,6 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->ready = options->ready;
     replica->ready_arg = options->ready_arg;
     replica->checkpoint.none_at_end = options->ends_quickly;
-    replica->checkpoint.every_bytes =
-        options->snapshot_every_bytes ? options->snapshot_every_bytes : LOG_SNAPSHOT_EVERY_BYTES;
     replica->checkpoint.every_entries =
         options->snapshot_every_entries ? options->snapshot_every_entries : LOG_SNAPSHOT_EVERY_ENTRIES;
     if (options->history.span_ms)

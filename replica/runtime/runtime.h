@@ -134,7 +134,7 @@ struct checkpoint {
     bool working; /* the worker has the writer and the slice */
     bool stopping;
     bool none_at_end;
-    uint64_t every_bytes, every_entries; /* log since the last one that calls for the next */
+    uint64_t every_entries; /* log since the last one that calls for the next */
     uint64_t begun_ms, not_before_ms;
     struct retention *retention; /* NULL: no more is kept than a start needs */
     uv_work_t work;

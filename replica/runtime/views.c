@@ -15,7 +15,7 @@ static void wake_owed(void *arg)
 }
 
 /* Returns whether the whole tree is committed. After a start it includes the end of the log, which may not be. */
-static bool shows_committed(const struct replica *replica)
+bool views_can_read(const struct replica *replica)
 {
     return state_zxid(replica->state) <= zab_committed(replica->zab);
 }
@@ -38,11 +38,6 @@ static void begin_holding(struct replica *replica, struct attachment *attachment
 void views_begin(struct replica *replica, struct attachment *attachment)
 {
     begin_holding(replica, attachment, attachment->session);
-}
-
-bool views_can_read(const struct replica *replica)
-{
-    return shows_committed(replica);
 }
 
 void views_begin_reading(struct replica *replica, struct attachment *attachment, const struct message_attach *attach,
@@ -149,7 +144,7 @@ static void send_owed(struct replica *replica, struct attachment *attachment)
 
 bool views_pump(struct replica *replica, struct attachment *attachment)
 {
-    if (!attachment->holder || !shows_committed(replica))
+    if (!attachment->holder || !views_can_read(replica))
         return false;
     bool more = holder_work(replica->holds, attachment->holder, replica->state);
     if (attachment->due_zxid && pipeline_applied(replica) >= attachment->due_zxid) {

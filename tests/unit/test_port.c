@@ -36,22 +36,22 @@ static void addresses_are_understood_or_refused(void **state)
                                       "host:1x",   "host:-1",   "::1:80",     "[::1]",    "[::1]80",
                                       "[::1:80",   "inproc:",   "host:1:2",   "host:80 ", "host:999999999999",
                                       "tcp://h:1", "host: 1"};
-    char url[ADDRESS_URL_BYTES];
+    struct address at;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
-        assert_int_equal(address_url(good[i].address, url, sizeof url), ERR_OK);
-        assert_string_equal(url, good[i].url);
+        assert_int_equal(address_resolve(good[i].address, &at), ERR_OK);
+        assert_string_equal(at.url, good[i].url);
         assert_int_equal(address_is_loopback(good[i].address), good[i].loopback);
     }
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
-        if (address_url(bad[i], url, sizeof url) != ERR_INVALID)
-            fail_msg("'%s' was taken for %s", bad[i], url);
+        if (address_resolve(bad[i], &at) != ERR_INVALID)
+            fail_msg("'%s' was taken for %s", bad[i], at.url);
         assert_false(address_is_loopback(bad[i]));
     }
     char long_name[300];
     memset(long_name, 'a', sizeof long_name);
     memcpy(long_name, "inproc:", 7);
     long_name[sizeof long_name - 1] = '\0';
-    assert_int_equal(address_url(long_name, url, sizeof url), ERR_INVALID);
+    assert_int_equal(address_resolve(long_name, &at), ERR_INVALID);
 }
 
 static void what_cannot_be_opened_says_why(void **state)

@@ -158,7 +158,8 @@ int handle_may_stage(struct handle *handle, const struct data *base, uint64_t si
 /* Begins a commit and moves the stage to *stage, if that is not NULL. The writes are in flight and stay visible until
  * handle_settle: to this handle as its `version`, to others as before. */
 void handle_take(struct handle *handle, struct stage *stage);
-/* Moves what is staged to *stage; it goes on being shown until files_share or files_stage. */
+/* Moves what is staged to *stage, or drops it if that is NULL. It goes on being shown until files_share or files_stage.
+ */
 void handle_give(struct handle *handle, struct stage *stage);
 /* Stages the writes of a commit again when it is not known to have succeeded. Takes *stage over. */
 void handle_restage(struct handle *handle, struct stage *stage);

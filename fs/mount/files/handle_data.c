@@ -236,7 +236,7 @@ int handle_resize(struct handle *handle, uint64_t size)
 }
 
 /* Empties the handle's stage, and moves its content to *stage if that is not NULL. */
-static void clear_stage(struct handle *handle, struct stage *stage)
+void handle_give(struct handle *handle, struct stage *stage)
 {
     struct mount *mount = handle->mount;
     atomic_fetch_sub(&mount->staged_bytes, handle->stage.bytes);
@@ -263,13 +263,8 @@ void handle_take(struct handle *handle, struct stage *stage)
     handle->in_flight = true;
     stage_copy(&handle->stage, &handle->sent);
     handle->unborn = false;
-    clear_stage(handle, stage);
+    handle_give(handle, stage);
     files_commit(handle->mount->files, handle);
-}
-
-void handle_give(struct handle *handle, struct stage *stage)
-{
-    clear_stage(handle, stage);
 }
 
 void handle_restage(struct handle *handle, struct stage *stage)
@@ -294,7 +289,7 @@ void handle_settle(struct handle *handle)
 
 void handle_discard(struct handle *handle)
 {
-    clear_stage(handle, NULL);
+    handle_give(handle, NULL);
     files_stage(handle->mount->files, handle);
 }
 
