@@ -71,13 +71,3 @@ bool state_member(const struct state *state, uint32_t id, uint8_t incarnation[IN
     memcpy(incarnation, state->members[at].incarnation, INCARNATION_BYTES);
     return true;
 }
-
-bool state_next_member(const struct state *state, uint32_t *id, struct member_info *member)
-{
-    size_t at = place_of(state, *id + 1);
-    if (at == state->member_count)
-        return false;
-    *member = state->members[at];
-    *id = member->id;
-    return true;
-}

@@ -324,8 +324,6 @@ struct member_info {
 
 /* The incarnation that speaks for a replica; false if none was named. */
 bool state_member(const struct state *state, uint32_t id, uint8_t incarnation[INCARNATION_BYTES]);
-/* All members in order of id: start with *id = 0; false at the end. */
-bool state_next_member(const struct state *state, uint32_t *id, struct member_info *member);
 
 /* The list of members that was logged last, as text (membership.h), and by which entry; empty: none was. */
 struct bytes state_membership(const struct state *state, uint64_t *zxid);

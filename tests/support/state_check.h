@@ -13,4 +13,7 @@ const char *lock_check_all(const struct state *state); /* the part of it that is
 uint64_t state_digest_recompute(const struct state *state);
 uint64_t digest_all_locks(const struct state *state); /* the locks' share of it */
 
+/* Walks all members in order of id: start with *id = 0. Returns false at the end. */
+bool state_next_member(const struct state *state, uint32_t *id, struct member_info *member);
+
 #endif

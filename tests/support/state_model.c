@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/state_check.h"
 #include "tests/support/state_model_internal.h"
 
 static int create_session(struct model *model, const struct op_create_session *op, struct result *result)
