@@ -69,25 +69,21 @@ void before_cut(struct wait *wait, const struct op_unlock *op)
 void before_got(const struct wait *got)
 {
     const struct op_lock *op = &got->op;
-    struct lock_node *node = lock_node_find(got->locks, op->id);
     struct wait *wait;
-    if (node)
-        DL_FOREACH(node->waits, wait)
-        {
-            if (wait != got && is_of(wait, op->space, op->owner, op->start, op->end))
-                before_look(wait);
-        }
+    DL_FOREACH(waits_on(got->locks, op->id), wait)
+    {
+        if (wait != got && is_of(wait, op->space, op->owner, op->start, op->end))
+            before_look(wait);
+    }
 }
 
 void before_gave_up(struct locks *locks, const struct op_unlock *op)
 {
-    struct lock_node *node = lock_node_find(locks, op->id);
     struct wait *wait;
-    if (node)
-        DL_FOREACH(node->waits, wait)
-        {
-            before_cut(wait, op);
-        }
+    DL_FOREACH(waits_on(locks, op->id), wait)
+    {
+        before_cut(wait, op);
+    }
 }
 
 static int by_start(const void *a, const void *b)

@@ -13,6 +13,18 @@ struct lock_node *lock_node_find(struct locks *locks, uint64_t id)
     return node;
 }
 
+struct held_lock *held_locks_on(struct locks *locks, uint64_t id)
+{
+    const struct lock_node *node = lock_node_find(locks, id);
+    return node ? node->held_locks : NULL;
+}
+
+struct wait *waits_on(struct locks *locks, uint64_t id)
+{
+    const struct lock_node *node = lock_node_find(locks, id);
+    return node ? node->waits : NULL;
+}
+
 struct lock_node *lock_node_get(struct locks *locks, uint64_t id)
 {
     struct lock_node *node = lock_node_find(locks, id);
@@ -145,10 +157,9 @@ static bool takes_all(const struct op_unlock *op)
 
 void held_locks_unlocked(struct locks *locks, const struct op_unlock *op)
 {
-    struct lock_node *node = lock_node_find(locks, op->id);
-    struct held_lock *held_lock = node ? node->held_locks : NULL, *next;
-    for (; held_lock; held_lock = next) {
-        next = held_lock->next;
+    struct held_lock *held_lock, *next;
+    DL_FOREACH_SAFE(held_locks_on(locks, op->id), held_lock, next)
+    {
         if (held_lock->space != op->space || held_lock->owner != op->owner || !held_lock->granted)
             continue;
         if (takes_all(op) || !holds(locks, held_lock))
@@ -158,19 +169,16 @@ void held_locks_unlocked(struct locks *locks, const struct op_unlock *op)
 
 bool held_locks_of(struct locks *locks, const struct handle *handle)
 {
-    struct lock_node *node = lock_node_find(locks, handle->id);
-    struct held_lock *held_lock = NULL;
-    if (node)
-        DL_SEARCH_SCALAR(node->held_locks, held_lock, handle, handle);
+    struct held_lock *held_lock;
+    DL_SEARCH_SCALAR(held_locks_on(locks, handle->id), held_lock, handle, handle);
     return held_lock;
 }
 
 void held_locks_end(struct locks *locks, const struct handle *handle)
 {
-    struct lock_node *node = lock_node_find(locks, handle->id);
-    struct held_lock *held_lock = node ? node->held_locks : NULL, *next;
-    for (; held_lock; held_lock = next) {
-        next = held_lock->next;
+    struct held_lock *held_lock, *next;
+    DL_FOREACH_SAFE(held_locks_on(locks, handle->id), held_lock, next)
+    {
         if (held_lock->handle != handle)
             continue;
         held_lock->waits = 0;
@@ -180,40 +188,33 @@ void held_locks_end(struct locks *locks, const struct handle *handle)
 
 void held_locks_flushed(struct locks *locks, const struct handle *handle)
 {
-    struct lock_node *node = lock_node_find(locks, handle->id);
     struct held_lock *held_lock;
-    if (node)
-        DL_FOREACH(node->held_locks, held_lock)
-        {
-            if (held_lock->handle == handle)
-                held_lock->flushed_ms = clock_ms();
-        }
+    DL_FOREACH(held_locks_on(locks, handle->id), held_lock)
+    {
+        if (held_lock->handle == handle)
+            held_lock->flushed_ms = clock_ms();
+    }
 }
 
 uint64_t held_locks_closing_ms(struct locks *locks, const struct handle *handle)
 {
-    struct lock_node *node = lock_node_find(locks, handle->id);
     const struct held_lock *held_lock;
     uint64_t until_ms = 0;
-    if (node)
-        DL_FOREACH(node->held_locks, held_lock)
-        {
-            if (held_lock->handle != handle && held_lock->flushed_ms &&
-                held_lock->flushed_ms + LOCK_RELEASE_MS > until_ms)
-                until_ms = held_lock->flushed_ms + LOCK_RELEASE_MS;
-        }
+    DL_FOREACH(held_locks_on(locks, handle->id), held_lock)
+    {
+        if (held_lock->handle != handle && held_lock->flushed_ms && held_lock->flushed_ms + LOCK_RELEASE_MS > until_ms)
+            until_ms = held_lock->flushed_ms + LOCK_RELEASE_MS;
+    }
     return until_ms;
 }
 
 bool held_locks_owned(struct locks *locks, uint64_t id, enum lock_space space, uint64_t owner)
 {
-    struct lock_node *node = lock_node_find(locks, id);
     const struct held_lock *held_lock;
-    if (node)
-        DL_FOREACH(node->held_locks, held_lock)
-        {
-            if (held_lock->space == space && held_lock->owner == owner)
-                return true;
-        }
+    DL_FOREACH(held_locks_on(locks, id), held_lock)
+    {
+        if (held_lock->space == space && held_lock->owner == owner)
+            return true;
+    }
     return false;
 }

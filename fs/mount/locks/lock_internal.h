@@ -116,6 +116,9 @@ struct locks {
 struct lock_node *lock_node_find(struct locks *locks, uint64_t id);
 struct lock_node *lock_node_get(struct locks *locks, uint64_t id); /* never NULL */
 void lock_node_drop(struct locks *locks, struct lock_node *node);  /* if nothing is left of it; NULL is allowed */
+/* These two return the head of a znode's list, or NULL if it has none. */
+struct held_lock *held_locks_on(struct locks *locks, uint64_t id);
+struct wait *waits_on(struct locks *locks, uint64_t id);
 struct held_lock *held_lock_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
 /* Registers the asker and the opener before a lock is requested. Returns NO_LOCKS if there are too many holders. */
 int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t asker, struct lock_holders *holders);

@@ -77,10 +77,8 @@ static void wait_keep(struct wait *wait)
 
 static struct wait *find_named(struct locks *locks, uint64_t id, uint64_t lock)
 {
-    struct lock_node *node = lock_node_find(locks, id);
-    struct wait *wait = NULL;
-    if (node)
-        DL_SEARCH_SCALAR(node->waits, wait, lock, lock);
+    struct wait *wait;
+    DL_SEARCH_SCALAR(waits_on(locks, id), wait, lock, lock);
     return wait;
 }
 
@@ -252,15 +250,13 @@ static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, 
                                bool *is_new)
 {
     struct locks *locks = handle->mount->locks;
-    struct wait *wait = NULL;
+    struct wait *wait;
     pthread_mutex_lock(&locks->mutex);
-    struct lock_node *node = lock_node_find(locks, op->id);
-    if (node)
-        DL_FOREACH(node->waits, wait)
-        {
-            if (wait->until_ms && is_same_request(&wait->op, op))
-                break;
-        }
+    DL_FOREACH(waits_on(locks, op->id), wait)
+    {
+        if (wait->until_ms && is_same_request(&wait->op, op))
+            break;
+    }
     *is_new = !wait;
     if (!wait) {
         wait = wait_new(locks, handle, op, holders);

@@ -73,20 +73,17 @@ bool waits_undone(struct locks *locks, const struct op_unlock *op)
 /* Returns a kept or withdrawn wait of the same owner that overlaps `than`, with a reference, or NULL. */
 static struct wait *find_older(const struct wait *than)
 {
-    struct lock_node *node = lock_node_find(than->locks, than->op.id);
     const struct op_lock *op = &than->op;
     struct wait *wait;
-    if (node)
-        DL_FOREACH(node->waits, wait)
-        {
-            bool unused = wait->interest == WAIT_WANTED
-                              ? wait->until_ms != 0
-                              : wait->interest == WAIT_WITHDRAWN || wait->interest == WAIT_CLOSED;
-            if (wait == than || !unused || !concerns(wait, op->space, op->owner, op->start, op->end))
-                continue;
-            wait->refs++;
-            return wait;
-        }
+    DL_FOREACH(waits_on(than->locks, than->op.id), wait)
+    {
+        bool unused = wait->interest == WAIT_WANTED ? wait->until_ms != 0
+                                                    : wait->interest == WAIT_WITHDRAWN || wait->interest == WAIT_CLOSED;
+        if (wait == than || !unused || !concerns(wait, op->space, op->owner, op->start, op->end))
+            continue;
+        wait->refs++;
+        return wait;
+    }
     return NULL;
 }
 
@@ -174,15 +171,13 @@ uint64_t waits_run(struct locks *locks, uint64_t now_ms)
 /* Returns a kept wait of the process that closes a descriptor of this handle, or NULL. */
 static struct wait *find_closing(struct locks *locks, const struct handle *handle, uint64_t owner)
 {
-    struct lock_node *node = lock_node_find(locks, handle->id);
     struct wait *wait;
-    if (node)
-        DL_FOREACH(node->waits, wait)
-        {
-            bool its = wait->op.space == LOCK_POSIX ? wait->op.owner == owner : wait->op.handle == handle->fh;
-            if (wait->until_ms && its)
-                return wait;
-        }
+    DL_FOREACH(waits_on(locks, handle->id), wait)
+    {
+        bool its = wait->op.space == LOCK_POSIX ? wait->op.owner == owner : wait->op.handle == handle->fh;
+        if (wait->until_ms && its)
+            return wait;
+    }
     return NULL;
 }
 
@@ -204,11 +199,10 @@ bool waits_withdraw(struct locks *locks, const struct handle *handle, uint64_t o
 
 bool waits_close(struct locks *locks, const struct handle *handle)
 {
-    struct lock_node *node = lock_node_find(locks, handle->id);
-    struct wait *wait = node ? node->waits : NULL, *next;
+    struct wait *wait, *next;
     bool any = false;
-    for (; wait; wait = next) {
-        next = wait->next;
+    DL_FOREACH_SAFE(waits_on(locks, handle->id), wait, next)
+    {
         if (wait->op.handle != handle->fh)
             continue;
         any = true;
