@@ -16,14 +16,6 @@ struct txn {
     int32_t type;
 };
 
-static struct jute_bytes parent_of(struct jute_bytes path)
-{
-    int32_t len = path.len;
-    while (len > 0 && ((const char *)path.at)[len - 1] != '/')
-        len--;
-    return (struct jute_bytes){path.at, len > 0 ? len - 1 : -1};
-}
-
 /* `creations` as the transaction has it; -1: it was written by a server before 3.4 and does not say. */
 static void count_creation(struct zk_znode *parent, int32_t creations, int64_t zxid)
 {
@@ -46,7 +38,7 @@ static void play_create(struct zk_tree *tree, const struct txn *txn, struct jute
         owner = ZK_OWNER_CONTAINER;
     if (txn->type == ZK_OP_CREATE_TTL)
         owner = ZK_OWNER_TTL | (jute_read_long(reader) & ZK_TTL_MAX_MS);
-    struct zk_znode *parent = zk_tree_find(tree, parent_of(path)), *znode = zk_tree_find(tree, path);
+    struct zk_znode *parent = zk_tree_find(tree, zk_parent_path(path)), *znode = zk_tree_find(tree, path);
     if (reader->bad || parent == NULL)
         return;
     count_creation(parent, creations, txn->zxid);
@@ -64,7 +56,7 @@ static void play_create(struct zk_tree *tree, const struct txn *txn, struct jute
 
 static void delete_path(struct zk_tree *tree, const struct txn *txn, struct jute_bytes path)
 {
-    struct zk_znode *parent = zk_tree_find(tree, parent_of(path)), *znode = zk_tree_find(tree, path);
+    struct zk_znode *parent = zk_tree_find(tree, zk_parent_path(path)), *znode = zk_tree_find(tree, path);
     if (parent != NULL && txn->zxid > parent->pzxid)
         parent->pzxid = txn->zxid;
     if (znode != NULL && znode->parent != NULL)

@@ -68,8 +68,7 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         return "it has had more children than can be counted";
     if (!pack_acl(znode->acl, packed, &len))
         return "its ACL list is too long, or has an entry that is none";
-    uint8_t *acl = mem_alloc(len + 1);
-    memcpy(acl, packed, len);
+    uint8_t *acl = mem_copy(packed, len);
     *request = (struct request){.kind = OP_RESTORE};
     request->restore = (struct op_restore){
         .create = {.at = path,

@@ -1,7 +1,6 @@
 #include "fs/pactctl/zk_tree.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "proto/memory.h"
@@ -22,8 +21,7 @@ struct zk_znode *zk_tree_find(const struct zk_tree *tree, struct jute_bytes path
     return found;
 }
 
-/* The path without its last name; -1: it has none. */
-static struct jute_bytes parent_path(struct jute_bytes path)
+struct jute_bytes zk_parent_path(struct jute_bytes path)
 {
     const char *at = path.at;
     int32_t len = path.len;
@@ -35,12 +33,11 @@ static struct jute_bytes parent_path(struct jute_bytes path)
 struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path)
 {
     path = plain_path(path);
-    struct zk_znode *parent = path.len > 0 ? zk_tree_find(tree, parent_path(path)) : NULL;
+    struct zk_znode *parent = path.len > 0 ? zk_tree_find(tree, zk_parent_path(path)) : NULL;
     if (path.len < 0 || (path.len > 0 && parent == NULL) || zk_tree_find(tree, path) != NULL)
         return NULL;
     struct zk_znode *znode = mem_new(sizeof *znode);
-    znode->path = mem_new((size_t)path.len + 1);
-    memcpy(znode->path, path.at, (size_t)path.len);
+    znode->path = mem_copy(path.at, (size_t)path.len);
     znode->path_len = (size_t)path.len;
     znode->parent = parent;
     if (parent != NULL) {
