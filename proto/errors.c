@@ -1,6 +1,7 @@
 #include "proto/errors.h"
 
-#include <stddef.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 struct row {
     const char *name;
@@ -35,4 +36,13 @@ const char *error_text(int code)
 int error_errno(int code)
 {
     return row_of(code)->number;
+}
+
+int error_say(int code, char *text, size_t text_len, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, text_len, format, arguments);
+    va_end(arguments);
+    return code;
 }

@@ -5,6 +5,7 @@
 #define PACT_ERRORS_H
 
 #include <errno.h>
+#include <stddef.h>
 
 /* X(name, code, errno, text) */
 #define ERROR_TABLE(X)                                                                                                 \
@@ -61,5 +62,8 @@ enum error {
 const char *error_name(int code);
 const char *error_text(int code);
 int error_errno(int code);
+
+/* Writes why something failed to `text`, as snprintf does, and returns `code`. */
+__attribute__((format(printf, 4, 5))) int error_say(int code, char *text, size_t text_len, const char *format, ...);
 
 #endif

@@ -42,9 +42,8 @@ static int check_options(const struct client_options *options, char *text, size_
     uint32_t timeout_ms = options->session_timeout_ms;
     if (timeout_ms == 0 || (timeout_ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && timeout_ms <= LIMIT_SESSION_TIMEOUT_MAX_MS))
         return ERR_OK;
-    snprintf(text, text_len, "the session timeout must be from %u to %u ms", LIMIT_SESSION_TIMEOUT_MIN_MS,
-             LIMIT_SESSION_TIMEOUT_MAX_MS);
-    return ERR_INVALID;
+    return error_say(ERR_INVALID, text, text_len, "the session timeout must be from %u to %u ms",
+                     LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS);
 }
 
 static void free_client(struct client *client)
@@ -79,10 +78,8 @@ int client_open(const struct client_options *options, struct client **client, ch
         return code;
     *text = '\0'; /* one unknown host of several is no error */
     int wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (wake_fd < 0) {
-        snprintf(text, text_len, "eventfd: %s", strerror(errno));
-        return ERR_TOO_MANY;
-    }
+    if (wake_fd < 0)
+        return error_say(ERR_TOO_MANY, text, text_len, "eventfd: %s", strerror(errno));
     struct client *opened = mem_new(sizeof *opened);
     opened->events = options->events;
     opened->keys = options->keys;

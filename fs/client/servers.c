@@ -9,10 +9,8 @@
 static int add_server(struct servers *servers, const char *at, size_t len, char *text, size_t text_len)
 {
     struct address resolved;
-    if (servers->count == LIMIT_SERVERS) {
-        snprintf(text, text_len, "more than %u servers", LIMIT_SERVERS);
-        return ERR_INVALID;
-    }
+    if (servers->count == LIMIT_SERVERS)
+        return error_say(ERR_INVALID, text, text_len, "more than %u servers", LIMIT_SERVERS);
     struct server *server = &servers->list[servers->count++];
     snprintf(server->address, sizeof server->address, "%.*s", (int)(len < INT32_MAX ? len : INT32_MAX), at);
     int code = ERR_INVALID;

@@ -1,7 +1,6 @@
 /* One question to one replica, without a session. */
 #include <assert.h>
 #include <poll.h>
-#include <stdio.h>
 
 #include "fs/client/client_internal.h"
 #include "proto/memory.h"
@@ -81,6 +80,5 @@ int client_status(const char *address, const struct link_keys *keys, uint32_t ti
     code = exchange.code;
     if (code != ERR_BAD_KEY && code != ERR_BAD_FORMAT && code != ERR_TOO_MANY)
         code = ERR_UNREACHABLE;
-    snprintf(text, text_len, "%s: %s", address, client_ready_text(keys, code));
-    return code;
+    return error_say(code, text, text_len, "%s: %s", address, client_ready_text(keys, code));
 }

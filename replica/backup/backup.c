@@ -69,8 +69,8 @@ struct backup_reader {
 
 static int damaged(const struct backup_reader *reader, const char *what)
 {
-    snprintf(reader->text, reader->text_len, "it is damaged at offset %" PRIu64 ": %s", reader->offset, what);
-    return ERR_CORRUPT;
+    return error_say(ERR_CORRUPT, reader->text, reader->text_len, "it is damaged at offset %" PRIu64 ": %s",
+                     reader->offset, what);
 }
 
 static int read_exactly(struct backup_reader *reader, void *to, size_t len)
@@ -82,8 +82,7 @@ static int read_exactly(struct backup_reader *reader, void *to, size_t len)
     }
     if (!ferror(reader->from))
         return damaged(reader, "the rest is missing");
-    snprintf(reader->text, reader->text_len, "%s", strerror(errno));
-    return ERR_IO;
+    return error_say(ERR_IO, reader->text, reader->text_len, "%s", strerror(errno));
 }
 
 static int read_block(struct backup_reader *reader, size_t *len)
@@ -107,9 +106,8 @@ static int read_block(struct backup_reader *reader, size_t *len)
 static int no_backup(const struct backup_reader *reader, const uint8_t *head)
 {
     bool of_store = memcmp(head + MAGIC_BYTES, "PACT", 4) == 0; /* replica/store/format.h: a checksum, then a magic */
-    snprintf(reader->text, reader->text_len, "it is %s: `pactctl backup FILE` makes one",
-             of_store ? "a file of a data directory, and no backup" : "no backup");
-    return ERR_BAD_FORMAT;
+    return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len, "it is %s: `pactctl backup FILE` makes one",
+                     of_store ? "a file of a data directory, and no backup" : "no backup");
 }
 
 static int read_file_head(struct backup_reader *reader, struct backup_info *info)
@@ -123,11 +121,9 @@ static int read_file_head(struct backup_reader *reader, struct backup_info *info
         return no_backup(reader, head);
     struct reader in = {head + MAGIC_BYTES, sizeof head - MAGIC_BYTES, false};
     uint32_t format = get_u32(&in);
-    if (format != BACKUP_FORMAT) {
-        snprintf(reader->text, reader->text_len, "it is a backup of format %" PRIu32 ", this program knows %d", format,
-                 BACKUP_FORMAT);
-        return ERR_BAD_FORMAT;
-    }
+    if (format != BACKUP_FORMAT)
+        return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len,
+                         "it is a backup of format %" PRIu32 ", this program knows %d", format, BACKUP_FORMAT);
     code = read_block(reader, &len);
     if (code != ERR_OK)
         return code;

@@ -23,7 +23,7 @@ int descriptors_allow(char *text, size_t text_len)
     setrlimit(RLIMIT_NOFILE, &limit);
     if (limit.rlim_max >= DESCRIPTORS_LEAST)
         return ERR_OK;
-    snprintf(text, text_len, "only %llu open files are allowed here (ulimit -Hn), and %d are needed",
-             (unsigned long long)limit.rlim_max, DESCRIPTORS_LEAST);
-    return ERR_TOO_MANY;
+    return error_say(ERR_TOO_MANY, text, text_len,
+                     "only %llu open files are allowed here (ulimit -Hn), and %d are needed",
+                     (unsigned long long)limit.rlim_max, DESCRIPTORS_LEAST);
 }

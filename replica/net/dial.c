@@ -79,10 +79,8 @@ int dial_open(const char *address, const struct link_keys *keys, const struct li
               char *text, size_t text_len)
 {
     struct dial *dial = calloc(1, sizeof *dial);
-    if (dial == NULL) {
-        snprintf(text, text_len, "no memory");
-        return ERR_TOO_MANY;
-    }
+    if (dial == NULL)
+        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
     dial->events = *events;
     int err = sp_open(SP_REQ, &dial->sp, text, text_len);
     if (err != ERR_OK)

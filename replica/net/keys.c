@@ -25,8 +25,7 @@ enum { DERIVE_PSK = 1, DERIVE_STATIC };
 
 static int fail_key(int err, const char *path, const char *why, char *text, size_t text_len)
 {
-    snprintf(text, text_len, "%s: %s", path, why);
-    return err;
+    return error_say(err, text, text_len, "%s: %s", path, why);
 }
 
 static int fail_errno(const char *path, char *text, size_t text_len)

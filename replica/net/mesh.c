@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 /* --- opening and closing --- */
@@ -20,10 +19,8 @@ int mesh_add(struct mesh *mesh, const struct mesh_peer *peer, char *text, size_t
 {
     struct member *member = calloc(1, sizeof *member);
     assert(peer->id != mesh->id && member_of(mesh, peer->id) == NULL && mesh->count < MESH_PEERS_MAX);
-    if (member == NULL) {
-        snprintf(text, text_len, "no memory");
-        return ERR_TOO_MANY;
-    }
+    if (member == NULL)
+        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
     member->mesh = mesh;
     const int err = member_open(member, peer, &mesh->keys, text, text_len);
     if (err != ERR_OK) {
@@ -51,15 +48,12 @@ int mesh_open(const struct mesh_options *options, const struct mesh_events *even
               size_t text_len)
 {
     *text = '\0';
-    if (options->keys.present && !options->keys.replica) {
-        snprintf(text, text_len, "a mount's key opens no link between replicas: replica.key is needed");
-        return ERR_BAD_KEY;
-    }
+    if (options->keys.present && !options->keys.replica)
+        return error_say(ERR_BAD_KEY, text, text_len,
+                         "a mount's key opens no link between replicas: replica.key is needed");
     struct mesh *mesh = calloc(1, sizeof *mesh);
-    if (mesh == NULL) {
-        snprintf(text, text_len, "no memory");
-        return ERR_TOO_MANY;
-    }
+    if (mesh == NULL)
+        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
     mesh->id = options->id;
     mesh->events = *events;
     mesh->keys = options->keys;

@@ -13,7 +13,6 @@
 #include "replica/net/mesh_internal.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "proto/little_endian.h"
@@ -117,8 +116,7 @@ static int open_link(struct member *member, const struct link_keys *keys, char *
     sodium_memzero(&between, sizeof between);
     if (member->link != NULL)
         return ERR_OK;
-    snprintf(text, text_len, "no memory");
-    return ERR_TOO_MANY;
+    return error_say(ERR_TOO_MANY, text, text_len, "no memory");
 }
 
 int member_open(struct member *member, const struct mesh_peer *peer, const struct link_keys *keys, char *text,

@@ -4,7 +4,6 @@
 #include "replica/net/sp.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uthash.h>
@@ -87,15 +86,11 @@ static bool on_port_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BY
 int port_open(const char *const *addresses, size_t count, const struct link_keys *keys,
               const struct port_events *events, struct port **to, char *text, size_t text_len)
 {
-    if (keys->present && !keys->replica) {
-        snprintf(text, text_len, "a mount's key cannot open a port: a replica needs replica.key");
-        return ERR_BAD_KEY;
-    }
+    if (keys->present && !keys->replica)
+        return error_say(ERR_BAD_KEY, text, text_len, "a mount's key cannot open a port: a replica needs replica.key");
     struct port *port = calloc(1, sizeof *port);
-    if (port == NULL) {
-        snprintf(text, text_len, "no memory");
-        return ERR_TOO_MANY;
-    }
+    if (port == NULL)
+        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
     port->keys = *keys;
     port->events = *events;
     int err = sp_open(SP_REP, &port->sp, text, text_len);

@@ -36,8 +36,7 @@ int sp_open(enum sp_role role, struct sp **to, char *text, size_t text_len)
         sp->buffer = malloc(SP_READ_BYTES + SP_LENGTH_BYTES + SP_MESSAGE_BYTES);
     if (sp == NULL || sp->buffer == NULL) {
         free(sp);
-        snprintf(text, text_len, "no memory");
-        return ERR_TOO_MANY;
+        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
     }
     sp->role = role;
     sp->epoll = epoll_create1(EPOLL_CLOEXEC);

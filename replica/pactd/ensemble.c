@@ -61,20 +61,16 @@ static int check_last(const struct member *members, size_t count, char *text, si
 {
     const struct member *last = &members[count - 1];
     uint16_t port = last->peer_port;
-    if (port != 0 && port == last->client_port) {
-        snprintf(text, text_len, "member %u has port %u for its peers and for its clients", last->id, port);
-        return ERR_INVALID;
-    }
+    if (port != 0 && port == last->client_port)
+        return error_say(ERR_INVALID, text, text_len, "member %u has port %u for its peers and for its clients",
+                         last->id, port);
     for (const struct member *other = members; other < last; other++) {
-        if (other->id == last->id) {
-            snprintf(text, text_len, "member %u is there twice", last->id);
-            return ERR_INVALID;
-        }
+        if (other->id == last->id)
+            return error_say(ERR_INVALID, text, text_len, "member %u is there twice", last->id);
         port = shared_port(other, last);
-        if (port != 0) {
-            snprintf(text, text_len, "members %u and %u are both at %s:%u", other->id, last->id, last->host, port);
-            return ERR_INVALID;
-        }
+        if (port != 0)
+            return error_say(ERR_INVALID, text, text_len, "members %u and %u are both at %s:%u", other->id, last->id,
+                             last->host, port);
     }
     return ERR_OK;
 }
@@ -86,16 +82,13 @@ int ensemble_parse(const char *spec, struct member *members, size_t *count, char
         char part[PART_BYTES];
         size_t len = strcspn(at, ",");
         struct member *member = &members[*count];
-        if (*count == ENSEMBLE_MAX) {
-            snprintf(text, text_len, "more than %d members", ENSEMBLE_MAX);
-            return ERR_INVALID;
-        }
+        if (*count == ENSEMBLE_MAX)
+            return error_say(ERR_INVALID, text, text_len, "more than %d members", ENSEMBLE_MAX);
         snprintf(part, sizeof part, "%.*s", (int)(len < sizeof part ? len : sizeof part - 1), at);
         text_tighten(part, "=:");
-        if (len >= sizeof part || !parse_member(part, member)) {
-            snprintf(text, text_len, "not ID=HOST:PEERPORT:CLIENTPORT: %.*s", (int)(len < 100 ? len : 100), at);
-            return ERR_INVALID;
-        }
+        if (len >= sizeof part || !parse_member(part, member))
+            return error_say(ERR_INVALID, text, text_len, "not ID=HOST:PEERPORT:CLIENTPORT: %.*s",
+                             (int)(len < 100 ? len : 100), at);
         int code = check_last(members, ++*count, text, text_len);
         if (code != ERR_OK)
             return code;

@@ -46,8 +46,7 @@ static int join(char *path, size_t path_len, const char *directory, const char *
 {
     if ((size_t)snprintf(path, path_len, "%s/%s", directory, name) < path_len)
         return ERR_OK;
-    snprintf(text, text_len, "the path is too long: %s", directory);
-    return ERR_NAME_TOO_LONG;
+    return error_say(ERR_NAME_TOO_LONG, text, text_len, "the path is too long: %s", directory);
 }
 
 /* --- the files of the directory --- */
@@ -119,19 +118,15 @@ int embedded_find(const char *directory, char *address, size_t address_len, stru
     if (code != ERR_OK)
         return code;
     FILE *file = fopen(path, "re");
-    if (!file && errno == ENOENT) {
-        snprintf(text, text_len, "no replica runs in %s", directory);
-        return ERR_NO_NODE;
-    }
+    if (!file && errno == ENOENT)
+        return error_say(ERR_NO_NODE, text, text_len, "no replica runs in %s", directory);
     if (!file)
         return fail(text, text_len, path);
     bool whole = fgets(line, sizeof line, file) && strchr(line, '\n');
     fclose(file);
     line[strcspn(line, "\n")] = '\0';
-    if (!whole || strlen(line) >= address_len) {
-        snprintf(text, text_len, "%s does not hold an address", path);
-        return ERR_BAD_FORMAT;
-    }
+    if (!whole || strlen(line) >= address_len)
+        return error_say(ERR_BAD_FORMAT, text, text_len, "%s does not hold an address", path);
     memcpy(address, line, strlen(line) + 1);
     code = join(path, sizeof path, directory, "mount.key", text, text_len);
     return code == ERR_OK ? keys_read(path, keys, text, text_len) : code;
@@ -213,8 +208,8 @@ static int start_thread(struct embedded *embedded, char *text, size_t text_len)
     if (served)
         return ERR_OK;
     pthread_join(embedded->thread, NULL);
-    snprintf(text, text_len, "%s: the replica does not start: %s", embedded->directory, error_text(embedded->code));
-    return embedded->code;
+    return error_say(embedded->code, text, text_len, "%s: the replica does not start: %s", embedded->directory,
+                     error_text(embedded->code));
 }
 
 /* --- starting and stopping --- */
@@ -225,9 +220,9 @@ static int refuse_pactd(const char *directory, const char *data, char *text, siz
 {
     if (store_is_in(data) || !store_is_in(directory))
         return ERR_OK;
-    snprintf(text, text_len, "%s itself holds a replica's data: start pactd --data %s, and mount its HOST:CLIENTPORT",
-             directory, directory);
-    return ERR_EXISTS;
+    return error_say(ERR_EXISTS, text, text_len,
+                     "%s itself holds a replica's data: start pactd --data %s, and mount its HOST:CLIENTPORT",
+                     directory, directory);
 }
 
 static int open_replica(struct embedded *embedded, const char *name, const struct embedded_options *given, char *text,

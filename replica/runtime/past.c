@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,10 +154,8 @@ static int open_snapshot(struct past *past)
 int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **opened, char *text, size_t text_len)
 {
     const uint64_t applied = pipeline_applied(replica);
-    if (replica->has_past) {
-        snprintf(text, text_len, "the replica shows its past to another client");
-        return ERR_TOO_MANY;
-    }
+    if (replica->has_past)
+        return error_say(ERR_TOO_MANY, text, text_len, "the replica shows its past to another client");
     struct past *past = mem_new(sizeof *past);
     past->replica = replica;
     past->until_zxid = zxid == 0 || zxid > applied ? applied : zxid;
@@ -175,10 +172,9 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
     if (code != ERR_OK) {
         snapshot_reader_close(past->snapshot);
         past_free(past);
-        snprintf(text, text_len,
-                 "the log does not go back so far: it begins after zxid 0x%" PRIx64 " (see --history of pactd)",
-                 store_base_zxid(replica->store));
-        return ERR_NO_NODE;
+        return error_say(ERR_NO_NODE, text, text_len,
+                         "the log does not go back so far: it begins after zxid 0x%" PRIx64 " (see --history of pactd)",
+                         store_base_zxid(replica->store));
     }
     replica->has_past = true;
     *opened = past;

@@ -45,9 +45,8 @@ static int other_cluster(const struct replica *replica, const struct peer_hello 
         return ERR_OK;
     sodium_bin2hex(our_name, sizeof our_name, ours, CLUSTER_ID_BYTES);
     sodium_bin2hex(their_name, sizeof their_name, hello->cluster, CLUSTER_ID_BYTES);
-    snprintf(text, text_len, "replica %u has data of cluster %s, replica %u of cluster %s", replica->id, our_name,
-             hello->id, their_name);
-    return ERR_OTHER_CLUSTER;
+    return error_say(ERR_OTHER_CLUSTER, text, text_len, "replica %u has data of cluster %s, replica %u of cluster %s",
+                     replica->id, our_name, hello->id, their_name);
 }
 
 /* If neither replica has a logged member list, the lists on their command lines must agree. */
@@ -63,19 +62,18 @@ static bool lists_agree(const struct replica *replica, const struct peer_hello *
 static int judge(const struct replica *replica, const struct member *member, const struct peer_hello *hello, char *text,
                  size_t text_len)
 {
-    if (hello->id != member->id || !lists_agree(replica, hello)) {
-        snprintf(text, text_len, "the lists of members differ: replica %u has %s, replica %u has %.*s", replica->id,
-                 replica->ensemble, hello->id, (int)(hello->members.len < 300 ? hello->members.len : 300),
-                 (const char *)hello->members.at);
-        return ERR_INVALID;
-    }
+    if (hello->id != member->id || !lists_agree(replica, hello))
+        return error_say(ERR_INVALID, text, text_len,
+                         "the lists of members differ: replica %u has %s, replica %u has %.*s", replica->id,
+                         replica->ensemble, hello->id, (int)(hello->members.len < 300 ? hello->members.len : 300),
+                         (const char *)hello->members.at);
     if (hello->state_version_min > replica->state_version_max ||
         hello->state_version_max < state_version(replica->state) || hello->state_version > replica->state_version_max) {
-        snprintf(text, text_len,
-                 "replica %u knows state versions %u to %u and is at %u, replica %u knows %u to %u and is at %u",
-                 replica->id, (unsigned)STATE_VERSION_MIN, replica->state_version_max, state_version(replica->state),
-                 hello->id, hello->state_version_min, hello->state_version_max, hello->state_version);
-        return ERR_BAD_FORMAT;
+        return error_say(
+            ERR_BAD_FORMAT, text, text_len,
+            "replica %u knows state versions %u to %u and is at %u, replica %u knows %u to %u and is at %u",
+            replica->id, (unsigned)STATE_VERSION_MIN, replica->state_version_max, state_version(replica->state),
+            hello->id, hello->state_version_min, hello->state_version_max, hello->state_version);
     }
     return other_cluster(replica, hello, text, text_len);
 }

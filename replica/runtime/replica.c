@@ -148,10 +148,10 @@ static int refuse_embedded(const char *data, char *text, size_t text_len)
     int len = snprintf(below, sizeof below, "%s/data", data);
     if (len < 0 || (size_t)len >= sizeof below || store_is_in(data) || !store_is_in(below))
         return ERR_OK;
-    snprintf(text, text_len,
-             "%s is an embedded replica's, and its data is in %s: give --data %s (as --id 1, alone in its ensemble)",
-             data, below, below);
-    return ERR_EXISTS;
+    return error_say(
+        ERR_EXISTS, text, text_len,
+        "%s is an embedded replica's, and its data is in %s: give --data %s (as --id 1, alone in its ensemble)", data,
+        below, below);
 }
 
 static int open_disk(struct replica *replica, const char *data, char *text, size_t text_len)
@@ -160,10 +160,8 @@ static int open_disk(struct replica *replica, const char *data, char *text, size
     replica->disk_open = failed == 0;
     if (failed == 0)
         return ERR_OK;
-    if (failed == -EBUSY) {
-        snprintf(text, text_len, "%s is in use by another process", data);
-        return ERR_BUSY;
-    }
+    if (failed == -EBUSY)
+        return error_say(ERR_BUSY, text, text_len, "%s is in use by another process", data);
     snprintf(text, text_len, "%s: %s", data, strerror(-failed));
     return failed == -EACCES || failed == -EPERM || failed == -EROFS ? ERR_ACCESS : ERR_IO;
 }
@@ -283,12 +281,11 @@ static int take_member_ids(struct replica *replica, const struct replica_options
         return ERR_OK;
     say_member_ids(here, sizeof here, given);
     say_member_ids(there, sizeof there, kept);
-    if (kept.id != 0 && !options->adopt) {
-        snprintf(text, text_len, "it is the data of %s, and this is %s: %s", there, here,
-                 is_exchanged(&given, &kept) ? "were the data directories exchanged? Each replica needs its own back"
-                                             : "it may lack what the others acknowledged (--adopt takes it as it is)");
-        return ERR_INVALID;
-    }
+    if (kept.id != 0 && !options->adopt)
+        return error_say(ERR_INVALID, text, text_len, "it is the data of %s, and this is %s: %s", there, here,
+                         is_exchanged(&given, &kept)
+                             ? "were the data directories exchanged? Each replica needs its own back"
+                             : "it may lack what the others acknowledged (--adopt takes it as it is)");
     if (kept.id != 0)
         report(REPORT_WARN, "the data of %s is taken over by %s", there, here);
     if (replica->overrides)
@@ -306,11 +303,10 @@ static int take_first_epoch(struct replica *replica, uint32_t first, char *text,
     struct epochs epochs = store_epochs(replica->store);
     if (first <= epochs.accepted + 1)
         return ERR_OK;
-    if (epochs.current > 0 || epochs.voter) {
-        snprintf(text, text_len, "it has come to epoch %u already: only a new ensemble can begin with %u",
-                 epochs.accepted, first);
-        return ERR_INVALID;
-    }
+    if (epochs.current > 0 || epochs.voter)
+        return error_say(ERR_INVALID, text, text_len,
+                         "it has come to epoch %u already: only a new ensemble can begin with %u", epochs.accepted,
+                         first);
     epochs.accepted = first - 1;
     int code = store_set_epochs(replica->store, epochs);
     if (code != ERR_OK)
@@ -371,10 +367,9 @@ static int open_parts(struct replica *replica, const struct replica_options *opt
     if (code != ERR_OK)
         return code;
     code = load(replica, options, why, sizeof why);
-    if (code != ERR_OK) {
-        snprintf(text, text_len, "%s: %s%s", options->data, why, code == ERR_CORRUPT ? remedy(replica) : "");
-        return code;
-    }
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "%s: %s%s", options->data, why,
+                         code == ERR_CORRUPT ? remedy(replica) : "");
     return open_ports(replica, options, text, text_len);
 }
 
@@ -382,14 +377,11 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
 {
     enum report_level level = REPORT_INFO;
     *out = NULL;
-    if (options->log_level && !report_parse_level(options->log_level, &level)) {
-        snprintf(text, text_len, "no such log level: %s (error, warn, info or debug)", options->log_level);
-        return ERR_INVALID;
-    }
-    if (sodium_init() < 0) {
-        snprintf(text, text_len, "libsodium does not start");
-        return ERR_IO;
-    }
+    if (options->log_level && !report_parse_level(options->log_level, &level))
+        return error_say(ERR_INVALID, text, text_len, "no such log level: %s (error, warn, info or debug)",
+                         options->log_level);
+    if (sodium_init() < 0)
+        return error_say(ERR_IO, text, text_len, "libsodium does not start");
     if (options->log_level)
         report_set_level(level);
     int code = descriptors_allow(text, text_len);

@@ -30,24 +30,19 @@ static int read_state(const char *path, struct state **state, char *text, size_t
     struct backup_info info;
     char why[256];
     FILE *file = fopen(path, "re");
-    if (!file) {
-        snprintf(text, text_len, "the backup %s: %s", path, strerror(errno));
-        return ERR_ACCESS;
-    }
+    if (!file)
+        return error_say(ERR_ACCESS, text, text_len, "the backup %s: %s", path, strerror(errno));
     int code = backup_read(file, &info, state, why, sizeof why);
     fclose(file);
-    if (code != ERR_OK) {
-        snprintf(text, text_len, "the backup %s: %s", path, why);
-        return ERR_BAD_FORMAT; /* the data directory is not damaged */
-    }
+    if (code != ERR_OK) /* Not ERR_CORRUPT: the data directory is not damaged. */
+        return error_say(ERR_BAD_FORMAT, text, text_len, "the backup %s: %s", path, why);
     if (state_leave_ensemble(*state)) {
         report(REPORT_INFO, "the backup %s: %" PRIu64 " znodes at zxid %" PRIx64 ", from which a new ensemble begins",
                path, info.nodes, info.zxid);
         return ERR_OK;
     }
     state_free(*state);
-    snprintf(text, text_len, "the backup %s: its epochs are used up", path);
-    return ERR_BAD_FORMAT;
+    return error_say(ERR_BAD_FORMAT, text, text_len, "the backup %s: its epochs are used up", path);
 }
 
 /* Writes the epoch before the snapshot, because a history must not have a later epoch than the accepted one. */
@@ -71,7 +66,7 @@ static int write_state(struct store *store, struct state *state)
 
 int restore_backup(struct replica *replica, const char *path, char *text, size_t text_len)
 {
-    struct state *state;
+    struct state *state = NULL;
     if (!store_is_unused(replica->store)) {
         report(REPORT_WARN, "the data directory is in use already: the backup %s is passed over", path);
         return ERR_OK;

@@ -77,10 +77,8 @@ static int load_newest(struct replica *replica, struct progress *progress, uint6
             replica->state = state_new();
             return ERR_OK;
         }
-        if (code != ERR_OK) {
-            snprintf(text, text_len, "%s", store_error(replica->store));
-            return code;
-        }
+        if (code != ERR_OK)
+            return error_say(code, text, text_len, "%s", store_error(replica->store));
         before = snapshot_reader_zxid(reader);
         if (*newest == 0)
             *newest = before;
@@ -88,10 +86,8 @@ static int load_newest(struct replica *replica, struct progress *progress, uint6
         snapshot_reader_close(reader);
         if (code == ERR_OK)
             return ERR_OK;
-        if (code != ERR_CORRUPT) {
-            snprintf(text, text_len, "the snapshot at zxid %" PRIx64 ": %s", before, error_text(code));
-            return code;
-        }
+        if (code != ERR_CORRUPT)
+            return error_say(code, text, text_len, "the snapshot at zxid %" PRIx64 ": %s", before, error_text(code));
         report(REPORT_ERROR, "the snapshot at zxid %" PRIx64 " is damaged, an older one is tried", before);
     }
 }
@@ -168,10 +164,8 @@ static int replay(struct replica *replica, struct history *history, struct log_r
     for (;;) {
         struct bytes entry;
         int code = log_reader_next(reader, &zxid, &entry);
-        if (code != ERR_OK) {
-            snprintf(text, text_len, "%s", store_error(replica->store));
-            return code;
-        }
+        if (code != ERR_OK)
+            return error_say(code, text, text_len, "%s", store_error(replica->store));
         if (zxid == 0)
             return ERR_OK;
         code = replay_entry(replica, history, zxid, entry);
@@ -196,14 +190,11 @@ static int load_log(struct replica *replica, struct history *history, struct pro
     if (store_last_zxid(replica->store) <= after)
         return ERR_OK;
     int code = log_reader_open(replica->store, after, &reader);
-    if (code == ERR_NO_NODE) {
-        snprintf(text, text_len, "the log does not reach back to zxid %" PRIx64 ": entries are missing", after);
-        return ERR_CORRUPT;
-    }
-    if (code != ERR_OK) {
-        snprintf(text, text_len, "%s", store_error(replica->store));
-        return code;
-    }
+    if (code == ERR_NO_NODE)
+        return error_say(ERR_CORRUPT, text, text_len,
+                         "the log does not reach back to zxid %" PRIx64 ": entries are missing", after);
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "%s", store_error(replica->store));
     code = replay(replica, history, reader, progress, text, text_len);
     log_reader_close(reader);
     return code;

@@ -85,8 +85,7 @@ static int attach_mount(struct serving *serving, char *text, size_t text_len)
         serving->device = serving->options->attach();
     if (serving->device >= 0)
         return ERR_OK;
-    snprintf(text, text_len, "cannot mount at %s", serving->options->mountpoint);
-    return ERR_IO;
+    return error_say(ERR_IO, text, text_len, "cannot mount at %s", serving->options->mountpoint);
 }
 
 static int open_session(struct serving *serving, char *text, size_t text_len)
@@ -101,10 +100,8 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
         fuse_session_destroy(mount->session);
         mount->session = NULL;
     }
-    if (!mount->session) {
-        snprintf(text, text_len, "cannot serve the mount at %s", mount->mountpoint);
-        return ERR_IO;
-    }
+    if (!mount->session)
+        return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
     fuse_session_custom_io(mount->session, &io, serving->device);
     return mount->resumed ? resume_init(mount) : ERR_OK;
 }
@@ -288,8 +285,7 @@ static int await_init(struct serving *serving, char *text, size_t text_len)
     }
     if (mount->device && handover_left(mount->handover))
         return ERR_OK;
-    snprintf(text, text_len, "%s does not answer", mount->mountpoint);
-    return ERR_IO;
+    return error_say(ERR_IO, text, text_len, "%s does not answer", mount->mountpoint);
 }
 
 static int start_loop(struct serving *serving, char *text, size_t text_len)
@@ -303,15 +299,11 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         cache_start(mount->cache); /* before any answer: the kernel's cache is from the previous worker */
         resume_resend(mount);      /* before the first call is taken: it would be sent again, too */
     }
-    if (pthread_create(&serving->loop, NULL, run_loop, serving)) {
-        snprintf(text, text_len, "cannot start a thread");
-        return ERR_TOO_MANY;
-    }
+    if (pthread_create(&serving->loop, NULL, run_loop, serving))
+        return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
     serving->looping = true;
-    if (!writeback_start(mount->writeback)) {
-        snprintf(text, text_len, "cannot start a thread");
-        return ERR_TOO_MANY;
-    }
+    if (!writeback_start(mount->writeback))
+        return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
     int code = await_init(serving, text, text_len);
     if (code != ERR_OK)
         return code;
