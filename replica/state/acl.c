@@ -24,6 +24,15 @@ bool ids_next(struct bytes *ids, struct bytes *id)
     return take_id(ids, 0, id);
 }
 
+bool ids_have(struct bytes ids, struct bytes id)
+{
+    struct bytes known;
+    while (ids_next(&ids, &known))
+        if (bytes_equal(known, id))
+            return true;
+    return false;
+}
+
 bool acl_next(struct bytes *acl, struct acl_item *item)
 {
     const uint8_t *at = acl->at;

@@ -20,6 +20,8 @@ struct acl_item {
 /* Takes the first item off. False at the end, or if what follows is malformed. */
 bool acl_next(struct bytes *acl, struct acl_item *item);
 bool ids_next(struct bytes *ids, struct bytes *id);
+/* Returns whether the list has exactly this id. */
+bool ids_have(struct bytes ids, struct bytes id);
 
 /* Appends to a list that is *len bytes long. False, and nothing added: it would exceed its limit, the scheme is empty
  * or has a ':', there is a NUL in either, or a permission that is none. */

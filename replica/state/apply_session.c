@@ -71,21 +71,12 @@ int apply_take_session(struct apply *apply, const struct op_take_session *op)
     return ERR_OK;
 }
 
-static bool has_id(struct bytes ids, struct bytes id)
-{
-    struct bytes known;
-    while (ids_next(&ids, &known))
-        if (bytes_equal(known, id))
-            return true;
-    return false;
-}
-
 /* The ids of `more` that are not there yet, behind those that are. False: they are too many. */
 static bool join_ids(uint8_t to[LIMIT_IDS_BYTES], size_t *len, struct bytes more)
 {
     struct bytes id;
     while (ids_next(&more, &id)) {
-        if (has_id((struct bytes){to, *len}, id))
+        if (ids_have((struct bytes){to, *len}, id))
             continue;
         if (*len + id.len + 1 > LIMIT_IDS_BYTES)
             return false;

@@ -114,18 +114,10 @@ bool identity_is_shown(struct bytes ids, struct jute_bytes scheme)
     return false;
 }
 
-static bool has(struct bytes ids, struct bytes wanted)
-{
-    for (struct bytes id; ids_next(&ids, &id);)
-        if (bytes_equal(id, wanted))
-            return true;
-    return false;
-}
-
 bool identity_has(struct bytes ids, struct bytes wanted)
 {
     for (struct bytes id; ids_next(&wanted, &id);)
-        if (!has(ids, id))
+        if (!ids_have(ids, id))
             return false;
     return true;
 }
