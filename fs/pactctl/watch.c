@@ -149,10 +149,11 @@ static void tell_other(struct watch *watch, uint64_t zxid, const struct change *
     }
 }
 
-/* The name an unborn file's creator gives is told when it is born. */
+/* Sessions and locks change no znode. The name that an unborn file's creator gives is told when it is born. */
 static void tell_change(struct watch *watch, uint64_t zxid, const struct change *change)
 {
-    if (change->kind == CHANGE_SESSION_OPEN || change->kind == CHANGE_SESSION_CLOSE || change->unborn)
+    if (change->kind == CHANGE_SESSION_OPEN || change->kind == CHANGE_SESSION_CLOSE || change->kind == CHANGE_LOCK ||
+        change->unborn)
         return;
     char *path = mirror_path(watch, change->parent, change->name);
     if (change->kind == CHANGE_RENAME)

@@ -44,6 +44,15 @@ kill "$PID"
 ends 0 "$PID"
 logs_now "nothing else" ""
 
+echo "# locks"
+ctl create /locked >/dev/null
+begin /locked
+ctl lock /locked true
+ctl set /locked after
+logs_now "a lock is no change of its znode" "changed /locked"
+kill "$PID"
+ends 0 "$PID"
+
 echo "# many changes"
 mkfifo "$WORK/go"
 # shellcheck disable=SC2016
