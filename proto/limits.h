@@ -83,7 +83,6 @@
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
 #define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
-#define LINK_LOW_BYTES            LIMIT_CREDIT_BYTES /* a link with less than this queued can be fed */
 #define LINK_ACK_MS               20u                /* what was received is acknowledged at the latest after this */
 #define LINK_PING_MS              500u               /* a quiet link is pinged this often */
 #define LINK_SILENCE_MS           3000u              /* a link that has been silent this long is down */

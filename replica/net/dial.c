@@ -42,13 +42,6 @@ static void on_dial_message(void *arg, const void *message, size_t len)
     dial->events.message(dial->events.arg, message, len);
 }
 
-static void on_dial_writable(void *arg)
-{
-    const struct dial *dial = arg;
-    if (dial->events.writable != NULL)
-        dial->events.writable(dial->events.arg);
-}
-
 /* --- what its endpoint needs --- */
 
 static int connect_dial(void *arg, const struct address *address, char *text, size_t text_len)
@@ -89,9 +82,8 @@ int dial_open(const char *address, const struct link_keys *keys, const struct li
     err = endpoint_open(&dial->endpoint, &socket, address, text, text_len);
     if (err != ERR_OK)
         goto no_link;
-    dial->link = link_new(
-        LINK_CLIENT, keys,
-        &(struct link_events){dial, on_dial_send, on_dial_up, on_dial_down, on_dial_message, on_dial_writable, NULL});
+    dial->link = link_new(LINK_CLIENT, keys,
+                          &(struct link_events){dial, on_dial_send, on_dial_up, on_dial_down, on_dial_message, NULL});
     if (dial->link == NULL) {
         snprintf(text, text_len, "%s: no memory", address);
         err = ERR_TOO_MANY;

@@ -81,7 +81,6 @@ struct link_events {
      * end reports BAD_KEY and BAD_FORMAT also for a HELLO it rejected while it was not UP. */
     void (*down)(void *arg, int code);
     void (*message)(void *arg, const void *message, size_t len); /* in order, each once; borrowed */
-    void (*writable)(void *arg); /* link_queued_bytes has fallen below LINK_LOW_BYTES; may be NULL */
     /* A replica's end: whether the key of this name is valid, and the public half of a principal's. NULL: only that of
      * KEY_OF_MOUNT is. */
     bool (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);

@@ -198,11 +198,8 @@ static bool credit(struct link *link, uint64_t acknowledged)
         link_reset(link, ERR_BAD_FORMAT, true);
         return false;
     }
-    const size_t before = outbox_bytes(&link->outbox);
     outbox_acknowledged(&link->outbox, acknowledged);
     link_pump(link);
-    if (before >= LINK_LOW_BYTES && outbox_bytes(&link->outbox) < LINK_LOW_BYTES && link->events.writable != NULL)
-        link->events.writable(link->events.arg);
     return link->state == LINK_UP;
 }
 

@@ -25,7 +25,6 @@ struct mesh_events {
     void (*up)(void *arg, uint32_t peer);
     void (*down)(void *arg, uint32_t peer, int code);                           /* only of a link that was up */
     void (*message)(void *arg, uint32_t peer, const void *message, size_t len); /* in order, each once; borrowed */
-    void (*writable)(void *arg, uint32_t peer); /* as link_events.writable; may be NULL */
     /* At most once a second for each peer: BAD_KEY, BAD_FORMAT (another protocol version; peer 0: a stranger);
      * INVALID: the lists of members disagree, as that peer takes this replica for another one (peer = this replica's
      * own id: it stands for two); NO_NODE: the peer is not in the options. Only a claim, anyone can make it. May be

@@ -58,14 +58,6 @@ static void on_member_message(void *arg, const void *message, size_t len)
         events->message(events->arg, member->id, message, len);
 }
 
-static void on_member_writable(void *arg)
-{
-    const struct member *member = arg;
-    const struct mesh_events *events = &member->mesh->events;
-    if (events->writable != NULL && member->up)
-        events->writable(events->arg, member->id);
-}
-
 /* --- what its endpoint needs --- */
 
 static int connect_member(void *arg, const struct address *address, char *text, size_t text_len)
@@ -110,9 +102,9 @@ static int open_link(struct member *member, const struct link_keys *keys, char *
 {
     struct link_keys between;
     keys_to(member, keys, &between);
-    member->link = link_new(member->side, &between,
-                            &(struct link_events){member, on_member_send, on_member_up, on_member_down,
-                                                  on_member_message, on_member_writable, NULL});
+    member->link =
+        link_new(member->side, &between,
+                 &(struct link_events){member, on_member_send, on_member_up, on_member_down, on_member_message, NULL});
     sodium_memzero(&between, sizeof between);
     if (member->link != NULL)
         return ERR_OK;

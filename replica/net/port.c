@@ -68,13 +68,6 @@ static void on_port_message(void *arg, const void *message, size_t len)
         peer->port->events.message(peer->port->events.arg, peer, message, len);
 }
 
-static void on_port_writable(void *arg)
-{
-    struct peer *peer = arg;
-    if (!peer->closing && peer->port->events.writable != NULL)
-        peer->port->events.writable(peer->port->events.arg, peer);
-}
-
 static bool on_port_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
     const struct port_events *events = &((const struct peer *)arg)->port->events;
@@ -157,9 +150,9 @@ static struct peer *new_peer(struct port *port, const struct route *route)
         return NULL;
     peer->port = port;
     peer->route = *route;
-    peer->link = link_new(LINK_REPLICA, &port->keys,
-                          &(struct link_events){peer, on_port_send, on_port_up, on_port_down, on_port_message,
-                                                on_port_writable, on_port_key});
+    peer->link =
+        link_new(LINK_REPLICA, &port->keys,
+                 &(struct link_events){peer, on_port_send, on_port_up, on_port_down, on_port_message, on_port_key});
     if (peer->link == NULL) {
         free(peer);
         return NULL;

@@ -22,7 +22,6 @@ struct port_events {
     void (*up)(void *arg, struct peer *peer);
     void (*down)(void *arg, struct peer *peer, int code); /* the peer is gone after this returns */
     void (*message)(void *arg, struct peer *peer, const void *message, size_t len);
-    void (*writable)(void *arg, struct peer *peer); /* as link_events.writable; may be NULL */
     void (*refused)(void *arg, int code); /* someone was turned away: BAD_KEY, BAD_FORMAT, TOO_MANY; may be NULL */
     bool (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]); /* as link_events.key */
 };

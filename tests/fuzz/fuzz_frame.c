@@ -98,7 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     randombytes_set_implementation(&counting);
     counter = 0;
     for (size_t i = 0; i < 2; i++) {
-        const struct link_events events = {&ends[i], on_send, on_up, on_down, on_message, NULL, NULL};
+        const struct link_events events = {&ends[i], on_send, on_up, on_down, on_message, NULL};
         ends[i].other = &ends[1 - i];
         ends[i].link = link_new(i == 0 ? LINK_CLIENT : LINK_REPLICA, &no_keys, &events);
     }

@@ -103,7 +103,7 @@ static void open_link(struct liar *liar)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct liar liar = {0};
-    const struct link_events events = {&liar, on_send, on_up, on_down, on_message, NULL, NULL};
+    const struct link_events events = {&liar, on_send, on_up, on_down, on_message, NULL};
     if (sodium_init() < 0)
         abort();
     liar.link = link_new(LINK_REPLICA, &no_keys, &events);

@@ -35,12 +35,6 @@ static void on_message(void *arg, const void *message, size_t len)
         link_close(side->link, relay_now_ms(pair.relay));
 }
 
-static void on_writable(void *arg)
-{
-    struct pair_side *side = arg;
-    side->writables++;
-}
-
 int pair_setup_keys(void **state)
 {
     (void)state;
@@ -66,7 +60,7 @@ int pair_teardown(void **state)
 
 void pair_make_side(struct pair_side *side, enum link_side which, const struct link_keys *keys)
 {
-    const struct link_events events = {side, NULL, on_up, on_down, on_message, on_writable, NULL};
+    const struct link_events events = {side, NULL, on_up, on_down, on_message, NULL};
     *side = (struct pair_side){0};
     side->link = relay_link(pair.relay, which, keys, &events);
 }

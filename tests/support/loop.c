@@ -63,7 +63,7 @@ void loop_serve_with(struct loop_server *server, const char *const *addresses, s
                      const struct link_keys *keys)
 {
     char text[256] = "";
-    const struct port_events events = {server, server_up, server_down, server_message, NULL, server_refused, NULL};
+    const struct port_events events = {server, server_up, server_down, server_message, server_refused, NULL};
     *server = (struct loop_server){0};
     if (port_open(addresses, count, keys, &events, &server->port, text, sizeof text) != ERR_OK)
         fail_msg("%s", text);
@@ -107,7 +107,7 @@ static void client_message(void *arg, const void *message, size_t len)
 void loop_dial(struct loop_client *client, const char *address, const struct link_keys *keys)
 {
     char text[256] = "";
-    const struct link_events events = {client, NULL, client_up, client_down, client_message, NULL, NULL};
+    const struct link_events events = {client, NULL, client_up, client_down, client_message, NULL};
     *client = (struct loop_client){0};
     if (dial_open(address, keys, &events, &client->dial, text, sizeof text) != ERR_OK)
         fail_msg("%s", text);

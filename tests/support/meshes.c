@@ -50,12 +50,6 @@ static void on_message(void *arg, uint32_t peer, const void *message, size_t len
         assert_int_equal(mesh_send(node->mesh, peer, message, len, loop_now_ms()), ERR_OK);
 }
 
-static void on_writable(void *arg, uint32_t peer)
-{
-    struct meshes_node *node = arg;
-    node->ends[peer].writables++;
-}
-
 static void on_refused(void *arg, uint32_t peer, int code)
 {
     struct meshes_node *node = arg;
@@ -76,7 +70,7 @@ void meshes_open(uint32_t id)
         if (other != id)
             peers[count++] = (struct mesh_peer){other, meshes[other].address};
     const struct mesh_options options = {id, node->address, peers, count, node->keys};
-    const struct mesh_events events = {node, on_up, on_down, on_message, on_writable, on_refused};
+    const struct mesh_events events = {node, on_up, on_down, on_message, on_refused};
     if (mesh_open(&options, &events, &node->mesh, text, sizeof text) != ERR_OK)
         fail_msg("%s", text);
 }

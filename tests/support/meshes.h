@@ -7,7 +7,7 @@
 #include "tests/support/loop.h"
 
 struct meshes_end { /* what one replica has seen of one peer */
-    unsigned ups, downs, writables;
+    unsigned ups, downs;
     int down_code;
     uint64_t messages, bytes;
     uint64_t disorder; /* messages that did not carry the number after the last one's */

@@ -100,11 +100,6 @@ static void on_down(void *arg, int code)
     probe->up = false;
 }
 
-static void on_writable(void *arg)
-{
-    (void)arg;
-}
-
 bool probe_until(struct probe *probe, bool (*done)(struct probe *probe), unsigned wait_ms)
 {
     uint64_t end_ms = now_ms() + wait_ms;
@@ -179,8 +174,7 @@ void probe_open(struct probe *probe, const char *address, const struct link_keys
 {
     static const struct link_keys none;
     char text[256];
-    struct link_events events = {
-        .arg = probe, .up = on_up, .down = on_down, .message = on_message, .writable = on_writable};
+    struct link_events events = {.arg = probe, .up = on_up, .down = on_down, .message = on_message};
     probe->up = probe->down = false;
     int code = dial_open(address, keys ? keys : &none, &events, &probe->dial, text, sizeof text);
     assert(code == ERR_OK);

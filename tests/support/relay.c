@@ -216,20 +216,13 @@ static void on_message(void *arg, const void *message, size_t len)
     end->events.message(end->events.arg, message, len);
 }
 
-static void on_writable(void *arg)
-{
-    const struct end *end = arg;
-    if (end->events.writable != NULL)
-        end->events.writable(end->events.arg);
-}
-
 struct link *relay_link(struct relay *relay, enum link_side side, const struct link_keys *keys,
                         const struct link_events *events)
 {
     struct end *end = &relay->ends[side];
     link_free(end->link);
     *end = (struct end){.relay = relay, .side = side, .events = *events};
-    end->link = link_new(side, keys, &(struct link_events){end, carry, on_up, on_down, on_message, on_writable, NULL});
+    end->link = link_new(side, keys, &(struct link_events){end, carry, on_up, on_down, on_message, NULL});
     assert(end->link != NULL);
     return end->link;
 }

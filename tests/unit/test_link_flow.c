@@ -299,21 +299,17 @@ static void a_full_queue_resets_the_link_and_never_blocks(void **state)
     free(message);
 }
 
-/* A producer that keeps less than so much ahead is told when to go on. */
-static void writable_says_when_the_queue_is_low(void **state)
+/* A producer keeps its lead small by looking at this number. */
+static void queued_bytes_fall_with_acknowledgements(void **state)
 {
     (void)state;
     uint8_t *message = calloc(1, LIMIT_CHUNK_BYTES);
     pair_open();
-    pair_say(&pair.replica, "small");
-    pair_wait(100);
-    assert_int_equal(pair.replica.writables, 0);
     for (unsigned round = 1; round <= 5; round++) {
         for (int i = 0; i < 4; i++)
             link_send(pair.replica.link, message, LIMIT_CHUNK_BYTES, relay_now_ms(pair.relay));
-        assert_true(link_queued_bytes(pair.replica.link) >= LINK_LOW_BYTES);
+        assert_true(link_queued_bytes(pair.replica.link) >= LIMIT_CREDIT_BYTES);
         pair_wait(100);
-        assert_int_equal(pair.replica.writables, round);
         assert_int_equal(link_queued_bytes(pair.replica.link), 0);
     }
     free(message);
@@ -365,7 +361,7 @@ int main(void)
         CASE(urgent_messages_pass_the_others),
         CASE(no_more_is_sent_than_credit_allows),
         CASE(a_full_queue_resets_the_link_and_never_blocks),
-        CASE(writable_says_when_the_queue_is_low),
+        CASE(queued_bytes_fall_with_acknowledgements),
         CASE(acknowledgements_are_few_and_in_time),
     };
     return cmocka_run_group_tests(tests, pair_setup_keys, NULL);

@@ -127,7 +127,6 @@ static void the_largest_message_passes_and_urgent_ones_pass_it(void **state)
     assert_int_equal(meshes[2].ends[1].bytes, LIMIT_MESSAGE_BYTES + sizeof number);
     assert_int_equal(meshes[1].ends[2].bytes, LIMIT_MESSAGE_BYTES);
     UNTIL_MESH(mesh_queued_bytes(meshes[1].mesh, 2) == 0);
-    assert_int_equal(meshes[1].ends[2].writables, 1);
     assert_int_equal(meshes_downs(), 0);
     meshes_stop();
 }
