@@ -223,9 +223,7 @@ int store_append(struct store *store, uint64_t zxid, struct bytes entry)
         return withdraw(store, code, 0);
     struct record record = {.kind = RECORD_ENTRY, .zxid = zxid, .content = entry};
     part_put_record(store, part, &record);
-    if (part->first == 0)
-        part->first = zxid;
-    part->last = store->appended = zxid;
+    store->appended = zxid;
     part->entries++;
     return ERR_OK;
 }
@@ -255,8 +253,6 @@ static void part_done(struct store *store, const struct part *part)
     segment_index(segment, &point);
     if (part->from == 1)
         segment->after = part->after;
-    if (segment->first == 0)
-        segment->first = part->first;
     segment->end += sectors;
     store->bytes += sectors * LOG_SECTOR_BYTES;
     store->entries += part->entries;

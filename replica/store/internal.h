@@ -43,7 +43,6 @@ struct segment {
     uint64_t sectors; /* of the file, its page included */
     uint64_t end;     /* sectors in use and durable, the page included: 1 if there is no batch yet */
     uint64_t after;   /* last zxid before the segment, once it has a batch */
-    uint64_t first;   /* oldest entry in it that is not void; 0: none */
     struct index_point *points;
     size_t point_count;
     struct disk_file *file; /* open for writing: the tail, and the one after it; else NULL */
@@ -55,8 +54,7 @@ struct part {
     uint64_t from;  /* first sector there */
     size_t at;      /* where its first sector is in store->buffer, bytes */
     size_t used;    /* bytes of its stream */
-    uint64_t after; /* zxid before its first entry, of its first and last entry */
-    uint64_t first, last;
+    uint64_t after; /* zxid before its first entry */
     uint64_t entries;
 };
 

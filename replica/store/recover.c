@@ -48,15 +48,13 @@ static int apply_start(struct recovery *recovery, const struct record *record)
     return ERR_OK;
 }
 
-static int apply_entry(struct recovery *recovery, const struct record *record, struct segment *segment)
+static int apply_entry(struct recovery *recovery, const struct record *record)
 {
     struct store *store = recovery->store;
     if (record->zxid <= store->last)
         return corrupt(recovery, "zxids that do not ascend");
     store->last = record->zxid;
     store->entries++;
-    if (segment->first == 0)
-        segment->first = record->zxid;
     return ERR_OK;
 }
 
@@ -74,7 +72,7 @@ static int apply_truncate(struct recovery *recovery, const struct record *record
     return ERR_OK;
 }
 
-static int apply_records(struct recovery *recovery, struct segment *segment)
+static int apply_records(struct recovery *recovery)
 {
     struct record record;
     int code;
@@ -85,7 +83,7 @@ static int apply_records(struct recovery *recovery, struct segment *segment)
             return apply_truncate(recovery, &record, first);
         if (record.kind != RECORD_ENTRY)
             return corrupt(recovery, "a record of an unknown kind");
-        code = apply_entry(recovery, &record, segment);
+        code = apply_entry(recovery, &record);
         if (code != ERR_OK)
             return code;
     }
@@ -111,7 +109,7 @@ static int apply_batch(struct recovery *recovery, struct segment *segment)
                                 .bytes = store->bytes};
     segment_index(segment, &point);
     if (code == ERR_OK)
-        code = apply_records(recovery, segment);
+        code = apply_records(recovery);
     recovery->last_segment = (size_t)(segment - store->segments);
     recovery->last_sector = cursor->batch_sector;
     recovery->last_count = cursor->stamp.count;

@@ -292,14 +292,6 @@ const uint8_t *store_identity(const struct store *store)
     return store->identity;
 }
 
-uint64_t store_first_zxid(const struct store *store)
-{
-    for (size_t i = 0; i < store->segment_count; i++)
-        if (store->segments[i].first != 0)
-            return store->segments[i].first;
-    return store->part_count > 0 && !store->scrub ? store->parts[0].first : 0;
-}
-
 uint64_t store_last_zxid(const struct store *store)
 {
     return store->appended;

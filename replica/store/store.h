@@ -41,7 +41,6 @@ const uint8_t *store_identity(const struct store *store);
 
 /* --- the log --- */
 
-uint64_t store_first_zxid(const struct store *store); /* oldest entry still there; 0: none */
 /* The newest appended, durable or not. Without any above it: where the log begins (store_base_zxid). */
 uint64_t store_last_zxid(const struct store *store);
 uint64_t store_durable_zxid(const struct store *store); /* the same, of what is durable */

@@ -14,9 +14,6 @@ static void add_mark(struct store *store, uint64_t batch, uint64_t zxid, bool re
 {
     store->marks = mem_reserve(store->marks, &store->mark_room, store->mark_count + 1, sizeof store->marks[0]);
     store->marks[store->mark_count++] = (struct mark){.batch = batch, .zxid = zxid, .restart = restart};
-    for (size_t i = 0; i < store->segment_count; i++)
-        if (restart || store->segments[i].first > zxid)
-            store->segments[i].first = 0;
     if (!restart && store->base > zxid)
         store->base = zxid; /* recovery: what the oldest segment came after is void itself */
 }

@@ -142,14 +142,13 @@ static void test_entries_are_there_again(void **state)
 {
     struct fixture *f = *state;
     open_store(f, &small);
-    assert_int_equal(store_first_zxid(f->store), 0);
     assert_int_equal(store_last_zxid(f->store), 0);
     append_sync(f, 1, 500);
     assert_int_equal(count_after(f, 0), 500);
     close_store(f);
     open_store(f, &small);
     assert_string_equal(store_notice(f->store), "");
-    assert_int_equal(store_first_zxid(f->store), 1);
+    assert_int_equal(store_base_zxid(f->store), 0);
     assert_int_equal(store_last_zxid(f->store), 500);
     for (uint64_t after = 0; after <= 500; after += 20)
         assert_int_equal(count_after(f, after), 500 - after);
@@ -295,7 +294,7 @@ static void test_truncate(void **state)
     assert_int_equal(count_after(f, 0), 130);
     assert_int_equal(count_after(f, 85), 45);
     assert_int_equal(store_truncate(f->store, 0), ERR_OK);
-    assert_int_equal(store_first_zxid(f->store), 0);
+    assert_int_equal(store_last_zxid(f->store), 0);
     close_store(f);
 }
 
@@ -362,7 +361,6 @@ static void test_snapshot_ahead_of_the_log(void **state)
     write_snapshot(f, 5000, 100);
     assert_int_equal(store_last_zxid(f->store), 5000);
     assert_int_equal(store_base_zxid(f->store), 5000);
-    assert_int_equal(store_first_zxid(f->store), 0);
     struct log_reader *reader;
     assert_int_equal(log_reader_open(f->store, 100, &reader), ERR_NO_NODE);
     append_sync(f, 5001, 5100);
