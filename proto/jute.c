@@ -220,35 +220,14 @@ void jute_write_list(struct jute_writer *writer, const struct jute_list *list)
     writer_put(writer, list->at, list->len);
 }
 
-/* Leaves room for a number that write_earlier fills in. */
-static size_t leave_int(struct jute_writer *writer)
-{
-    jute_write_int(writer, 0);
-    return writer->len;
-}
-
-static void write_earlier(struct jute_writer *writer, size_t left, int32_t number)
-{
-    struct jute_writer earlier = {writer->at, writer->size, left - 4};
-    jute_write_int(&earlier, number);
-}
-
-size_t jute_begin_list(struct jute_writer *writer)
-{
-    return leave_int(writer);
-}
-
-void jute_end_list(struct jute_writer *writer, size_t begun, int32_t count)
-{
-    write_earlier(writer, begun, count);
-}
-
 size_t jute_begin_frame(struct jute_writer *writer)
 {
-    return leave_int(writer);
+    jute_write_int(writer, 0); /* jute_end_frame puts the length here. */
+    return writer->len;
 }
 
 void jute_end_frame(struct jute_writer *writer, size_t begun)
 {
-    write_earlier(writer, begun, (int32_t)(writer->len - begun));
+    struct jute_writer length = {writer->at, writer->size, begun - 4};
+    jute_write_int(&length, (int32_t)(writer->len - begun));
 }

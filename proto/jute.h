@@ -319,10 +319,7 @@ void jute_write_result(struct jute_writer *writer, const struct zk_reply *reply)
 void jute_write_failure(struct jute_writer *writer, int32_t error); /* a result that is an error, or 0 */
 void jute_write_multi_end(struct jute_writer *writer);
 
-/* A list whose items the caller writes itself, one by one (names of children, straight from the tree), each with
- * jute_write_bytes, _acl or _id: begin returns what end needs. */
-size_t jute_begin_list(struct jute_writer *writer);
-void jute_end_list(struct jute_writer *writer, size_t begun, int32_t count);
+/* These write one item of a list, as jute_write_bytes does for a list of texts. */
 void jute_write_acl(struct jute_writer *writer, const struct zk_acl *acl);
 void jute_write_id(struct jute_writer *writer, const struct zk_id *id);
 

@@ -20,9 +20,8 @@ static void begin(struct zk_writer *file, const char *magic)
 static void write_acl(struct jute_writer *writer, int64_t number, int32_t perms, const char *scheme, const char *id)
 {
     jute_write_long(writer, number);
-    const size_t list = jute_begin_list(writer);
+    jute_write_int(writer, 1); /* the length of the list */
     jute_write_acl(writer, &(struct zk_acl){perms, {zk_text(scheme), zk_text(id)}});
-    jute_end_list(writer, list, 1);
 }
 
 void snapshot_begin_file(struct zk_writer *file)
@@ -75,7 +74,7 @@ void log_begin_file(struct zk_writer *file)
 void log_begin_txn(struct zk_writer *file, int32_t type, int64_t zxid, int64_t session)
 {
     jute_write_long(&file->writer, 0); /* the sum, once it is known */
-    file->record = jute_begin_list(&file->writer);
+    file->record = jute_begin_frame(&file->writer);
     jute_write_long(&file->writer, session);
     jute_write_int(&file->writer, 1);
     jute_write_long(&file->writer, zxid);
@@ -87,7 +86,7 @@ void log_end_txn(struct zk_writer *file)
 {
     const size_t len = file->writer.len - file->record;
     struct jute_writer sum = {file->room, sizeof file->room, file->record - 12};
-    jute_end_list(&file->writer, file->record, (int32_t)len);
+    jute_end_frame(&file->writer, file->record);
     seal(&sum, file->room + file->record, len);
     assert(file->writer.len < file->writer.size);
     file->room[file->writer.len++] = 'B';
@@ -97,9 +96,8 @@ void log_create(struct zk_writer *file, const char *path, const char *data, bool
 {
     jute_write_bytes(&file->writer, zk_text(path));
     jute_write_bytes(&file->writer, zk_text(data));
-    const size_t list = jute_begin_list(&file->writer);
+    jute_write_int(&file->writer, 1); /* the length of the list */
     jute_write_acl(&file->writer, &(struct zk_acl){ZK_ALL, {zk_text("world"), zk_text("anyone")}});
-    jute_end_list(&file->writer, list, 1);
     jute_write_flag(&file->writer, ephemeral);
     jute_write_int(&file->writer, creations);
 }

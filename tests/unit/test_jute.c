@@ -416,9 +416,8 @@ static void what_has_no_room_is_measured(void **state)
     memset(few, 0xee, sizeof few);
     struct jute_writer writer = {few, 6, 0};
     const size_t frame = jute_begin_frame(&writer);
-    const size_t list = jute_begin_list(&writer);
+    jute_write_int(&writer, 1);
     jute_write_bytes(&writer, text("name"));
-    jute_end_list(&writer, list, 1);
     jute_end_frame(&writer, frame);
     assert_int_equal(writer.len, 16);
     assert_memory_equal(few, "\0\0\0\x0c\xee\xee\xee\xee", 8);
@@ -428,10 +427,9 @@ static void a_list_is_written_item_by_item(void **state)
 {
     (void)state;
     struct jute_writer writer = writer_new();
-    const size_t begun = jute_begin_list(&writer);
+    jute_write_int(&writer, 2);
     jute_write_bytes(&writer, text("b"));
     jute_write_bytes(&writer, (struct jute_bytes){"", 0});
-    jute_end_list(&writer, begun, 2);
     jute_write_stat(&writer, &stat);
     struct jute_reader reader = written(&writer);
     struct zk_reply reply;

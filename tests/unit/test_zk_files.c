@@ -125,12 +125,12 @@ static void what_the_snapshot_has_already_is_not_done_twice(void **state)
 static void add_to_multi(struct jute_writer *writer, int32_t type, const char *path)
 {
     jute_write_int(writer, type);
-    const size_t part = jute_begin_list(writer);
+    const size_t part = jute_begin_frame(writer);
     if (type == ZK_OP_ERROR)
         jute_write_int(writer, ZK_NONODE);
     else
         jute_write_bytes(writer, zk_text(path));
-    jute_end_list(writer, part, (int32_t)(writer->len - part));
+    jute_end_frame(writer, part);
 }
 
 static void a_multi_is_done_whole_or_not_at_all(void **state)
