@@ -218,7 +218,7 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
     if (code == ERR_OK) {
         struct bytes bytes = {encoded.at, encoded.len};
         pthread_mutex_lock(&client->mutex);
-        code = learner_submit_on(client->learner, clock_boot_ms(), bytes, terms, done, arg, &ticket, &client->output);
+        code = learner_submit(client->learner, clock_boot_ms(), bytes, terms, done, arg, &ticket, &client->output);
         client_carry_out(client);
         client_wake(client);
         pthread_mutex_unlock(&client->mutex);

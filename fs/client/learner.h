@@ -120,10 +120,8 @@ uint64_t learner_deadline(const struct learner *learner);
 
 /* Takes an encoded request (copied). ERR_OK and a ticket (above 0): a COMPLETE will follow, exactly one. Else why it is
  * refused at once: READ_ONLY (an observer), SESSION_EXPIRED, NO_QUORUM, TOO_MANY; then none follows. */
-int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, client_done done, void *arg,
-                   uint64_t *ticket, struct learner_output *output);
-int learner_submit_on(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
-                      client_done done, void *arg, uint64_t *ticket, struct learner_output *output);
+int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
+                   client_done done, void *arg, uint64_t *ticket, struct learner_output *output);
 /* True: it had no number yet and completes with INTERRUPTED. */
 bool learner_withdraw(struct learner *learner, uint64_t now_ms, uint64_t ticket, struct learner_output *output);
 /* ERR_OK: a COMPLETE will follow, once all is applied that was committed before this call. Else as learner_submit. */

@@ -182,14 +182,8 @@ int learner_writable(const struct learner *learner)
     return learner->state == CLIENT_EXPIRED ? ERR_SESSION_EXPIRED : ERR_OK;
 }
 
-int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, client_done done, void *arg,
-                   uint64_t *ticket, struct learner_output *output)
-{
-    return learner_submit_on(learner, now_ms, request, &(struct client_terms){0}, done, arg, ticket, output);
-}
-
-int learner_submit_on(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
-                      client_done done, void *arg, uint64_t *ticket, struct learner_output *output)
+int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
+                   client_done done, void *arg, uint64_t *ticket, struct learner_output *output)
 {
     int code = learner_writable(learner);
     if (code == ERR_OK && terms->session != 0 && terms->session != learner->session)

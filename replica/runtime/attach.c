@@ -62,7 +62,7 @@ static void start_stream(struct replica *replica, struct attachment *attachment,
     attach_tell_members(replica, attachment);
     name_older(replica, attachment);
     if (view && attachment->state == ATTACHED)
-        views_begin(replica, attachment);
+        views_begin(replica, attachment, attachment->session);
 }
 
 /* --- sessions --- */

@@ -52,7 +52,7 @@ void holder_free(struct holds *holds, struct holder *holder);
 
 /* Asks for a hold, or for the sums of a directory (HOLD_SUMS). The answer carries `number`; 0 asks for no answer.
  * Returns ERR_TOO_MANY if the holder has LIMIT_HOLDS holds, or that many pending listings. */
-int holder_ask(struct holds *holds, struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number);
+int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number);
 void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);
 /* Tells the holder its principal's grants, if there are any. They stay valid as long as its link lasts. */
 void holder_tell_principal(struct holds *holds, struct holder *holder, const struct state *state, uint64_t principal);

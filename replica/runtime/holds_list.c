@@ -31,10 +31,9 @@ void holder_drop_jobs(struct holder *holder)
         end_job(holder, holder->jobs);
 }
 
-int holder_ask(struct holds *holds, struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number)
+int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number)
 {
     bool more = kind == HOLD_NODE || kind == HOLD_NAMES;
-    (void)holds;
     if (holder->job_count >= LIMIT_HOLDS || (more && holder->count >= LIMIT_HOLDS && !hold_find(holder, id)))
         return ERR_TOO_MANY;
     holder->ahead = kind == HOLD_NAMES ? HOLDS_AHEAD_BYTES : 0;

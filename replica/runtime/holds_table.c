@@ -10,8 +10,7 @@
 
 struct holds *holds_new(void)
 {
-    struct holds *holds = mem_new(sizeof *holds);
-    return holds;
+    return mem_new(sizeof(struct holds));
 }
 
 void holds_free(struct holds *holds)

@@ -6,18 +6,6 @@
 #include "replica/runtime/zk.h"
 #include "replica/zk/words.h"
 
-struct told {
-    struct words_figures figures;
-    struct message_member members[MEMBERS_MAX];
-    struct message message;
-};
-
-static void look_at_replica(const struct replica *replica, struct told *told)
-{
-    zk_figures(replica, &told->figures);
-    status_fill(replica, told->members, &told->message);
-}
-
 /* --- Prometheus --- */
 
 /* Counters only grow; all others of ZooKeeper's figures go up and down. */
@@ -46,10 +34,13 @@ static void print_members(FILE *to, const struct message_status *status)
 
 void metrics_print(const struct replica *replica, FILE *to)
 {
-    struct told told;
-    look_at_replica(replica, &told);
-    const struct message_status *status = &told.message.status;
-    words_metrics(&told.figures, print_zookeeper, to);
+    struct words_figures figures;
+    struct message_member members[MEMBERS_MAX];
+    struct message message;
+    zk_figures(replica, &figures);
+    status_fill(replica, members, &message);
+    const struct message_status *status = &message.status;
+    words_metrics(&figures, print_zookeeper, to);
     figures_gauge(to, "leads", "Whether this replica is the leader.", replica_leads(replica));
     figures_gauge(to, "serves", "Whether this replica leads or follows.", replica->serving && !replica->full);
     figures_gauge(to, "disk_full", "Whether writes wait for space on this replica's disk.", replica->full);

@@ -119,13 +119,10 @@ static void open_loop(struct replica *replica)
     failed |= uv_async_init(&replica->loop, &replica->stop, on_stop);
     assert(!failed);
     replica->due_timer.data = replica->tick_timer.data = replica->more.data = replica;
-    replica->loop_open = true;
 }
 
 static void close_loop(struct replica *replica)
 {
-    if (!replica->loop_open)
-        return;
     uv_close((uv_handle_t *)&replica->due_timer, NULL);
     uv_close((uv_handle_t *)&replica->more, NULL);
     uv_close((uv_handle_t *)&replica->tick_timer, NULL);

@@ -240,7 +240,7 @@ struct replica {
     uv_fs_poll_t key_poll;
     uv_idle_t more; /* active: another turn at once */
     uv_async_t stop;
-    bool disk_open, loop_open, polling, mesh_polling;
+    bool disk_open, polling, mesh_polling;
 };
 
 /* --- runtime.c: for every part --- */

@@ -26,18 +26,13 @@ static bool is_limited(const struct replica *replica, const struct attachment *a
     return !principal_may_read_all(replica->state, attachment->principal);
 }
 
-static void begin_holding(struct replica *replica, struct attachment *attachment, uint64_t session)
+void views_begin(struct replica *replica, struct attachment *attachment, uint64_t session)
 {
     attachment->holder = holder_new(replica->holds, replica->state, session, wake_owed, attachment);
     if (is_limited(replica, attachment))
         holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
     if (attachment->asked.knows_principal)
         holder_tell_principal(replica->holds, attachment->holder, replica->state, attachment->principal);
-}
-
-void views_begin(struct replica *replica, struct attachment *attachment)
-{
-    begin_holding(replica, attachment, attachment->session);
 }
 
 void views_begin_reading(struct replica *replica, struct attachment *attachment, const struct message_attach *attach,
@@ -57,7 +52,7 @@ void views_begin_reading(struct replica *replica, struct attachment *attachment,
     attachment->reads = true;
     attachment_send(replica, attachment, &message);
     if (attachment->state == ATTACHED)
-        begin_holding(replica, attachment, session);
+        views_begin(replica, attachment, session);
 }
 
 void views_end_reading(struct replica *replica)
@@ -113,7 +108,7 @@ void views_hold(struct replica *replica, struct attachment *attachment, const st
             attachment_refuse(replica, attachment, ERR_ACCESS, "a mount of a directory that its key does not open");
             return;
         }
-        if (holder_ask(replica->holds, attachment->holder, ask->kind, find_id(replica, ask), ask->number) != ERR_OK)
+        if (holder_ask(attachment->holder, ask->kind, find_id(replica, ask), ask->number) != ERR_OK)
             attachment_refuse(replica, attachment, ERR_TOO_MANY, "a mount holds more than a replica can tell it of");
     }
 }

@@ -4,11 +4,6 @@
 
 enum { V4_BYTES = 4, V6_BYTES = 16 };
 
-struct address {
-    uint8_t bytes[V6_BYTES];
-    size_t len; /* V4_BYTES or V6_BYTES */
-};
-
 static int digit_value(char c)
 {
     if (c >= '0' && c <= '9')

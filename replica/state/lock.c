@@ -10,11 +10,6 @@ static struct locked *locked_of(struct branch *by_id)
     return by_id == NULL ? NULL : CONTAINER_OF(by_id, struct locked, by_id);
 }
 
-void lock_init(struct state *state)
-{
-    lock_owner_init(&state->locks);
-}
-
 struct locked *locked_find(const struct state *state, uint64_t id)
 {
     return locked_of(treap_find(&state->locks.by_id, id));

@@ -61,7 +61,6 @@ struct lock_owner {
 
 /* --- lock.c: the table --- */
 
-void lock_init(struct state *state);
 struct locked *locked_find(const struct state *state, uint64_t id); /* NULL: it has no locks */
 struct locked *locked_need(struct state *state, uint64_t id);       /* made if there is none */
 void locked_trim(struct state *state, struct locked *locked);       /* frees one without locks */

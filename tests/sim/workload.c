@@ -169,7 +169,8 @@ void work_submit(struct mount *mount, struct op new, const struct request *reque
         return;
     trace(cluster, "mount %u: #%llu is asked (type %d, k%u, value %llu)", mount->index, (unsigned long long)op->uid,
           op->type, op->key, (unsigned long long)op->value);
-    code = learner_submit(mount->learner, mount_ms(mount), bytes, returned, op, &ticket, &mount->output);
+    code = learner_submit(mount->learner, mount_ms(mount), bytes, &(struct client_terms){0}, returned, op, &ticket,
+                          &mount->output);
     if (code != ERR_OK)
         returned(op, &(struct result){.code = code});
     mount_settle(mount);

@@ -165,8 +165,8 @@ int rig_submit(struct rig *rig, const char *request, struct answer *answer)
 {
     uint64_t ticket;
     *answer = (struct answer){0};
-    return learner_submit(rig->learner, rig->now_ms, (struct bytes){request, strlen(request)}, rig_note, answer,
-                          &ticket, &rig->output);
+    return learner_submit(rig->learner, rig->now_ms, (struct bytes){request, strlen(request)},
+                          &(struct client_terms){0}, rig_note, answer, &ticket, &rig->output);
 }
 
 void rig_applied(struct rig *rig, uint64_t session, uint64_t number, bool none)

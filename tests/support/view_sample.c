@@ -26,7 +26,7 @@ void view_sample(uint64_t seed, struct view_bytes *records)
     for (int i = 0; i < ENTRIES_BEFORE; i++)
         apply_next(&workload, state, holds, &changes);
     struct holder *holder = holder_new(holds, state, 1, NULL, NULL);
-    holder_ask(holds, holder, HOLD_ALL, ROOT_ID, 1);
+    holder_ask(holder, HOLD_ALL, ROOT_ID, 1);
     while (holder_work(holds, holder, state))
         continue;
     for (int i = 0; i < ENTRIES_AFTER; i++)

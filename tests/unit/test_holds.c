@@ -146,7 +146,7 @@ static uint64_t random_node(struct run *run)
 
 static void ask(struct run *run, struct mount *mount, enum hold_kind kind)
 {
-    assert_int_equal(holder_ask(run->holds, mount->holder, kind, random_node(run), ++mount->asked), ERR_OK);
+    assert_int_equal(holder_ask(mount->holder, kind, random_node(run), ++mount->asked), ERR_OK);
 }
 
 /* The first holds everything, the last nothing but what moves from under its hands. */
@@ -170,8 +170,7 @@ static void open_mount(struct run *run, size_t index)
     struct mount *mount = &run->mounts[index];
     *mount = (struct mount){.view = view_new()};
     mount->holder = holder_new(run->holds, run->state, index == 2 ? 1 : 0, NULL, NULL);
-    assert_int_equal(holder_ask(run->holds, mount->holder, index == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID, ++mount->asked),
-                     ERR_OK);
+    assert_int_equal(holder_ask(mount->holder, index == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID, ++mount->asked), ERR_OK);
 }
 
 static void close_mount(struct run *run, struct mount *mount)
@@ -242,7 +241,7 @@ static struct mount *begin_story(struct run *run, const struct story *story, enu
     *run = (struct run){.state = story->state, .holds = holds_new()};
     *mount =
         (struct mount){.view = view_new(), .holder = holder_new(run->holds, run->state, story->session, NULL, NULL)};
-    assert_int_equal(holder_ask(run->holds, mount->holder, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
+    assert_int_equal(holder_ask(mount->holder, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
     return mount;
 }
 

@@ -97,7 +97,7 @@ static void deliver(struct run *run)
 
 static void ask(struct run *run, enum hold_kind kind, uint64_t id)
 {
-    assert_int_equal(holder_ask(run->holds, run->holder, kind, id, ++run->number), ERR_OK);
+    assert_int_equal(holder_ask(run->holder, kind, id, ++run->number), ERR_OK);
 }
 
 static void begin(struct run *run)

@@ -31,8 +31,8 @@ static struct rig rig_at_work(struct answer answers[3])
         const struct client_terms terms = {.tag = 11 + i};
         uint64_t ticket;
         answers[i] = (struct answer){0};
-        assert_int_equal(learner_submit_on(rig.learner, rig.now_ms, (struct bytes){requests[i], 1}, &terms, rig_note,
-                                           &answers[i], &ticket, &rig.output),
+        assert_int_equal(learner_submit(rig.learner, rig.now_ms, (struct bytes){requests[i], 1}, &terms, rig_note,
+                                        &answers[i], &ticket, &rig.output),
                          ERR_OK);
         expect_submit(&rig, i + 1, 1, requests[i]);
     }

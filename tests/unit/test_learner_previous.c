@@ -211,8 +211,8 @@ static int submit_on(struct rig *rig, const struct client_terms *terms, struct a
 {
     uint64_t ticket;
     *answer = (struct answer){0};
-    return learner_submit_on(rig->learner, rig->now_ms, (struct bytes){"a", 1}, terms, rig_note, answer, &ticket,
-                             &rig->output);
+    return learner_submit(rig->learner, rig->now_ms, (struct bytes){"a", 1}, terms, rig_note, answer, &ticket,
+                          &rig->output);
 }
 
 static void under_one_session_alone(void **unused)
