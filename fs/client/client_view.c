@@ -19,10 +19,8 @@ void client_view_open(struct client *client, const struct client_options *option
         count++;
     client->view.root = mem_text(options->view);
     client->view.keep = mem_array(count + 1, sizeof(char *));
-    client->view.known = mem_array(options->known_count + 1, sizeof *client->view.known);
+    client->view.known = mem_copy(options->known, options->known_count * sizeof *options->known);
     client->view.known_count = options->known_count;
-    if (options->known_count > 0)
-        memcpy(client->view.known, options->known, options->known_count * sizeof *options->known);
     for (size_t i = 0; i < count; i++) {
         client->view.keep[i] = mem_text(options->keep[i]);
     }
@@ -43,8 +41,7 @@ void client_view_close(struct client *client)
 
 void client_view_stop(struct client *client)
 {
-    if (client->view.loading != NULL)
-        state_free(client->view.loading);
+    state_free(client->view.loading);
     client->view.loading = NULL;
     client->view.pending.len = 0;
 }

@@ -51,14 +51,6 @@ void learner_set_state(struct learner *learner, enum client_state state, struct 
 
 /* --- beginning and end --- */
 
-static struct bytes copy_bytes(struct bytes from)
-{
-    void *copy = mem_alloc(from.len > 0 ? from.len : 1);
-    if (from.len > 0)
-        memcpy(copy, from.at, from.len);
-    return (struct bytes){copy, from.len};
-}
-
 struct learner *learner_new(const struct learner_options *options, uint64_t now_ms)
 {
     struct learner *learner = calloc(1, sizeof *learner);
@@ -71,7 +63,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     if (options->host.len > 0)
         memcpy(learner->host, options->host.at, options->host.len);
     learner->host_len = options->host.len;
-    learner->noop = copy_bytes(options->noop);
+    learner->noop = (struct bytes){mem_copy(options->noop.at, options->noop.len), options->noop.len};
     if (options->previous != NULL && !options->observer)
         learner->previous = *options->previous;
     learner->handover = options->handover;

@@ -14,10 +14,7 @@ bool requests_have_room(const struct requests *requests, size_t bytes)
 static struct pending *append(struct requests *requests, struct bytes request, uint64_t deadline_ms)
 {
     struct pending *pending = mem_new(sizeof *pending);
-    void *copy = mem_alloc(request.len > 0 ? request.len : 1);
-    if (request.len > 0)
-        memcpy(copy, request.at, request.len);
-    pending->request = (struct bytes){copy, request.len};
+    pending->request = (struct bytes){mem_copy(request.at, request.len), request.len};
     pending->deadline_ms = deadline_ms;
     pending->previous = requests->last;
     if (requests->last != NULL)

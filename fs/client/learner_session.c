@@ -1,6 +1,8 @@
 /* The session: kept alive by heartbeats, given up in time, ended. */
 #include "fs/client/learner_internal.h"
 
+#include "proto/number.h"
+
 uint64_t learner_expiry_ms(const struct learner *learner)
 {
     return learner->session != 0 ? learner->renewed_ms + learner->timeout_ms / 8 * 7 : UINT64_MAX;
@@ -160,11 +162,6 @@ void learner_tick(struct learner *learner, uint64_t now_ms, struct learner_outpu
     learner_beat(learner, output);
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 uint64_t learner_deadline(const struct learner *learner)
 {
     if (learner->phase == CLOSED)
@@ -172,16 +169,16 @@ uint64_t learner_deadline(const struct learner *learner)
     uint64_t deadline_ms = learner_expiry_ms(learner);
     const struct pending *pending = requests_first_waiting(&learner->requests);
     if (pending != NULL)
-        deadline_ms = earlier(deadline_ms, pending->deadline_ms);
+        deadline_ms = number_min(deadline_ms, pending->deadline_ms);
     if (learner->syncs != NULL)
-        deadline_ms = earlier(deadline_ms, learner->syncs->deadline_ms);
+        deadline_ms = number_min(deadline_ms, learner->syncs->deadline_ms);
     if (learner->unheard && !learner_no_leader(learner))
-        deadline_ms = earlier(deadline_ms, learner->now_ms + LEARNER_WATCH_MS);
+        deadline_ms = number_min(deadline_ms, learner->now_ms + LEARNER_WATCH_MS);
     if (learner->closing)
-        deadline_ms = earlier(deadline_ms, learner->close_ms);
-    deadline_ms = earlier(deadline_ms, answer_due_ms(learner));
+        deadline_ms = number_min(deadline_ms, learner->close_ms);
+    deadline_ms = number_min(deadline_ms, answer_due_ms(learner));
     if (learner->phase == ATTACHED && !learner->reads)
-        deadline_ms = earlier(deadline_ms, learner->heartbeat_ms + heartbeat_every_ms(learner));
+        deadline_ms = number_min(deadline_ms, learner->heartbeat_ms + heartbeat_every_ms(learner));
     return deadline_ms;
 }
 

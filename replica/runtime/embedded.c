@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <netinet/in.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +17,7 @@
 #include <sodium.h>
 
 #include "proto/memory.h"
+#include "replica/net/signals.h"
 #include "replica/runtime/replica.h"
 #include "replica/runtime/report.h"
 #include "replica/store/disk.h"
@@ -184,13 +184,9 @@ static void on_end(struct embedded *embedded, int code)
         embedded->failed(embedded->arg, code);
 }
 
-/* Blocks all signals, which are left to the process's main thread. */
 static void *run(void *arg)
 {
     struct embedded *embedded = arg;
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, NULL);
     on_end(embedded, replica_run(embedded->replica));
     return NULL;
 }
@@ -198,8 +194,8 @@ static void *run(void *arg)
 /* Returns ERR_OK once the replica serves. On an error the thread has ended. */
 static int start_thread(struct embedded *embedded, char *text, size_t text_len)
 {
-    int failed = pthread_create(&embedded->thread, NULL, run, embedded);
-    assert(failed == 0);
+    const bool started = thread_start_unsignalled(&embedded->thread, run, embedded);
+    assert(started);
     pthread_mutex_lock(&embedded->lock);
     while (!embedded->ready && !embedded->ended)
         pthread_cond_wait(&embedded->changed, &embedded->lock);

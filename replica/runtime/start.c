@@ -207,15 +207,12 @@ static int load(struct replica *replica, struct history *history, char *text, si
     int code = load_newest(replica, &progress, &newest, text, text_len);
     if (code == ERR_OK)
         code = load_log(replica, history, &progress, text, text_len);
-    if (code == ERR_OK && state_zxid(replica->state) < newest) {
-        snprintf(text, text_len, "the snapshot at zxid %" PRIx64 " is damaged, and the log does not reach it", newest);
-        code = ERR_CORRUPT;
-    }
-    if (code == ERR_OK && state_version(replica->state) > replica->state_version_max) {
-        snprintf(text, text_len, "it is of state version %u, this replica knows %u to %u",
-                 state_version(replica->state), (unsigned)STATE_VERSION_MIN, replica->state_version_max);
-        code = ERR_BAD_FORMAT;
-    }
+    if (code == ERR_OK && state_zxid(replica->state) < newest)
+        return error_say(ERR_CORRUPT, text, text_len,
+                         "the snapshot at zxid %" PRIx64 " is damaged, and the log does not reach it", newest);
+    if (code == ERR_OK && state_version(replica->state) > replica->state_version_max)
+        return error_say(ERR_BAD_FORMAT, text, text_len, "it is of state version %u, this replica knows %u to %u",
+                         state_version(replica->state), (unsigned)STATE_VERSION_MIN, replica->state_version_max);
     return code;
 }
 

@@ -61,14 +61,13 @@ int xattr_edit(struct bytes packed, struct bytes name, const struct bytes *value
 
 enum node_special xattr_special(struct bytes packed)
 {
-    static const struct bytes special = {SPECIAL_XATTR, sizeof SPECIAL_XATTR - 1};
     struct bytes name, value;
     while (xattr_next(&packed, &name, &value)) {
-        if (!bytes_equal(name, special))
+        if (!bytes_are(name, SPECIAL_XATTR))
             continue;
-        return bytes_equal(value, (struct bytes){SPECIAL_FIFO, sizeof SPECIAL_FIFO - 1})       ? SPECIAL_IS_FIFO
-               : bytes_equal(value, (struct bytes){SPECIAL_SOCKET, sizeof SPECIAL_SOCKET - 1}) ? SPECIAL_IS_SOCKET
-                                                                                               : SPECIAL_NONE;
+        return bytes_are(value, SPECIAL_FIFO)     ? SPECIAL_IS_FIFO
+               : bytes_are(value, SPECIAL_SOCKET) ? SPECIAL_IS_SOCKET
+                                                  : SPECIAL_NONE;
     }
     return SPECIAL_NONE;
 }

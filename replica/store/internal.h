@@ -122,7 +122,6 @@ struct store {
 
 /* Sets the text and returns the code. */
 int store_fail(struct store *store, int code, const char *format, ...) __attribute__((format(printf, 3, 4)));
-int text_fail(char *text, int code, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* The disk answered rc (-errno) when `format` was done to `name`: the text, and ERR_NO_SPACE or ERR_IO. */
 int disk_error(char *text, int64_t rc, const char *name, const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Makes an ERR_IO of the writing side final: from then on store_alive refuses. Returns the code. */

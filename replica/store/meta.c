@@ -29,7 +29,7 @@ int page_read(const struct store *store, struct disk_file *file, const char *nam
     if (n < 0)
         return disk_error(text, n, name, "read at offset %llu", (unsigned long long)offset);
     if (n < LOG_SECTOR_BYTES)
-        return text_fail(text, ERR_CORRUPT, "%s: ends in the middle of the page at offset %llu", name,
+        return error_say(ERR_CORRUPT, text, TEXT_BYTES, "%s: ends in the middle of the page at offset %llu", name,
                          (unsigned long long)offset);
     return ERR_OK;
 }

@@ -139,7 +139,7 @@ int snapshot_writer_begin(struct store *store, uint64_t zxid, struct snapshot_wr
     if (store->writer_dead)
         return ERR_IO;
     if (atomic_exchange(&store->writing, true))
-        return text_fail(store->writer_text, ERR_BUSY, "another snapshot is being written");
+        return error_say(ERR_BUSY, store->writer_text, TEXT_BYTES, "another snapshot is being written");
     struct snapshot_writer *writer = mem_new(sizeof *writer);
     *writer = (struct snapshot_writer){.store = store, .zxid = zxid};
     writer->block = sectors_alloc(BLOCK_BYTES / LOG_SECTOR_BYTES);

@@ -21,7 +21,7 @@ struct source {
 
 static int corrupt(const struct source *source, uint64_t offset, const char *why)
 {
-    return text_fail(source->text, ERR_CORRUPT, "%s: corrupt at offset %llu: %s", source->name,
+    return error_say(ERR_CORRUPT, source->text, TEXT_BYTES, "%s: corrupt at offset %llu: %s", source->name,
                      (unsigned long long)offset, why);
 }
 
@@ -45,8 +45,8 @@ static int check_page(struct source *source, uint64_t offset, const char *magic,
     case PAGE_BAD:
         return corrupt(source, offset, "the checksum fails");
     case PAGE_NEWER:
-        return text_fail(source->text, ERR_BAD_FORMAT, "%s: of another format than version %d", source->name,
-                         FORMAT_VERSION);
+        return error_say(ERR_BAD_FORMAT, source->text, TEXT_BYTES, "%s: of another format than version %d",
+                         source->name, FORMAT_VERSION);
     case PAGE_WHOLE:
         break;
     }

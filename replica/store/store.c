@@ -21,15 +21,6 @@ int store_fail(struct store *store, int code, const char *format, ...)
     return code;
 }
 
-int text_fail(char *text, int code, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(text, TEXT_BYTES, format, args);
-    va_end(args);
-    return code;
-}
-
 int disk_error(char *text, int64_t rc, const char *name, const char *format, ...)
 {
     char what[64];

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "replica/zk/convert.h"
+#include "replica/zk/answer.h"
 
 static const struct builtin {
     const char *path;
@@ -30,18 +30,10 @@ bool builtin_has(struct jute_bytes path)
 
 static int32_t fill_builtin_names(const struct builtin *builtin, struct output *scratch, struct zk_reply *reply)
 {
-    int32_t count = 0;
-    struct jute_writer writer;
     scratch->len = 0;
-    do {
-        writer = output_begin(scratch);
-        for (count = 0; count < 2 && builtin->children[count]; count++) {
-            const char *name = builtin->children[count];
-            jute_write_bytes(&writer, (struct jute_bytes){name, (int32_t)strlen(name)});
-        }
-    } while (!output_end(scratch, &writer));
-    reply->texts = (struct jute_list){count, scratch->at, scratch->len};
-    return count;
+    for (size_t i = 0; i < 2 && builtin->children[i]; i++)
+        answer_add_text(scratch, &reply->texts, convert_bytes(bytes_of_text(builtin->children[i])));
+    return reply->texts.count;
 }
 
 /* Everybody may read them, and nobody anything else. */
