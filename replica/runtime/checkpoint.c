@@ -8,6 +8,7 @@
 
 #include "proto/memory.h"
 #include "proto/number.h"
+#include "replica/runtime/pipeline.h"
 #include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 
@@ -101,12 +102,6 @@ static void next_slice(struct replica *replica)
     assert(checkpoint->working);
 }
 
-/* A snapshot may contain only committed entries, but after a start the tree includes the whole log. */
-static bool is_committed(const struct replica *replica)
-{
-    return state_zxid(replica->state) <= zab_committed(replica->zab);
-}
-
 /* Returns how many bytes of log make a snapshot due. A start reads all retained log, up to twice this amount, so the
  * smaller the tree, the more often a snapshot pays. */
 static uint64_t due_bytes(const struct replica *replica)
@@ -119,7 +114,7 @@ static uint64_t due_bytes(const struct replica *replica)
 static bool wanted(const struct replica *replica, uint64_t now_ms)
 {
     const struct checkpoint *checkpoint = &replica->checkpoint;
-    return !checkpoint->cursor && is_committed(replica) && !replica->install.writer &&
+    return !checkpoint->cursor && pipeline_is_committed(replica) && !replica->install.writer &&
            now_ms >= checkpoint->not_before_ms &&
            (store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
             store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
@@ -188,7 +183,7 @@ out:
 void checkpoint_last(struct replica *replica)
 {
     const uint64_t begun_ms = clock_ms();
-    if (replica->checkpoint.none_at_end || !is_committed(replica) || !worthwhile(replica))
+    if (replica->checkpoint.none_at_end || !pipeline_is_committed(replica) || !worthwhile(replica))
         return;
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "replica/runtime/pipeline.h"
 #include "replica/runtime/runtime.h"
 
 /* One cursor stays free for the snapshot on disk. */
@@ -158,7 +159,7 @@ static bool begin_stored(struct replica *replica, struct stream *stream)
 static bool begin_snapshot(struct replica *replica, struct stream *stream)
 {
     end_reader(stream);
-    if (state_zxid(replica->state) > zab_committed(replica->zab))
+    if (!pipeline_is_committed(replica))
         return begin_stored(replica, stream);
     if (replica->cursors >= CURSORS)
         return false;

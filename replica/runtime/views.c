@@ -14,12 +14,6 @@ static void wake_owed(void *arg)
     attachment_wake(attachment->replica, attachment);
 }
 
-/* Returns whether the whole tree is committed. After a start it includes the end of the log, which may not be. */
-bool views_can_read(const struct replica *replica)
-{
-    return state_zxid(replica->state) <= zab_committed(replica->zab);
-}
-
 /* Returns whether the view is limited because its principal may not read the whole tree. */
 static bool is_limited(const struct replica *replica, const struct attachment *attachment)
 {
@@ -139,7 +133,7 @@ static void send_owed(struct replica *replica, struct attachment *attachment)
 
 bool views_pump(struct replica *replica, struct attachment *attachment)
 {
-    if (!attachment->holder || !views_can_read(replica))
+    if (!attachment->holder || !pipeline_is_committed(replica))
         return false;
     bool more = holder_work(replica->holds, attachment->holder, replica->state);
     if (attachment->due_zxid && pipeline_applied(replica) >= attachment->due_zxid) {

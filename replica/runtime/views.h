@@ -6,8 +6,6 @@
 
 /* Makes the attachment a view that holds nothing yet, and is told of the results of `session`. */
 void views_begin(struct replica *replica, struct attachment *attachment, uint64_t session);
-/* Returns whether a mount may read while there is no leader. It may if the whole tree is known to be committed. */
-bool views_can_read(const struct replica *replica);
 /* Attaches a read-only view. `session` is the session that the client has proved to be its own, or 0. */
 void views_begin_reading(struct replica *replica, struct attachment *attachment, const struct message_attach *attach,
                          uint64_t session);

@@ -18,18 +18,12 @@
 
 /* --- the commit point --- */
 
-/* A replica that starts has applied its log before it knows what of it is committed. */
-static bool is_readable(const struct replica *replica)
-{
-    return state_zxid(replica->state) <= zab_committed(replica->zab);
-}
-
 /* Records the tickets whose zxid has been applied. Returns true if a waiting client may go on. */
 static bool reach_levels(struct zk *zk)
 {
     const uint64_t applied = pipeline_applied(zk->replica);
     size_t count = 0;
-    if (!is_readable(zk->replica))
+    if (!pipeline_is_committed(zk->replica))
         return false;
     for (; count < zk->level_count && zk->levels[count].zxid <= applied; count++)
         if (zk->levels[count].ticket > zk->reached) /* a later question may be answered first */
