@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
@@ -80,22 +79,9 @@ static void take_session(struct replica *replica, struct attachment *attachment,
     start_stream(replica, attachment, session->timeout_ms);
 }
 
-/* A session's secret is kept as its BLAKE2b hash (crypto_generichash, 32 bytes, no key): every mount sees the tree. */
-static void hash_secret(const uint8_t *secret, uint8_t *hash)
-{
-    crypto_generichash(hash, SESSION_HASH_BYTES, secret, SESSION_SECRET_BYTES, NULL, 0);
-}
-
-static bool secret_matches(const struct message_attach *attach, const struct session_info *info)
-{
-    uint8_t hash[SESSION_HASH_BYTES];
-    hash_secret(attach->secret, hash);
-    return sodium_memcmp(hash, info->secret_hash, sizeof hash) == 0;
-}
-
 static void resume_session(struct replica *replica, struct attachment *attachment, const struct session_info *info)
 {
-    if (!secret_matches(&attachment->asked, info))
+    if (!session_has_secret(info, attachment->asked.secret))
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session's secret does not match");
     else if (info->principal != attachment->principal && !principal_may_all(replica->state, attachment->principal))
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session is another principal's");
@@ -121,7 +107,7 @@ static void create_session(struct replica *replica, struct attachment *attachmen
     struct request request = {.kind = OP_CREATE_SESSION};
     struct op_create_session *create = &request.create_session;
     memcpy(create->nonce, asked->nonce, sizeof create->nonce);
-    hash_secret(asked->secret, create->secret_hash);
+    session_hash_secret(asked->secret, create->secret_hash);
     create->timeout_ms = clamp_timeout(asked->timeout_ms);
     create->host = asked->host;
     create->pid = asked->pid;
@@ -205,7 +191,8 @@ static void answer_attach(struct replica *replica, struct attachment *attachment
 static uint64_t proven_session(const struct replica *replica, const struct message_attach *attach)
 {
     struct session_info info;
-    return state_session(replica->state, attach->session, &info) && secret_matches(attach, &info) ? info.id : 0;
+    const bool known = state_session(replica->state, attach->session, &info);
+    return known && session_has_secret(&info, attach->secret) ? info.id : 0;
 }
 
 /* The part of the ensemble that has a leader may have revoked a granted key. Without a leader, such a key is accepted

@@ -1,6 +1,7 @@
 #include "replica/runtime/session_table.h"
 
 #include <assert.h>
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "proto/memory.h"
@@ -107,4 +108,16 @@ void session_table_withdraw(struct session_table *table, const struct state *sta
     session_table_number(table, state);
     for (struct live_session *session = table->sessions; session; session = session->hh.next)
         session->closing = false;
+}
+
+void session_hash_secret(const uint8_t *secret, uint8_t *hash)
+{
+    crypto_generichash(hash, SESSION_HASH_BYTES, secret, SESSION_SECRET_BYTES, NULL, 0);
+}
+
+bool session_has_secret(const struct session_info *info, const uint8_t *secret)
+{
+    uint8_t hash[SESSION_HASH_BYTES];
+    session_hash_secret(secret, hash);
+    return sodium_memcmp(hash, info->secret_hash, sizeof hash) == 0;
 }

@@ -8,6 +8,7 @@
 #include <uthash.h>
 
 struct attachment;
+struct session_info;
 struct state;
 
 struct live_session {
@@ -47,5 +48,9 @@ void session_table_number(struct session_table *table, const struct state *state
 void session_table_withdraw(struct session_table *table, const struct state *state);
 /* Advances the running time to clock_ms, so that later signs of life carry the present time. */
 void session_table_pass_time(struct session_table *table, uint64_t clock_ms);
+
+/* A session's secret is kept as its BLAKE2b hash (crypto_generichash, 32 bytes, no key): every mount sees the tree. */
+void session_hash_secret(const uint8_t *secret, uint8_t *hash);
+bool session_has_secret(const struct session_info *info, const uint8_t *secret);
 
 #endif

@@ -14,11 +14,6 @@
 
 /* --- sessions --- */
 
-static void hash_password(const uint8_t *password, uint8_t *hash)
-{
-    crypto_generichash(hash, SESSION_HASH_BYTES, password, SESSION_SECRET_BYTES, NULL, 0);
-}
-
 struct zk_link *zk_session_find(const struct zk *zk, uint64_t session)
 {
     struct zk_link *link = NULL;
@@ -81,7 +76,7 @@ static void ask_to_create(struct zk *zk, struct zk_link *link)
     const int len =
         snprintf(host, sizeof host, "zk %s:%u", zk_client_address(link->client), zk_client_port(link->client));
     memcpy(create->nonce, link->nonce, sizeof create->nonce);
-    hash_password(link->password, create->secret_hash);
+    session_hash_secret(link->password, create->secret_hash);
     create->timeout_ms = link->timeout_ms;
     create->host = (struct bytes){host, (size_t)len};
     create->ids = write_ids(link, ids);
@@ -103,11 +98,9 @@ static void ask_to_take(struct zk *zk, struct zk_link *link)
 static bool may_have_session(const struct zk *zk, const struct zk_link *link)
 {
     const struct live_session *known = session_table_find(&zk->replica->session_table, link->session);
-    uint8_t hash[SESSION_HASH_BYTES];
     struct session_info info;
-    hash_password(link->password, hash);
     return known && !known->closing && state_session(zk->replica->state, link->session, &info) && info.client &&
-           info.principal == link->principal && sodium_memcmp(hash, info.secret_hash, sizeof hash) == 0;
+           info.principal == link->principal && session_has_secret(&info, link->password);
 }
 
 /* ZooKeeper's root lets everybody do everything, or no client could begin. Ours has no list until the first client
