@@ -9,13 +9,6 @@
 
 /* --- whom an entry concerns --- */
 
-static uint64_t parent_of(const struct node *node)
-{
-    struct node_stat stat;
-    node_stat(node, &stat);
-    return stat.parent;
-}
-
 /* Adds a holder to the current span only once, however many of its holds cover the node. */
 static struct told *add_told(struct holds *holds, struct holder *holder)
 {
@@ -57,7 +50,7 @@ static void tell_those_above(struct holds *holds, const struct state *state, uin
         const struct node *node = state_node(state, id);
         const struct touched *touched = node && sight.after ? NULL : touches_find(&holds->touches, id);
         tell_holders(holds, id, HOLD_ALL, sight);
-        id = touched && touched->was && (sight.before || !node) ? touched->from : node ? parent_of(node) : 0;
+        id = touched && touched->was && (sight.before || !node) ? touched->from : node ? node_parent_id(node) : 0;
     }
 }
 
@@ -290,7 +283,7 @@ static struct span find_watchers(struct holds *holds, const struct state *state,
     const struct node *node = state_node(state, id);
     tell_holders(holds, id, HOLD_NODE, (struct sight){0});
     if (node)
-        tell_directory(holds, state, parent_of(node), (struct sight){0});
+        tell_directory(holds, state, node_parent_id(node), (struct sight){0});
     tell_session(holds, session);
     span.count = holds->told_count - span.from;
     return span;
@@ -358,14 +351,8 @@ static void write_changes(struct holds *holds, const struct state *state, const 
 /* Writes the current usage if a quota covers the node, so that the mount can check its next write before sending it. */
 static void write_room(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
 {
-    struct node_stat stat;
-    bool limited = false;
     const struct node *node = state_node(state, id);
-    for (const struct node *up = node; up && !limited; up = node_parent(state, up)) {
-        node_stat(up, &stat);
-        limited = stat.max_bytes || stat.max_nodes;
-    }
-    if (limited)
+    if (node_is_under_quota(node))
         holder_write_sums(holds, holder, state, node);
 }
 

@@ -69,13 +69,7 @@ void apply_lifetime(struct apply *apply, struct node *node, const struct lifetim
 /* Of a path that leads nowhere, whether the last znode on it is within reach: else nobody may know that it does. */
 static bool may_know(const struct apply *apply, struct where at)
 {
-    int code = ERR_NO_NODE;
-    const struct node *node = NULL;
-    while (node == NULL && at.path.len > 0) {
-        struct bytes last;
-        path_split(at.path, &at.path, &last);
-        node = tree_find(apply->state, at, &code);
-    }
+    const struct node *node = tree_nearest(apply->state, at);
     return node == NULL || grant_reaches(apply->actor.limits, node, false);
 }
 

@@ -5,7 +5,7 @@
  * name. */
 #include "replica/state/internal.h"
 
-static void take_out(struct apply *apply, struct node *node)
+void apply_take_out(struct apply *apply, struct node *node)
 {
     int64_t bytes, nodes;
     tree_weight(node, &bytes, &nodes);
@@ -21,8 +21,8 @@ static void take_next_place(struct apply *apply, struct node *node)
     struct state *state = apply->state;
     struct node *link = node_oldest_link(node), *parent = link->parent;
     int64_t bytes, nodes;
-    take_out(apply, node);
-    take_out(apply, link);
+    apply_take_out(apply, node);
+    apply_take_out(apply, link);
     lifetime_unindex(state, node);
     node->more->attr.name_id = link->id;
     lifetime_index(state, node);
@@ -48,7 +48,7 @@ void apply_unlink(struct apply *apply, struct node *node, bool replaced)
         take_next_place(apply, node);
         return;
     }
-    take_out(apply, node);
+    apply_take_out(apply, node);
     tree_remove(apply->state, node);
 }
 

@@ -39,11 +39,8 @@ static void note_move(struct change *change, const struct node *node, bool excha
 /* Takes a znode from where it is, with its weight. */
 static void take_out(struct apply *apply, struct node *node)
 {
-    struct load load = load_of(node);
     apply_changed(apply, node);
-    journal_touch(apply->state, node->parent);
-    tree_unlink(apply->state, node);
-    tree_account(apply->state, node->parent, -load.bytes, -load.nodes);
+    apply_take_out(apply, node);
 }
 
 static uint32_t version_of(const struct node *node)

@@ -260,6 +260,8 @@ struct node *tree_node(const struct state *state, uint64_t id);  /* a znode */
 struct node *tree_child(const struct state *state, const struct node *parent, struct bytes name);
 /* As state_find, without the const. What a path leads to is the name. */
 struct node *tree_find(const struct state *state, struct where at, int *code);
+/* Returns the last name on the path that exists, by which a name that is not there is judged; NULL if none does. */
+const struct node *tree_nearest(const struct state *state, struct where at);
 /* Makes a new node known, or a known one unknown; places it below a parent, or takes it from there. Journalled. */
 void tree_add(struct state *state, struct node *node);
 void tree_remove(struct state *state, struct node *node);
@@ -523,6 +525,8 @@ struct place {
 int apply_find_place(struct apply *apply, struct where at, const struct lifetime *lifetime, struct place *place);
 /* Puts a znode there: counter, links, weights, the parent's stat. */
 void apply_take_place(struct apply *apply, struct node *node, const struct place *place);
+/* Takes a name out of its directory, with its weight. */
+void apply_take_out(struct apply *apply, struct node *node);
 
 /* --- path.c --- */
 

@@ -124,6 +124,21 @@ const struct node *node_parent(const struct state *state, const struct node *nod
     return node->parent;
 }
 
+uint64_t node_parent_id(const struct node *node)
+{
+    return node->parent == NULL ? 0 : node->parent->id;
+}
+
+bool node_is_under_quota(const struct node *node)
+{
+    for (; node != NULL; node = node->parent) {
+        const struct directory_attr *attr = node_is_directory(node) ? &node_directory(node)->attr : NULL;
+        if (attr != NULL && (attr->max_bytes != 0 || attr->max_nodes != 0))
+            return true;
+    }
+    return false;
+}
+
 const struct node *node_first_child(const struct node *node)
 {
     return node_is_directory(node) ? node_directory(node)->first : NULL;

@@ -204,6 +204,9 @@ struct bytes node_name(const struct node *node); /* borrowed until the next appl
 struct data *node_data(const struct node *node); /* borrowed: data_ref it to keep it; NULL if empty */
 struct bytes node_policy(const struct node *node);
 const struct node *node_parent(const struct state *state, const struct node *node);
+uint64_t node_parent_id(const struct node *node); /* 0 for the root */
+/* Returns whether the znode or a directory above it has a quota; false for NULL. */
+bool node_is_under_quota(const struct node *node);
 
 /* Children in a stable order: of their arrival in the directory, those that came in a snapshot first and by id. NULL
  * at the end. */

@@ -77,15 +77,9 @@ static bool may_see(const struct telling *telling, const struct node *node)
 /* Who may not see the directory that something is missing in does not learn that it is. */
 static int code_for(const struct telling *telling, struct where at, int code)
 {
-    const struct node *node = NULL;
-    int ignored;
     if (telling->now != NULL) /* who asks sees what is there now */
         return code;
-    while (code == ERR_NO_NODE && node == NULL && at.path.len > 0) {
-        const char *path = at.path.at, *slash = memrchr(path, '/', at.path.len);
-        at.path.len = slash == NULL ? 0 : (size_t)(slash - path);
-        node = state_find(telling->state, at, &ignored);
-    }
+    const struct node *node = code == ERR_NO_NODE ? tree_nearest(telling->state, at) : NULL;
     return node == NULL || may_see(telling, node) ? code : ERR_ACCESS;
 }
 
@@ -119,24 +113,11 @@ static struct bytes path_from_root(const struct node *node)
     return (struct bytes){path, len};
 }
 
-/* A name that is not there yet is judged by the directory that is nearest to it. */
-static const struct node *find_nearest(const struct state *state, struct where at)
-{
-    int code = ERR_NO_NODE;
-    const struct node *node = state_find(state, at, &code);
-    while (node == NULL && at.path.len > 0) {
-        struct bytes last;
-        path_split(at.path, &at.path, &last);
-        node = state_find(state, at, &code);
-    }
-    return node;
-}
-
 /* It says the same of what is out of reach and of what is not there. */
 static void tell_access(struct telling *telling, struct where at)
 {
     const struct state *state = telling->state;
-    const struct node *node = find_nearest(state, at);
+    const struct node *node = tree_nearest(state, at);
     struct principal_info info = {0};
     struct told_access may = {.all = principal_may_all(state, telling->principal)};
     state_principal(state, telling->principal, &info);
@@ -200,7 +181,7 @@ static const struct node *find_successor(struct state *now, uint64_t principal, 
     if (*code != ERR_NO_NODE || query->at.id != ROOT_ID || query->at.path.len == 0)
         return place;
     *code = ERR_OK;
-    return find_nearest(now, query->at);
+    return tree_nearest(now, query->at);
 }
 
 int tell_check_past(struct state *now, uint64_t principal, const struct query *query)

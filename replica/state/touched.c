@@ -47,11 +47,6 @@ const struct touched *touches_find(const struct touches *touches, uint64_t id)
 
 /* --- from the journal --- */
 
-static uint64_t parent_id(const struct node *node)
-{
-    return node->parent == NULL ? 0 : node->parent->id;
-}
-
 static uint64_t owner_of(const struct more_attr *more)
 {
     return more->ephemeral_owner != 0 ? more->ephemeral_owner : more->unborn_of;
@@ -65,7 +60,7 @@ static struct touched *add_touched(struct touches *touches, const struct node *n
                                 .znode = node_is_link(node) ? node->more->attr.target : node->id,
                                 .is = (node->attr.touch & REMOVED) == 0,
                                 .session = node->more == NULL ? 0 : owner_of(&node->more->attr)};
-    touched->to = touched->is ? parent_id(node) : 0;
+    touched->to = touched->is ? node_parent_id(node) : 0;
     return touched;
 }
 
@@ -74,7 +69,7 @@ static void note_touched(struct state *state, const struct node *node, const str
     const struct node *before = &image->node;
     struct touched *touched = add_touched(state->touches, node);
     touched->was = true;
-    touched->from = parent_id(before);
+    touched->from = node_parent_id(before);
     touched->placed = before->parent != node->parent || !bytes_equal(node_name(before), node_name(node));
     touched->itself = node->attr.change_zxid == state->zxid;
     touched->access = before->attr.mode != node->attr.mode || before->attr.uid != node->attr.uid ||

@@ -79,6 +79,18 @@ struct node *tree_find(const struct state *state, struct where at, int *code)
     return node;
 }
 
+const struct node *tree_nearest(const struct state *state, struct where at)
+{
+    int code;
+    const struct node *node = tree_find(state, at, &code);
+    while (node == NULL && at.path.len > 0) {
+        struct bytes last;
+        path_split(at.path, &at.path, &last);
+        node = tree_find(state, at, &code);
+    }
+    return node;
+}
+
 static void insert_sibling(struct directory *parent, struct node *node, struct node *before)
 {
     node->next = before;

@@ -300,14 +300,12 @@ static void fire_other_names(struct firing *firing, size_t at)
     const struct change *change = &firing->changes->list[at];
     const struct node *name = state_node(firing->state, change->id);
     for (; name != NULL; name = node_next_name(name)) {
-        const struct node *parent = node_parent(firing->state, name);
-        struct node_stat stat;
+        const uint64_t parent = node_parent_id(name);
         struct path path;
-        if (parent == NULL || node_name_id(name) == change->name_id)
+        if (parent == 0 || node_name_id(name) == change->name_id)
             continue;
-        node_stat(parent, &stat);
-        if (past_child(&firing->past, at, stat.id, node_name(name)) == change->id &&
-            path_of(firing, at, stat.id, node_name(name).at, &path))
+        if (past_child(&firing->past, at, parent, node_name(name)) == change->id &&
+            path_of(firing, at, parent, node_name(name).at, &path))
             tell(firing, &path, ZK_EVENT_DATA_CHANGED, change->id);
     }
 }

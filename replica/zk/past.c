@@ -127,14 +127,11 @@ static uint64_t place_of(const struct past *past, size_t moment, uint64_t id, st
         *name = (struct bytes){departure->name, strlen(departure->name)};
         return departure->parent;
     }
-    const struct node *node = state_node(past->state, id),
-                      *parent = node == NULL ? NULL : node_parent(past->state, node);
-    if (parent == NULL)
+    const struct node *node = state_node(past->state, id);
+    if (node == NULL)
         return 0;
-    struct node_stat stat;
-    node_stat(parent, &stat);
     *name = node_name(node);
-    return stat.id;
+    return node_parent_id(node);
 }
 
 bool past_path(const struct past *past, size_t moment, uint64_t id, char *path, size_t *len)

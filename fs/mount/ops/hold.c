@@ -1,23 +1,12 @@
 #include "fs/mount/ops/hold.h"
 
-static bool has_quota_above(const struct state *state, const struct node *node)
-{
-    struct node_stat stat;
-    for (; node; node = node_parent(state, node)) {
-        node_stat(node, &stat);
-        if (stat.max_bytes || stat.max_nodes)
-            return true;
-    }
-    return false;
-}
-
 bool hold_lacks(struct mount *mount, uint64_t id, enum need need)
 {
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_is_view(state) ? state_node(state, id) : NULL;
     bool lacks = need == NEED_NAMES ? node && node_is_partial(node) : node && need == NEED_SUMS;
     if (need == NEED_ROOM)
-        lacks = has_quota_above(state, node);
+        lacks = node_is_under_quota(node);
     client_unlock(mount->client);
     return lacks;
 }
