@@ -293,6 +293,14 @@ static int take_member_ids(struct replica *replica, const struct replica_options
     return code;
 }
 
+static int write_epochs(struct replica *replica, struct epochs epochs, char *text, size_t text_len)
+{
+    int code = store_set_epochs(replica->store, epochs);
+    if (code != ERR_OK)
+        snprintf(text, text_len, "%s", store_error(replica->store));
+    return code;
+}
+
 /* Marks the epochs below `first` as seen, so that the next epoch is `first`. Once that has begun the option has no
  * effect, and may stay on the command line. */
 static int take_first_epoch(struct replica *replica, uint32_t first, char *text, size_t text_len)
@@ -305,19 +313,7 @@ static int take_first_epoch(struct replica *replica, uint32_t first, char *text,
                          "it has come to epoch %u already: only a new ensemble can begin with %u", epochs.accepted,
                          first);
     epochs.accepted = first - 1;
-    int code = store_set_epochs(replica->store, epochs);
-    if (code != ERR_OK)
-        snprintf(text, text_len, "%s", store_error(replica->store));
-    return code;
-}
-
-/* Checks that there is space for a new epoch, by writing the present epochs again. */
-static int look_for_space(struct replica *replica, char *text, size_t text_len)
-{
-    int code = store_set_epochs(replica->store, store_epochs(replica->store));
-    if (code != ERR_OK)
-        snprintf(text, text_len, "%s", store_error(replica->store));
-    return code;
+    return write_epochs(replica, epochs, text, text_len);
 }
 
 /* Opens the store, restores a backup and sets the first epoch if asked to, and loads the state into memory. */
@@ -335,8 +331,8 @@ static int load(struct replica *replica, const struct replica_options *options, 
         code = restore_backup(replica, options->restore, text, text_len);
     if (code == ERR_OK)
         code = take_first_epoch(replica, options->first_epoch, text, text_len);
-    if (code == ERR_OK && options->needs_space)
-        code = look_for_space(replica, text, text_len);
+    if (code == ERR_OK && options->needs_space) /* Writing the epochs again shows that a new epoch would fit. */
+        code = write_epochs(replica, store_epochs(replica->store), text, text_len);
     if (code != ERR_OK)
         return code;
     if (replica->member_count > 0)

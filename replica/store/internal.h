@@ -213,11 +213,12 @@ int log_recover(struct store *store);
 
 int snapshot_load(struct store *store, uint64_t zxid); /* adds an existing one to the list */
 void snapshot_add(struct store *store, uint64_t zxid);
-void snapshot_bad(struct store *store, uint64_t zxid);                        /* found damaged */
+void snapshot_bad(struct store *store, uint64_t zxid);                        /* damaged, as store->text says */
 struct snapshot *snapshot_newest(const struct store *store, uint64_t before); /* not bad, not below base; NULL: none */
 void snapshot_count_from(struct store *store);                                /* sets since_entries, since_bytes */
 /* Reads all of a snapshot file and checks it. text: TEXT_BYTES. */
 int snapshot_verify(const struct store *store, const char *name, uint64_t zxid, char *text);
+int snapshot_none_left(struct store *store); /* NO_NODE, or CORRUPT if the log needs one; sets the text */
 int store_purge(struct store *store);
 
 #endif

@@ -33,6 +33,7 @@ void snapshot_add(struct store *store, uint64_t zxid)
 
 void snapshot_bad(struct store *store, uint64_t zxid)
 {
+    store_note(store, "%s", store->text);
     for (size_t i = 0; i < store->snapshot_count; i++)
         if (store->snapshots[i].zxid == zxid)
             store->snapshots[i].bad = true;

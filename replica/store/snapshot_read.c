@@ -147,10 +147,8 @@ int snapshot_load(struct store *store, uint64_t zxid)
     if (code != ERR_OK && code != ERR_CORRUPT)
         return code;
     snapshot_add(store, zxid);
-    if (code == ERR_CORRUPT) {
-        store_note(store, "%s", store->text);
+    if (code == ERR_CORRUPT)
         snapshot_bad(store, zxid);
-    }
     return ERR_OK;
 }
 
@@ -164,7 +162,7 @@ struct snapshot_reader {
     uint32_t left;
 };
 
-static int none_left(struct store *store)
+int snapshot_none_left(struct store *store)
 {
     if (store->base == 0)
         return store_fail(store, ERR_NO_NODE, "there is no snapshot");
@@ -188,10 +186,9 @@ int snapshot_reader_open(struct store *store, uint64_t before, struct snapshot_r
         free(reader);
         if (code != ERR_CORRUPT)
             return code;
-        store_note(store, "%s", store->text);
         snapshot_bad(store, newest->zxid);
     }
-    return none_left(store);
+    return snapshot_none_left(store);
 }
 
 uint64_t snapshot_reader_zxid(const struct snapshot_reader *reader)
@@ -209,10 +206,8 @@ int snapshot_reader_next(struct snapshot_reader *reader, void *to, size_t cap, s
     *len = 0;
     if (reader->left == 0) {
         int code = source_next(&reader->source, &reader->at, &reader->left);
-        if (code == ERR_CORRUPT) {
-            store_note(reader->store, "%s", reader->store->text);
+        if (code == ERR_CORRUPT)
             snapshot_bad(reader->store, reader->source.zxid);
-        }
         if (code != ERR_OK) {
             reader->left = 0;
             return code;

@@ -182,7 +182,6 @@ static int adopt_snapshot_ahead(struct store *store)
             return log_restart(store, newest->zxid);
         if (code != ERR_CORRUPT)
             return code;
-        store_note(store, "%s", store->text);
         snapshot_bad(store, newest->zxid);
     }
     return ERR_OK;
@@ -193,8 +192,7 @@ static int check_reach(struct store *store)
 {
     if (store->base == 0 || snapshot_newest(store, 0) != NULL)
         return ERR_OK;
-    return store_fail(store, ERR_CORRUPT, "no whole snapshot is left that the log reaches back to (zxid 0x%llx)%s%s",
-                      (unsigned long long)store->base, store->notice[0] != '\0' ? "; " : "", store->notice);
+    return snapshot_none_left(store);
 }
 
 /* Room for what one sync may write: no more than two segments, where they are small. */
