@@ -24,6 +24,7 @@ int form_check_request(const struct request *request);
 int form_check_message(const struct message *message);
 
 /* Plain struct → protobuf's struct, in the arena, borrowing all bytes. Incomplete if the arena is then full. */
+Pact__Empty *pack_empty(struct arena *arena);
 Pact__Where *pack_where(struct arena *arena, const struct where *from);
 Pact__Request *pack_request(struct arena *arena, const struct request *from);
 Pact__Message *pack_message(struct arena *arena, const struct message *from);

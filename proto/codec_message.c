@@ -202,7 +202,7 @@ static Pact__Answer *pack_answer(struct arena *arena, const struct message_answe
     return to;
 }
 
-static Pact__Empty *pack_empty(struct arena *arena)
+Pact__Empty *pack_empty(struct arena *arena)
 {
     NEW(Pact__Empty, empty);
     return to;

@@ -155,12 +155,6 @@ static Pact__Barrier *pack_barrier(struct arena *arena, const struct peer_barrie
     return to;
 }
 
-static Pact__Empty *pack_empty(struct arena *arena)
-{
-    NEW(Pact__Empty, empty);
-    return to;
-}
-
 static void pack_case(struct arena *arena, const struct peer_message *from, Pact__PeerMessage *to)
 {
     switch (from->kind) {
@@ -201,10 +195,7 @@ static void pack_case(struct arena *arena, const struct peer_message *from, Pact
 static ProtobufCMessage *pack_peer_message(struct arena *arena, const void *message)
 {
     const struct peer_message *from = message;
-    Pact__PeerMessage *to = arena_alloc(arena, sizeof *to);
-    if (to == NULL)
-        return NULL;
-    pact__peer_message__init(to);
+    NEW(Pact__PeerMessage, peer_message);
     pack_case(arena, from, to);
     to->stamp_ns = from->stamp_ns;
     to->message_case = (Pact__PeerMessage__MessageCase)from->kind;

@@ -1,6 +1,7 @@
 #include "replica/net/sp_internal.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,16 +11,9 @@
 
 static uint64_t get_length(const uint8_t *at)
 {
-    uint64_t length = 0;
-    for (size_t i = 0; i < SP_LENGTH_BYTES; i++)
-        length = length << 8 | at[i];
-    return length;
-}
-
-static void put_length(uint8_t *to, uint64_t length)
-{
-    for (size_t i = 0; i < SP_LENGTH_BYTES; i++)
-        to[i] = (uint8_t)(length >> (8 * (SP_LENGTH_BYTES - 1 - i)));
+    uint64_t length;
+    memcpy(&length, at, SP_LENGTH_BYTES);
+    return be64toh(length);
 }
 
 /* The header of a message: words up to the first with its top bit set. 0: it has none, or one that is too long. */
@@ -250,7 +244,8 @@ bool sp_send(struct sp *sp, const struct route *route, const void *frame, size_t
         return false;
     uint8_t head[SP_LENGTH_BYTES + ROUTE_BYTES];
     const size_t total = route->len - skip + len;
-    put_length(head, total);
+    const uint64_t length = htobe64(total);
+    memcpy(head, &length, SP_LENGTH_BYTES);
     memcpy(head + SP_LENGTH_BYTES, route->at + skip, route->len - skip);
     struct iovec parts[] = {{head, SP_LENGTH_BYTES + route->len - skip}, {(void *)(uintptr_t)frame, len}};
     return send_parts(sp, connection, parts, 2, SP_LENGTH_BYTES + total);
