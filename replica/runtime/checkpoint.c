@@ -8,7 +8,6 @@
 
 #include "proto/memory.h"
 #include "proto/number.h"
-#include "replica/runtime/pipeline.h"
 #include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 
@@ -114,7 +113,7 @@ static uint64_t due_bytes(const struct replica *replica)
 static bool wanted(const struct replica *replica, uint64_t now_ms)
 {
     const struct checkpoint *checkpoint = &replica->checkpoint;
-    return !checkpoint->cursor && pipeline_is_committed(replica) && !replica->install.writer &&
+    return !checkpoint->cursor && replica_is_committed(replica) && !replica->install.writer &&
            now_ms >= checkpoint->not_before_ms &&
            (store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
             store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
@@ -183,7 +182,7 @@ out:
 void checkpoint_last(struct replica *replica)
 {
     const uint64_t begun_ms = clock_ms();
-    if (replica->checkpoint.none_at_end || !pipeline_is_committed(replica) || !worthwhile(replica))
+    if (replica->checkpoint.none_at_end || !replica_is_committed(replica) || !worthwhile(replica))
         return;
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */

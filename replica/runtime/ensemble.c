@@ -322,7 +322,7 @@ static void name_learners(struct replica *replica)
  * do not count. */
 static void see_own_name(struct replica *replica)
 {
-    if (zab_voter(replica->zab) || !pipeline_is_committed(replica))
+    if (zab_voter(replica->zab) || !replica_is_committed(replica))
         return;
     if (members_name_self(replica))
         replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_NAMED});

@@ -149,11 +149,6 @@ uint64_t pipeline_applied(const struct replica *replica)
     return applied < zab_committed(replica->zab) ? applied : zab_committed(replica->zab);
 }
 
-bool pipeline_is_committed(const struct replica *replica)
-{
-    return state_zxid(replica->state) <= zab_committed(replica->zab);
-}
-
 /* Records how long the apply and the write took. Stamps come from the leader's clock, which may have been set back
  * since. */
 static void note_times(struct replica *replica, const struct entry *entry, uint64_t from_ns)

@@ -22,9 +22,6 @@ bool pipeline_apply(struct replica *replica);
 bool pipeline_lags(const struct replica *replica);
 /* Returns the zxid of the newest entry that mounts may be shown. */
 uint64_t pipeline_applied(const struct replica *replica);
-/* Returns whether the whole tree is committed, so that clients may read it and a snapshot may hold it. After a start
- * it includes the end of the log, which may not be. */
-bool pipeline_is_committed(const struct replica *replica);
 /* Removes the entries after zxid from the log and from memory. Returns true if the state has applied some of them, and
  * needs start_reload. */
 bool pipeline_cut(struct replica *replica, uint64_t zxid);

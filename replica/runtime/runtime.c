@@ -99,6 +99,11 @@ bool replica_leads(const struct replica *replica)
     return replica->serving && zab_role(replica->zab) == ZAB_LEADING;
 }
 
+bool replica_is_committed(const struct replica *replica)
+{
+    return state_zxid(replica->state) <= zab_committed(replica->zab);
+}
+
 bool replica_is_alone(const struct replica *replica, uint64_t now_ms)
 {
     return !replica->serving && now_ms - replica->alone_ms > ALONE_MS;

@@ -262,6 +262,9 @@ void replica_give_up(struct replica *replica, int code, const char *why);
 void replica_denied(struct replica *replica, const char *who, const char *what);
 
 bool replica_leads(const struct replica *replica);
+/* Returns whether the whole tree is committed, so that clients may read it and a snapshot may hold it. After a start
+ * it includes the end of the log, which may not be. */
+bool replica_is_committed(const struct replica *replica);
 /* Returns whether this replica has had no leader for so long that mounts should try another one. */
 bool replica_is_alone(const struct replica *replica, uint64_t now_ms);
 /* Returns false if the entry sets a state version that this replica does not know. Applying it would fork the

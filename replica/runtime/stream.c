@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "replica/runtime/pipeline.h"
 #include "replica/runtime/runtime.h"
 
 /* One cursor stays free for the snapshot on disk. */
@@ -159,7 +158,7 @@ static bool begin_stored(struct replica *replica, struct stream *stream)
 static bool begin_snapshot(struct replica *replica, struct stream *stream)
 {
     end_reader(stream);
-    if (!pipeline_is_committed(replica))
+    if (!replica_is_committed(replica))
         return begin_stored(replica, stream);
     if (replica->cursors >= CURSORS)
         return false;

@@ -133,7 +133,7 @@ static void send_owed(struct replica *replica, struct attachment *attachment)
 
 bool views_pump(struct replica *replica, struct attachment *attachment)
 {
-    if (!attachment->holder || !pipeline_is_committed(replica))
+    if (!attachment->holder || !replica_is_committed(replica))
         return false;
     bool more = holder_work(replica->holds, attachment->holder, replica->state);
     if (attachment->due_zxid && pipeline_applied(replica) >= attachment->due_zxid) {

@@ -23,7 +23,7 @@ static bool reach_levels(struct zk *zk)
 {
     const uint64_t applied = pipeline_applied(zk->replica);
     size_t count = 0;
-    if (!pipeline_is_committed(zk->replica))
+    if (!replica_is_committed(zk->replica))
         return false;
     for (; count < zk->level_count && zk->levels[count].zxid <= applied; count++)
         if (zk->levels[count].ticket > zk->reached) /* a later question may be answered first */
