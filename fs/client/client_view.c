@@ -8,6 +8,8 @@
 #include "proto/memory.h"
 #include "replica/net/clock.h"
 
+enum { LISTING_STEP_BYTES = 4096 }; /* a step of this size that changes nothing is part of a listing */
+
 /* --- opening --- */
 
 void client_view_open(struct client *client, const struct client_options *options)
@@ -93,10 +95,10 @@ bool nobody_answers(const struct client *client)
 }
 
 /* The next two need the mutex. */
-static struct hold_wait *find_wait(const struct client_view *view, enum hold_kind kind, uint64_t id)
+static struct hold_wait *find_listing(const struct client_view *view, uint64_t id)
 {
     struct hold_wait *wait = view->waits;
-    while (wait != NULL && (wait->ask.kind != kind || wait->ask.id != id))
+    while (wait != NULL && (!wait->joinable || wait->ask.id != id))
         wait = wait->next;
     return wait;
 }
@@ -107,11 +109,20 @@ static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind,
     struct hold_wait *wait = mem_alloc(sizeof *wait);
     *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
                                .until_ms = clock_boot_ms() + client->op_timeout_ms,
-                               .vacant = true};
+                               .joinable = kind == HOLD_NAMES};
     LL_APPEND(view->waits, wait);
     if (view->attached)
         client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {&wait->ask, 1}});
     client_wake(client);
+    return wait;
+}
+
+/* Waits for the same answer as `first`: each ask would have the replica send the whole directory again. */
+static struct hold_wait *join_listing(struct hold_wait *first)
+{
+    struct hold_wait *wait = mem_alloc(sizeof *wait);
+    *wait = *first;
+    first->next = wait;
     return wait;
 }
 
@@ -120,12 +131,10 @@ void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client
     pthread_mutex_lock(&client->mutex);
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
-        struct hold_wait *wait = find_wait(&client->view, kind, id);
-        if (wait == NULL || !wait->vacant)
-            wait = ask_to_hold(client, kind, id);
+        struct hold_wait *wait = kind == HOLD_NAMES ? find_listing(&client->view, id) : NULL;
+        wait = wait != NULL ? join_listing(wait) : ask_to_hold(client, kind, id);
         wait->done = done;
         wait->arg = arg;
-        wait->vacant = false;
     }
     pthread_mutex_unlock(&client->mutex);
     if (refused)
@@ -136,7 +145,7 @@ void client_hold_ahead(struct client *client, uint64_t id)
 {
     pthread_mutex_lock(&client->mutex);
     if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
-        find_wait(&client->view, HOLD_NAMES, id) == NULL)
+        find_listing(&client->view, id) == NULL)
         ask_to_hold(client, HOLD_NAMES, id);
     pthread_mutex_unlock(&client->mutex);
 }
@@ -158,12 +167,12 @@ static bool is_held(const struct state *state, const struct node *node)
 }
 
 /* Whoever needs one of these znodes from now on must ask behind this message, which undoes earlier requests. So it is
- * sent before anybody reads the tree again, and nobody may join what was asked for ahead. */
+ * sent before anybody reads the tree again, and nobody may join what was asked for before. */
 static void send_let_go(struct client *client, const uint64_t *ids, size_t count)
 {
     pthread_mutex_lock(&client->mutex);
     for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
-        wait->vacant = false;
+        wait->joinable = false;
     if (client->view.attached)
         client_send(client, &(struct message){.kind = MESSAGE_LET_GO, .let_go = {ids, count}});
     pthread_mutex_unlock(&client->mutex);
@@ -279,6 +288,8 @@ void client_view_begin(struct client *client)
     find_asks(client, &asks);
     pthread_mutex_lock(&client->mutex);
     for (const struct hold_wait *wait = view->waits; wait != NULL; wait = wait->next) {
+        if (wait->next != NULL && wait->next->ask.number == wait->ask.number)
+            continue;
         add_ask(&asks, wait->ask.kind, wait->ask.id, "");
         asks.list[asks.count - 1].number = wait->ask.number;
     }
@@ -369,12 +380,6 @@ static int take_loading_step(struct client *client, struct bytes records)
     return ERR_OK;
 }
 
-/* Returns the number of names in the view that steps go into. */
-static uint64_t count_names(const struct client *client)
-{
-    return state_names_here(client->view.loading != NULL ? client->view.loading : client->tree.state);
-}
-
 /* Takes the first step off, if it is there whole. */
 static int take_step(struct client *client, struct bytes *records, size_t *len)
 {
@@ -382,9 +387,8 @@ static int take_step(struct client *client, struct bytes *records, size_t *len)
     if (code != ERR_OK || *len == 0)
         return code;
     const struct bytes step = {records->at, *len};
-    const uint64_t names = count_names(client);
     code = client->view.loading != NULL ? take_loading_step(client, step) : take_live_step(client, step);
-    if (client->view.step.changes.count == 0 && count_names(client) > names)
+    if (client->view.step.changes.count == 0 && *len >= LISTING_STEP_BYTES)
         prolong_waits(client);
     *records = (struct bytes){(const uint8_t *)records->at + *len, records->len - *len};
     return code;

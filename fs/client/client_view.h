@@ -13,7 +13,7 @@ struct hold_wait {
     uint64_t until_ms;
     client_done done; /* NULL: it was asked for ahead */
     void *arg;
-    bool vacant; /* the next who needs these names may wait here instead of asking again */
+    bool joinable; /* others who need these names may wait for the same answer, under the same number */
 };
 
 struct client_view {

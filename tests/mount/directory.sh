@@ -45,10 +45,18 @@ check "find sees all" test "$(find "$a/d" -name 'n*' | wc -l)" == "$count"
 # A name takes some 150 bytes, so the listing takes two or three times op_timeout.
 python3 "$(dirname "$0")/slow_link.py" "$PORT" $((count * 60)) >"$WORK/slow.port" &
 eventually test -s "$WORK/slow.port" || fail "the slow link does not start"
-mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o session_timeout=60s
+mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s
+lookers=()
+for i in 1 2 3 4; do
+    ls -f "$WORK/far/d" >/dev/null &
+    lookers+=($!)
+done
 check "a listing that keeps coming may take longer than op_timeout" "$PACT_TESTS/directory" "$WORK/far/d" "$count"
+for i in "${lookers[@]}"; do wait "$i" || fail "one of several who list at once fails"; done
+sync "$WORK/far"
+check "five who list at once have it sent once" test "$(ss -Hti "dport = :$(<"$WORK/slow.port")" | sed -n 's/.*bytes_received:\([0-9]*\).*/\1/p')" -lt $((count * 300))
 stop_mount "$WORK/far"
-mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o session_timeout=60s -o keep=/d
+mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o keep=/d
 check "so may what a mount keeps from its start" test "$(sed -n 's/^names //p' "$WORK/far/.pact/session")" -gt "$count"
 stop_mount "$WORK/far"
 stop_mount "$a"
