@@ -196,12 +196,12 @@ static void greet(const struct sp *sp, struct connection *connection)
 
 static bool accept_one(struct sp *sp, int listener)
 {
-    drop_most_silent(sp);
     const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd < 0 && (errno == EMFILE || errno == ENFILE))
         turn_away(sp, listener);
     if (fd < 0)
         return false;
+    drop_most_silent(sp);
     struct connection *connection = is_welcome(fd) ? add_connection(sp, fd, CONNECTION_GREETING) : NULL;
     if (connection == NULL)
         close(fd);

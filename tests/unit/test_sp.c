@@ -325,7 +325,7 @@ static void the_most_silent_makes_room(void **state)
         ended += recv(idle[i], &byte, 1, MSG_DONTWAIT) == 0;
         close(idle[i]);
     }
-    assert_true(ended >= 100);
+    assert_in_range(ended, 100, 101); /* one for each that came beyond the limit; the last may not be accepted yet */
     sp_close(live);
     sp_close(sp);
 }
