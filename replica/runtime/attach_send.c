@@ -92,8 +92,8 @@ void attach_build_past(struct replica *replica, struct attachment *attachment)
     const struct message_attach *asked = &attachment->asked;
     char text[128];
     int code = past_open(replica, asked->past_zxid, asked->past_ns, &attachment->past, text, sizeof text);
-    if (code != ERR_OK) {
-        attachment_refuse(replica, attachment, code, text);
+    if (code != ERR_OK) { /* After NO_NODE a client does not ask this replica again, and shows the text. */
+        attachment_refuse(replica, attachment, code == ERR_TOO_MANY ? code : ERR_NO_NODE, text);
         return;
     }
     attachment->state = ATTACHED;

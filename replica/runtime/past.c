@@ -138,8 +138,8 @@ static int open_snapshot(struct past *past)
     for (;;) {
         int64_t stamp_ns;
         int code = snapshot_reader_open(past->replica->store, before, &past->snapshot);
-        if (code != ERR_OK)
-            return code;
+        if (code != ERR_OK) /* CORRUPT says here that no snapshot is old enough, and that the log was cut. */
+            return code == ERR_CORRUPT ? ERR_NO_NODE : code;
         code = snapshot_reader_next(past->snapshot, past->slice, SLICE_BYTES, &past->slice_len);
         if (code == ERR_OK && !snapshot_stamp((struct bytes){past->slice, past->slice_len}, &stamp_ns))
             code = ERR_CORRUPT;
@@ -171,7 +171,10 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
     }
     if (code != ERR_OK) {
         snapshot_reader_close(past->snapshot);
+        log_reader_close(past->log);
         past_free(past);
+        if (code != ERR_NO_NODE)
+            return error_say(code, text, text_len, "the past cannot be read: %s", error_text(code));
         return error_say(ERR_NO_NODE, text, text_len,
                          "the log does not go back so far: it begins after zxid 0x%" PRIx64 " (see --history of pactd)",
                          store_base_zxid(replica->store));

@@ -11,8 +11,8 @@
 struct past;
 
 /* Starts building the state after the last entry that is neither above `zxid` nor stamped after `ns` (0 means no
- * bound). Returns ERR_OK, or fills `text` and returns ERR_TOO_MANY (another past state is open) or ERR_NO_NODE (the log
- * does not go back so far). */
+ * bound). Returns ERR_OK, or fills `text` and returns ERR_TOO_MANY (another past state is open), ERR_NO_NODE (the log
+ * does not go back so far), ERR_CORRUPT or ERR_IO. */
 int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **past, char *text, size_t text_len);
 /* Returns whether building has ended. *code is then ERR_OK, or the reason why it failed. */
 bool past_is_over(const struct past *past, int *code);
