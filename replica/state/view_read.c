@@ -146,16 +146,16 @@ static bool move_node(struct state *view, struct node *node, struct node *parent
     return true;
 }
 
-/* A further name needs the znode, which a view has wherever that is. */
+/* A further name needs the znode, which a view has wherever that is, and cannot take the place that holds it. */
 static bool add_node(struct state *view, struct node *node, struct node *parent)
 {
+    struct node *there = tree_child(view, parent, node_name(node));
     if (node_is_link(node)) {
         struct node *target = tree_node(view, node->more->attr.target);
-        if (target == NULL || node_is_directory(target))
+        if (target == NULL || node_is_directory(target) || (there != NULL && tree_within(target, there)))
             return false;
         node_leaf(node)->target = target;
     }
-    struct node *there = tree_child(view, parent, node_name(node));
     if (there != NULL)
         remove_tree(view, there);
     view->view_bytes += weight_of(node);
