@@ -162,6 +162,13 @@ int link_send_more(struct link *link, const void *message, size_t len)
     return link->state == LINK_UP ? queue(link, false, message, len) : ERR_UNREACHABLE;
 }
 
+void link_flush(struct link *link, uint64_t now_ms)
+{
+    link->now_ms = now_ms;
+    if (link->state == LINK_UP)
+        link_pump(link);
+}
+
 int link_send_urgent(struct link *link, const void *message, size_t len, uint64_t now_ms)
 {
     assert(len <= LIMIT_URGENT_BYTES);

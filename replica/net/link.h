@@ -100,9 +100,10 @@ void link_receive(struct link *link, const void *frame, size_t len, uint64_t now
 /* Queues a message (≤ LIMIT_MESSAGE_BYTES, copied) and sends what the credit allows. ERR_OK, ERR_UNREACHABLE if not
  * UP, ERR_TOO_MANY if the queue is full (the link is then reset: down() is called). */
 int link_send(struct link *link, const void *message, size_t len, uint64_t now_ms);
-/* As link_send, but waits for the next link_send, which has to follow at once: small messages go in one frame
- * together. */
+/* As link_send, but waits for the next link_send or link_flush, which has to follow soon: small messages go in one
+ * frame together. */
 int link_send_more(struct link *link, const void *message, size_t len);
+void link_flush(struct link *link, uint64_t now_ms);
 /* As link_send but with a credit window of its own, ahead of what link_send queued: for heartbeats and their answers,
  * ≤ LIMIT_URGENT_BYTES. Order is kept only among urgent ones. */
 int link_send_urgent(struct link *link, const void *message, size_t len, uint64_t now_ms);

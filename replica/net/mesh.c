@@ -192,6 +192,19 @@ int mesh_send_urgent(struct mesh *mesh, uint32_t peer, const void *message, size
     return member->up ? link_send_urgent(member->link, message, len, now_ms) : ERR_UNREACHABLE;
 }
 
+int mesh_send_more(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms)
+{
+    const struct member *member = known(mesh, peer, now_ms);
+    assert(len > 0);
+    return member->up ? link_send_more(member->link, message, len) : ERR_UNREACHABLE;
+}
+
+void mesh_flush(struct mesh *mesh, uint64_t now_ms)
+{
+    for (size_t i = 0; i < mesh->count; i++)
+        link_flush(mesh->members[i]->link, now_ms);
+}
+
 size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
 {
     const struct member *member = member_of(mesh, peer);

@@ -60,6 +60,9 @@ uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more)
 /* As link_send and link_send_urgent, but of at least one byte. `peer` is one of the options. */
 int mesh_send(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms);
 int mesh_send_urgent(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms);
+/* As link_send_more; mesh_flush sends what waits for any peer. */
+int mesh_send_more(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms);
+void mesh_flush(struct mesh *mesh, uint64_t now_ms);
 size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer);
 bool mesh_is_up(const struct mesh *mesh, uint32_t peer);
 /* For seconds it has taken connections and opened no link: it may not know this replica, or not reach it. */

@@ -32,8 +32,16 @@ void peers_send(struct replica *replica, uint32_t id, const struct peer_message 
     assert(code == ERR_OK);
     if (is_urgent(message))
         mesh_send_urgent(replica->mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
+    else if (message->kind == PEER_FORWARD)
+        mesh_send_more(replica->mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
     else
         peers_send_encoded(replica, member, &replica->encoded);
+}
+
+void peers_flush(struct replica *replica)
+{
+    if (replica->mesh)
+        mesh_flush(replica->mesh, clock_ms());
 }
 
 int peers_forward(struct replica *replica, const struct peer_forward *forward)
@@ -42,5 +50,6 @@ int peers_forward(struct replica *replica, const struct peer_forward *forward)
     if (!leader || !leader->greeted || !replica->serving)
         return ERR_NO_QUORUM;
     peers_send(replica, leader->id, &(struct peer_message){.kind = PEER_FORWARD, .forward = *forward});
+    replica_wake(replica, 0); /* in case this is outside a turn */
     return ERR_OK;
 }

@@ -49,6 +49,7 @@ static void turn(struct replica *replica)
     pipeline_allow_time(replica);
     uint64_t due_ms = receive(replica);
     zk_run(replica);
+    peers_flush(replica);
     bool more = followers_pump(replica);
     pipeline_sync(replica);
     ensemble_run(replica);
@@ -66,6 +67,7 @@ static void turn(struct replica *replica)
     ensemble_run(replica);
     more |= zk_run(replica);
     more |= attach_pump(replica, &due_ms);
+    peers_flush(replica);
     more |= replica->event_count > 0 || (replica->serving && replica->leader_queries.fresh);
     more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* what answers led to */
     replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->zab)));

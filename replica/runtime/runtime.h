@@ -278,8 +278,10 @@ void replica_tell_zab(struct replica *replica, const struct zab_event *event);
 struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a member */
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
-/* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. */
+/* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. The requests of one turn leave
+ * together, at peers_flush: sent one by one, the first would start a sync that the others have to wait for. */
 int peers_forward(struct replica *replica, const struct peer_forward *forward);
+void peers_flush(struct replica *replica);
 
 /* --- others without a header of their own --- */
 

@@ -193,6 +193,23 @@ static void small_messages_go_together(void **state)
     pair_assert_undisturbed();
 }
 
+static void a_flush_sends_what_waits(void **state)
+{
+    (void)state;
+    pair_open();
+    pair_wait(100);
+    const uint64_t frames = pair_frames();
+    link_flush(pair.client.link, relay_now_ms(pair.relay));
+    send_more(&pair.client, "one");
+    send_more(&pair.client, "two");
+    assert_int_equal(pair_frames() - frames, 0);
+    link_flush(pair.client.link, relay_now_ms(pair.relay));
+    assert_int_equal(pair_frames() - frames, 1);
+    pair_wait(0);
+    assert_int_equal(pair.replica.messages, 2);
+    pair_assert_heard(&pair.replica, "two");
+}
+
 static void nothing_of_a_frame_comes_after_the_end(void **state)
 {
     (void)state;
@@ -356,6 +373,7 @@ int main(void)
         CASE(closing_is_heard),
         CASE(messages_of_every_size_arrive_whole),
         CASE(small_messages_go_together),
+        CASE(a_flush_sends_what_waits),
         CASE(nothing_of_a_frame_comes_after_the_end),
         CASE(a_malformed_batch_resets_the_link),
         CASE(urgent_messages_pass_the_others),
