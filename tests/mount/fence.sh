@@ -229,20 +229,25 @@ fenced() { sed -n 's/^fenced //p' "$2/.pact/session"; }
 until [[ $(fenced "$@") == 0 ]]; do sleep 0.05; done
 bash -c 'mkdir "$1/{owner=$$}contained" && exec sleep 1000' _ "$2" &
 until [[ -d $2/contained ]]; do sleep 0.05; done
+first=$(head -n 2 "$2/.pact/session")
 kill -STOP "$(worker_of "$daemon")"
 while [[ -e $3/contained ]]; do sleep 0.05; done
 kill -CONT "$(worker_of "$daemon")"
-until [[ $(fenced "$@") != 0 ]]; do sleep 0.05; done
+while value_of "$2/.pact/session" fenced && ((VALUE == 0)); do :; done
+{ read -r session && read -r state; } <"$2/.pact/session"
+[[ $session$'\n'$state == "$first" ]] || echo "$state" >"$4.state"
 until grep -q '^state connected$' "$2/.pact/session"; do sleep 0.05; done
 "$PACT_TESTS/op" mkdir "$2/by-group" >"$4.group"
 # On a busy machine the short session may be lost once more.
-until grep -qxE 'OK|ESTALE' "$4.other" 2>/dev/null; do setsid -w "$PACT_TESTS/op" mkdir "$2/by-other" >"$4.other"; done
+until before=$(head -n 2 "$2/.pact/session") && setsid -w "$PACT_TESTS/op" mkdir "$2/by-other" >"$4.other"
+    grep -qxE 'OK|EEXIST' "$4.other" || [[ $before == *connected && $before == "$(head -n 2 "$2/.pact/session")" ]]; do :; done
 kill -9 $daemon
 END
-export -f worker_of
+export -f worker_of value_of
 PACT_BIN=$PACT_BIN PACT_TESTS=$PACT_TESTS timeout -s KILL 60 unshare -pfm --mount-proc --kill-child setsid bash "$WORK/contained" "$SERVERS" "$WORK/c" "$b" "$WORK/said"
+check "a session is not called connected once its holders are fenced" test -s "$WORK/said.state"
 check "its group is fenced" grep -qx ESTALE "$WORK/said.group"
-check "but not all that descends from the first" grep -qx OK "$WORK/said.other"
+check "but not all that descends from the first" grep -qxE 'OK|EEXIST' "$WORK/said.other"
 
 echo "# records that are none"
 restart() {

@@ -63,6 +63,7 @@ start_mount "$WORK/c" -o session_timeout=2s
 mkdir "$WORK/c/{ephemeral}short"
 eventually test -d "$b/short" || fail "it is not made"
 serving=$(worker_of "$(mount_pid "$WORK/c")") recording=$(worker_of "$(mount_pid "$WORK/records")")
+# shellcheck disable=SC2034  # for `eval`
 session=$(value "$WORK/c" session)
 eventually is "$WORK/c" holders 0 || fail "mkdir(1) is still a holder"
 kill -STOP "$serving" "$recording"

@@ -36,8 +36,10 @@ static void fence_if_lost(struct serving *serving)
         return;
     bool lost = !state_session(client_lock(mount->client), own, &info);
     client_unlock(mount->client);
-    if (lost)
-        holders_lose(mount);
+    if (!lost)
+        return;
+    atomic_store(&mount->ended_session, own);
+    holders_lose(mount);
 }
 
 static void on_changing(void *arg)

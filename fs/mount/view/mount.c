@@ -18,7 +18,8 @@ int mount_writable(const struct mount *mount)
 void mount_info(const struct mount *mount, struct client_info *info)
 {
     client_info(mount->client, info);
-    if (info->state == CLIENT_CONNECTED && info->session != atomic_load(&mount->own_session))
+    const bool has_ended = info->session && info->session == atomic_load(&mount->ended_session);
+    if (info->state == CLIENT_CONNECTED && (has_ended || info->session != atomic_load(&mount->own_session)))
         info->state = CLIENT_EXPIRED;
 }
 

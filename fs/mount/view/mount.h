@@ -30,6 +30,7 @@ struct mount {
     const char *mountpoint;
     uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
     _Atomic uint64_t own_session;
+    _Atomic uint64_t ended_session;        /* the last of its own whose end the tree has shown; 0: none */
     struct inodes *inodes;                 /* what the kernel knows: inode.h */
     struct files *files;                   /* open files: file.h */
     struct handles *handles;               /* open descriptions of files and directories: handle.h */
@@ -59,7 +60,7 @@ struct mount {
 struct mount *mount_of(fuse_req_t req);
 /* Returns ERR_OK if a modifying call is allowed now, else READ_ONLY, NO_QUORUM or SESSION_EXPIRED. */
 int mount_writable(const struct mount *mount);
-/* Works like client_info, but calls a new session connected only once the mount takes changes under it. */
+/* Works like client_info, but calls a session connected only while the mount takes changes under it. */
 void mount_info(const struct mount *mount, struct client_info *info);
 /* Reads a znode's stat from the current tree. Returns ERR_OK or ERR_NO_NODE. */
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat);
