@@ -29,7 +29,8 @@ remove "$(leader)"
 check "three are left" test "$(tr -cd , <<<"$ENSEMBLE" | wc -c)" == 2
 
 add 6 --observer
-check "it has no vote" test "$(role 6)" == observer
+observes() { [[ $(role "$1") == observer ]]; }
+check "it has no vote" eventually observes 6 # It may apply that entry later than the others.
 mkdir "$WORK/near" && start_mount_on 6 "$WORK/near" && echo far >"$WORK/near/note"
 check "it serves mounts" grep -q far "$WORK/near/note"
 stop_mount "$WORK/near"
