@@ -8,6 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # In there this script is init. The kernel hands on NAME=VALUE of its command line as the environment.
 be_init() {
     export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root
+    export PATIENCE=300 # Under emulation Java alone takes more than the usual minute to start.
     mount -t proc proc /proc
     mount -t sysfs sysfs /sys
     mount -t tmpfs run /run
