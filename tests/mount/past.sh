@@ -19,9 +19,13 @@ check "also in hexadecimal" test "$(at "$(printf 0x%x "$zxid")" config)" = first
 check "a later zxid is now" test "$(at 0xffffffffffff config)" = second
 check "the same is there without --at" test "$(ctl export /app - | tar -xO ./config)" = second
 
-sleep 2 # a time is what this is about
+# The time counts from when pactctl has started, which takes seconds on an emulated machine.
+began=${EPOCHREALTIME/./}
+ctl sync >/dev/null
+ago=$((1 + 4 * (${EPOCHREALTIME/./} - began) / 1000000))
+sleep $((ago + 1)) # a time is what this is about
 ctl set /app/config third
-check "files are as they were a second ago" test "$(at -1s config)" = second
+check "files are as they were $ago s ago" test "$(at "-${ago}s" config)" = second
 
 # What the manual page does with it.
 start_mount "$WORK/m"
