@@ -94,7 +94,7 @@ bool nobody_answers(const struct client *client)
     return learner_no_leader(client->learner) && !learner_reads(client->learner);
 }
 
-/* The next two need the mutex. */
+/* The next three need the mutex. */
 static struct hold_wait *find_listing(const struct client_view *view, uint64_t id)
 {
     struct hold_wait *wait = view->waits;
