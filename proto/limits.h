@@ -133,7 +133,7 @@
 #define LIMIT_HOLDERS       16384u      /* processes that hold a lock, or own or made an ephemeral, of one mount */
 #define LIMIT_INHERITED_S   2u          /* to look for who has inherited a lock that is lost */
 #define LIMIT_KEPT_TABLES   16u         /* processes of which /proc is kept open */
-#define LIMIT_KEPT_INFOS    16u         /* descriptors of each, the lowest ones */
+#define LIMIT_KEPT_INFOS    16u         /* descriptors of each */
 #define LIMIT_LOOKED_FILES  16u /* descriptors of a process that are looked at to find its last close of a file */
 #define LIMIT_PASTS         64u /* directories and moments that .pact/at shows at once … */
 #define LIMIT_PAST_BYTES    (64u * MIB) /* … and all that is in them: of one that has more nothing is shown */

@@ -18,7 +18,7 @@
 #include "fs/mount/processes/fdtable.h"
 #include "proto/limits.h"
 
-enum { LOW = 5, HIGH = LIMIT_KEPT_INFOS + 5 }; /* descriptors: one of which the file is kept, one of which it is not */
+enum { LOW = 5, HIGH = LOW + 2 * LIMIT_KEPT_INFOS }; /* descriptors: between them lie more than are kept */
 
 static char path[] = "/tmp/pact-test-closing-XXXXXX";
 static struct fdtables *tables;
@@ -116,6 +116,22 @@ static void a_descriptor_comes_and_goes(void **unused)
     end_child(&child);
 }
 
+/* Each number takes the place of an earlier one among those that are kept, and is seen again after it was put out. */
+static void more_descriptors_than_are_kept(void **unused)
+{
+    struct child child = begin_child();
+    (void)unused;
+    for (int turn = 0; turn < 2; turn++)
+        for (int fd = LOW; fd <= HIGH; fd++) {
+            tell(&child, 'w', fd, 0);
+            assert_int_equal(judge(child.pid, 0), CLOSING_NOT);
+            tell(&child, 'r', fd, 0);
+            assert_int_equal(judge(child.pid, 0), CLOSING_COMMIT);
+            tell(&child, 'c', fd, 0);
+        }
+    end_child(&child);
+}
+
 /* A duplicate is the same open file; another open of the file is one more. */
 static void duplicates_count_once(void **unused)
 {
@@ -205,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_descriptor_comes_and_goes),
+        cmocka_unit_test(more_descriptors_than_are_kept),
         cmocka_unit_test(duplicates_count_once),
         cmocka_unit_test(many_processes),
         cmocka_unit_test(taken_twice),

@@ -28,13 +28,13 @@ static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
     char text[1024];
     if (!fdtable_info(table, fd, text, sizeof text))
         return false;
-    int64_t flags = field(text, "flags:", 8), mount_id = field(text, "mnt_id:", 10);
     const char *at = strstr(text, "ino:");
-    if (flags < 0 || !at || strtoull(at + 4, NULL, 10) != ino)
+    if (!at || strtoull(at + 4, NULL, 10) != ino)
         return false;
-    if ((flags & O_PATH) || (flags & O_ACCMODE) == O_RDONLY)
+    const int64_t flags = field(text, "flags:", 8);
+    if (flags < 0 || (flags & O_PATH) || (flags & O_ACCMODE) == O_RDONLY)
         return false;
-    return process_mount_is_on(fdtable_pid(table), mount_id, device);
+    return process_mount_is_on(fdtable_pid(table), field(text, "mnt_id:", 10), device);
 }
 
 /* The distinct open files found so far in a process, with one descriptor of each. Beyond FILES_MAX, or if duplicates

@@ -25,7 +25,10 @@ struct fdtable {
     /* The buffer is small because the kernel makes an inode for each entry that it lists, and the first entries are
      * usually enough. */
     _Alignas(struct dirent64) char entries[512];
-    int infos[LIMIT_KEPT_INFOS]; /* open fdinfo files of the lowest descriptors; -1: not opened yet */
+    struct {
+        int fd, file; /* a descriptor of the process, and its open fdinfo file */
+    } infos[LIMIT_KEPT_INFOS];
+    size_t opened; /* how many were ever kept; the oldest gives way to the next */
     struct fdtable *prev, *next;
 };
 
@@ -60,16 +63,13 @@ struct fdtable *fdtable_open(pid_t pid)
     table->pidfd = pid > 0 ? process_open(pid) : -1;
     table->identity = table->pidfd >= 0 ? process_identity(table->pidfd) : 0;
     table->directory = -1;
-    for (size_t i = 0; i < LIMIT_KEPT_INFOS; i++)
-        table->infos[i] = -1;
     return table;
 }
 
 void fdtable_close(struct fdtable *table)
 {
-    for (size_t i = 0; i < LIMIT_KEPT_INFOS; i++)
-        if (table->infos[i] >= 0)
-            close(table->infos[i]);
+    for (size_t i = 0; i < LIMIT_KEPT_INFOS && i < table->opened; i++)
+        close(table->infos[i].file);
     if (table->directory >= 0)
         close(table->directory);
     if (table->pidfd >= 0)
@@ -171,23 +171,30 @@ int fdtable_next(struct fdtable *table)
     return -1;
 }
 
-static int open_info(const struct fdtable *table, int fd)
+/* Returns the descriptor's fdinfo file, which the table keeps, or -1. It can stay open: each read from its start
+ * describes the descriptor that has the number at that time. */
+static int find_info(struct fdtable *table, int fd)
 {
     char name[16];
+    for (size_t i = 0; i < LIMIT_KEPT_INFOS && i < table->opened; i++)
+        if (table->infos[i].fd == fd)
+            return table->infos[i].file;
     snprintf(name, sizeof name, "%d", fd);
-    return table->directory >= 0 ? openat(table->directory, name, O_RDONLY | O_CLOEXEC) : -1;
+    const int file = table->directory >= 0 ? openat(table->directory, name, O_RDONLY | O_CLOEXEC) : -1;
+    if (file < 0)
+        return -1;
+    const size_t slot = table->opened % LIMIT_KEPT_INFOS;
+    if (table->opened++ >= LIMIT_KEPT_INFOS)
+        close(table->infos[slot].file);
+    table->infos[slot].fd = fd;
+    table->infos[slot].file = file;
+    return file;
 }
 
-/* An fdinfo file can stay open: each read from its start describes the descriptor that has the number at that time. */
 size_t fdtable_info(struct fdtable *table, int fd, char *to, size_t cap)
 {
-    bool keeps = fd >= 0 && (unsigned)fd < LIMIT_KEPT_INFOS;
-    int info = keeps && table->infos[fd] >= 0 ? table->infos[fd] : open_info(table, fd);
+    const int info = find_info(table, fd);
     ssize_t len = info < 0 ? 0 : pread(info, to, cap - 1, 0);
-    if (keeps)
-        table->infos[fd] = info;
-    else if (info >= 0)
-        close(info);
     len = len < 0 ? 0 : len;
     to[len] = 0;
     return (size_t)len;
