@@ -25,7 +25,9 @@
 #include "replica/state/view.h"
 
 enum {
-    HOLDER_SLICE_BYTES = 256 * 1024,      /* a listing goes on once less than this waits to be sent */
+    /* A listing goes on once less than this waits to be sent. A slice fits one message, so the mount installs it while
+     * the next is written, and neither end needs a buffer beyond the one that it keeps. */
+    HOLDER_SLICE_BYTES = 48 * 1024,
     HOLDER_OWED_BYTES = 8 * 1024 * 1024,  /* a holder with more than this unsent must start over */
     HOLDS_OWED_BYTES = 256 * 1024 * 1024, /* for all holders; beyond it, those over their share start over */
     HOLDS_AHEAD_BYTES = 64 * 1024,        /* a listing looks ahead as far as this */

@@ -174,9 +174,11 @@ static void go_on_below(struct holder *holder, const struct node *directory, con
     if (job->kind == HOLD_ALL)
         holder_add_job(holder, &(struct job){.number = job->number}, true);
     for (; child && (job->kind == HOLD_ALL || holder->ahead); child = node_next_sibling(child)) {
+        if (!node_has_names(child))
+            continue;
         const struct job below = {.kind = job->kind, .id = node_own_id(child), .ahead = job->kind == HOLD_NAMES};
         const struct hold *hold = hold_find(holder, below.id);
-        if (!node_has_names(child) || (below.ahead && hold && hold->kind >= HOLD_NAMES))
+        if (below.ahead && hold && hold->kind >= HOLD_NAMES)
             continue;
         if (below.ahead && holder->job_count + holder->count >= LIMIT_HOLDS / 2)
             return;

@@ -171,18 +171,39 @@ static bool parts_known(uint8_t parts)
     return (parts & ~known) == 0 && more <= RECORD_MORE_NAME && (more != RECORD_PLAIN || (parts & RECORD_ACL) == 0);
 }
 
+/* What the record of every node begins with. */
+struct heading {
+    uint64_t id, parent;
+    uint8_t kind, parts;
+    struct bytes name;
+};
+
+static struct heading get_heading(struct reader *in)
+{
+    struct heading heading = {.id = get_u64(in)};
+    heading.parent = get_u64(in);
+    heading.kind = get_u8(in);
+    heading.parts = get_u8(in);
+    heading.name = get_bytes(in, get_u8(in));
+    return heading;
+}
+
+uint64_t record_name_hash(struct bytes from)
+{
+    struct reader in = {from.at, from.len, false};
+    const struct heading heading = get_heading(&in);
+    return in.bad ? 0 : tree_hash_below(heading.parent, heading.name);
+}
+
 static int read_record_of_node(struct bytes from, const struct tail *tail, struct node **node, uint64_t *parent)
 {
     struct reader in = {from.at, from.len, false};
-    uint64_t id = get_u64(&in);
-    *parent = get_u64(&in);
-    uint8_t kind = get_u8(&in);
-    uint8_t more = get_u8(&in);
-    struct bytes name = get_bytes(&in, get_u8(&in));
-    if (in.bad || kind < KIND_DIRECTORY || kind > KIND_LINK || !parts_known(more))
+    const struct heading heading = get_heading(&in);
+    *parent = heading.parent;
+    if (in.bad || heading.kind < KIND_DIRECTORY || heading.kind > KIND_LINK || !parts_known(heading.parts))
         return ERR_CORRUPT;
-    *node = node_new(id, kind);
-    if (read_node(&in, *node, more, name, *tail))
+    *node = node_new(heading.id, heading.kind);
+    if (read_node(&in, *node, heading.parts, heading.name, *tail))
         return ERR_OK;
     node_free(*node);
     return ERR_CORRUPT;

@@ -26,17 +26,6 @@ void table_free(struct table *table)
     free(table->filters);
 }
 
-void table_reserve(struct table *table, size_t count)
-{
-    assert(table->count == 0);
-    size_t buckets = count / LOAD > BUCKETS_MIN ? count / LOAD : BUCKETS_MIN;
-    while ((table->mask + 1) * 2 <= buckets)
-        table->mask = table->mask << 1 | 1;
-    table_free(table);
-    table->capacity = table->buckets = buckets;
-    allocate_buckets(table);
-}
-
 static size_t bucket_of(const struct table *table, uint64_t hash)
 {
     size_t bucket = hash & (table->mask << 1 | 1);
@@ -55,12 +44,42 @@ struct link *table_chain(const struct table *table, uint64_t hash)
     return (table->filters[bucket] & filter_of(hash)) == filter_of(hash) ? table->slots[bucket] : NULL;
 }
 
+void table_prefetch(const struct table *table, uint64_t hash)
+{
+    const size_t bucket = bucket_of(table, hash);
+    __builtin_prefetch(&table->filters[bucket], 1);
+    __builtin_prefetch(&table->slots[bucket], 1);
+}
+
 static void push(struct table *table, struct link *link, uint64_t hash)
 {
     const size_t bucket = bucket_of(table, hash);
     link->next = table->slots[bucket];
     table->slots[bucket] = link;
     table->filters[bucket] |= filter_of(hash);
+}
+
+static void push_chain(struct table *table, struct link *chain)
+{
+    while (chain != NULL) {
+        struct link *next = chain->next;
+        push(table, chain, table->hash(chain));
+        chain = next;
+    }
+}
+
+void table_reserve(struct table *table, size_t count)
+{
+    struct table old = *table;
+    if (count / LOAD <= table->buckets)
+        return;
+    table->capacity = table->buckets = count / LOAD;
+    while ((table->mask + 1) * 2 <= table->buckets)
+        table->mask = table->mask << 1 | 1;
+    allocate_buckets(table);
+    for (size_t i = 0; i < old.buckets; i++)
+        push_chain(table, old.slots[i]);
+    table_free(&old);
 }
 
 /* Adds one bucket and moves into it what belongs there, all of it from one other bucket. */
@@ -77,11 +96,7 @@ static void split(struct table *table)
     struct link *moving = table->slots[from];
     table->slots[from] = table->slots[fresh] = NULL;
     table->filters[from] = table->filters[fresh] = 0;
-    while (moving != NULL) {
-        struct link *next = moving->next;
-        push(table, moving, table->hash(moving));
-        moving = next;
-    }
+    push_chain(table, moving);
 }
 
 void table_insert(struct table *table, struct link *link)

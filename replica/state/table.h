@@ -24,11 +24,15 @@ struct table {
 };
 
 void table_init(struct table *table, uint64_t (*hash)(const struct link *link));
-void table_free(struct table *table);                  /* not the elements */
-void table_reserve(struct table *table, size_t count); /* as large as these will make it; it is empty (asserted) */
+void table_free(struct table *table); /* not the elements */
+/* Makes the table as large as `count` elements would, unless it is. It rehashes all that it has, so that should be few.
+ * A scan stays exact. */
+void table_reserve(struct table *table, size_t count);
 
 /* The chain in which all elements of this hash are; it may be NULL if there are none. */
 struct link *table_chain(const struct table *table, uint64_t hash);
+/* Begins to fetch the bucket of this hash from memory, for who has other work to do before he needs it. */
+void table_prefetch(const struct table *table, uint64_t hash);
 void table_insert(struct table *table, struct link *link);
 /* The same for who knows table.hash(link). */
 void table_insert_hashed(struct table *table, struct link *link, uint64_t hash);

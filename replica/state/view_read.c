@@ -146,6 +146,17 @@ static bool move_node(struct state *view, struct node *node, struct node *parent
     return true;
 }
 
+/* A view that has come to have thousands of names is probably being walked. Growing its tables bucket by bucket would
+ * take a fifth of the walk's time, since each split fetches its nodes from cold memory. The room takes 2.5 MiB. */
+static void expect_many(struct state *view)
+{
+    enum { FEW_NAMES = 8 * 1024, MANY_NAMES = 384 * 1024 };
+    if (view->by_id.count != FEW_NAMES)
+        return;
+    table_reserve(&view->by_id, MANY_NAMES);
+    table_reserve(&view->by_name, MANY_NAMES);
+}
+
 /* A further name needs the znode, which a view has wherever that is, and cannot take the place that holds it. */
 static bool add_node(struct state *view, struct node *node, struct node *parent)
 {
@@ -159,6 +170,7 @@ static bool add_node(struct state *view, struct node *node, struct node *parent)
     if (there != NULL)
         remove_tree(view, there);
     view->view_bytes += weight_of(node);
+    expect_many(view);
     tree_know(view, node);
     node->parent = parent;
     tree_enter(view, node, NULL);
@@ -233,7 +245,9 @@ static int take_node(struct state *view, struct reader *in)
     enum view_content content = get_u8(in);
     const uint32_t names = get_u32(in);
     if (content == VIEW_WHOLE) {
-        code = record_read_node((struct bytes){in->at, in->left}, &fresh, &parent, &head_len);
+        const struct bytes record = {in->at, in->left};
+        table_prefetch(&view->by_name, record_name_hash(record));
+        code = record_read_node(record, &fresh, &parent, &head_len);
         return code == ERR_OK ? view_put(view, fresh, parent, names) : code;
     }
     struct reader patch = *in;

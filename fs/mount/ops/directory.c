@@ -21,14 +21,11 @@
 static void list_children(struct mount *mount, const struct node *directory, struct listing *listing)
 {
     struct node_stat stat;
-    struct stat attr;
     const struct node *node = node_first_child(directory);
     for (; node; node = node_next_sibling(node)) {
         node_stat(node, &stat);
-        if (!mount_visible(mount, &stat))
-            continue;
-        inode_attr(mount, &stat, &attr);
-        listing_add(listing, node_name(node).at, attr.st_ino, attr.st_mode);
+        if (mount_visible(mount, &stat))
+            listing_add(listing, node_name(node).at, inode_of(mount, stat.id), inode_type(&stat));
     }
 }
 
