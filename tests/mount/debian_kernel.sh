@@ -1,7 +1,7 @@
 #!/bin/bash
 # The mount on Debian 12's own kernel, 6.1, whatever kernel this machine has: QEMU boots that kernel on the machine's files,
 # which it cannot change, with a /tmp and a /run of its own and no network but loopback, and ctest runs there:
-# debian_kernel.sh [PATTERN], with the tests whose names match it; `.` is all but the long runs. Without /dev/kvm everything
+# debian_kernel.sh [PATTERN], with the tests whose names match it; `.` is all but the long runs. Without KVM everything
 # takes many times as long in it, hence the choice below.
 here=$(cd "$(dirname "$0")" && pwd)
 
@@ -67,9 +67,16 @@ chmod +x "$WORK/first/init"
 (cd "$WORK/first" && find . | busybox cpio -o -H newc) 2>/dev/null | gzip -1 >"$WORK/initrd"
 
 # Emulated AVX is slow, and QEMU reuses the code it has translated only where programs are mapped at the same addresses.
+qemu=(qemu-system-x86_64 -cpu Nehalem -smp 2 -m 4G -nodefaults -display none -no-reboot -kernel "$WORK/kernel/boot/vmlinuz-$version")
+
+# Some virtual machines have a /dev/kvm that runs only kernels made for it (PVM), and any other hangs. One that does run ends at
+# once here, as it finds no root.
+accelerator=kvm
+timeout -s KILL 10 "${qemu[@]}" -accel kvm -append panic=-1 </dev/null &>/dev/null || accelerator=tcg,thread=multi
+echo "# QEMU runs with $accelerator"
+
 : >"$WORK/console"
-setpriv --pdeathsig KILL qemu-system-x86_64 -accel kvm -accel tcg,thread=multi -cpu Nehalem -smp 2 -m 4G -nodefaults -display none \
-    -no-reboot -serial "file:$WORK/console" -kernel "$WORK/kernel/boot/vmlinuz-$version" -initrd "$WORK/initrd" \
+setpriv --pdeathsig KILL "${qemu[@]}" -accel $accelerator -serial "file:$WORK/console" -initrd "$WORK/initrd" \
     -fsdev local,id=files,path=/,security_model=none,readonly=on,multidevs=remap \
     -device virtio-9p-pci,fsdev=files,mount_tag=machine -device virtio-rng-pci \
     -append "console=ttyS0 quiet panic=-1 mitigations=off norandmaps SCRIPT=$here/debian_kernel.sh PACT_BIN=$PACT_BIN \
