@@ -138,8 +138,10 @@ static int open_snapshot(struct past *past)
     for (;;) {
         int64_t stamp_ns;
         int code = snapshot_reader_open(past->replica->store, before, &past->snapshot);
-        if (code != ERR_OK) /* CORRUPT says here that no snapshot is old enough, and that the log was cut. */
-            return code == ERR_CORRUPT ? ERR_NO_NODE : code;
+        if (code == ERR_CORRUPT && !store_has_bad_snapshot(past->replica->store, before))
+            return ERR_NO_NODE; /* No snapshot is old enough, and the log was cut. */
+        if (code != ERR_OK)
+            return code;
         code = snapshot_reader_next(past->snapshot, past->slice, SLICE_BYTES, &past->slice_len);
         if (code == ERR_OK && !snapshot_stamp((struct bytes){past->slice, past->slice_len}, &stamp_ns))
             code = ERR_CORRUPT;

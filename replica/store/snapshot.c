@@ -50,6 +50,14 @@ struct snapshot *snapshot_newest(const struct store *store, uint64_t before)
     return NULL;
 }
 
+bool store_has_bad_snapshot(const struct store *store, uint64_t before)
+{
+    for (size_t i = 0; i < store->snapshot_count && store->snapshots[i].zxid < before; i++)
+        if (store->snapshots[i].bad && store->snapshots[i].zxid >= store->base)
+            return true;
+    return false;
+}
+
 uint64_t store_snapshot_zxid(const struct store *store)
 {
     const struct snapshot *newest = snapshot_newest(store, 0);

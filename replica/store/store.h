@@ -97,6 +97,8 @@ int store_set_member_ids(struct store *store, struct member_ids member_ids); /* 
 /* --- snapshots --- */
 
 uint64_t store_snapshot_zxid(const struct store *store); /* of the newest valid one; 0: none */
+/* Returns whether a snapshot below this zxid, which the log reaches back to, was found damaged. */
+bool store_has_bad_snapshot(const struct store *store, uint64_t before);
 
 /* From now on a purge leaves so many snapshots, 1 at least; while there are fewer, all of the log. */
 void store_keep_snapshots(struct store *store, uint32_t count);
