@@ -17,6 +17,12 @@ static void apply_next(struct workload *workload, struct state *state, struct ho
     free(work);
 }
 
+static void take_owed(struct holds *holds, struct holder *holder, struct view_bytes *records)
+{
+    view_append(records, holder_owed(holder));
+    holder_sent(holds, holder, holder_owed(holder).len);
+}
+
 void view_sample(uint64_t seed, struct view_bytes *records)
 {
     struct workload workload = {.random = seed, .clients = seed % 2 == 0};
@@ -28,10 +34,10 @@ void view_sample(uint64_t seed, struct view_bytes *records)
     struct holder *holder = holder_new(holds, state, 1, NULL, NULL);
     holder_ask(holder, HOLD_ALL, ROOT_ID, 1);
     while (holder_work(holds, holder, state))
-        continue;
+        take_owed(holds, holder, records);
     for (int i = 0; i < ENTRIES_AFTER; i++)
         apply_next(&workload, state, holds, &changes);
-    view_append(records, holder_owed(holder));
+    take_owed(holds, holder, records);
     holder_free(holds, holder);
     holds_free(holds);
     changes_free(&changes);
