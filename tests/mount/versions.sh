@@ -28,6 +28,36 @@ for how in truncate over rename; do
     pass "$how, $count times: here $(<"$WORK/here"), there $(<"$WORK/there"); none mixed, short or empty"
 done
 
+echo "# opening for writing what is being replaced"
+: >"$WORK/a/replaced"
+replace() { python3 -c 'import os, sys
+while not os.path.exists(sys.argv[3]):
+    os.mknod(sys.argv[1])
+    os.rename(sys.argv[1], sys.argv[2])' "$WORK/b/new$1" "$WORK/b/replaced" "$WORK/opened"; }
+for i in 1 2 3; do
+    replace $i &
+    replacers[i]=$!
+done
+check "never fails, however often the name changes hands" python3 -c 'import os, sys
+seen = set()
+while len(seen) < int(sys.argv[2]):
+    fd = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT)
+    seen.add(os.fstat(fd).st_ino)
+    os.close(fd)' "$WORK/a/replaced" "$(repeated 10000)"
+: >"$WORK/opened"
+wait "${replacers[@]}"
+
+echo first >"$WORK/a/removed"
+exec 3<"$WORK/a/removed"
+rm "$WORK/a/removed"
+touch "$WORK"/a/other{1..100}
+stat "$WORK"/a/other{1..100} >/dev/null # The mount remembers only the last lookups.
+check "a removed file is opened again by its descriptor" test "$(cat /proc/self/fd/3)" == first
+check "also for writing" eval 'echo second >>/proc/self/fd/3'
+check "and is the same file" test "$(cat /proc/self/fd/3)" == $'first\nsecond'
+check "without a name" test ! -e "$WORK/a/removed"
+exec 3<&-
+
 echo "# moving on"
 f=$WORK/a/log
 echo one >"$f"

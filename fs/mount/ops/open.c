@@ -20,6 +20,7 @@
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
+#include "fs/mount/view/handover.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
 #include "proto/memory.h"
@@ -31,9 +32,10 @@ static bool is_write(int flags)
     return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC);
 }
 
-/* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be
- * read. */
-static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int flags, struct data **data,
+/* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
+ * It is opened for writing only in a `retry`: at first the kernel may have come to it by a name that it had cached,
+ * but in a retry it has just looked the name up, so the file was removed during the call, as it can be anywhere. */
+static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int flags, bool retry, struct data **data,
                         bool *removed)
 {
     struct node_stat stat;
@@ -45,8 +47,12 @@ static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int
         return *removed ? ERR_OK : ERR_NO_NODE;
     }
     int code = mount_data(mount, znode_of(mount, ino), &stat, data, removed);
-    if (code == ERR_OK)
-        code = *removed && is_write(flags) ? ERR_NO_NODE : access_check(req, &stat, access_of_flags(flags));
+    if (*removed && is_write(flags) && !retry)
+        code = ERR_NO_NODE;
+    else if (code == ERR_OK)
+        code = access_check(req, &stat, access_of_flags(flags));
+    else if (mount->kernel_permissions && files_is_unnamed(mount->files, ino, data))
+        return ERR_OK; /* Its lookup is forgotten, but it is still open: /proc/PID/fd/N again. */
     if (code == ERR_OK && stat.withheld && (flags & O_ACCMODE) != O_WRONLY)
         code = ERR_ACCESS;
     if (code != ERR_OK) {
@@ -137,13 +143,17 @@ int io_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_fil
 {
     struct data *data = NULL;
     bool writes = is_write(fi->flags), removed = false;
+    const uint64_t key = estale_retry_key((uint32_t)fuse_req_ctx(req)->pid, 0, "", 0, ""); /* OPEN has no name. */
+    const bool retry = writes && estale_retry_again(&mount->handover->estale_retry, key);
     int code = writes && !unborn ? mount_may_change(req) : ERR_OK;
     if (code == ERR_OK && writes && control_is(ino))
         code = control_writable(control_kind(ino)) ? ERR_OK : ERR_ACCESS;
     if (code == ERR_OK)
-        code = data_to_open(mount, req, ino, fi->flags, &data, &removed);
+        code = data_to_open(mount, req, ino, fi->flags, retry, &data, &removed);
     if (code == ERR_OK)
         code = make_handle(mount, req, ino, fi, data, removed, unborn);
+    if (code == ERR_NO_NODE && writes && !retry) /* The callers answer it with ESTALE. */
+        estale_retry_note(&mount->handover->estale_retry, key);
     data_unref(data);
     return code;
 }
