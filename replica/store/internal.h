@@ -74,7 +74,8 @@ struct snapshot {
 struct preparer {
     pthread_t thread;
     bool running, stop, wanted;
-    pthread_mutex_t lock; /* held while a segment is being made: who needs it waits */
+    bool making; /* The thread works on the disk, without the lock: who needs the segment waits for `change`. */
+    pthread_mutex_t lock; /* Each sync takes it. */
     pthread_cond_t change;
     uint64_t number; /* of the segment to make */
     struct segment spare;

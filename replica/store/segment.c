@@ -164,6 +164,8 @@ int segment_add_next(struct store *store)
     int code = ERR_OK;
     if (preparer->running)
         pthread_mutex_lock(&preparer->lock);
+    while (preparer->making)
+        pthread_cond_wait(&preparer->change, &preparer->lock);
     if (preparer->have)
         next = preparer->spare;
     else
@@ -190,7 +192,13 @@ static void *preparer_run(void *arg)
             continue;
         }
         preparer->wanted = false;
-        preparer->have = segment_create(store, preparer->number, &preparer->spare, text) == ERR_OK;
+        preparer->making = true;
+        pthread_mutex_unlock(&preparer->lock);
+        const bool made = segment_create(store, preparer->number, &preparer->spare, text) == ERR_OK;
+        pthread_mutex_lock(&preparer->lock);
+        preparer->have = made;
+        preparer->making = false;
+        pthread_cond_signal(&preparer->change);
     }
     pthread_mutex_unlock(&preparer->lock);
     return NULL;
@@ -202,7 +210,7 @@ void preparer_wake(struct store *store)
     if (!preparer->running || store->tail + 1 < store->segment_count)
         return;
     pthread_mutex_lock(&preparer->lock);
-    if (!preparer->have) {
+    if (!preparer->have && !preparer->making) {
         preparer->number = store->segments[store->tail].number + 1;
         preparer->wanted = true;
         pthread_cond_signal(&preparer->change);

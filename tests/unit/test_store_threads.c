@@ -4,12 +4,14 @@
 #include "replica/store/store.h"
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -60,12 +62,19 @@ static void append_batch(struct store *store, uint64_t *zxid)
     assert_int_equal(store_sync(store), ERR_OK);
 }
 
+static void remove_directory(const char *directory)
+{
+    char command[64];
+    (void)snprintf(command, sizeof command, "rm -r '%s'", directory);
+    assert_int_equal(system(command), 0);
+}
+
 /* Twelve snapshots are written while entries are appended, synced and read over hundreds of small segments; all of it
  * is there at the end. */
 static void test_appending_while_a_snapshot_is_written(void **state)
 {
     (void)state;
-    char directory[] = "/tmp/test_store_XXXXXX", text[256], command[64];
+    char directory[] = "/tmp/test_store_XXXXXX", text[256];
     struct disk disk;
     struct store *store;
     struct store_options options = {.segment_bytes = 32 * KIB, .helper = true};
@@ -92,14 +101,60 @@ static void test_appending_while_a_snapshot_is_written(void **state)
     assert_int_equal(count_entries(store), zxid - 1);
     store_close(store);
     disk_posix_close(&disk);
-    (void)snprintf(command, sizeof command, "rm -r '%s'", directory);
-    assert_int_equal(system(command), 0);
+    remove_directory(directory);
+}
+
+/* A disk on which the helper's first segment takes until the test lets it go on. */
+static struct {
+    int (*allocate)(void *self, struct disk_file *file, uint64_t len);
+    pthread_t test;
+    sem_t begun, go_on;
+    bool held, waited_in_vain;
+} slow;
+
+static int allocate_slowly(void *self, struct disk_file *file, uint64_t len)
+{
+    if (!pthread_equal(pthread_self(), slow.test) && !slow.held) {
+        slow.held = true;
+        sem_post(&slow.begun);
+        slow.waited_in_vain = sem_timedwait(&slow.go_on, &(struct timespec){.tv_sec = time(NULL) + 30}) != 0;
+    }
+    return slow.allocate(self, file, len);
+}
+
+static void test_syncs_go_on_while_the_next_segment_is_made(void **state)
+{
+    (void)state;
+    char directory[] = "/tmp/test_store_XXXXXX", text[256];
+    struct disk disk;
+    struct store *store;
+    struct store_options options = {.segment_bytes = 64 * KIB, .helper = true};
+    uint64_t zxid = 1;
+    assert_non_null(mkdtemp(directory));
+    assert_int_equal(disk_posix_open(directory, &disk), 0);
+    slow.allocate = disk.allocate;
+    slow.test = pthread_self();
+    assert_int_equal(sem_init(&slow.begun, 0, 0) | sem_init(&slow.go_on, 0, 0), 0);
+    disk.allocate = allocate_slowly;
+    assert_int_equal(store_open(&disk, &options, &store, text, sizeof text), ERR_OK);
+    assert_int_equal(sem_wait(&slow.begun), 0);
+    for (int i = 0; i < 3; i++)
+        append_batch(store, &zxid);
+    sem_post(&slow.go_on);
+    for (int i = 0; i < 20; i++) /* These need that segment, and more. */
+        append_batch(store, &zxid);
+    assert_int_equal(count_entries(store), zxid - 1);
+    store_close(store);
+    assert_false(slow.waited_in_vain);
+    disk_posix_close(&disk);
+    remove_directory(directory);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_appending_while_a_snapshot_is_written),
+        cmocka_unit_test(test_syncs_go_on_while_the_next_segment_is_made),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
