@@ -20,6 +20,7 @@ be_init() {
     mount -t devpts devpts /dev/pts
     mount -t tmpfs -o mode=1777 shm /dev/shm
     ln -s /proc/self/fd /dev/fd
+    ln -s fd/0 /dev/stdin && ln -s fd/1 /dev/stdout && ln -s fd/2 /dev/stderr
     ip link set lo up
     local place
     for place in "${here%/tests/mount}" "$PACT_BIN"; do mkdir -p "$place" && mount --bind "/run/host$place" "$place"; done
@@ -72,7 +73,7 @@ qemu=(qemu-system-x86_64 -cpu Nehalem -smp 2 -m 4G -nodefaults -display none -no
 # Some virtual machines have a /dev/kvm that runs only kernels made for it (PVM), and any other hangs. One that does run ends at
 # once here, as it finds no root.
 accelerator=kvm
-timeout -s KILL 10 "${qemu[@]}" -accel kvm -append panic=-1 </dev/null &>/dev/null || accelerator=tcg,thread=multi
+{ timeout -s KILL 10 "${qemu[@]}" -accel kvm -append panic=-1; } </dev/null &>/dev/null || accelerator=tcg,thread=multi
 echo "# QEMU runs with $accelerator"
 
 : >"$WORK/console"
