@@ -32,8 +32,6 @@ size_t record_lock(const struct lock *lock, uint8_t to[RECORD_HEAD_MAX_BYTES]);
  * caller's and not yet linked; *parent is its parent's id, *head_len how much of `from` record_node wrote. A session, a
  * member or a lock is added to the state; a lock must come after those of its znode that are before it. */
 int record_read_node(struct bytes from, struct node **node, uint64_t *parent, size_t *head_len);
-/* Returns tree_hash_below of the node that the record describes, or 0 if the record is too short. */
-uint64_t record_name_hash(struct bytes from);
 /* The same of a record without the znode's data, which is `data` (counted anew): it must be what the head says. */
 int record_read_node_with(struct bytes from, struct data *data, struct node **node, uint64_t *parent);
 int record_read_session(struct bytes from, struct state *state);
@@ -44,5 +42,8 @@ int record_read_membership(struct bytes from, struct state *state);
 int record_read_lock(struct bytes from, struct state *state);
 /* The same, but it is the caller's, in no table; *id is its znode's. */
 int record_read_lone_lock(struct bytes from, const struct state *state, struct lock **lock, uint64_t *id);
+
+/* Returns tree_hash_below of the node that the record describes, or 0 if the record is too short. */
+uint64_t record_name_hash(struct bytes from);
 
 #endif
