@@ -1,26 +1,33 @@
-/* bench_floor MODE MOUNTPOINT - a file system that does nothing: what FUSE itself costs, for tests/bench/caches to set
- * beside a mount of pactfs.
+/* bench_floor MODE MOUNTPOINT [DIR REPLICAS] - a file system that does nothing: what FUSE itself costs, for
+ * tests/bench/caches and tests/bench/run to set beside a mount of pactfs.
  *
  *   direct    as pactfs opens files: each read asks
  *   cached    the kernel keeps the content: only open, flush and release ask
  *   noflush   and no flush either (which pactfs cannot do without: it is how POSIX locks are let go)
+ *
+ * With DIR and REPLICAS each close waits for a write through the processes of chain.h: the least that one writer
+ * through a mount can take.
  *
  * Directories p0 to p63, in each a `file` of 256 zeros. All that changes something is answered and changes nothing, so
  * that `bench_mount cat` and `write` run on it. Stays in the foreground; SIGTERM ends it. */
 #define FUSE_USE_VERSION 314
 #include <errno.h>
 #include <fuse_lowlevel.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/bench/bench.h"
+#include "tests/bench/chain.h"
 
 /* Ids: the root's 1, then a directory's and its file's in turns. */
-enum { FIRST_ID = 2, THREADS = 4 };
+enum { FIRST_ID = 2, THREADS = 4, CHAIN_PORT = 27501 };
 static const double kept_s = 3600;            /* names and attributes, by the kernel */
 static const char content[BENCH_VALUE_BYTES]; /* of each file */
 static bool keep_cache, noflush;              /* MODE */
+static struct chain_node *chain;              /* NULL: a close does nothing */
+static pthread_mutex_t chain_mutex = PTHREAD_MUTEX_INITIALIZER;
 
 static bool is_file(fuse_ino_t id)
 {
@@ -96,7 +103,20 @@ static void do_write(fuse_req_t req, fuse_ino_t id, const char *from, size_t siz
 static void do_flush(fuse_req_t req, fuse_ino_t id, struct fuse_file_info *info)
 {
     (void)id, (void)info;
-    fuse_reply_err(req, 0); /* and not ENOSYS, after which no more would come */
+    int failed = 0;
+    if (chain != NULL) {
+        pthread_mutex_lock(&chain_mutex);
+        failed = chain_write(chain);
+        pthread_mutex_unlock(&chain_mutex);
+    }
+    fuse_reply_err(req, failed ? EIO : 0); /* and not ENOSYS, after which no more would come */
+}
+
+/* The kernel asks any file system that has extended attributes for security.capability when a file is truncated. */
+static void do_getxattr(fuse_req_t req, fuse_ino_t id, const char *name, size_t size)
+{
+    (void)id, (void)name, (void)size;
+    fuse_reply_err(req, ENODATA);
 }
 
 static bool take_mode(const char *mode)
@@ -115,9 +135,12 @@ int main(int argc, char **argv)
                                                  .open = do_open,
                                                  .read = do_read,
                                                  .write = do_write,
-                                                 .flush = do_flush};
-    if (argc != 3 || !take_mode(argv[1]))
-        bench_fail("usage: bench_floor direct|cached|noflush MOUNTPOINT");
+                                                 .flush = do_flush,
+                                                 .getxattr = do_getxattr};
+    if ((argc != 3 && argc != 5) || !take_mode(argv[1]))
+        bench_fail("usage: bench_floor direct|cached|noflush MOUNTPOINT [DIR REPLICAS]");
+    if (argc == 5)
+        chain = chain_begin(&(struct chain_options){argv[3], (unsigned)atoi(argv[4]), CHAIN_PORT});
     struct fuse_args args = FUSE_ARGS_INIT(1, argv);
     struct fuse_session *session = fuse_session_new(&args, &ops, sizeof ops, NULL);
     if (session == NULL || fuse_set_signal_handlers(session) != 0 || fuse_session_mount(session, argv[2]) != 0)
