@@ -146,5 +146,9 @@
 #define LIMIT_COMMIT_MAX_MS 3600000u
 #define UNBORN_WAIT_MS      100u /* OPEN and GETATTR wait this long for a RELEASE under way */
 #define TURN_WAIT_MS        100u /* and a RELEASE for those of what was closed before: they come at once, or much later */
+/* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
+#define SOLO_POLL_US        50u /* it polls for so long after each reply */
+#define SOLO_WATCH_MS       4u  /* the other threads look this often whether it makes progress */
+#define SOLO_REST_MS        20u /* when that has ended, it does not begin again for so long */
 
 #endif

@@ -66,15 +66,20 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
         attach_complete_init(iov[1].iov_base);
         mount->init_patched = true;
     }
+    if (((const struct fuse_out_header *)iov[0].iov_base)->unique) /* A notification has none. */
+        readers_replying(&((struct serving *)mount)->readers);
     return writev(fd, iov, count);
 }
 
 static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
 {
-    const struct mount *mount = userdata;
+    struct serving *serving = userdata;
+    readers_await(&serving->readers, fd);
     ssize_t got = resume_receive(fd, at, len, userdata);
+    if (got >= (ssize_t)sizeof(struct fuse_in_header))
+        readers_received(&serving->readers, ((const struct fuse_in_header *)at)->pid);
     if (got > 0)
-        calls_count(mount->calls, at, (size_t)got);
+        calls_count(serving->mount.calls, at, (size_t)got);
     return got;
 }
 
@@ -102,6 +107,7 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
     }
     if (!mount->session)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
+    readers_init(&serving->readers);
     fuse_session_custom_io(mount->session, &io, serving->device);
     return mount->resumed ? resume_init(mount) : ERR_OK;
 }

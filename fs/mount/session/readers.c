@@ -1,0 +1,118 @@
+#include "fs/mount/session/readers.h"
+
+#include <poll.h>
+#include <stdbool.h>
+#include <time.h>
+
+#include "proto/limits.h"
+#include "replica/net/clock.h"
+
+/* A request that comes at once earns 1. A late one has had a whole SOLO_POLL_US spent on it in vain. The few requests
+ * of a ghost between those of a busy program must not end its solo. */
+enum { CREDIT_TO_BEGIN = 32, CREDIT_MAX = 64, COST_OF_LATE = 8, COST_OF_OTHER = 4 };
+
+static const uint64_t poll_ns = SOLO_POLL_US * UINT64_C(1000);
+static const uint64_t watch_ns = SOLO_WATCH_MS * UINT64_C(1000000);
+static const uint64_t rest_ns = SOLO_REST_MS * UINT64_C(1000000);
+
+static _Thread_local bool is_reader; /* Its address also identifies the thread. */
+
+void readers_init(struct readers *readers)
+{
+    *readers = (struct readers){0};
+    sem_init(&readers->called, 0, 0);
+}
+
+/* A rest follows, since the solo itself may be what went wrong: a program that has to share a processor with the
+ * polling thread is made late by it. */
+static void end_solo(struct readers *readers)
+{
+    atomic_store(&readers->credit, 0);
+    if (!atomic_exchange(&readers->solo, NULL))
+        return;
+    atomic_store(&readers->resting_ns, clock_ns() + rest_ns);
+    for (unsigned i = atomic_load(&readers->standing); i > 0; i--)
+        sem_post(&readers->called);
+}
+
+/* --- before a request --- */
+
+static void stand_by(struct readers *readers)
+{
+    atomic_fetch_add(&readers->standing, 1);
+    while (atomic_load(&readers->solo)) {
+        const unsigned requests = atomic_load(&readers->requests);
+        const struct timespec until = clock_at_ns(clock_ns() + watch_ns);
+        if (sem_clockwait(&readers->called, CLOCK_MONOTONIC, &until) && atomic_load(&readers->requests) == requests)
+            end_solo(readers);
+    }
+    atomic_fetch_sub(&readers->standing, 1);
+}
+
+/* It does not yield: on a busy host that would give the processor away for a whole time slice. */
+static void poll_briefly(struct readers *readers, int device)
+{
+    const uint64_t replied_ns = atomic_load(&readers->replied_ns);
+    struct pollfd look = {.fd = device, .events = POLLIN};
+    unsigned looks = 0;
+    while (replied_ns && clock_ns() < replied_ns + poll_ns && poll(&look, 1, 0) == 0)
+        looks++;
+    if (looks == 0) /* Polling has gained nothing and cost nothing, so the request is not judged. */
+        atomic_store(&readers->replied_ns, 0);
+}
+
+void readers_await(struct readers *readers, int device)
+{
+    const void *solo = atomic_load(&readers->solo);
+    is_reader = true;
+    if (solo == &is_reader)
+        poll_briefly(readers, device);
+    else if (solo)
+        stand_by(readers);
+}
+
+/* --- the credit --- */
+
+/* Once the credit is used up, `caller` may earn the next. */
+static void charge(struct readers *readers, uint32_t caller, unsigned cost)
+{
+    const unsigned credit = atomic_load(&readers->credit);
+    if (credit > cost) {
+        atomic_store(&readers->credit, credit - cost);
+        return;
+    }
+    if (caller)
+        atomic_store(&readers->caller, caller);
+    end_solo(readers);
+}
+
+static void reward(struct readers *readers, uint64_t now_ns)
+{
+    const unsigned credit = atomic_load(&readers->credit);
+    const void *nobody = NULL;
+    if (now_ns < atomic_load(&readers->resting_ns))
+        return;
+    if (credit < CREDIT_MAX)
+        atomic_store(&readers->credit, credit + 1);
+    if (credit >= CREDIT_TO_BEGIN)
+        atomic_compare_exchange_strong(&readers->solo, &nobody, &is_reader);
+}
+
+void readers_received(struct readers *readers, uint32_t caller)
+{
+    const uint64_t replied_ns = atomic_exchange(&readers->replied_ns, 0), now_ns = clock_ns();
+    atomic_fetch_add(&readers->requests, 1);
+    if (caller && caller != atomic_load(&readers->caller))
+        charge(readers, caller, COST_OF_OTHER);
+    else if (replied_ns && now_ns >= replied_ns + poll_ns)
+        charge(readers, caller, COST_OF_LATE);
+    else if (replied_ns)
+        reward(readers, now_ns);
+}
+
+/* Another thread's reply comes when no reader polls any more, so what follows it says nothing about polling. */
+void readers_replying(struct readers *readers)
+{
+    if (is_reader)
+        atomic_store(&readers->replied_ns, clock_ns());
+}

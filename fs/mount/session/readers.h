@@ -1,0 +1,39 @@
+/* readers.h - which of the FUSE threads wait for the kernel's next request, and how.
+ *
+ * Normally all idle threads sleep in read(2), and the kernel wakes them in turns. For a program that makes one call
+ * right after another, that waking is a third of each call. So while one program keeps the mount busy, one thread
+ * serves it *solo*: after each reply it polls briefly for the next request. The other threads stand by, since the
+ * kernel would wake any that is in read(2).
+ *
+ * Requests that follow a reply at once earn the credit for a solo; late ones, and those of other programs, use it up. A
+ * pause ends a solo too. A handler that blocks looks like a pause, so it holds up other requests for at most twice
+ * SOLO_WATCH_MS. */
+#ifndef PACT_READERS_H
+#define PACT_READERS_H
+
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdint.h>
+
+/* Threads update it without a lock: a lost update only begins or ends a solo a little sooner or later. */
+struct readers {
+    const void *_Atomic solo; /* identifies the thread that serves alone; NULL: all read */
+    _Atomic uint32_t caller;  /* the thread whose requests earn credit */
+    _Atomic unsigned credit;
+    _Atomic uint64_t replied_ns; /* clock_ns of the last reply; 0 if a request has come since */
+    _Atomic uint64_t resting_ns; /* no solo begins before this time */
+    _Atomic unsigned requests;   /* a count, which shows progress */
+    _Atomic unsigned standing;   /* threads that stand by */
+    sem_t called;                /* posted for each of them when a solo ends */
+};
+
+void readers_init(struct readers *readers);
+/* Returns when the calling thread is to read the device. It is a cancellation point. */
+void readers_await(struct readers *readers, int device);
+/* Notes that the calling thread has read a request made by the thread `caller`. The kernel's own requests, such as
+ * RELEASE, have 0. */
+void readers_received(struct readers *readers, uint32_t caller);
+/* Notes that the calling thread, which may be any, is about to answer a request. */
+void readers_replying(struct readers *readers);
+
+#endif
