@@ -142,13 +142,23 @@ static enum sp_event take_event(struct sp *sp, const struct epoll_event *event, 
     return SP_NOTHING;
 }
 
+/* Returns how many descriptors may be ready. With a single one that is only read, reading it tells as much as asking.
+ */
+static int ask_ready(struct sp *sp)
+{
+    if (sp->role != SP_REQ || !sp_connected(sp) || sp->connections->unsent_len > 0)
+        return epoll_wait(sp->epoll, sp->ready, SP_READY, 0);
+    sp->ready[0] = (struct epoll_event){.events = EPOLLIN, .data.u64 = sp->connections->id};
+    return 1;
+}
+
 /* Asks the kernel once in each round: what comes meanwhile makes the descriptor readable again. */
 static bool has_ready(struct sp *sp)
 {
     if (sp->ready_at < sp->ready_count)
         return true;
     if (!sp->asked) {
-        const int count = epoll_wait(sp->epoll, sp->ready, SP_READY, 0);
+        const int count = ask_ready(sp);
         sp->ready_count = count > 0 ? count : 0;
         sp->ready_at = 0;
     }

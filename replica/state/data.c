@@ -276,7 +276,7 @@ int data_edit(const struct data *from, const struct edit *edits, size_t count, s
         code = edit_one(&draft, &edits[i]);
     if (code == ERR_OK)
         *to = seal(&draft);
-    for (size_t i = 0; i < BLOCKS_MAX; i++)
+    for (size_t i = 0; i < block_count(draft.size); i++)
         block_unref(draft.fresh[i]);
     return code;
 }

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -184,6 +185,29 @@ static void many_processes(void **unused)
     }
 }
 
+static void *take_own_table(void *pid)
+{
+    struct fdtable *table = fdtables_take_of_thread(tables, gettid());
+    *(pid_t *)pid = fdtable_pid(table);
+    fdtables_put(tables, table);
+    return NULL;
+}
+
+/* The second round finds the table kept. */
+static void every_thread_has_the_table_of_its_process(void **unused)
+{
+    (void)unused;
+    for (int round = 0; round < 2; round++) {
+        pid_t of_first = 0, of_other = 0;
+        pthread_t other;
+        take_own_table(&of_first);
+        assert_int_equal(pthread_create(&other, NULL, take_own_table, &of_other), 0);
+        assert_int_equal(pthread_join(other, NULL), 0);
+        assert_int_equal(of_first, getpid());
+        assert_int_equal(of_other, getpid());
+    }
+}
+
 /* Two at once have a table each. */
 static void taken_twice(void **unused)
 {
@@ -224,6 +248,7 @@ int main(void)
         cmocka_unit_test(more_descriptors_than_are_kept),
         cmocka_unit_test(duplicates_count_once),
         cmocka_unit_test(many_processes),
+        cmocka_unit_test(every_thread_has_the_table_of_its_process),
         cmocka_unit_test(taken_twice),
     };
     return cmocka_run_group_tests_name("closing", tests, begin, end);

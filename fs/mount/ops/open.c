@@ -19,7 +19,6 @@
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
-#include "fs/mount/processes/process.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
@@ -110,7 +109,10 @@ static int make_handle(struct mount *mount, fuse_req_t req, fuse_ino_t ino, stru
     handle->unborn = unborn;
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         handle->check = control_check;
-    handle->tgid = process_of(fuse_req_ctx(req)->pid);
+    struct fdtable *opener = fdtables_take_of_thread(mount->fdtables, fuse_req_ctx(req)->pid);
+    handle->tgid = fdtable_pid(opener);
+    handle->opener = fdtable_identity(opener);
+    fdtables_put(mount->fdtables, opener);
     handle->staged.tgid = writes ? handle->tgid : 0;
     if (writes && !files_add_writer(mount->files, handle)) {
         io_close(mount, handle->fh);
@@ -120,9 +122,6 @@ static int make_handle(struct mount *mount, fuse_req_t req, fuse_ino_t ino, stru
     handle->session = unborn ? atomic_load(&mount->own_session) : 0;
     if (unborn)
         writeback_add(mount->writeback, handle);
-    struct fdtable *opener = fdtables_take(mount->fdtables, handle->tgid);
-    handle->opener = fdtable_identity(opener);
-    fdtables_put(mount->fdtables, opener);
     handle->left->tgid = handle->tgid;
     handle->left->identity = handle->opener;
     handle_mark(handle, HANDOVER_WRITABLE, writes);

@@ -153,7 +153,7 @@ static void finish_flush(struct call *call, const struct result *result)
 static bool opener_closes(struct handle *handle, pid_t flusher, uint64_t table)
 {
     if (handle->staged.tgid)
-        return process_of(flusher) == handle->staged.tgid;
+        return flusher == handle->staged.tgid || process_of(flusher) == handle->staged.tgid;
     if (!handle->opener_table)
         handle->opener_table = table;
     return handle->opener_table == table;

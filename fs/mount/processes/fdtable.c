@@ -77,7 +77,8 @@ void fdtable_close(struct fdtable *table)
     free(table);
 }
 
-struct fdtable *fdtables_take(struct fdtables *tables, pid_t pid)
+/* Returns NULL if none is kept of a process that still has this pid. */
+static struct fdtable *take_kept(struct fdtables *tables, pid_t pid)
 {
     struct fdtable *table;
     pthread_mutex_lock(&tables->lock);
@@ -91,7 +92,20 @@ struct fdtable *fdtables_take(struct fdtables *tables, pid_t pid)
         return table;
     if (table)
         fdtable_close(table);
-    return fdtable_open(pid);
+    return NULL;
+}
+
+struct fdtable *fdtables_take(struct fdtables *tables, pid_t pid)
+{
+    struct fdtable *table = take_kept(tables, pid);
+    return table ? table : fdtable_open(pid);
+}
+
+/* A thread whose id is the pid of a living process is that process's first thread. */
+struct fdtable *fdtables_take_of_thread(struct fdtables *tables, pid_t tid)
+{
+    struct fdtable *table = take_kept(tables, tid);
+    return table ? table : fdtables_take(tables, process_of(tid));
 }
 
 void fdtables_put(struct fdtables *tables, struct fdtable *table)

@@ -18,6 +18,8 @@ void fdtables_free(struct fdtables *tables);
 /* Returns the table of the process that has this pid now. The caller owns it until fdtables_put. It is never NULL: if
  * there is no such process, the table has no descriptors and identity 0. */
 struct fdtable *fdtables_take(struct fdtables *tables, pid_t pid);
+/* Does the same for the process of a thread. Its pid is 0 if the thread is not known. */
+struct fdtable *fdtables_take_of_thread(struct fdtables *tables, pid_t tid);
 void fdtables_put(struct fdtables *tables, struct fdtable *table);
 
 /* Opens a table for a single use. The caller releases it with fdtable_close. */
