@@ -1,5 +1,5 @@
 #!/bin/bash
-# The pure libraries touch nothing outside: nm finds nothing undefined in them but memory and string functions and
+# The pure libraries touch nothing outside: nothing is undefined in them but memory and string functions and
 # each other. First the test shows that it fails on planted calls of clocks, files, sockets and threads.
 # Usage: purity.sh BUILD-DIRECTORY
 set -euo pipefail
@@ -10,12 +10,16 @@ allowed='^(mem(cpy|move|set|cmp|chr|rchr|mem|pcpy)|str(len|nlen|cmp|ncmp|chr|rch
 # What compilers add: fortified twins of the above, stack protection, sanitizers, coverage.
 added='^(_GLOBAL_OFFSET_TABLE_|__stack_chk_fail|__(mem(cpy|move|set|pcpy)|str(cpy|ncpy|cat)|v?snprintf)_chk|__isoc(99|23)_(sscanf|strto[a-z]+)|__(asan|ubsan|tsan|lsan|sanitizer|sancov|gcov)_.*|__start___sancov.*|__stop___sancov.*|__llvm_.*)$'
 
+# symbols defined|undefined LIBRARY...: their global ones. Of objects that can be optimised at link time, nm would list those
+# of the intermediate code, which lack what the compiler knows as builtins: printf, for example.
+symbols() {
+    readelf --wide --symbols "${@:2}" |
+        awk -v want="$1" '$5 ~ /^(GLOBAL|WEAK)$/ && ($7 == "UND") == (want == "undefined") { print $8 }' | sort -u
+}
+
 # outside LIBRARY...: what they need that is neither allowed nor defined in one of them
 outside() {
-    local defined
-    defined=$(nm --defined-only --extern-only "$@" | awk 'NF == 3 { print $3 }' | sort -u)
-    nm --undefined-only "$@" | awk '$1 == "U" || $1 == "w" { print $2 }' | sort -u |
-        grep -Ev "$allowed" | grep -Ev "$added" | comm -23 - <(echo "$defined") || true
+    symbols undefined "$@" | grep -Ev "$allowed" | grep -Ev "$added" | comm -23 - <(symbols defined "$@") || true
 }
 
 planted=$(mktemp -d)
@@ -50,8 +54,8 @@ for needed in state learner errors jute zk; do
 done
 found=$(outside "${libraries[@]}")
 if [[ -n $found ]]; then
-    for symbol in $found; do
-        echo "FAIL: $symbol is used by: $(nm -A --undefined-only "${libraries[@]}" | awk -v s="$symbol" '$NF == s { print $1 }' | sed 's,.*/,,' | sort -u | paste -sd' ')"
+    for library in "${libraries[@]}"; do
+        symbols undefined "$library" | grep -Fx "$found" | sed "s/.*/FAIL: & is used by ${library##*/}/" || true
     done
     exit 1
 fi
