@@ -25,7 +25,9 @@ be_init() {
     local place
     for place in "${here%/tests/mount}" "$PACT_BIN"; do mkdir -p "$place" && mount --bind "/run/host$place" "$place"; done
     echo "boots $(uname -r)"
-    ctest --test-dir "$PACT_BIN" -j2 -R "$CHOSEN" -E debian_kernel -LE soak --output-on-failure --no-tests=error </dev/null 2>&1 | cat
+    ulimit -Hn 524288 # This and a process group are what systemd gives to all that it starts.
+    setsid -w ctest --test-dir "$PACT_BIN" -j2 -R "$CHOSEN" -E debian_kernel -LE soak --output-on-failure --no-tests=error \
+        </dev/null 2>&1 | cat
     echo "ended ${PIPESTATUS[0]}"
     echo o >/proc/sysrq-trigger # power off
     sleep 60

@@ -1,5 +1,6 @@
 /* Connections that speak nanomsg's protocol: with nanomsg's own sockets at either end, as mounts and replicas of the
  * first release have them, with strangers, and with ends that do not read. */
+#include "replica/net/descriptors.h"
 #include "replica/net/sp.h"
 #include "tests/support/loop.h"
 
@@ -374,5 +375,7 @@ int main(void)
         cmocka_unit_test(messages_come_in_any_pieces),      cmocka_unit_test(another_process_is_not_let_in),
         cmocka_unit_test(the_most_silent_makes_room),       cmocka_unit_test(what_cannot_go_waits_up_to_a_limit),
     };
+    char text[256];
+    descriptors_allow(text, sizeof text); /* A shell's usual 1,024 do not hold LIMIT_CONNECTIONS. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
