@@ -421,8 +421,6 @@ void snapshot_skip_session(struct state *state, const struct session *session); 
 
 /* --- xattr.c: all xattrs of a znode in one blob --- */
 
-/* Takes the first off. False at the end, or if what follows is malformed. */
-bool xattr_next(struct bytes *packed, struct bytes *name, struct bytes *value);
 bool xattr_valid(struct bytes packed);                /* well formed and within the limits */
 enum node_special xattr_special(struct bytes packed); /* of a file: what they make it */
 /* A new blob in *to with `name` set, or without it (value NULL). ERR_OK or ERR_XATTR_SPACE. */

@@ -178,8 +178,7 @@ const struct node *state_each_node(const struct state *state, uint64_t *cursor)
     return node;
 }
 
-/* All xattrs of a znode, packed. */
-static struct bytes xattrs_of(const struct node *name)
+struct bytes node_xattrs(const struct node *name)
 {
     const struct node *node = node_target(name);
     return blob_bytes(node->more == NULL ? NULL : node->more->attr.xattrs);
@@ -187,7 +186,7 @@ static struct bytes xattrs_of(const struct node *name)
 
 bool node_xattr_at(const struct node *node, size_t index, struct bytes *name, struct bytes *value)
 {
-    struct bytes packed = xattrs_of(node);
+    struct bytes packed = node_xattrs(node);
     for (size_t i = 0; xattr_next(&packed, name, value); i++)
         if (i == index)
             return true;
@@ -196,9 +195,5 @@ bool node_xattr_at(const struct node *node, size_t index, struct bytes *name, st
 
 bool node_xattr(const struct node *node, struct bytes name, struct bytes *value)
 {
-    struct bytes packed = xattrs_of(node), found;
-    while (xattr_next(&packed, &found, value))
-        if (bytes_equal(found, name))
-            return true;
-    return false;
+    return xattr_find(node_xattrs(node), name, value);
 }

@@ -231,6 +231,11 @@ bool state_knows(const struct state *state, const struct request *request);
 bool node_xattr(const struct node *node, struct bytes name, struct bytes *value); /* borrowed */
 /* The index-th xattr; false past the last. */
 bool node_xattr_at(const struct node *node, size_t index, struct bytes *name, struct bytes *value);
+/* All of them, packed and borrowed. The next two functions read that, or a copy of it. */
+struct bytes node_xattrs(const struct node *node);
+/* Takes the first off. False at the end, or if what follows is malformed. */
+bool xattr_next(struct bytes *packed, struct bytes *name, struct bytes *value);
+bool xattr_find(struct bytes packed, struct bytes name, struct bytes *value);
 
 /* --- znodes of any kind (op_create.any_kind) ---
  *

@@ -18,6 +18,15 @@ bool xattr_next(struct bytes *packed, struct bytes *name, struct bytes *value)
     return !in.bad;
 }
 
+bool xattr_find(struct bytes packed, struct bytes name, struct bytes *value)
+{
+    struct bytes found;
+    while (xattr_next(&packed, &found, value))
+        if (bytes_equal(found, name))
+            return true;
+    return false;
+}
+
 bool xattr_valid(struct bytes packed)
 {
     struct bytes name, value;

@@ -28,22 +28,30 @@ for how in truncate over rename; do
     pass "$how, $count times: here $(<"$WORK/here"), there $(<"$WORK/there"); none mixed, short or empty"
 done
 
-echo "# opening for writing what is being replaced"
+echo "# calls on what is being replaced"
 : >"$WORK/a/replaced"
+setfattr -n user.x -v kept "$WORK/a/replaced"
 replace() { python3 -c 'import os, sys
 while not os.path.exists(sys.argv[3]):
     os.mknod(sys.argv[1])
+    os.setxattr(sys.argv[1], "user.x", b"kept")
     os.rename(sys.argv[1], sys.argv[2])' "$WORK/b/new$1" "$WORK/b/replaced" "$WORK/opened"; }
 for i in 1 2 3; do
     replace $i &
     replacers[i]=$!
 done
-check "never fails, however often the name changes hands" python3 -c 'import os, sys
+check "opening for writing never fails, however often the name changes hands" python3 -c 'import os, sys
 seen = set()
 while len(seen) < int(sys.argv[2]):
     fd = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT)
     seen.add(os.fstat(fd).st_ino)
     os.close(fd)' "$WORK/a/replaced" "$(repeated 10000)"
+check "nor does reading its extended attributes" python3 -c 'import os, sys
+seen = set()
+while len(seen) < int(sys.argv[2]):
+    seen.add(os.getxattr(sys.argv[1], "user.pact.id"))
+    assert os.getxattr(sys.argv[1], "user.x") == b"kept"
+    assert "user.x" in os.listxattr(sys.argv[1])' "$WORK/a/replaced" "$(repeated 10000)"
 : >"$WORK/opened"
 wait "${replacers[@]}"
 

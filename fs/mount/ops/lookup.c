@@ -49,7 +49,7 @@ static int find_child(struct mount *mount, fuse_req_t req, uint64_t parent_id, c
         node_stat(node, stat);
         code = ERR_OK;
         if (stat->kind != KIND_DIRECTORY)
-            recent_lookups_add(mount->recent_lookups, stat, node_data(node));
+            recent_lookups_add(mount->recent_lookups, node);
     }
     client_unlock(mount->client);
     if (!parent)

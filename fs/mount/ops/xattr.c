@@ -15,6 +15,7 @@
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
+#include "fs/mount/view/recent_lookups.h"
 
 #define USER    "user."
 #define VIRTUAL "user.pact."
@@ -64,13 +65,6 @@ static size_t virtual_value(struct mount *mount, const struct node_stat *stat, c
     return 0;
 }
 
-/* Gets the znode's stat, or returns ERR_NO_XATTR for a control file. It does not check permissions. */
-static int find_readable(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat)
-{
-    struct mount *mount = mount_of(req);
-    return control_is(ino) ? ERR_NO_XATTR : mount_stat(mount, znode_of(mount, ino), stat);
-}
-
 /* Replies with an xattr of an open file without a name. */
 static void get_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
@@ -82,58 +76,64 @@ static void get_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, con
     free(xattr);
 }
 
-static void get_acl(struct mount *mount, fuse_req_t req, uint64_t id, size_t size)
+/* Gets the znode's stat and a copy of its attributes, which the caller frees. Of a file that was replaced again after
+ * the kernel had looked its name up anew, they are those of that lookup. Returns ERR_OK or ERR_NO_NODE. */
+static int find_xattrs(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat, struct xattrs *xattrs)
 {
+    struct mount *mount = mount_of(req);
+    const uint64_t id = znode_of(mount, ino);
     const struct node *node = state_node(client_lock(mount->client), id);
-    const struct bytes acl = node ? node_acl(node) : (struct bytes){0};
-    char *text = acl.len ? acl_text(acl, fuse_req_ctx(req)->uid != 0) : NULL;
+    *xattrs = (struct xattrs){0};
+    if (node) {
+        node_stat(node, stat);
+        *xattrs = xattrs_copy(node_xattrs(node), node_acl(node));
+    }
     client_unlock(mount->client);
-    if (text)
-        reply_xattr(req, text, strlen(text), size);
+    const bool late = !node && !files_is_unnamed(mount->files, ino, NULL) && mount_came_late(req, id, stat);
+    return node || (late && recent_lookups_xattrs(mount->recent_lookups, id, xattrs)) ? ERR_OK : ERR_NO_NODE;
+}
+
+static void reply_value(fuse_req_t req, const struct node_stat *stat, const struct xattrs *xattrs, const char *name,
+                        size_t size)
+{
+    struct bytes value = {0};
+    char number[32], *acl = NULL;
+    bool found;
+    if (!strcmp(name, ACL)) {
+        acl = xattrs->acl.len ? acl_text(xattrs->acl, fuse_req_ctx(req)->uid != 0) : NULL;
+        value = (struct bytes){acl, acl ? strlen(acl) : 0};
+        found = acl;
+    } else if (has_prefix(name, VIRTUAL)) {
+        value = (struct bytes){number, virtual_value(mount_of(req), stat, name, number)};
+        found = value.len > 0;
+    } else {
+        found = xattr_find(xattrs->packed, (struct bytes){name, strlen(name)}, &value);
+    }
+    if (found)
+        reply_xattr(req, value.at, value.len, size);
     else
         reply_code(req, ERR_NO_XATTR);
-    free(text);
+    free(acl);
 }
 
 static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct node_stat stat;
-    struct bytes value = {0};
-    char text[32], *copy = NULL;
-    int code = has_prefix(name, USER) ? find_readable(req, ino, &stat) : ERR_NOT_SUPPORTED;
-    if (code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL)) {
-        get_unnamed(mount, req, ino, name, size);
+    struct xattrs xattrs;
+    if (!has_prefix(name, USER) || control_is(ino)) {
+        reply_code(req, has_prefix(name, USER) ? ERR_NO_XATTR : ERR_NOT_SUPPORTED);
         return;
     }
+    int code = find_xattrs(req, ino, &stat, &xattrs);
     if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
-    if (code != ERR_OK) {
-        reply_inode_code(req, code);
-        return;
-    }
-    if (!strcmp(name, ACL)) {
-        get_acl(mount, req, stat.id, size);
-        return;
-    }
-    if (has_prefix(name, VIRTUAL)) {
-        size_t len = virtual_value(mount, &stat, name, text);
-        if (len)
-            reply_xattr(req, text, len, size);
-        else
-            reply_code(req, ERR_NO_XATTR);
-        return;
-    }
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, stat.id);
-    bool found = node && node_xattr(node, (struct bytes){name, strlen(name)}, &value);
-    if (found && (copy = malloc(value.len + 1)))
-        memcpy(copy, value.at, value.len);
-    client_unlock(mount->client);
-    if (copy)
-        reply_xattr(req, copy, value.len, size);
+    if (code == ERR_OK)
+        reply_value(req, &stat, &xattrs, name, size);
+    else if (code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL))
+        get_unnamed(mount, req, ino, name, size);
     else
-        reply_code(req, found ? ERR_TOO_MANY : ERR_NO_XATTR);
-    free(copy);
+        reply_inode_code(req, code);
+    xattrs_free(&xattrs);
 }
 
 static void read_xattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
@@ -171,20 +171,18 @@ enum { LIST_BYTES = LIMIT_XATTRS_BYTES + 4096 };
 
 /* Writes the names to `to` and returns their length. A symlink, fifo or socket lists none: the kernel lets nobody read
  * its user.* attributes, so programs that copy it would complain. */
-static size_t list_names(const struct node *node, char *to)
+static size_t list_names(const struct node_stat *stat, const struct xattrs *xattrs, char *to)
 {
-    struct bytes name, value;
-    struct node_stat stat;
+    struct bytes packed = xattrs->packed, name, value;
     size_t len = 0;
-    node_stat(node, &stat);
-    if (stat.kind == KIND_SYMLINK || stat.special)
+    if (stat->kind == KIND_SYMLINK || stat->special)
         return 0;
-    for (size_t i = 0; i <= VIRTUALS + (node_acl(node).len > 0); i++) {
+    for (size_t i = 0; i <= VIRTUALS + (xattrs->acl.len > 0); i++) {
         const char *its = i < VIRTUALS ? virtuals[i].name : i == VIRTUALS ? LOCK_ZXID : ACL;
         memcpy(to + len, its, strlen(its) + 1);
         len += strlen(its) + 1;
     }
-    for (size_t i = 0; node_xattr_at(node, i, &name, &value) && len + name.len + 1 <= LIST_BYTES; i++) {
+    while (xattr_next(&packed, &name, &value) && len + name.len + 1 <= LIST_BYTES) {
         memcpy(to + len, name.at, name.len);
         to[len + name.len] = 0;
         len += name.len + 1;
@@ -219,19 +217,18 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
         reply_code(req, ERR_TOO_MANY);
         return;
     }
+    struct node_stat stat;
+    struct xattrs xattrs;
     cache_begin_read(mount->cache);
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, znode_of(mount, ino));
-    size_t len = node ? list_names(node, names) : 0;
-    client_unlock(mount->client);
+    const int code = find_xattrs(req, ino, &stat, &xattrs);
     cache_end_read(mount->cache);
-    bool unnamed = !node && files_is_unnamed(mount->files, ino, NULL);
-    if (unnamed)
-        len = list_unnamed(mount, ino, names);
-    if (node || unnamed)
-        reply_xattr(req, names, len, size);
+    if (code == ERR_OK)
+        reply_xattr(req, names, list_names(&stat, &xattrs, names), size);
+    else if (files_is_unnamed(mount->files, ino, NULL))
+        reply_xattr(req, names, list_unnamed(mount, ino, names), size);
     else
-        reply_inode_code(req, ERR_NO_NODE);
+        reply_inode_code(req, code);
+    xattrs_free(&xattrs);
     free(names);
 }
 
@@ -247,7 +244,7 @@ static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
         return ERR_NOT_PERMITTED;
     int code = mount_may_change(req);
     if (code == ERR_OK)
-        code = find_readable(req, ino, &stat);
+        code = mount_stat(mount_of(req), znode_of(mount_of(req), ino), &stat);
     return code != ERR_OK ? code : access_check(req, &stat, W_OK);
 }
 

@@ -8,6 +8,7 @@
 struct slot {
     struct node_stat stat; /* id 0: empty */
     struct data *data;
+    struct xattrs xattrs;
 };
 
 struct recent_lookups {
@@ -23,10 +24,16 @@ struct recent_lookups *recent_lookups_new(void)
     return lookups;
 }
 
+static void slot_empty(struct slot *slot)
+{
+    data_unref(slot->data);
+    xattrs_free(&slot->xattrs);
+}
+
 void recent_lookups_free(struct recent_lookups *lookups)
 {
     for (size_t i = 0; i < FOUND_LOOKUPS; i++)
-        data_unref(lookups->slots[i].data);
+        slot_empty(&lookups->slots[i]);
     pthread_mutex_destroy(&lookups->lock);
     free(lookups);
 }
@@ -39,19 +46,20 @@ static struct slot *slot_find(struct recent_lookups *lookups, uint64_t id)
     return NULL;
 }
 
-void recent_lookups_add(struct recent_lookups *lookups, const struct node_stat *stat, struct data *data)
+void recent_lookups_add(struct recent_lookups *lookups, const struct node *node)
 {
+    struct slot found = {.data = data_ref(node_data(node)), .xattrs = xattrs_copy(node_xattrs(node), node_acl(node))};
+    node_stat(node, &found.stat);
     pthread_mutex_lock(&lookups->lock);
-    struct slot *slot = slot_find(lookups, stat->id);
+    struct slot *slot = slot_find(lookups, found.stat.id);
     if (!slot) {
         slot = &lookups->slots[lookups->next];
         lookups->next = (lookups->next + 1) % FOUND_LOOKUPS;
     }
-    struct data *before = slot->data;
-    slot->stat = *stat;
-    slot->data = data_ref(data);
+    struct slot before = *slot;
+    *slot = found;
     pthread_mutex_unlock(&lookups->lock);
-    data_unref(before);
+    slot_empty(&before);
 }
 
 bool recent_lookups_find(struct recent_lookups *lookups, uint64_t id, struct node_stat *stat, struct data **data)
@@ -62,6 +70,16 @@ bool recent_lookups_find(struct recent_lookups *lookups, uint64_t id, struct nod
         *stat = slot->stat;
         *data = data_ref(slot->data);
     }
+    pthread_mutex_unlock(&lookups->lock);
+    return slot;
+}
+
+bool recent_lookups_xattrs(struct recent_lookups *lookups, uint64_t id, struct xattrs *copy)
+{
+    pthread_mutex_lock(&lookups->lock);
+    const struct slot *slot = slot_find(lookups, id);
+    if (slot)
+        *copy = xattrs_copy(slot->xattrs.packed, slot->xattrs.acl);
     pthread_mutex_unlock(&lookups->lock);
     return slot;
 }

@@ -4,17 +4,19 @@
 #ifndef PACT_RECENT_LOOKUPS_H
 #define PACT_RECENT_LOOKUPS_H
 
-#include "replica/state/state.h"
+#include "fs/mount/view/xattrs.h"
 
 struct recent_lookups;
 
 struct recent_lookups *recent_lookups_new(void);
 void recent_lookups_free(struct recent_lookups *lookups);
 
-/* Remembers a file or symlink for the next FOUND_LOOKUPS lookups of other nodes. It takes a reference to `data`. */
+/* Remembers a file or symlink for the next FOUND_LOOKUPS lookups of other nodes. The caller has the tree locked. */
 enum { FOUND_LOOKUPS = 64 };
-void recent_lookups_add(struct recent_lookups *lookups, const struct node_stat *stat, struct data *data);
+void recent_lookups_add(struct recent_lookups *lookups, const struct node *node);
 /* Finds a remembered znode; the caller owns a reference to *data. Returns false if there is none. */
 bool recent_lookups_find(struct recent_lookups *lookups, uint64_t id, struct node_stat *stat, struct data **data);
+/* Copies a remembered znode's extended attributes. Returns false if there is no such znode. */
+bool recent_lookups_xattrs(struct recent_lookups *lookups, uint64_t id, struct xattrs *copy);
 
 #endif

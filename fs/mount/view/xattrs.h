@@ -1,0 +1,18 @@
+/* xattrs.h - a copy of what a znode's extended attributes are made from, which outlives the lock on the tree. */
+#ifndef PACT_XATTRS_H
+#define PACT_XATTRS_H
+
+#include "replica/state/state.h"
+
+/* Zeroed, it is that of a znode without any. */
+struct xattrs {
+    struct bytes packed; /* as node_xattrs has them */
+    struct bytes acl;
+    void *memory; /* owned; holds both */
+};
+
+/* The caller releases the result with xattrs_free. */
+struct xattrs xattrs_copy(struct bytes packed, struct bytes acl);
+void xattrs_free(struct xattrs *xattrs);
+
+#endif
