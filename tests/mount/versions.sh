@@ -55,6 +55,38 @@ while len(seen) < int(sys.argv[2]):
 : >"$WORK/opened"
 wait "${replacers[@]}"
 
+# A mount that has not heard of a replacement yet sends the kernel back to look the name up. That must not make it take the
+# same thread's next call for such a retry, which would then act on the old file.
+coproc changer { exec python3 -uc 'import contextlib, os, sys
+for line in sys.stdin:
+    with contextlib.suppress(FileNotFoundError):
+        os.chmod(sys.argv[1], int(line, 8)) if line[0] != "x" else os.setxattr(sys.argv[1], "user.x", line.strip().encode())
+    print()' "$WORK/a/lagging"; }
+changer_pid=$! worker=$(worker_of "$(mount_pid "$WORK/a")")
+# change_late CHANGE COMMAND...: the change is asked for after the command has ended, and before mount a hears of that
+change_late() {
+    touch "$WORK/b/lagging" "$WORK/b/next"
+    sync "$WORK/a"
+    stat "$WORK/a/lagging" >/dev/null
+    kill -STOP "$worker"
+    "${@:2}"
+    echo "$1" >&"${changer[1]}"
+    eventually waits_in "$changer_pid" request_wait_answer || fail "the call does not wait for the mount"
+    kill -CONT "$worker"
+    read -r <&"${changer[0]}"
+    sync "$WORK/b"
+}
+for mode in 601 602 603; do
+    [[ $mode != 603 ]] || change_late 600 rm "$WORK/b/lagging"
+    change_late $mode mv "$WORK/b/next" "$WORK/b/lagging"
+    check "chmod $mode after a replacement changes the new file" test "$(stat -c %a "$WORK/b/lagging")" == $mode
+done
+for value in x1 x2; do
+    change_late $value mv "$WORK/b/next" "$WORK/b/lagging"
+    check "and so does setxattr $value" test "$(getfattr --absolute-names --only-values -n user.x "$WORK/b/lagging")" == $value
+done
+kill "$changer_pid"
+
 echo first >"$WORK/a/removed"
 exec 3<"$WORK/a/removed"
 rm "$WORK/a/removed"

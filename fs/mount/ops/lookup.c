@@ -102,10 +102,12 @@ static void lookup_name(fuse_req_t req, fuse_ino_t parent, const char *name)
     }
     if (code == ERR_OK && !mount_visible(mount, &stat))
         code = ERR_NO_NODE;
-    if (code != ERR_OK)
-        reply_code(req, code);
-    else
+    if (code == ERR_OK) {
         reply_found(req, parent_id, &stat, by_name);
+        return;
+    }
+    mount_take_retry(req); /* If this is one, it ends here. */
+    reply_code(req, code);
 }
 
 static void answer_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)

@@ -60,19 +60,27 @@ void mount_drop_pages(struct mount *mount, uint64_t id)
     }
 }
 
-bool mount_came_late(fuse_req_t req, uint64_t id, struct node_stat *found)
+/* These calls have no name. The parent 1 tells them from OPEN, whose retry must outlast a lookup that finds nothing. */
+static uint64_t key_of_caller(fuse_req_t req)
+{
+    return estale_retry_key((uint32_t)fuse_req_ctx(req)->pid, 1, "", 0, "");
+}
+
+bool mount_take_retry(fuse_req_t req)
+{
+    return estale_retry_again(&mount_of(req)->handover->estale_retry, key_of_caller(req));
+}
+
+bool mount_came_late(fuse_req_t req, bool retry, uint64_t id, struct node_stat *found)
 {
     const struct mount *mount = mount_of(req);
-    struct estale_retry *back = &mount->handover->estale_retry;
-    uint64_t key = estale_retry_key((uint32_t)fuse_req_ctx(req)->pid, 0, "", 0, "");
     struct data *data;
-    if (!recent_lookups_find(mount->recent_lookups, id, found, &data))
+    if (!retry)
+        estale_retry_note(&mount->handover->estale_retry, key_of_caller(req));
+    if (!retry || !recent_lookups_find(mount->recent_lookups, id, found, &data))
         return false;
     data_unref(data);
-    bool again = estale_retry_again(back, key);
-    if (!again)
-        estale_retry_note(back, key);
-    return again;
+    return true;
 }
 
 void reply_entry(fuse_req_t req, const struct node_stat *stat)

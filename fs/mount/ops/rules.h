@@ -20,10 +20,13 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat);
  * lock: the kernel may come back with a request to write a mapped page. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
 
-/* Returns true if a call finds its file gone even after the kernel has looked the name up again, as happens when others
- * keep replacing the file. The call then acts as if it had come just before, on the file in `found` (recent_lookups.h).
- * Returns false, too, if that lookup is not remembered. */
-bool mount_came_late(fuse_req_t req, uint64_t id, struct node_stat *found);
+/* Returns whether this call is the kernel's retry of one for which mount_came_late returned false. It says so once, and
+ * must be asked wherever the retry can end, also in success: else the thread's next call would pass for it. */
+bool mount_take_retry(fuse_req_t req);
+/* For a call that finds its file gone; `retry` is from mount_take_retry. Returns true if the kernel has looked the name
+ * up again already, as happens when others keep replacing the file. The call then acts as if it had come just before,
+ * on the file in `found` (recent_lookups.h). On false the caller answers ESTALE. */
+bool mount_came_late(fuse_req_t req, bool retry, uint64_t id, struct node_stat *found);
 
 /* Replies with an entry that the kernel must not cache, and counts the lookup. */
 void reply_entry(fuse_req_t req, const struct node_stat *stat);

@@ -140,7 +140,7 @@ static bool change_found(const struct call *call)
 {
     struct node_stat found;
     struct stat attr;
-    if (!mount_came_late(call->req, call->stat.id, &found))
+    if (!mount_came_late(call->req, call->retried, call->stat.id, &found))
         return false;
     inode_attr(call->mount, &found, &attr);
     change_attr(call, &attr);
@@ -210,7 +210,7 @@ static struct request resize(fuse_req_t req, fuse_ino_t ino, uint64_t id, uint64
 }
 
 /* Submits the size, the attributes, or both, as one transaction. */
-static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set)
+static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, bool retry)
 {
     uint64_t id = znode_of(mount_of(req), ino);
     struct edit edits[2];
@@ -225,6 +225,7 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     struct call *call = call_new(req, finish_setattr);
     call->stat = (struct node_stat){
         .id = id, .mode = set.mode, .uid = set.uid, .gid = set.gid, .atime_ns = set.atime_ns, .mtime_ns = set.mtime_ns};
+    call->retried = retry;
     call->finish_value = (int)set.mask;
     if (to_set & FUSE_SET_ATTR_SIZE) {
         call->stat.size = (uint64_t)attr->st_size;
@@ -299,6 +300,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     int changes = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID | FUSE_SET_ATTR_SIZE |
                   FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW;
     int code = ERR_OK;
+    const bool retry = mount_take_retry(req);
     bool through_handle = fi && (to_set & FUSE_SET_ATTR_SIZE);
     if (through_handle) {
         code = stage_size(req, fi->fh, (uint64_t)attr->st_size);
@@ -316,7 +318,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)
-        submit_attr(req, ino, attr, to_set);
+        submit_attr(req, ino, attr, to_set, retry);
     else
         reply_attr_unchanged(req, ino);
 }

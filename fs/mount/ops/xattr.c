@@ -82,6 +82,7 @@ static int find_xattrs(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat, s
 {
     struct mount *mount = mount_of(req);
     const uint64_t id = znode_of(mount, ino);
+    const bool retry = mount_take_retry(req);
     const struct node *node = state_node(client_lock(mount->client), id);
     *xattrs = (struct xattrs){0};
     if (node) {
@@ -89,7 +90,7 @@ static int find_xattrs(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat, s
         *xattrs = xattrs_copy(node_xattrs(node), node_acl(node));
     }
     client_unlock(mount->client);
-    const bool late = !node && !files_is_unnamed(mount->files, ino, NULL) && mount_came_late(req, id, stat);
+    const bool late = !node && !files_is_unnamed(mount->files, ino, NULL) && mount_came_late(req, retry, id, stat);
     return node || (late && recent_lookups_xattrs(mount->recent_lookups, id, xattrs)) ? ERR_OK : ERR_NO_NODE;
 }
 
@@ -261,23 +262,30 @@ static int refuse_both(struct mount *mount, fuse_ino_t ino, struct bytes name)
     return found ? ERR_EXISTS : ERR_NO_XATTR;
 }
 
-static void reply_changed(fuse_req_t req, uint64_t id, int code)
+static void reply_changed(fuse_req_t req, bool retry, uint64_t id, int code)
 {
     struct node_stat found;
-    if (code == ERR_NO_NODE && mount_came_late(req, id, &found))
+    if (code == ERR_NO_NODE && mount_came_late(req, retry, id, &found))
         code = ERR_OK;
     reply_inode_code(req, code);
 }
 
 static void finish_change(struct call *call, const struct result *result)
 {
-    reply_changed(call->req, call->stat.id, result->code);
+    reply_changed(call->req, call->retried, call->stat.id, result->code);
 }
 
-static void submit_xattr(fuse_req_t req, uint64_t id, const struct request *request)
+/* Submits the change if `code` allows it and the file has a name; else answers with `code`. */
+static void submit_xattr(fuse_req_t req, const struct request *request, int code, bool unnamed)
 {
+    const bool retry = mount_take_retry(req);
+    if (code != ERR_OK || unnamed) {
+        reply_changed(req, retry, request->xattr.at.id, code);
+        return;
+    }
     struct call *call = call_new(req, finish_change);
-    call->stat.id = id;
+    call->stat.id = request->xattr.at.id;
+    call->retried = retry;
     call_submit(call, request);
 }
 
@@ -300,10 +308,7 @@ void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *v
         code = refuse_both(mount, ino, request.xattr.name);
     else if (unnamed)
         code = files_set_xattr(mount->files, ino, &request.xattr);
-    if (code != ERR_OK || unnamed)
-        reply_changed(req, znode_of(mount, ino), code);
-    else
-        submit_xattr(req, znode_of(mount, ino), &request);
+    submit_xattr(req, &request, code, unnamed);
 }
 
 void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
@@ -315,8 +320,5 @@ void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
     bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
     if (unnamed)
         code = files_remove_xattr(mount->files, ino, request.xattr.name);
-    if (code != ERR_OK || unnamed)
-        reply_changed(req, znode_of(mount, ino), code);
-    else
-        submit_xattr(req, znode_of(mount, ino), &request);
+    submit_xattr(req, &request, code, unnamed);
 }
