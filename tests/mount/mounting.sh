@@ -243,6 +243,11 @@ check "it is told only of what is used there" as_user bash -c 'cd "$1" && names(
     (($(names) < 50)) && [[ $(<elsewhere/100) == 100 ]] && (($(names) >= 100))' _ "$home/mnt"
 check "nobody else, not even root" not ls "$home/mnt"
 check "permissions hold" not as_user sh -c 'echo x >"$1/file"' _ "$home/mnt"
+# shellcheck disable=SC2016 # the user's shell expands it
+check "also for a removed file that is opened by its descriptor" as_user bash -ec 'cd "$1"
+    echo kept >theirs/removed && chmod 400 theirs/removed && exec 3<theirs/removed && rm theirs/removed
+    stat elsewhere/{1..100} >/dev/null # The mount remembers only the last lookups.
+    [[ $(cat /proc/self/fd/3) == kept && $( (: >>/proc/self/fd/3) 2>&1) == *"Permission denied" ]]' _ "$home/mnt"
 # No event makes the kernel look at its size here.
 if needs shared_mappings; then
     check "a file that is mapped grows elsewhere" as_user python3 -c 'import mmap, os, sys

@@ -31,13 +31,24 @@ static bool is_write(int flags)
     return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC);
 }
 
+/* Checks access to a removed file whose lookup is forgotten, but which is still open and reached by /proc/PID/fd/N. */
+static int check_reopened(fuse_req_t req, fuse_ino_t ino, int flags)
+{
+    struct mount *mount = mount_of(req);
+    struct node_stat stat;
+    if (mount->kernel_permissions)
+        return ERR_OK;
+    return mount_remains(mount, znode_of(mount, ino), &stat) ? access_allowed(req, &stat, access_of_flags(flags))
+                                                             : ERR_NO_NODE;
+}
+
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
  * It is opened for writing only in a `retry`: at first the kernel may have come to it by a name that it had cached,
  * but in a retry it has just looked the name up, so the file was removed during the call, as it can be anywhere. */
 static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int flags, bool retry, struct data **data,
                         bool *removed)
 {
-    struct node_stat stat;
+    struct node_stat stat = {0};
     *removed = false;
     if (control_is(ino))
         return control_text(mount, ino, data);
@@ -50,8 +61,8 @@ static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int
         code = ERR_NO_NODE;
     else if (code == ERR_OK)
         code = access_check(req, &stat, access_of_flags(flags));
-    else if (mount->kernel_permissions && files_is_unnamed(mount->files, ino, data))
-        return ERR_OK; /* Its lookup is forgotten, but it is still open: /proc/PID/fd/N again. */
+    else if (files_is_unnamed(mount->files, ino, data))
+        code = check_reopened(req, ino, flags);
     if (code == ERR_OK && stat.withheld && (flags & O_ACCMODE) != O_WRONLY)
         code = ERR_ACCESS;
     if (code != ERR_OK) {

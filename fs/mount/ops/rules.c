@@ -91,3 +91,12 @@ void reply_entry(fuse_req_t req, const struct node_stat *stat)
     if (fuse_reply_entry(req, &entry))
         inodes_count(mount->inodes, stat->id, -1);
 }
+
+bool mount_remains(struct mount *mount, uint64_t id, struct node_stat *stat)
+{
+    struct stat attr;
+    if (!files_is_unnamed(mount->files, inode_of(mount, id), NULL) || !inodes_remains(mount->inodes, id, &attr))
+        return false;
+    *stat = (struct node_stat){.id = id, .mode = attr.st_mode & 07777, .uid = attr.st_uid, .gid = attr.st_gid};
+    return true;
+}

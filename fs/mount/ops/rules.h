@@ -20,6 +20,9 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat);
  * lock: the kernel may come back with a request to write a mapped page. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
 
+/* Gets the mode and owner of an open file without a name. Returns false for any other file. */
+bool mount_remains(struct mount *mount, uint64_t id, struct node_stat *stat);
+
 /* Returns whether this call is the kernel's retry of one for which mount_came_late returned false. It says so once, and
  * must be asked wherever the retry can end, also in success: else the thread's next call would pass for it. */
 bool mount_take_retry(fuse_req_t req);

@@ -50,16 +50,6 @@ static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int t
     return op;
 }
 
-/* Gets the mode and owner of an open file without a name. Returns false for any other file. */
-static bool find_remains(struct mount *mount, uint64_t id, struct node_stat *stat)
-{
-    struct stat attr;
-    if (!files_is_unnamed(mount->files, inode_of(mount, id), NULL) || !inodes_remains(mount->inodes, id, &attr))
-        return false;
-    *stat = (struct node_stat){.id = id, .mode = attr.st_mode & 07777, .uid = attr.st_uid, .gid = attr.st_gid};
-    return true;
-}
-
 /* Only the owner may chmod, chown or set explicit times. Anyone who may write may set the size, or the times to
  * "now". */
 static int check(fuse_req_t req, uint64_t id, int to_set)
@@ -71,7 +61,7 @@ static int check(fuse_req_t req, uint64_t id, int to_set)
     if (code != ERR_OK)
         return code;
     code = mount_stat(mount, id, &stat);
-    if (code != ERR_OK && !find_remains(mount, id, &stat))
+    if (code != ERR_OK && !mount_remains(mount, id, &stat))
         return mount->kernel_permissions ? ERR_OK : code;
     bool given = (to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) &&
                  !(to_set & (FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW | FUSE_SET_ATTR_SIZE));
