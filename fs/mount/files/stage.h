@@ -40,7 +40,7 @@ struct stage {
 int stage_write(struct stage *stage, struct data *base, uint64_t offset, const void *at, size_t len);
 int stage_truncate(struct stage *stage, struct data *base, uint64_t size);
 
-/* Writes the staged changes to `edits` (room for STAGE_EDITS) for one OP_WRITE and returns their number. The edits
+/* Writes the staged changes to `edits` (room for `count` + 2) for one OP_WRITE and returns their number. The edits
  * borrow from *bytes, which the caller frees. */
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes);
 

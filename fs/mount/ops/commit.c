@@ -214,7 +214,8 @@ struct commit {
 /* The next three functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
-    struct edit *edits = mem_alloc(LIMIT_EDITS * sizeof *edits);
+    /* Besides the ranges there may be three truncations and an append. */
+    struct edit *edits = mem_alloc((handle->stage.count + 4) * sizeof *edits);
     struct request *ops = commit->ops;
     size_t count = 0;
     bool made_empty = handle->unborn && !handle->written; /* with O_TRUNC or without: it is empty already */
