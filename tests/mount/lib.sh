@@ -180,11 +180,14 @@ stop_pactd() {
 
 # --- an ensemble ---
 
-# So many ports in a row that nobody listens on, below those that connections are given.
+# So many ports in a row that nobody listens on, below those that connections are given. A test gets none twice: its servers
+# may be down just now.
 free_ports() { # COUNT
     local base used
-    used=$(ss -Htan | awk '{ print $4 }' | sed 's/.*://' | sort -u)
+    touch "$WORK/.ports"
+    used=$(ss -Htan | awk '{ print $4 }' | sed 's/.*://' | sort -u - "$WORK/.ports")
     until base=$((10000 + RANDOM % 20000)) && ! grep -qxFf <(seq "$base" $((base + $1 - 1))) <<<"$used"; do :; done
+    seq "$base" $((base + $1 - 1)) >>"$WORK/.ports"
     echo "$base"
 }
 
