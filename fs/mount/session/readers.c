@@ -19,7 +19,7 @@ static _Thread_local bool is_reader; /* Its address also identifies the thread. 
 
 void readers_init(struct readers *readers)
 {
-    *readers = (struct readers){0};
+    *readers = (struct readers){.credit = 0};
     sem_init(&readers->called, 0, 0);
 }
 
