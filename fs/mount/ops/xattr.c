@@ -57,7 +57,7 @@ static size_t virtual_value(struct mount *mount, const struct node_stat *stat, c
     }
     for (size_t i = 0; i < VIRTUALS; i++) {
         uint64_t value = 0;
-        if (strcmp(name, virtuals[i].name))
+        if (strcmp(name, virtuals[i].name) != 0)
             continue;
         memcpy(&value, (const char *)stat + virtuals[i].at, virtuals[i].size); /* little-endian */
         return (size_t)snprintf(to, 32, "%" PRIu64, value);
