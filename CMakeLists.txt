@@ -40,6 +40,31 @@ if(PACT_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 
+# Debian's hardening flags, as dpkg-buildflags gives them with hardening=+all. The sanitizers check more, and
+# _FORTIFY_SOURCE would hide calls from them.
+include(CheckCCompilerFlag)
+include(CheckCSourceCompiles)
+if(NOT PACT_SANITIZE)
+  add_compile_options(-fPIE -fstack-protector-strong -Wformat -Werror=format-security)
+  add_link_options(-pie LINKER:-z,relro,-z,now)
+  # Each of these exists only for some processors.
+  foreach(flag -fstack-clash-protection -fcf-protection -mbranch-protection=standard)
+    string(MAKE_C_IDENTIFIER "has${flag}" has_flag)
+    check_c_compiler_flag(${flag} ${has_flag})
+    if(${has_flag})
+      add_compile_options(${flag})
+    endif()
+  endforeach()
+  # _FORTIFY_SOURCE needs optimisation. A level that the compiler or CFLAGS has chosen already stays.
+  set(CMAKE_TRY_COMPILE_CONFIGURATION ${CMAKE_BUILD_TYPE})
+  unset(wants_fortify CACHE)
+  check_c_source_compiles("#if !defined __OPTIMIZE__ || defined _FORTIFY_SOURCE\n#error\n#endif\nint main(void) { return 0; }"
+                          wants_fortify)
+  if(wants_fortify)
+    add_compile_definitions(_FORTIFY_SOURCE=2)
+  endif()
+endif()
+
 # Optimising pactd and pactfs as a whole takes 3 to 5 % off a write. The objects have machine code as well, so that pactctl
 # and the many tests link as quickly as without; only gcc can make such objects.
 if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE MATCHES "^Rel" AND NOT PACT_SANITIZE AND NOT PACT_COVERAGE)
@@ -64,6 +89,16 @@ if(NANOMSG_VERSION VERSION_EQUAL "1.2.1")
   message(FATAL_ERROR "nanomsg 1.2.1 breaks raw REQ/REP sockets; use another version")
 endif()
 find_program(PROTOC_C protoc-c REQUIRED)
+
+# fuse_lowlevel_notify_expire_entry takes flags as a fifth argument in libfuse 3.14, and none in later versions. The
+# check is not cached, since libfuse may be upgraded under a build directory.
+set(CMAKE_REQUIRED_LIBRARIES PkgConfig::FUSE)
+unset(expire_has_flags CACHE)
+check_c_source_compiles([[
+#define FUSE_USE_VERSION 314
+#include <fuse_lowlevel.h>
+int main(void) { return fuse_lowlevel_notify_expire_entry(0, 0, "", 0, FUSE_LL_EXPIRE_ONLY); }]] expire_has_flags)
+unset(CMAKE_REQUIRED_LIBRARIES)
 
 # One library for each part, so that the linker enforces who may know whom (replica/README.md).
 # pact_library(NAME DIRECTORY [ONLY PATTERN | WITHOUT PATTERN] LIBRARY...): PATTERN chooses among the directory's files.
@@ -123,6 +158,7 @@ pact_library(pact_replica replica/runtime pact_zab pact_state pact_backup pact_s
 pact_library(pact_learner fs/client ONLY "learner[^/]*[.]c" pact_state)
 pact_library(pact_client fs/client WITHOUT "learner[^/]*[.]c" pact_learner pact_net Threads::Threads)
 pact_library(pact_mount fs/mount/* pact_client PkgConfig::FUSE Threads::Threads)
+target_compile_definitions(pact_mount PRIVATE PACT_FUSE_EXPIRE_HAS_FLAGS=$<BOOL:${expire_has_flags}>)
 
 # What `pactctl import` reads a ZooKeeper with, and archives; libraries, so that tests have them.
 pact_library(pact_import fs/pactctl ONLY "zk_[^/]*[.]c" pact_jute pact_state pact_net PkgConfig::ZLIB)

@@ -85,7 +85,7 @@ file(GLOB rule_scripts CONFIGURE_DEPENDS unit/*.sh)
 foreach(script ${rule_scripts})
   get_filename_component(name ${script} NAME_WE)
   add_test(NAME rules.${name} COMMAND ${script} ${CMAKE_BINARY_DIR})
-  set_tests_properties(rules.${name} PROPERTIES LABELS rules TIMEOUT 300 ENVIRONMENT "CC=${CMAKE_C_COMPILER}")
+  set_tests_properties(rules.${name} PROPERTIES LABELS rules TIMEOUT 300 SKIP_RETURN_CODE 77 ENVIRONMENT "CC=${CMAKE_C_COMPILER}")
 endforeach()
 
 # Helpers of the mount tests: one program for each C file.
