@@ -58,7 +58,15 @@ struct cache_names {
 static void expire(struct cache_names *names, const struct name *name)
 {
     fuse_ino_t parent = name->parent == names->root ? FUSE_ROOT_ID : name->parent;
-    fuse_lowlevel_notify_expire_entry(names->session, parent, name->name, strlen(name->name), FUSE_LL_EXPIRE_ONLY);
+    size_t len = strlen(name->name);
+#if PACT_FUSE_EXPIRE_HAS_FLAGS
+    fuse_lowlevel_notify_expire_entry(names->session, parent, name->name, len, FUSE_LL_EXPIRE_ONLY);
+#else
+    /* This libfuse sends nothing to a kernel that cannot expire a name, such as Linux 6.1. The name is invalidated
+     * instead, which is also what such a kernel makes of the call above. */
+    if (fuse_lowlevel_notify_expire_entry(names->session, parent, name->name, len) == -ENOSYS)
+        fuse_lowlevel_notify_inval_entry(names->session, parent, name->name, len);
+#endif
 }
 
 static void free_list(struct name *list)

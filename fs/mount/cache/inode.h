@@ -5,7 +5,7 @@
 #define PACT_INODE_H
 
 #define FUSE_USE_VERSION 314
-#include <fuse3/fuse_lowlevel.h>
+#include <fuse_lowlevel.h>
 
 #include "replica/state/state.h"
 
