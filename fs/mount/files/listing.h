@@ -4,7 +4,7 @@
 #define PACT_LISTING_H
 
 #define FUSE_USE_VERSION 314
-#include <fuse3/fuse_lowlevel.h>
+#include <fuse_lowlevel.h>
 
 struct listing;
 struct listing *listing_new(void);          /* never NULL */

@@ -108,7 +108,10 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
     if (!mount->session)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
     readers_init(&serving->readers);
-    fuse_session_custom_io(mount->session, &io, serving->device);
+    int error = -fuse_session_custom_io(mount->session, &io, serving->device);
+    if (error)
+        return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s: %s", mount->mountpoint,
+                         strerror(error));
     return mount->resumed ? resume_init(mount) : ERR_OK;
 }
 

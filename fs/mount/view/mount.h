@@ -13,7 +13,7 @@
 #define PACT_MOUNT_H
 
 #define FUSE_USE_VERSION 314
-#include <fuse3/fuse_lowlevel.h>
+#include <fuse_lowlevel.h>
 #include <stdatomic.h>
 
 #include "fs/client/client.h"
