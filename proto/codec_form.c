@@ -29,6 +29,8 @@ static int check_write(const struct op_write *write, struct tally *tally)
 {
     if (write->count > tally->max_edits - tally->edits)
         return ERR_TOO_BIG;
+    if (write->end > WRITE_CLOSES)
+        return ERR_CORRUPT;
     tally->edits += write->count;
     for (size_t i = 0; i < write->count; i++) {
         const struct edit *edit = &write->edits[i];

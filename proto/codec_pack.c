@@ -72,6 +72,7 @@ static Pact__Write *pack_write(struct arena *arena, const struct op_write *from)
     for (size_t i = 0; i < from->count && !arena->full; i++)
         to->edits[i] = pack_edit(arena, &from->edits[i]);
     to->n_edits = from->count;
+    to->end = from->end;
     return to;
 }
 
@@ -165,6 +166,7 @@ static Pact__Check *pack_check(struct arena *arena, const struct op_check *from)
     to->at = pack_where(arena, &from->at);
     to->version = from->version;
     to->must_not_exist = from->must_not_exist;
+    to->expect_id = from->expect_id;
     return to;
 }
 

@@ -58,6 +58,7 @@ static bool unpack_write(struct arena *arena, const Pact__Write *from, struct op
     to->version = from->version;
     to->edits = edits;
     to->count = from->n_edits;
+    to->end = from->end;
     return unpack_where(from->at, &to->at);
 }
 
@@ -131,6 +132,7 @@ static bool unpack_check(const Pact__Check *from, struct op_check *to)
 {
     to->version = from->version;
     to->must_not_exist = from->must_not_exist;
+    to->expect_id = from->expect_id;
     return unpack_where(from->at, &to->at);
 }
 

@@ -123,6 +123,13 @@ struct edit {
     struct bytes data; /* PUT, APPEND */
 };
 
+/* What the writer does with the file after a write. The state is the same in each case, but watchers are told. */
+enum write_end {
+    WRITE_WHOLE = 0,      /* the write stands alone: if it changes anything, the file counts as closed */
+    WRITE_STAYS_OPEN = 1, /* the writer keeps the file open; state version 11 */
+    WRITE_CLOSES = 2      /* as WRITE_WHOLE, but the close is reported even if nothing changes; state version 11 */
+};
+
 /* Data of a file or directory. Replacing it whole is TRUNCATE 0, PUT 0. No edits is allowed: it gives an unborn file
  * birth, and otherwise only checks the version. With edits `version` and mtime move. */
 struct op_write {
@@ -130,6 +137,7 @@ struct op_write {
     int64_t version;
     const struct edit *edits;
     size_t count;
+    enum write_end end;
 };
 
 enum attr_mask {
@@ -222,6 +230,8 @@ struct op_check {
     struct where at;
     int64_t version; /* NO_VERSION_CHECK: only that it exists */
     bool must_not_exist;
+    uint64_t expect_id; /* 0, or the znode that `at` must lead to, else BAD_VERSION. It stands alone: without a version
+                           and without must_not_exist. State version 11 */
 };
 
 /* Idempotent by nonce: a second request with one known nonce gives the same session (ACCESS if the secret's hash is

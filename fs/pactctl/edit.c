@@ -117,7 +117,8 @@ static int write_back(const struct editing *editing, const struct text *text)
 {
     struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {text->at, text->len}}};
     struct request request = {.kind = OP_WRITE};
-    request.write = (struct op_write){{.id = editing->id}, editing->version, edits, text->len > 0 ? 2 : 1};
+    request.write = (struct op_write){
+        .at = {.id = editing->id}, .version = editing->version, .edits = edits, .count = text->len > 0 ? 2 : 1};
     struct result result;
     int code = tool_write(editing->tool, NULL);
     if (code != EXIT_DONE)

@@ -130,7 +130,8 @@ static int parse_set(int count, char **words, struct request *request, struct ed
     edits[0] = (struct edit){.kind = EDIT_TRUNCATE};
     edits[1] = (struct edit){.kind = EDIT_PUT, .data = {value, strlen(value)}};
     *request = (struct request){.kind = OP_WRITE};
-    request->write = (struct op_write){where_of(words[optind]), version, edits, *value == '\0' ? 1 : 2};
+    request->write = (struct op_write){
+        .at = where_of(words[optind]), .version = version, .edits = edits, .count = *value == '\0' ? 1 : 2};
     return EXIT_DONE;
 }
 
@@ -150,7 +151,8 @@ static int parse_check(int count, char **words, struct request *request)
 {
     *request = (struct request){.kind = OP_CHECK};
     if (count == 3 && strcmp(words[1], "--absent") == 0) {
-        request->check = (struct op_check){where_of(words[2]), NO_VERSION_CHECK, true};
+        request->check =
+            (struct op_check){.at = where_of(words[2]), .version = NO_VERSION_CHECK, .must_not_exist = true};
         return EXIT_DONE;
     }
     int code = parse_version(count, words, 1, &request->check.version);

@@ -22,11 +22,14 @@ static void propose_due(struct replica *replica, int64_t now_ns)
     }
 }
 
-/* An empty write publishes an unborn file. */
+/* An empty write publishes an unborn file. Its writer still has it open. */
 static bool propose_birth(void *arg, uint64_t id)
 {
-    const struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
-    return pipeline_propose_own(arg, &request) == ERR_OK;
+    struct replica *replica = arg;
+    struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
+    if (state_version(replica->state) >= STATE_VERSION_CLOSES)
+        request.write.end = WRITE_STAYS_OPEN;
+    return pipeline_propose_own(replica, &request) == ERR_OK;
 }
 
 /* Publishes the new files of hosts that were cut off while creating them: nobody else sees these files, so they must

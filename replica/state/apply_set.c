@@ -85,6 +85,25 @@ static int replace_data(struct apply *apply, struct node *node, struct data *dat
     return ERR_OK;
 }
 
+static int write_data(struct apply *apply, struct node *node, const struct op_write *op)
+{
+    if (op->count == 0) {
+        give_birth(apply, node);
+        return ERR_OK;
+    }
+    struct data *data;
+    int code = data_edit(node->attr.data, op->edits, op->count, &data);
+    return code == ERR_OK ? replace_data(apply, node, data, op->edits[op->count - 1].kind == EDIT_DROP) : code;
+}
+
+/* Adds to the changes of a write, which begin at `first`, what its writer does with the file. */
+static void report_end(struct apply *apply, enum write_end end, size_t first)
+{
+    struct changes *changes = apply->changes;
+    for (size_t i = first; i < changes->count; i++)
+        changes->list[i].stays_open = end == WRITE_STAYS_OPEN;
+}
+
 int apply_write(struct apply *apply, const struct op_write *op)
 {
     struct node *node;
@@ -93,13 +112,12 @@ int apply_write(struct apply *apply, const struct op_write *op)
         return code;
     if (node->attr.kind == KIND_SYMLINK)
         return ERR_INVALID;
-    if (op->count == 0) {
-        give_birth(apply, node);
-        return ERR_OK;
-    }
-    struct data *data;
-    code = data_edit(node->attr.data, op->edits, op->count, &data);
-    return code == ERR_OK ? replace_data(apply, node, data, op->edits[op->count - 1].kind == EDIT_DROP) : code;
+    const size_t first = apply->changes == NULL ? 0 : apply->changes->count;
+    const bool reports = apply->changes != NULL && node->attr.kind == KIND_FILE;
+    code = write_data(apply, node, op);
+    if (code == ERR_OK && reports)
+        report_end(apply, op->end, first);
+    return code;
 }
 
 /* --- attributes --- */
@@ -226,9 +244,22 @@ int apply_set_quota(struct apply *apply, const struct op_set_quota *op)
     return ERR_OK;
 }
 
+/* Every mismatch has the same code, so the result does not tell what lies outside a grant. */
+static int check_path(struct apply *apply, const struct op_check *op)
+{
+    int code;
+    struct node *name = apply_find(apply, op->at, &code);
+    if (name == NULL || node_target(name)->id != op->expect_id)
+        return ERR_BAD_VERSION;
+    apply_result_id(apply, name);
+    return ERR_OK;
+}
+
 int apply_check(struct apply *apply, const struct op_check *op)
 {
     struct node *node;
+    if (op->expect_id != 0)
+        return check_path(apply, op);
     int code = find_version(apply, op->at, op->version, ACL_READ, &node);
     if (!op->must_not_exist || (code == ERR_ACCESS && apply->actor.limits != NULL))
         return code;

@@ -121,6 +121,13 @@ static int write_check(const struct op_write *op)
         if (start > LIMIT_DATA_BYTES || edit->data.len > LIMIT_DATA_BYTES - start)
             return ERR_TOO_BIG;
     }
+    return op->end > WRITE_CLOSES ? ERR_INVALID : version_check(op->at, op->version);
+}
+
+static int condition_check(const struct op_check *op)
+{
+    if (op->expect_id != 0 && (op->must_not_exist || op->version != NO_VERSION_CHECK))
+        return ERR_INVALID;
     return version_check(op->at, op->version);
 }
 
@@ -316,7 +323,7 @@ static int simple_check(const struct request *request)
     case OP_RESTORE:
         return restore_check(&request->restore);
     case OP_CHECK:
-        return version_check(request->check.at, request->check.version);
+        return condition_check(&request->check);
     default:
         return ERR_INVALID;
     }

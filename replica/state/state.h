@@ -30,9 +30,11 @@
  *      backup, of which an ensemble is founded: TTLs stand still until OP_SET_CLUSTER; OP_SET_MEMBERS and the list of
  *      members
  *   9  a session can have both a principal and the ids of one of ZooKeeper's clients
- *  10  a znode that is renamed into another's place has a higher version than that one */
+ *  10  a znode that is renamed into another's place has a higher version than that one
+ *  11  a write says whether its writer keeps the file open (op_write.end); a check can ask where a path leads
+ *      (op_check.expect_id). In version 10 both are INVALID */
 enum {
-    STATE_VERSION = 10,
+    STATE_VERSION = 11,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -45,7 +47,9 @@ enum {
     STATE_VERSION_BACKUPS = 8,
     STATE_VERSION_MEMBERSHIP = 8,
     STATE_VERSION_CLIENT_PRINCIPALS = 9,
-    STATE_VERSION_SUCCESSORS = 10
+    STATE_VERSION_SUCCESSORS = 10,
+    STATE_VERSION_CLOSES = 11,
+    STATE_VERSION_PATH_CHECKS = 11
 };
 
 struct state;
@@ -98,6 +102,7 @@ struct change {
     bool birth;         /* CREATE: the end of being unborn, by the first write */
     bool reshaped;      /* DELETE and the CREATE after it: a znode of any kind changed its kind, and its id with it; to
                            ZooKeeper's clients nothing has happened */
+    bool stays_open;    /* DATA and a birth: the writer keeps the file open, so the content may be incomplete */
     uint64_t unborn_of; /* the session an unborn file belongs to */
     uint64_t lock;      /* LOCK: the lock that was granted to a waiter (its name, see op_lock); 0: any other change */
     uint64_t lock_session;      /* LOCK: whose it is */

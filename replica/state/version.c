@@ -10,6 +10,8 @@ static uint32_t of_create(const struct op_create *op)
 static uint32_t of_write(const struct op_write *op)
 {
     bool drops = op->count > 0 && op->edits[op->count - 1].kind == EDIT_DROP;
+    if (op->end != WRITE_WHOLE)
+        return STATE_VERSION_CLOSES;
     return drops ? STATE_VERSION_CLIENTS : STATE_VERSION_MIN;
 }
 
@@ -39,6 +41,8 @@ static uint32_t of_any(const struct request *request)
         return of_create(&request->create);
     case OP_WRITE:
         return of_write(&request->write);
+    case OP_CHECK:
+        return request->check.expect_id != 0 ? STATE_VERSION_PATH_CHECKS : STATE_VERSION_MIN;
     case OP_CREATE_SESSION:
         if (request->create_session.principal != PRINCIPAL_MOUNT)
             return request->create_session.ids.len > 0 ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_PRINCIPALS;
@@ -59,7 +63,8 @@ static uint32_t of_multi(const struct op_multi *op)
         version = needed > version ? needed : version;
         edits += op->ops[i].kind == OP_WRITE ? op->ops[i].write.count : 0;
     }
-    return op->count > LIMIT_MULTI_OPS || edits > LIMIT_EDITS ? STATE_VERSION_CLIENTS : version;
+    bool large = op->count > LIMIT_MULTI_OPS || edits > LIMIT_EDITS;
+    return large && version < STATE_VERSION_CLIENTS ? STATE_VERSION_CLIENTS : version;
 }
 
 bool state_knows(const struct state *state, const struct request *request)

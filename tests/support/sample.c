@@ -130,6 +130,7 @@ static void sample_write(struct sample *sample, struct op_write *to)
     to->version = signed_number(sample);
     to->edits = sample->edits + sample->used_edits;
     to->count = below(sample, 9);
+    to->end = (enum write_end)below(sample, WRITE_CLOSES + 1);
     for (size_t i = 0; i < to->count; i++) {
         struct edit *edit = &sample->edits[sample->used_edits++];
         edit->kind = (enum edit_kind)(EDIT_PUT + below(sample, EDIT_DROP));
@@ -326,7 +327,9 @@ void sample_request(struct sample *sample, enum op_kind kind, struct request *to
         to->set_quota = (struct op_set_quota){where(sample), number(sample), number(sample)};
         break;
     case OP_CHECK:
-        to->check = (struct op_check){where(sample), signed_number(sample), coin(sample)};
+        to->check =
+            (struct op_check){.at = where(sample), .version = signed_number(sample), .must_not_exist = coin(sample)};
+        to->check.expect_id = number(sample);
         break;
     case OP_LINK:
         to->link.of = where(sample);

@@ -78,7 +78,7 @@ static void print_delete(FILE *to, const struct op_delete *from)
 static void print_write(FILE *to, const struct op_write *write)
 {
     print_where(to, "at", &write->at);
-    fprintf(to, " version=%" PRId64, write->version);
+    fprintf(to, " version=%" PRId64 " end=%d", write->version, (int)write->end);
     for (size_t i = 0; i < write->count; i++) {
         const struct edit *from = &write->edits[i];
         PRINT(kind);
@@ -260,6 +260,7 @@ void sample_print_request(FILE *to, const struct request *from)
         print_where(to, "at", &from->check.at);
         PRINT(check.version);
         PRINT(check.must_not_exist);
+        PRINT(check.expect_id);
         break;
     case OP_SET_ACL:
         print_set_acl(to, &from->set_acl);

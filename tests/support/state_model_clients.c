@@ -163,7 +163,8 @@ static int replace(struct model *model, struct model_node *node, const struct op
         node->had_children = true;
     struct edit edits[] = {{.kind = op->create.no_data ? EDIT_DROP : EDIT_TRUNCATE},
                            {.kind = EDIT_PUT, .data = op->create.data}};
-    struct op_write write = {{node->s.id, {"", 0}}, -1, edits, op->create.data.len > 0 ? 2 : 1};
+    struct op_write write = {
+        .at = {node->s.id, {"", 0}}, .version = -1, .edits = edits, .count = op->create.data.len > 0 ? 2 : 1};
     return model_write(model, &write, result);
 }
 

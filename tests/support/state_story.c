@@ -95,7 +95,8 @@ int story_make_as(struct story *story, const char *path, enum node_kind kind, st
 int story_write(struct story *story, const char *path, const char *text)
 {
     struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {text, strlen(text)}}};
-    struct request request = {.kind = OP_WRITE, .write = {story_at(path), NO_VERSION_CHECK, edits, 2}};
+    struct request request = {.kind = OP_WRITE,
+                              .write = {.at = story_at(path), .version = NO_VERSION_CHECK, .edits = edits, .count = 2}};
     return story_apply(story, request);
 }
 
@@ -185,6 +186,7 @@ const char *story_changes(const struct story *story)
         strcat(text, change->exchange ? " exchange" : "");
         strcat(text, change->unborn ? " unborn" : "");
         strcat(text, change->birth ? " birth" : "");
+        strcat(text, change->stays_open ? " stays open" : "");
         strcat(text, change->reshaped ? " reshaped" : "");
         if (change->lock != 0)
             sprintf(text + strlen(text), "%d of %d", (int)change->lock, (int)change->lock_session);

@@ -283,7 +283,8 @@ void workload_simple(struct workload *workload, const struct state *state, struc
         make_link(workload, state, work, &request->link);
         break;
     default:
-        request->check = (struct op_check){at, workload_version(workload), chance(workload, 20)};
+        request->check =
+            (struct op_check){.at = at, .version = workload_version(workload), .must_not_exist = chance(workload, 20)};
         break;
     }
 }

@@ -84,7 +84,7 @@ static void make_operation(struct workload *workload, const struct state *state,
     if (request->kind == OP_DELETE) {
         request->delete = (struct op_delete){.at = at, .version = workload_version(workload)};
     } else if (request->kind == OP_CHECK) {
-        request->check = (struct op_check){at, workload_version(workload), false};
+        request->check = (struct op_check){.at = at, .version = workload_version(workload)};
     } else if (request->kind == OP_SET_ACL) {
         request->set_acl.at = at;
         make_set_acl(workload, &request->set_acl);

@@ -153,7 +153,8 @@ static void measure(const char *address, const char *what)
     assert_int_equal(mount_make(&a, "d"), ERR_OK);
     for (int i = 0; i < CALLS; i++) {
         const struct edit edits[] = {{EDIT_TRUNCATE, 0, {NULL, 0}}, {EDIT_PUT, 0, {data, sizeof data}}};
-        const struct request write = {.kind = OP_WRITE, .write = {at("d"), NO_VERSION_CHECK, edits, 2}};
+        const struct request write = {
+            .kind = OP_WRITE, .write = {.at = at("d"), .version = NO_VERSION_CHECK, .edits = edits, .count = 2}};
         struct result result;
         uint64_t begin_us = now_us();
         assert_int_equal(client_call(a.client, &write, &result), ERR_OK);

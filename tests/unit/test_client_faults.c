@@ -263,7 +263,8 @@ static void fill_log(struct mount *mount, const struct host *host)
     const struct edit edit = {EDIT_PUT, 0, {data, sizeof data}};
     assert_true(has_first_segment(host));
     while (has_first_segment(host)) {
-        const struct request write = {.kind = OP_WRITE, .write = {at("d"), NO_VERSION_CHECK, &edit, 1}};
+        const struct request write = {
+            .kind = OP_WRITE, .write = {.at = at("d"), .version = NO_VERSION_CHECK, .edits = &edit, .count = 1}};
         struct result result;
         assert_int_equal(client_call(mount->client, &write, &result), ERR_OK);
     }

@@ -133,7 +133,8 @@ static struct request large_multi(struct request ops[], size_t op_count, struct 
 {
     for (size_t i = 0; i < op_count; i++) {
         ops[i] = (struct request){.kind = OP_WRITE};
-        ops[i].write = (struct op_write){{ROOT_ID, {"f", 1}}, NO_VERSION_CHECK, edits, edits_each};
+        ops[i].write = (struct op_write){
+            .at = {ROOT_ID, {"f", 1}}, .version = NO_VERSION_CHECK, .edits = edits, .count = edits_each};
     }
     struct request request = {.kind = OP_MULTI};
     request.multi = (struct op_multi){ops, op_count};

@@ -93,7 +93,8 @@ static int link_to(struct pair *pair, const char *of, const char *path)
 static int append(struct pair *pair, const char *path)
 {
     const struct edit edit = {EDIT_APPEND, 0, {"more", 4}};
-    struct request request = {.kind = OP_WRITE, .write = {at(path), NO_VERSION_CHECK, &edit, 1}};
+    struct request request = {.kind = OP_WRITE,
+                              .write = {.at = at(path), .version = NO_VERSION_CHECK, .edits = &edit, .count = 1}};
     return apply(pair, request).code;
 }
 

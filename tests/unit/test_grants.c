@@ -453,7 +453,7 @@ static void test_guessed_ids(void **unused)
     story->session = sessions[WRITER];
     for (uint64_t id = 1; id <= last; id++) {
         const struct edit edit = {.kind = EDIT_APPEND, .data = word("mine")};
-        const struct op_write op = {{.id = id}, NO_VERSION_CHECK, &edit, 1};
+        const struct op_write op = {.at = {.id = id}, .version = NO_VERSION_CHECK, .edits = &edit, .count = 1};
         int code = story_apply(story, (struct request){.kind = OP_WRITE, .write = op});
         written += code == ERR_OK;
         assert_true(code == ERR_OK || code == ERR_ACCESS || state_node(story->state, id) == NULL);

@@ -163,8 +163,9 @@ static void fill(struct probe *writer, char letter)
     for (int i = 0; i < FILES; i++) {
         struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {data, BYTES}}};
         snprintf(path, sizeof path, "f%d", i);
-        struct request request = {.kind = OP_WRITE,
-                                  .write = {{ROOT_ID, {path, strlen(path)}}, NO_VERSION_CHECK, edits, 2}};
+        struct request request = {
+            .kind = OP_WRITE,
+            .write = {.at = {ROOT_ID, {path, strlen(path)}}, .version = NO_VERSION_CHECK, .edits = edits, .count = 2}};
         assert_int_equal(probe_call(writer, &request), ERR_OK);
     }
     free(data);

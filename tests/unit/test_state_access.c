@@ -178,7 +178,7 @@ static void test_each_operation_needs_its_permission(void **arg)
     assert_int_equal(story_delete(story, "no-delete"), ERR_NOT_EMPTY); /* asked of the parent */
     assert_int_equal(story_write(story, "all/none", "y"), ERR_ACCESS);
     assert_int_equal(client_set_acl(story, "all/none", acl_of("r world:anyone"), 0), ERR_ACCESS);
-    struct request check = {.kind = OP_CHECK, .check = {story_at("all/none"), 99, false}};
+    struct request check = {.kind = OP_CHECK, .check = {.at = story_at("all/none"), .version = 99}};
     assert_int_equal(story_apply(story, check), ERR_ACCESS); /* the version is not told */
     assert_int_equal(story_delete(story, "all/none"), ERR_OK);
     struct request rename = {.kind = OP_RENAME, .rename = {.from = story_at("all"), .to = story_at("b")}};

@@ -212,7 +212,8 @@ static void test_no_data_and_empty_data(void **arg)
 {
     struct story *story = *arg;
     struct edit drop = {.kind = EDIT_DROP};
-    struct request request = {.kind = OP_WRITE, .write = {story_at("f"), NO_VERSION_CHECK, &drop, 1}};
+    struct request request = {.kind = OP_WRITE,
+                              .write = {.at = story_at("f"), .version = NO_VERSION_CHECK, .edits = &drop, .count = 1}};
     client_make(story, "f", "text");
     assert_int_equal(story_apply(story, request), ERR_OK);
     assert_true(story_stat(story, "f").no_data && story_stat(story, "f").size == 0);
@@ -240,9 +241,9 @@ static void test_unborn_files_are_not_there(void **arg)
     story_reload(story);
     assert_int_equal(story_stat(story, "").unborn_children, 1);
     story->session = mount;
-    struct request ops[] = {{.kind = OP_WRITE, .write = {story_at("new"), NO_VERSION_CHECK, NULL, 0}},
+    struct request ops[] = {{.kind = OP_WRITE, .write = {.at = story_at("new"), .version = NO_VERSION_CHECK}},
                             {.kind = OP_DELETE, .delete = {.at = story_at("new"), .version = NO_VERSION_CHECK}},
-                            {.kind = OP_CHECK, .check = {story_at("new"), NO_VERSION_CHECK, false}}};
+                            {.kind = OP_CHECK, .check = {.at = story_at("new"), .version = NO_VERSION_CHECK}}};
     assert_int_equal(story_apply(story, (struct request){.kind = OP_MULTI, .multi = {ops, 3}}), ERR_NO_NODE);
     assert_int_equal(story_stat(story, "").unborn_children, 1); /* state_check has counted, too */
     assert_int_equal(story_write(story, "new", "x"), ERR_OK);
@@ -257,11 +258,12 @@ static void test_each_operation_has_its_outcome(void **arg)
 {
     struct story *story = *arg;
     struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {"text", 4}}};
-    struct request set = {.kind = OP_WRITE, .write = {story_at("a"), NO_VERSION_CHECK, edits, 2}};
+    struct request set = {.kind = OP_WRITE,
+                          .write = {.at = story_at("a"), .version = NO_VERSION_CHECK, .edits = edits, .count = 2}};
     struct request ops[] = {client_create("a", NULL, acl_of("rwcda world:anyone")),
                             set,
                             set,
-                            {.kind = OP_CHECK, .check = {story_at("a"), 2, false}},
+                            {.kind = OP_CHECK, .check = {.at = story_at("a"), .version = 2}},
                             client_create("a/q-", "", acl_of("rwcda world:anyone")),
                             {.kind = OP_DELETE, .delete = {.at = story_at("a/q-0000000000"), .version = 0}}};
     ops[4].create.lifetime = (struct lifetime){.sequential = true, .sequence_at = 2};
@@ -300,11 +302,12 @@ static void test_a_refused_multi_leaves_no_trace(void **arg)
     char *before = tree_of(story);
     struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {"text", 4}}};
     struct op_set_acl acl = {.at = story_at("d"), .aversion = NO_VERSION_CHECK, .acl = acl_of("r world:anyone")};
-    struct request ops[] = {client_create("f/c", "x", acl_of("rwcda ip:10.0.0.1")),
-                            client_create("f/c/c", "x", acl_of("rwcda ip:10.0.0.1")),
-                            {.kind = OP_WRITE, .write = {story_at("d"), NO_VERSION_CHECK, edits, 2}},
-                            {.kind = OP_SET_ACL, .set_acl = acl},
-                            {.kind = OP_DELETE, .delete = {.at = story_at("f"), .version = NO_VERSION_CHECK}}};
+    struct request ops[] = {
+        client_create("f/c", "x", acl_of("rwcda ip:10.0.0.1")),
+        client_create("f/c/c", "x", acl_of("rwcda ip:10.0.0.1")),
+        {.kind = OP_WRITE, .write = {.at = story_at("d"), .version = NO_VERSION_CHECK, .edits = edits, .count = 2}},
+        {.kind = OP_SET_ACL, .set_acl = acl},
+        {.kind = OP_DELETE, .delete = {.at = story_at("f"), .version = NO_VERSION_CHECK}}};
     assert_int_equal(story_apply(story, (struct request){.kind = OP_MULTI, .multi = {ops, 5}}), ERR_NOT_EMPTY);
     char *after = tree_of(story);
     assert_string_equal(before, after);
@@ -406,14 +409,14 @@ static void test_the_sixth_version_has_no_clients(void **unused)
     struct request requests[] = {
         client_create("a", "x", (struct bytes){"", 0}),
         restore("a", "x"),
-        {.kind = OP_WRITE, .write = {story_at(""), NO_VERSION_CHECK, &drop, 1}},
+        {.kind = OP_WRITE, .write = {.at = story_at(""), .version = NO_VERSION_CHECK, .edits = &drop, .count = 1}},
         {.kind = OP_SET_ACL, .set_acl = {story_at(""), NO_VERSION_CHECK, acl_of("r world:anyone"), 0}},
         {.kind = OP_TAKE_SESSION, .take_session = {.session = session, .timeout_ms = 5000, .ids = {"ip:1", 5}}},
         {.kind = OP_ADD_ID, .add_id = {{"ip:1", 5}}},
         {.kind = OP_CREATE_SESSION, .create_session = {.timeout_ms = 5000, .ids = {"ip:1", 5}}},
         {.kind = OP_MULTI, .multi = {ops, LIMIT_MULTI_OPS + 1}}};
     for (size_t i = 0; i <= LIMIT_MULTI_OPS; i++)
-        ops[i] = (struct request){.kind = OP_CHECK, .check = {story_at(""), NO_VERSION_CHECK, false}};
+        ops[i] = (struct request){.kind = OP_CHECK, .check = {.at = story_at(""), .version = NO_VERSION_CHECK}};
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
         assert_int_equal(request_check(&requests[i]), ERR_OK);
         assert_false(state_knows(story->state, &requests[i]));

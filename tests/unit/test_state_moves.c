@@ -220,8 +220,8 @@ static void test_multi_is_all_or_nothing(void **arg)
     struct request ops[4] = {
         {.kind = OP_CREATE, .create = {.at = story_at("d"), .kind = KIND_DIRECTORY}},
         {.kind = OP_CREATE, .create = {.at = story_at("d/f"), .kind = KIND_FILE}},
-        {.kind = OP_WRITE, .write = {story_at("d/f"), 0, &edit_x, 1}},
-        {.kind = OP_CHECK, .check = {story_at("guard"), NO_VERSION_CHECK, true}},
+        {.kind = OP_WRITE, .write = {.at = story_at("d/f"), .version = 0, .edits = &edit_x, .count = 1}},
+        {.kind = OP_CHECK, .check = {.at = story_at("guard"), .version = NO_VERSION_CHECK, .must_not_exist = true}},
     };
     struct request multi = {.kind = OP_MULTI, .multi = {ops, 4}};
     story_make(story, "guard", KIND_FILE);

@@ -215,7 +215,9 @@ static void test_delete(void **arg)
 
 static int edit(struct story *story, const char *path, int64_t version, struct edit one)
 {
-    return story_apply(story, (struct request){.kind = OP_WRITE, .write = {story_at(path), version, &one, 1}});
+    return story_apply(
+        story, (struct request){.kind = OP_WRITE,
+                                .write = {.at = story_at(path), .version = version, .edits = &one, .count = 1}});
 }
 
 static void test_write(void **arg)
@@ -235,7 +237,7 @@ static void test_write(void **arg)
     assert_string_equal(story_text(story, "f"), "abc");
     struct node_stat f = story_stat(story, "f");
     assert_true(f.version == 4 && f.mzxid == story->result.zxid && f.mtime_ns == 2000000000 && f.czxid < f.mzxid);
-    struct request none = {.kind = OP_WRITE, .write = {story_at("f"), 4, NULL, 0}};
+    struct request none = {.kind = OP_WRITE, .write = {.at = story_at("f"), .version = 4}};
     assert_int_equal(story_apply(story, none), ERR_OK); /* only checks the version */
     assert_int_equal(story_stat(story, "f").version, 4);
     assert_int_equal(story->changes.count, 0);
@@ -407,7 +409,9 @@ static void test_policy(void **arg)
 
 static int check(struct story *story, const char *path, int64_t version, bool must_not_exist)
 {
-    return story_apply(story, (struct request){.kind = OP_CHECK, .check = {story_at(path), version, must_not_exist}});
+    return story_apply(
+        story, (struct request){.kind = OP_CHECK,
+                                .check = {.at = story_at(path), .version = version, .must_not_exist = must_not_exist}});
 }
 
 static void test_check(void **arg)

@@ -23,7 +23,9 @@ static int check(struct request request)
 
 static int path(const char *text, size_t len)
 {
-    return check((struct request){.kind = OP_CHECK, .check = {{ROOT_ID, {text, len}}, NO_VERSION_CHECK, true}});
+    return check(
+        (struct request){.kind = OP_CHECK,
+                         .check = {.at = {ROOT_ID, {text, len}}, .version = NO_VERSION_CHECK, .must_not_exist = true}});
 }
 
 static void test_paths(void **unused)
@@ -50,7 +52,7 @@ static void test_paths(void **unused)
 static void test_ids(void **unused)
 {
     (void)unused;
-    struct request request = {.kind = OP_CHECK, .check = {{0, {"a", 1}}, NO_VERSION_CHECK, false}};
+    struct request request = {.kind = OP_CHECK, .check = {.at = {0, {"a", 1}}, .version = NO_VERSION_CHECK}};
     assert_int_equal(check(request), ERR_INVALID);
     request.check.at.id = LIMIT_NODE_ID + 1;
     assert_int_equal(check(request), ERR_INVALID);
@@ -134,7 +136,9 @@ static void test_writes(void **unused)
 {
     (void)unused;
     static struct edit edits[LIMIT_EDITS + 1];
-    struct request request = {.kind = OP_WRITE, .write = {{ROOT_ID, {"f", 1}}, NO_VERSION_CHECK, edits, 1}};
+    struct request request = {
+        .kind = OP_WRITE,
+        .write = {.at = {ROOT_ID, {"f", 1}}, .version = NO_VERSION_CHECK, .edits = edits, .count = 1}};
     edits[0] = (struct edit){EDIT_PUT, UINT64_MAX, {"x", 1}};
     assert_int_equal(check(request), ERR_TOO_BIG);
     edits[0] = (struct edit){EDIT_PUT, LIMIT_DATA_BYTES, {"x", 1}};
@@ -225,7 +229,7 @@ static void test_multi_holds_simple_operations_only(void **unused)
         assert_int_equal(check(request), ERR_INVALID);
     }
     for (size_t i = 0; i <= LIMIT_LARGE_MULTI; i++)
-        ops[i] = (struct request){.kind = OP_CHECK, .check = {{ROOT_ID, {NULL, 0}}, NO_VERSION_CHECK, false}};
+        ops[i] = (struct request){.kind = OP_CHECK, .check = {.at = {ROOT_ID, {NULL, 0}}, .version = NO_VERSION_CHECK}};
     request.multi.count = LIMIT_LARGE_MULTI;
     assert_int_equal(check(request), ERR_OK);
     request.multi.count++;

@@ -260,12 +260,12 @@ static void test_the_first_write_gives_birth(void **arg)
     assert_int_equal(story_write(story, "g", "more"), ERR_OK);
     assert_string_equal(story_changes(story), "data g");
     make_unborn(story, "empty", false); /* : > empty, with not a byte written */
-    struct request none = {.kind = OP_WRITE, .write = {story_at("empty"), 0, NULL, 0}};
+    struct request none = {.kind = OP_WRITE, .write = {.at = story_at("empty"), .version = 0}};
     assert_int_equal(story_apply(story, none), ERR_OK);
     assert_string_equal(story_changes(story), "create empty birth");
     assert_int_equal(story_stat(story, "empty").version, 0);
     make_unborn(story, "refused", false);
-    none.write = (struct op_write){story_at("refused"), 5, NULL, 0};
+    none.write = (struct op_write){.at = story_at("refused"), .version = 5};
     assert_int_equal(story_apply(story, none), ERR_BAD_VERSION);
     assert_true(story_stat(story, "refused").unborn_of != 0);
 }
@@ -335,7 +335,7 @@ static void test_unborn_files_of_one_session_are_shown(void **arg)
     assert_int_equal(shown.count, 0);
     state_each_unborn(story->state, first, show, &shown);
     assert_int_equal(shown.count, 2); /* no more were asked for */
-    struct request request = {.kind = OP_WRITE, .write = {{shown.ids[0], {"", 0}}, NO_VERSION_CHECK, NULL, 0}};
+    struct request request = {.kind = OP_WRITE, .write = {.at = {shown.ids[0], {"", 0}}, .version = NO_VERSION_CHECK}};
     assert_int_equal(story_apply(story, request), ERR_OK);
     uint64_t born = shown.ids[0];
     shown.count = 0;

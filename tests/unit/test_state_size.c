@@ -71,7 +71,8 @@ static void overwrite(struct state *state)
         if (id % PER_DIRECTORY == 2)
             continue; /* a directory */
         struct entry entry = {.zxid = state_zxid(state) + 1, .stamp_ns = 2, .request = {.kind = OP_WRITE}};
-        entry.request.write = (struct op_write){{id, {"", 0}}, NO_VERSION_CHECK, edits, 2};
+        entry.request.write =
+            (struct op_write){.at = {id, {"", 0}}, .version = NO_VERSION_CHECK, .edits = edits, .count = 2};
         struct result result;
         state_apply(state, &entry, &result, NULL);
         assert_int_equal(result.code, ERR_OK);
