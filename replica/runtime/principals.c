@@ -125,7 +125,7 @@ void principals_settle(struct replica *replica)
 static void note_denied(struct replica *replica, uint64_t id)
 {
     const struct live_session *session = session_table_find(&replica->session_table, id);
-    char who[LIMIT_PRINCIPAL_BYTES + LIMIT_HOST_BYTES + 32];
+    char who[LIMIT_PRINCIPAL_BYTES + LIMIT_HOST_BYTES + sizeof " at , session 18446744073709551615"];
     struct session_info info;
     struct principal_info principal;
     if (!session || !session->attachment || !state_session(replica->state, id, &info) ||
