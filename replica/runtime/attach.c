@@ -7,6 +7,7 @@
 #include <utlist.h>
 
 #include "replica/runtime/attachment.h"
+#include "replica/runtime/ensemble.h"
 #include "replica/runtime/inquiries.h"
 #include "replica/runtime/leader_query.h"
 #include "replica/runtime/past.h"
@@ -219,7 +220,7 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
     }
     if (replica_is_alone(replica, clock_ms())) { /* else it waits here for the next leader */
         const uint64_t session = proven_session(replica, attach);
-        if (!attach->view || !attach->reads || !replica_is_committed(replica) ||
+        if (!attach->view || !attach->reads || !ensemble_was_up_to_date(replica) || !replica_is_committed(replica) ||
             !may_read_alone(replica, attachment, session))
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
         else if (has_seen_later(replica, attach)) /* Without a leader that only shows that this replica is behind. */

@@ -98,6 +98,17 @@ void ensemble_caught_up(struct replica *replica)
         peers_ask_again(replica);
 }
 
+/* Zab stores a current epoch only once the leader's whole history is durable here. The tree has that history if all of
+ * the log is applied, as after a start, or if the replica has served since and has applied what is committed. */
+bool ensemble_was_up_to_date(const struct replica *replica)
+{
+    if (store_epochs(replica->store).current == 0 || !cluster_is_named(replica->state))
+        return false;
+    if (replica->elections > 0)
+        return !pipeline_lags(replica);
+    return state_zxid(replica->state) >= store_last_zxid(replica->store);
+}
+
 /* The whole log is committed, and the sessions' timeouts restart now. Usually all or nearly all of the log is applied
  * too; otherwise applying continues in the next turns, and requests wait for it. */
 static void begin_to_lead(struct replica *replica)

@@ -22,6 +22,10 @@ void ensemble_applied(struct replica *replica, const struct entry *entry, const 
 void ensemble_mind_others(struct replica *replica);
 /* Runs once all committed entries are applied: a leader now does the work that it had to postpone. */
 void ensemble_caught_up(struct replica *replica);
+/* Returns whether the tree holds all that the ensemble had committed when this replica last led or followed. It does
+ * not in a new data directory, nor while only a part of the first synchronisation has arrived or been applied. Such a
+ * tree lacks names that exist, so nobody may be shown it. */
+bool ensemble_was_up_to_date(const struct replica *replica);
 
 /* --- peers.c --- */
 
