@@ -183,15 +183,16 @@ void op_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 /* --- link --- */
 
+/* A link that was made succeeds, even if the file has left the view since. The reply then has the earlier stat. */
 static void finish_link(struct call *call, const struct result *result)
 {
-    if (result->code == ERR_OK)
-        result =
-            mount_stat(call->mount, result->id, &call->stat) != ERR_OK ? &(struct result){.code = ERR_NO_NODE} : result;
-    if (result->code != ERR_OK)
+    if (result->code != ERR_OK) {
         reply_code(call->req, result->code);
-    else
-        reply_entry(call->req, &call->stat);
+        return;
+    }
+    if (mount_stat(call->mount, result->id, &call->stat) != ERR_OK)
+        call->stat.names++;
+    reply_entry(call->req, &call->stat);
 }
 
 /* Checks that the file may get this name, which must have no tokens because the file's lifetime is already set. Fills
@@ -254,7 +255,9 @@ void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name
         return;
     struct request request = {.kind = OP_LINK,
                               .link = {.of = {.id = ino}, .at = {znode_of(mount, parent), {name, strlen(name)}}}};
-    call_submit(call_new(req, finish_link), &request);
+    struct call *call = call_new(req, finish_link);
+    call->stat = stat;
+    call_submit(call, &request);
 }
 
 /* --- rename --- */
