@@ -1,5 +1,6 @@
 #include "fs/mount/ops/call.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -143,10 +144,19 @@ void call_hold(struct call *call, enum hold_kind kind, uint64_t id)
     client_hold(call->mount->client, kind, id, done, call);
 }
 
+/* A sync only reads, so it times out without a majority. EROFS is for changes, such as an open for writing. */
+static void synced(void *arg, const struct result *result)
+{
+    const struct call *call = arg;
+    const bool reads = (call->fi.flags & O_ACCMODE) == O_RDONLY;
+    const struct result timed_out = {.code = ERR_OUTCOME_UNKNOWN};
+    done(arg, reads && result->code == ERR_NO_QUORUM ? &timed_out : result);
+}
+
 void call_sync(struct call *call)
 {
     call->interruptible = false;
-    client_sync(call->mount->client, done, call);
+    client_sync(call->mount->client, synced, call);
 }
 
 void call_reply_code(struct call *call, const struct result *result)
