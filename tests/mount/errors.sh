@@ -130,8 +130,8 @@ gives OK getxattr file user.color
 gives OK removexattr file user.color
 gives ENODATA getxattr file user.color
 gives ENODATA removexattr file user.color
-gives EPERM setxattr file user.pact.version
-gives EPERM removexattr file user.pact.version
+gives OK setxattr file user.pact.version
+gives OK removexattr file user.pact.version
 gives OK getxattr file user.pact.version
 gives ENODATA getxattr file user.pact.nothing
 gives EOPNOTSUPP setxattr file trusted.x
@@ -175,6 +175,7 @@ gives EROFS unlink file
 gives EROFS rename file x
 gives EROFS chmod file
 gives EROFS setxattr file user.x
+gives EROFS setxattr file user.pact.version
 gives OK open file
 cd /
 stop_mount "$WORK/mnt"

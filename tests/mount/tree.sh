@@ -60,9 +60,8 @@ rsync -a "$source_tree/" "$mnt/rsynced/"
 same "$mnt/rsynced" "after rsync"
 mv "$mnt/tar/linux" "$WORK/linux" || fail "mv out of the mount"
 same "$WORK/linux" "after mv out of the mount"
-# mv copies user.pact.*, which are not for writing, and says so; it moves all the same.
-mv "$WORK/linux" "$mnt/linux" 2>"$WORK/said" || fail "mv into the mount: $(grep -v user.pact "$WORK/said")"
-! grep -v "setting attribute 'user.pact." "$WORK/said" || fail "mv into the mount said more than that"
+mv "$WORK/linux" "$mnt/linux" 2>"$WORK/said" || fail "mv into the mount: $(head -3 "$WORK/said")"
+[[ ! -s $WORK/said ]] || fail "mv into the mount complained: $(head -3 "$WORK/said")"
 same "$mnt/linux" "after mv into the mount"
 
 rm -rf "${mnt:?}"/*

@@ -1,4 +1,4 @@
-/* Extended attributes: the user's own, and user.pact.*, ZooKeeper's stat, which can only be read. */
+/* Extended attributes: the user's own, and user.pact.*, ZooKeeper's stat, which no call changes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -241,7 +241,7 @@ static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
         return ERR_NOT_SUPPORTED;
     if (!strcmp(name, USER))
         return ERR_INVALID;
-    if (has_prefix(name, VIRTUAL) || !strcmp(name, SPECIAL_XATTR) || control_is(ino))
+    if (!strcmp(name, SPECIAL_XATTR) || control_is(ino))
         return ERR_NOT_PERMITTED;
     int code = mount_may_change(req);
     if (code == ERR_OK)
@@ -289,6 +289,18 @@ static void submit_xattr(fuse_req_t req, const struct request *request, int code
     call_submit(call, request);
 }
 
+/* Programs that copy all attributes set and remove user.pact.* too. Such a call changes nothing, and succeeds for a
+ * caller who may change the file's other attributes. */
+static void ignore_change(fuse_req_t req, fuse_ino_t ino)
+{
+    struct mount *mount = mount_of(req);
+    struct node_stat stat;
+    int code = mount->read_only ? ERR_READ_ONLY : ERR_OK;
+    if (code == ERR_OK && mount_stat(mount, znode_of(mount, ino), &stat) == ERR_OK)
+        code = access_check(req, &stat, W_OK);
+    reply_code(req, code);
+}
+
 /* An open file without a name keeps its xattrs on this mount only. */
 void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value, size_t size, int flags)
 {
@@ -302,6 +314,10 @@ void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *v
                           : flags & XATTR_REPLACE ? XATTR_MUST_REPLACE
                                                   : XATTR_ANY},
     };
+    if (has_prefix(name, VIRTUAL)) {
+        ignore_change(req, ino);
+        return;
+    }
     int code = check_change(req, ino, name);
     bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
     if ((code == ERR_OK || unnamed) && (flags & XATTR_CREATE) && (flags & XATTR_REPLACE))
@@ -316,6 +332,10 @@ void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
     struct mount *mount = mount_of(req);
     struct request request = {.kind = OP_REMOVE_XATTR,
                               .xattr = {.at = {.id = znode_of(mount, ino)}, .name = {name, strlen(name)}}};
+    if (has_prefix(name, VIRTUAL)) {
+        ignore_change(req, ino);
+        return;
+    }
     int code = check_change(req, ino, name);
     bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
     if (unnamed)
