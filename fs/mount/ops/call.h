@@ -31,6 +31,9 @@ struct call {
     uint64_t key;             /* identifies the call when the kernel retries it */
     struct owning owning;     /* of a create: the process that owns the new znode */
     bool was_unborn, appends; /* of a commit */
+    bool closes;              /* of a commit: the writer has closed the file */
+    bool probes;              /* of a commit: it takes nothing that is staged, and only checks the path of the open */
+    void *arg;                /* for `finish`; borrowed */
     struct stage *stage;      /* of a periodic commit: its data, staged again unless the commit is known to be done */
     struct data *linked;      /* owned: an unnamed file's data when the link was requested */
     struct bytes append;      /* if `appends`: borrowed from the kernel's request, or `copy` */

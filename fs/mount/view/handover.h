@@ -40,6 +40,7 @@ enum handover_handle_bit {
     HANDOVER_LOCKED = 32,    /* it holds a lock, as long as the session lives */
     HANDOVER_LOCK_LOST = 64, /* it held one under a session that was lost */
     HANDOVER_SHARED = 128,   /* what is staged through it was written through other handles, too */
+    HANDOVER_UNCLOSED = 256, /* it has made a commit, and other hosts have not been told of its close */
 };
 
 struct handover_handle {
