@@ -1,7 +1,6 @@
 # What ctest runs, by label:
 #   unit     tests/unit/test_*.c, each a cmocka program; tests/support has what they share
 #   threads  those of them with more than one thread: ThreadSanitizer runs these
-#   timed    those with real connections, which a machine that stands still breaks
 #   scenario tests/scenario/*.txt: traces of the Zab core, played by run_scenarios (--rewrite FILE… takes what it says now)
 #   rules    tests/unit/*.sh: who may know whom, what the pure libraries may touch, the documentation
 #   mount    tests/mount/*.sh (but lib.sh): whole programs, as root. They find the programs in $PACT_BIN and the
@@ -45,10 +44,6 @@ foreach(source ${unit_sources})
   if(threaded)
     list(APPEND labels threads)
     add_dependencies(threads ${name})
-  endif()
-  file(STRINGS ${source} timed REGEX "support/(loop|meshes)[.]h")
-  if(timed)
-    list(APPEND labels timed)
   endif()
   set_tests_properties(unit.${name} PROPERTIES LABELS "${labels}" TIMEOUT 600 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
@@ -107,6 +102,11 @@ endforeach()
 # Writes a ZooKeeper's files for mount/import.sh.
 add_executable(zk_sample mount/import/zk_sample.c)
 target_link_libraries(zk_sample PRIVATE pact_test_support)
+
+# A unit test that fails on demand, for mount/second_try.sh.
+add_executable(timed_sample mount/second_try/timed_sample.c support/timed.c)
+target_include_directories(timed_sample PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(timed_sample PRIVATE PkgConfig::CMOCKA)
 
 # pactd with the bugs that mount/zookeeper_histories.sh must find.
 file(GLOB pactd_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/pactd/*.c)

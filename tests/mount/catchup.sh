@@ -55,7 +55,7 @@ writes_while new comes_back
 pass "a new one with $count znodes after $took_ms ms: $figures"
 new=$p99
 if [[ ${PACT_SOAK:-} ]]; then
-    check "p99 at most doubled: $quiet, $missed, $new µs" test "$missed" -le $((2 * quiet)) -a "$new" -le $((2 * quiet))
+    timed check "p99 at most doubled: $quiet, $missed, $new µs" test "$missed" -le $((2 * quiet)) -a "$new" -le $((2 * quiet))
 fi
 
 check "every replica has the same digest" eventually same_digests

@@ -36,7 +36,7 @@ usable_since() {
     done
     took=$(($(now_ms) - $1))
     rmdir "$probe"
-    ((took <= limit_ms)) || fail "$kind: usable only after $took ms"
+    ((took <= limit_ms)) || timed fail "$kind: usable only after $took ms"
     ((took <= slowest)) || slowest=$took
 }
 

@@ -90,7 +90,7 @@ i=$(replica_of "$m1")
 kill -STOP "${REPLICA_PIDS[$i]}"
 began=${EPOCHREALTIME/./}
 check "the mount of a stopped replica moves" eventually not attached_to "$i" "$m1"
-check "within 2 s: $(((${EPOCHREALTIME/./} - began) / 1000)) ms" test $((${EPOCHREALTIME/./} - began)) -lt "$(limit 2 20)000000"
+timed check "within 2 s: $(((${EPOCHREALTIME/./} - began) / 1000)) ms" test $((${EPOCHREALTIME/./} - began)) -lt "$(limit 2 20)000000"
 check "and writes" eventually answers OK mkdir "$m1/after-stop"
 kill -CONT "${REPLICA_PIDS[$i]}"
 check "it follows again" eventually follows "$i"
@@ -102,7 +102,7 @@ kill_replica "$f"
 began=$SECONDS
 outcome=$(op mkdir "$m2/no-quorum")
 check "a write is refused or unknown: $outcome" grep -qE '^(EROFS|ETIMEDOUT)$' <<<"$outcome"
-check "within op_timeout, after $((SECONDS - began)) s" test $((SECONDS - began)) -le "$(limit 4 30)"
+timed check "within op_timeout, after $((SECONDS - began)) s" test $((SECONDS - began)) -le "$(limit 4 30)"
 check "the next one at once" answers EROFS mkdir "$m2/refused"
 check "reads go on" eval 'has "$m1/file-3" "from 3" && has "$m2/file-1" "from 1" && has "$m3/file-2" "from 2"'
 check "sync does not" not sync "$m2"

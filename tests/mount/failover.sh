@@ -102,7 +102,7 @@ for signal in KILL STOP; do
     if [[ $signal == KILL ]]; then rounds KILL "$kills"; else rounds STOP "$stops"; fi
     other=$(percentiles "$WORK/$signal-other") own=$(percentiles "$WORK/$signal-own")
     read -r _ p50 _ <<<"$other"
-    ((p50 <= limit_ms)) || fail "SIG$signal of the leader: $other ms"
+    ((p50 <= limit_ms)) || timed fail "SIG$signal of the leader: $other ms"
     pass "SIG$signal of the leader, $(wc -l <"$WORK/$signal-other") times: the first write through another mount after $other ms, through its own after $own ms"
 done
 
@@ -125,7 +125,7 @@ for ((round = 1; round <= followers; round++)); do
     start_replica $follower
     eventually follows $follower || fail "replica $follower does not follow"
 done
-((slowest <= slow_us)) || fail "a write of another replica's mount took $slowest µs when a follower died"
+((slowest <= slow_us)) || timed fail "a write of another replica's mount took $slowest µs when a follower died"
 pass "a follower died $followers times: no write through another replica's mount took more than $((slowest / 1000)) ms"
 
 for i in 1 2 3; do end_load $i; done

@@ -84,7 +84,7 @@ begun=${EPOCHREALTIME/./}
 kill "$(mount_pid "$B")"
 ended "$(mount_pid "$B")" "the mount"
 took=$(((${EPOCHREALTIME/./} - begun) / 1000))
-((took < 5000)) || fail "SIGTERM took $took ms"
+((took < 5000)) || timed fail "SIGTERM took $took ms"
 pass "SIGTERM with a stuck ghost: ended cleanly after $took ms"
 release
 end_watch

@@ -16,6 +16,8 @@
 #   worker_of PID                   of a supervisor: who serves the mount, and comes again; what stops a mount for a while stops that
 #   check NAME COMMAND...           counts; prints what the command said if it fails
 #   pass TEXT, fail TEXT            one check by hand; `fail` ends the test
+#   timed check …, timed fail …     marks a check that measures time, which a busy machine can fail. A test in which only such
+#                                   checks fail may be run again (tests/README.md)
 #   waits_in PID FUNCTION           whether a process, or PID/task/TID, sleeps in that function of the kernel
 #   eventually COMMAND...           succeeds within $PATIENCE s: a minute, as the machine may stand still at times
 #   limit STRICT LOOSE              what a time may be at most: STRICT with PACT_SOAK, on a quiet machine; else LOOSE
@@ -43,9 +45,16 @@ declare -A MOUNT_PIDS=()
 declare -a REPLICA_PIDS=() CLIENT_PORTS=() NETNS=() WITHIN=()
 ENSEMBLE='' KEYS=''
 CHECKS=0 FAILURES=0 PORT=0
+TIMED='' CONCLUDED=''
+
+# Whether the test has reached `finish` or `fail`, every failure is marked, and no program has reported a bug of its own.
+only_timed_failed() {
+    [[ $CONCLUDED && -s $WORK/.failures ]] && ! grep -qvx timed "$WORK/.failures" &&
+        ! grep -qsE 'Sanitizer|runtime error:|[Aa]ssertion' "$WORK"/*.log
+}
 
 cleanup() {
-    local pid mnt
+    local pid mnt only_timed=''
     cd /
     for mnt in "${!MOUNT_PIDS[@]}"; do
         umount -l "$mnt" 2>/dev/null
@@ -55,7 +64,9 @@ cleanup() {
     done
     wait 2>/dev/null
     grep -lsF "mountpoint $WORK/" /run/pactfs/* | xargs -r rm # what killed mounts would tell their like
+    ! only_timed_failed || only_timed=1
     if [[ ${PACT_KEEP:-} ]]; then echo "# kept: $WORK"; else rm -rf --one-file-system "$WORK"; fi
+    [[ ! $only_timed ]] || echo "# only timed checks have failed" # tests/may_run_again looks for this last line
     ((FAILURES == 0)) || exit 1 # also of a test that does not end with `finish`
 }
 trap cleanup EXIT
@@ -72,15 +83,23 @@ pass() {
     echo "ok $CHECKS - $*"
 }
 
+# Failures are noted in a file, so that those of subshells count as well.
+not_ok() { # MARK TEXT
+    echo "${1:-plain}" >>"$WORK/.failures"
+    echo "not ok $CHECKS - $2${1:+ ($1)}"
+}
+
+timed() { TIMED=timed "$@"; }
+
 fail() {
-    CHECKS=$((CHECKS + 1))
-    echo "not ok $CHECKS - $*"
+    CHECKS=$((CHECKS + 1)) CONCLUDED=1
+    not_ok "$TIMED" "$*"
     logs
     exit 1
 }
 
 check() {
-    local name=$1
+    local name=$1 mark=$TIMED TIMED='' # The mark does not extend to checks within the command.
     shift
     CHECKS=$((CHECKS + 1))
     if "$@" >"$WORK/said" 2>&1; then
@@ -88,7 +107,7 @@ check() {
         return 0
     fi
     FAILURES=$((FAILURES + 1))
-    echo "not ok $CHECKS - $name"
+    not_ok "$mark" "$name"
     sed 's/^/#   /' "$WORK/said" | head -20
     return 1
 }
@@ -369,6 +388,7 @@ skip() {
 }
 
 finish() {
+    CONCLUDED=1
     ((FAILURES == 0)) || logs
     echo "1..$CHECKS"
     echo "# $((CHECKS - FAILURES)) of $CHECKS checks passed"

@@ -198,7 +198,8 @@ deaths() {
     said=$("$PACT_TESTS/owners" death "$n" "$a" "$b" "$c")
     p99=$(sed -n 's/.* p99 \([0-9]*\) .*/\1/p' <<<"$said")
     echo "# $1: $said (us)"
-    check "killed, $n times: gone on every mount within 100 ms (p99)" test "${p99:-1000000000}" -le "$(limit 100000 2000000)"
+    [[ $p99 ]] || fail "$1: the deaths were not measured"
+    timed check "killed, $n times: gone on every mount within 100 ms (p99)" test "$p99" -le "$(limit 100000 2000000)"
 }
 
 start_pactd

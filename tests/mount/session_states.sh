@@ -100,7 +100,7 @@ check "vanish" eventually eval '[[ ! $(find "$b/many" -mindepth 1 -print -quit) 
 gone=${EPOCHREALTIME/./}
 echo "# gone $(((gone - died) / 1000)) ms after the death, with a timeout of ${timeout_s}000 ms"
 check "not before the timeout less a heartbeat" test $(((gone - died) / 1000)) -ge $((timeout_s * 1000 - 1000))
-check "within the timeout and 1 s" test $(((gone - died) / 1000)) -le "$(limit $((timeout_s * 1000 + 1000)) 60000)"
+timed check "within the timeout and 1 s" test $(((gone - died) / 1000)) -le "$(limit $((timeout_s * 1000 + 1000)) 60000)"
 check "in one transaction" test $(($(applied "$b") - before)) == 1
 deletes() { grep -c ' DELETE' "$WORK/deletes"; }
 check "a watcher elsewhere gets all $n events" eventually eval '(($(deletes) == n))'

@@ -45,7 +45,7 @@ for kind in flock fcntl; do
     await
     # shellcheck disable=SC2017  # whole eighths
     (($(figure interrupted) == signals / 8 * 4)) || fail "$kind: $(cat "$WORK"/said-*)"
-    (($(most slowest) <= limit_ms)) || fail "$kind: a wait ended only after $(most slowest) ms"
+    (($(most slowest) <= limit_ms)) || timed fail "$kind: a wait ended only after $(most slowest) ms"
     pass "$kind: $(figure interrupted) waits, each ended by its signal, the slowest after $(most slowest) ms"
     pkill -P $holder 2>/dev/null
     kill $holder
@@ -71,7 +71,8 @@ for ((round = 0; interrupted < signals / 4 && round < rounds; round++)); do
     # One that was sent just before the replica died may have been done, and is then known to be.
     ((made >= done_now && made <= done_now + unknown)) || fail "round $round: $made made; $(cat "$WORK"/said-*)"
 done
-((interrupted > 0 && most <= limit_ms)) || fail "$interrupted interrupted, the slowest after $most ms"
+((interrupted > 0)) || fail "no call was interrupted"
+((most <= limit_ms)) || timed fail "$interrupted interrupted, the slowest after $most ms"
 pass "without a replica: $interrupted calls interrupted and not done, the slowest after $most ms"
 
 echo "# sent"
@@ -87,7 +88,7 @@ begin mkdir "$a/%/late" 1
 await
 kill -CONT "$PACTD_PID"
 check "or op_timeout" test "$(figure unknown)$(figure interrupted)" == 40
-check "at 3 s" eval '(($(most longest) >= 2500 && $(most longest) <= 3000 + limit_ms))'
+timed check "at 3 s" eval '(($(most longest) >= 2500 && $(most longest) <= 3000 + limit_ms))'
 for i in 0 1 2 3; do
     check "each was done once, or not at all" eval '(($(find "$a/$i" -name "late*" | wc -l) <= 1))'
 done

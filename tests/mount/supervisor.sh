@@ -75,7 +75,7 @@ for ((i = 1; i <= kills; i++)); do
     mkdir "$a/probe" || fail "kill $i: a call of our own fails"
     took=$(($(now_ms) - begun))
     rmdir "$a/probe" || fail "kill $i: rmdir"
-    ((took <= limit_ms)) || fail "kill $i: served again only after $took ms"
+    ((took <= limit_ms)) || timed fail "kill $i: served again only after $took ms"
     ((took <= slowest)) || slowest=$took
     total=$((total + took))
     kill -0 "$load" 2>/dev/null || fail "kill $i: the load has ended"

@@ -21,7 +21,7 @@ lived() {
     check "$1 goes" eventually not test -e "$b/$1"
     local took=$(($(now_ms) - $2))
     check "after its TTL, not before: $took ms" test "$took" -ge $TTL_MS
-    check "and not long after" test "$took" -le $((TTL_MS + $(limit 3000 30000)))
+    timed check "and not long after" test "$took" -le $((TTL_MS + $(limit 3000 30000)))
 }
 
 # half_lived NAME SINCE_MS: changed in the middle of its life; false if it was gone before, on a machine that stood still

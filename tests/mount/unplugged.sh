@@ -58,7 +58,7 @@ for ((round = 1; round <= rounds; round++)); do
     check "fenced, seen after $(($(now_ms) - began)) ms, and not free before" not test "$free"
     check "it is free for them then" eventually test ! -e "$b/owned"
     took=$(($(now_ms) - began))
-    check "within the timeout of ${timeout_s}000 ms and 1 s: after $took ms" test $took -le "$(limit $((timeout_s * 1000 + 1000)) 60000)"
+    timed check "within the timeout of ${timeout_s}000 ms and 1 s: after $took ms" test $took -le "$(limit $((timeout_s * 1000 + 1000)) 60000)"
     check "not earlier than it may be" test $took -ge $((timeout_s * 875))
     check "its program is told" eventually eval '[[ $(tail -n 1 "$WORK/holder") == ESTALE ]]'
     nsenter --net="/run/netns/$host" ip link set eth0 up

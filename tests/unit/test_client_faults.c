@@ -14,6 +14,7 @@
 #include "tests/support/client_notes.h"
 #include "tests/support/keys.h"
 #include "tests/support/ports.h"
+#include "tests/support/timed.h"
 
 /* A replica's start may take seconds on a busy machine: nothing here is to run out meanwhile. */
 static struct client_options patient(const struct fixture *fixture)
@@ -193,7 +194,7 @@ static void without_a_replica(void **state)
     assert_int_equal(client_writable(mount.client), ERR_NO_QUORUM);
     uint64_t begin_us = now_us();
     assert_int_equal(mount_make(&mount, "x"), ERR_NO_QUORUM);
-    assert_true(now_us() - begin_us < 1000000);
+    assert_timed(now_us() - begin_us < 1000000);
     host_start(&fixture->host);
     mount_wait(&mount, mount_connected);
     assert_int_equal(mount_make(&mount, "x"), ERR_OK);
@@ -221,7 +222,7 @@ static void a_lost_session_is_replaced(void **state)
     host_stop(&fixture->host);
     uint64_t begin_us = now_us();
     mount_wait(&mount, expired);
-    assert_true(now_us() - begin_us <= 2000000);
+    assert_timed(now_us() - begin_us <= 2000000);
     assert_int_equal(mount_session(&mount), first); /* the lost one is named */
     assert_int_equal(client_writable(mount.client), ERR_SESSION_EXPIRED);
     assert_int_equal(mount_make(&mount, "x"), ERR_SESSION_EXPIRED);
@@ -241,7 +242,7 @@ static void closing_without_a_replica(void **state)
     host_stop(&fixture->host);
     uint64_t begin_us = now_us();
     mount_close(&mount);
-    assert_true(now_us() - begin_us < 5000000);
+    assert_timed(now_us() - begin_us < 5000000);
     assert_int_equal(mount_try(&mount, (struct client_options){.servers = fixture->bind}, 50), ERR_UNREACHABLE);
     mount_close(&mount);
 }

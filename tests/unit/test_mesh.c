@@ -2,6 +2,7 @@
  * in order, each once, the large ones too; what overflows or is dropped opens again; and how fast it is. */
 #include "tests/support/effort.h"
 #include "tests/support/meshes.h"
+#include "tests/support/timed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -201,7 +202,7 @@ static void a_dropped_link_opens_again(void **state)
     qsort(took_us, 20, sizeof *took_us, by_size);
     print_message("up again %.1f ms after a drop, at most %.1f\n", (double)took_us[10] / 1000,
                   (double)took_us[19] / 1000);
-    assert_true(took_us[10] < 500000); /* the machine may stand still, but not each time */
+    assert_timed(took_us[10] < 500000); /* the machine may stand still, but not each time */
     assert_int_equal(meshes_disorder(), 0);
     meshes_stop();
 }

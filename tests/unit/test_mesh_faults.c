@@ -4,6 +4,7 @@
 #include "replica/net/mesh_internal.h"
 #include "tests/support/keys.h"
 #include "tests/support/meshes.h"
+#include "tests/support/timed.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
@@ -256,7 +257,7 @@ static void a_forgotten_link_is_opened_again(void **state)
     print_message("a link that the other end has forgotten: open again after %.1f ms\n", (double)took_us / 1e3);
     assert_int_equal(meshes[1].ends[2].downs, 1);
     assert_true(took_us >= MESH_DOUBT_MS * 800); /* it was not taken at its word */
-    assert_true(took_us < LINK_SILENCE_MS * 1000);
+    assert_timed(took_us < LINK_SILENCE_MS * 1000);
     forger_close(&forger);
     meshes_stop();
 }

@@ -5,6 +5,7 @@
 #include "replica/net/sp.h"
 #include "tests/support/loop.h"
 #include "tests/support/ports.h"
+#include "tests/support/timed.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -44,7 +45,7 @@ static uint64_t come_back(const char *address, uint64_t patience_ms)
         loop_say(&client, "again");
         UNTIL(client.messages == before + 1);
     }
-    assert_true(worst_ms < patience_ms);
+    assert_timed(worst_ms < patience_ms);
     dial_close(client.dial);
     port_close(server.port);
     return worst_ms;

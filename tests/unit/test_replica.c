@@ -14,6 +14,7 @@
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 #include "tests/support/sample.h"
+#include "tests/support/timed.h"
 
 static const struct lifetime plain;
 
@@ -401,7 +402,8 @@ static void a_silent_session_expires(void **state)
         assert_false(probe_until(&watcher, flag_is_gone, 250));
     }
     assert_true(probe_until(&watcher, flag_is_gone, PROBE_WAIT_MS));
-    assert_in_range(now_ms() - heard_ms, 2000, 5000);
+    assert_true(now_ms() - heard_ms >= 2000);
+    assert_timed(now_ms() - heard_ms <= 5000);
     assert_true(probe_expect(&mount, MESSAGE_REFUSED));
     assert_int_equal(mount.last.refused.code, ERR_SESSION_EXPIRED);
     probe_free(&mount);

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "tests/support/client_notes.h"
+#include "tests/support/timed.h"
 
 enum { ENTRY_MS = 10, ENTRIES = 200, BACKLOG_MS = ENTRY_MS * ENTRIES, ANSWER_MS = BACKLOG_MS / 4 };
 
@@ -86,7 +87,7 @@ static void a_replica_answers_others(void **state)
     atomic_store(&is_slow, false);
     finish_backlog(waiters);
     print_message("the slowest answer during %d ms of applying took %d ms\n", BACKLOG_MS, (int)(worst_us / 1000));
-    assert_true(worst_us < ANSWER_MS * 1000ul);
+    assert_timed(worst_us < ANSWER_MS * 1000ul);
     mount_close(&b);
     mount_close(&a);
     sem_destroy(&told);

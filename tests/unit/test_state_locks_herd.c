@@ -11,6 +11,7 @@
 
 #include "replica/state/state.h"
 #include "tests/support/state_check.h"
+#include "tests/support/timed.h"
 
 enum { SESSIONS = 4, READERS = 400 /* before the writer, and as many after it */, TIMES = 20 };
 enum { FILE_ID = 2, OTHER_ID = 3 };
@@ -122,8 +123,8 @@ static void test_readers_around_a_writer(void **unused)
         "another, %d us as writers\n",
         2 * READERS + 1, (int)(writers_ns / 1000), (int)(flock_ns / 1000), (int)(posix_ns / 1000),
         (int)(more_ns / 1000), (int)(queue_ns / 1000));
-    assert_true(flock_ns < TIMES * writers_ns && posix_ns < TIMES * writers_ns);
-    assert_true(more_ns < TIMES * writers_ns && queue_ns < TIMES * writers_ns);
+    assert_timed(flock_ns < TIMES * writers_ns && posix_ns < TIMES * writers_ns);
+    assert_timed(more_ns < TIMES * writers_ns && queue_ns < TIMES * writers_ns);
 }
 
 int main(void)
