@@ -98,6 +98,8 @@ foreach(name posix fsx)
   add_executable(${name} ${parts})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
 endforeach()
+# The cases ignore the results of their preparations, since the calls that follow show them and are compared with tmpfs.
+target_compile_options(posix PRIVATE -Wno-unused-result)
 
 # Writes a ZooKeeper's files for mount/import.sh.
 add_executable(zk_sample mount/import/zk_sample.c)
