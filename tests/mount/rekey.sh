@@ -51,6 +51,7 @@ check "the lock is held" not flock -n "$WORK/mnt/team/lock" true
 check "and so is that of pactctl" not flock -n "$WORK/mnt/team/tool" true
 kill "$pace"
 wait "$pace"
+check "no write failed" test -n "$(longest_us "$WORK/pace")"
 timed check "no write waited long: $(<"$WORK/pace")" test "$(longest_us "$WORK/pace")" -lt "$GAP_US"
 
 echo "# the next worker, and a key that comes late"

@@ -58,6 +58,7 @@ check "and changes nothing" eventually all_follow
 echo "# who wrote all the while"
 kill "$counter" "$pace"
 wait "$counter" "$pace"
+check "no write failed" test -n "$(longest_us "$WORK/pace")"
 timed check "no write waited long: $(<"$WORK/pace")" test "$(longest_us "$WORK/pace")" -lt "$GAP_US"
 sync "$WORK/mnt"
 check "none of $(tail -n 1 "$WORK/count") is lost" test "$(find "$WORK/mnt/counted" -mindepth 1 | wc -l)" -ge "$(tail -n 1 "$WORK/count")"
