@@ -36,6 +36,7 @@ static const char help[] =
     "  session_timeout=TIME   how long ephemerals outlive a silent host (1s to 300s; 10s)\n"
     "  op_timeout=TIME        how long a write waits for its result (10s)\n"
     "  commit=TIME            what is written to a file that stays open is committed after this (100ms to 1h; 1s)\n"
+    "  commit=0               each write and truncation is committed before its call returns\n"
     "  root=/DIR              mount this directory of the namespace\n"
     "  keep=/DIR              have everything below this directory of the mount here, also while no replica answers\n"
     "  memory=SIZE            let go of what is not in use when the tree here takes more (64M)\n"
@@ -96,6 +97,14 @@ static uint64_t read_time(const char *name, const char *value, uint64_t min_ms, 
     if (ms < min_ms || ms > max_ms)
         usage_error("%s=%s: must be between %gs and %gs", name, value, (double)min_ms / 1000, (double)max_ms / 1000);
     return ms;
+}
+
+static void read_commit(struct mount_options *mount, const char *name, const char *value)
+{
+    mount->writes_through = !strcmp(value, "0") || !strcmp(value, "0s") || !strcmp(value, "0ms");
+    mount->commit_ms = mount->writes_through
+                           ? LIMIT_COMMIT_MIN_MS
+                           : (uint32_t)read_time(name, value, LIMIT_COMMIT_MIN_MS, LIMIT_COMMIT_MAX_MS);
 }
 
 static bool read_choice(const char *name, const char *value, const char *no, const char *yes)
@@ -173,7 +182,7 @@ static bool read_own(struct options *options, const char *name, const char *valu
     else if (!strcmp(name, "op_timeout"))
         mount->op_timeout_ms = (uint32_t)read_time(name, value, 1000, 3600 * 1000);
     else if (!strcmp(name, "commit"))
-        mount->commit_ms = (uint32_t)read_time(name, value, LIMIT_COMMIT_MIN_MS, LIMIT_COMMIT_MAX_MS);
+        read_commit(mount, name, value);
     else if (!strcmp(name, "root"))
         mount->root = value;
     else if (!strcmp(name, "keep"))

@@ -130,7 +130,7 @@ static void assert_seen(uint64_t fh, const char *expected)
 {
     char seen[64] = "";
     struct handle *handle = handle_lock(&mount, fh);
-    data_read(handle_read_from(handle, 0, 0), 0, seen, sizeof seen - 1);
+    data_read(handle_read_from(handle, 0, sizeof seen, 0), 0, seen, sizeof seen - 1);
     handle_unlock(handle);
     assert_string_equal(seen, expected);
 }

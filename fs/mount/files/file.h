@@ -24,6 +24,7 @@ struct file {
     bool closing;           /* the last writer has closed; its RELEASE, which commits, is under way */
     bool overdue;           /* but did not come in time: OPEN and GETATTR wait no more */
     _Atomic bool shared;    /* the kernel's pages of it were filled while it is open: all here see what is staged */
+    _Atomic bool paged;     /* the kernel has filled pages of it, so it may be mapped */
     uint64_t begun;         /* so many times a handle has begun to stage something */
     bool deleting;          /* unborn and abandoned, about to be removed: nobody may begin to write to it */
     struct data *last;      /* the newest version seen; owned */
@@ -132,6 +133,8 @@ unsigned files_other_writers(struct files *files, const struct handle *handle);
 void files_set_left(struct files *files, struct handle *handle);
 /* Returns whether the file is open for writing here, so that its attributes may change at any time. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
+/* Returns whether written data of the file is staged or in flight. */
+bool files_has_written(struct files *files, fuse_ino_t ino);
 /* Returns whether thread `tid` sees more than the committed file, and if so fills *looked (its view is a reference for
  * the caller). A thread sees what its process or an ancestor has staged, and what it wrote through another's
  * descriptor. In an unborn, removed or shared file it sees anybody's staged writes. tid -1 matches no writer. */

@@ -182,6 +182,20 @@ bool files_in_flux(struct files *files, fuse_ino_t ino)
     return flux;
 }
 
+bool files_has_written(struct files *files, fuse_ino_t ino)
+{
+    const struct handle *handle;
+    bool written = false;
+    pthread_mutex_lock(&files->lock);
+    const struct file *file = file_find(files, ino);
+    DL_FOREACH2((file ? file->staged : NULL), handle, staged.next)
+    {
+        written |= handle->staged.written;
+    }
+    pthread_mutex_unlock(&files->lock);
+    return written;
+}
+
 /* Under the lock. */
 static bool look_at_file(struct file *file, struct by by, bool unborn, struct looked *looked)
 {

@@ -59,6 +59,7 @@ static void destroy(struct handle *handle)
     if (handle->file) {
         files_stage(mount->files, handle);
         files_close(mount->files, handle);
+        writeback_wake(mount->writeback, handle->ino);
     }
     data_unref(handle->version);
     listing_free(handle->listing);
@@ -128,6 +129,11 @@ void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set)
         atomic_fetch_or(&handle->left->bits, bit);
     else
         atomic_fetch_and(&handle->left->bits, ~(uint32_t)bit);
+}
+
+bool handle_is_marked(const struct handle *handle, enum handover_handle_bit bit)
+{
+    return atomic_load(&handle->left->bits) & bit;
 }
 
 struct handle *handle_lock(struct mount *mount, uint64_t fh)
@@ -245,6 +251,7 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     handle->writable = bits & HANDOVER_WRITABLE;
     handle->by_user = bits & HANDOVER_BY_USER;
     handle->unborn = bits & HANDOVER_UNBORN;
+    handle->has_committed = bits & HANDOVER_UNCLOSED;
     handle->tgid = left->tgid;
     handle->opener = left->identity;
     handle->staged.tgid = handle->writable ? left->tgid : 0;

@@ -67,6 +67,15 @@ struct handle {
     pid_t voider;   /* the thread of the last write(2) or O_TRUNC: when that call has ended, the kernel has voided the
                      * size and times it had; 0: none, or a mapped page was written since */
     bool cut_taken; /* what it had cut to nothing went with another process's commit */
+    uint64_t written_ns; /* when the oldest of the staged writes came (clock.h); 0: nothing is written */
+    uint64_t sent_ns;    /* the same of the commit in flight */
+    pid_t newest_pid;    /* at the open: only a younger process can have inherited the descriptor */
+    /* What becomes of the staged writes if the writer is killed (release.c). */
+    bool has_committed;     /* written data was committed through it, so there is no whole version to protect */
+    bool is_stderr;         /* it is the standard error of a process */
+    unsigned stderr_checks; /* at so many writes that was checked */
+    bool cut_dropped;       /* a kill has dropped its O_TRUNC */
+    pid_t killed;           /* the process whose death dropped a stage without writes; 0: none */
     uint64_t session;
     struct stage stage;
     struct staged staged;
@@ -112,6 +121,7 @@ bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data 
 void handle_drop(struct handle *handle);
 /* Sets or clears a bit in the handover, for the next worker. */
 void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set);
+bool handle_is_marked(const struct handle *handle, enum handover_handle_bit bit);
 /* Notes that a lock held through the handle was lost with its session. */
 void handle_lose_lock(struct handle *handle);
 /* Recreates the previous worker's handles, once the tree is loaded. Handles that had staged writes have lost them and
@@ -132,6 +142,8 @@ void handles_forget(struct mount *mount, uint64_t opener);
 
 /* --- with the handle locked --- */
 
+/* Returns whether the handle stands for a znode's data in the tree, and not for a text generated at open. */
+bool handle_has_data(const struct handle *handle);
 /* Returns the newest committed version of the handle's data (a reference for the caller). */
 struct data *handle_current(struct handle *handle);
 /* Returns the file as its writer sees it, as the base of a stage (a reference for the caller). */
@@ -139,9 +151,9 @@ struct data *handle_base(struct handle *handle);
 /* Sets *view to the handle's staged view (a reference for the caller), or returns false if nothing is staged. This
  * function locks the handle itself. */
 bool handle_view(struct mount *mount, uint64_t fh, struct data **view);
-/* Returns the version that answers this thread's read at `offset` (borrowed until the next call). It may move the
- * handle to a newer version. */
-struct data *handle_read_from(struct handle *handle, uint64_t offset, pid_t tid);
+/* Returns the version that answers this thread's read of `len` bytes at `offset` (borrowed until the next call). It may
+ * move the handle to a newer version. */
+struct data *handle_read_from(struct handle *handle, uint64_t offset, size_t len, pid_t tid);
 /* Notes how much a read gave. */
 void handle_has_read(struct handle *handle, uint64_t offset, size_t len);
 

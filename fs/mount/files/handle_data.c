@@ -1,13 +1,14 @@
 /* What is read and written through a handle: versions, and what is staged. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
+#include "replica/net/clock.h"
 
 /* --- reading --- */
 
-/* Returns whether the handle stands for a znode's data in the tree, and not for a text generated at open. */
-static bool has_data(const struct handle *handle)
+bool handle_has_data(const struct handle *handle)
 {
     return handle->control == CONTROL_NONE || handle->control == CONTROL_DATA;
 }
@@ -15,7 +16,7 @@ static bool has_data(const struct handle *handle)
 struct data *handle_current(struct handle *handle)
 {
     struct data *data = NULL;
-    if (!has_data(handle))
+    if (!handle_has_data(handle))
         return data_ref(handle->version);
     if (files_removed(handle->mount->files, handle->file, &data))
         return data;
@@ -48,7 +49,7 @@ static void move_on(struct handle *handle, struct data *to)
 static struct data *seen_by(struct handle *handle, pid_t tid)
 {
     struct looked looked;
-    if (has_data(handle) && files_look(handle->mount, handle->ino, tid, &looked))
+    if (handle_has_data(handle) && files_look(handle->mount, handle->ino, tid, &looked))
         return looked.view;
     return handle_current(handle);
 }
@@ -79,17 +80,50 @@ static bool moves_with_others(struct handle *handle)
     return shared || staged;
 }
 
+/* Returns whether `longer` begins with all of `data`. Blocks that the versions share are not read. */
+static bool is_continued(const struct data *data, const struct data *longer)
+{
+    char was[LIMIT_BLOCK_BYTES], is[LIMIT_BLOCK_BYTES];
+    const bool shares = data_size(data) > LIMIT_BLOCK_BYTES;
+    size_t len;
+    if (data_size(longer) <= data_size(data))
+        return false;
+    for (uint64_t offset = 0; offset < data_size(data); offset += sizeof was) {
+        if (shares && !data_next_difference(data, longer, &offset, &len))
+            break;
+        len = data_read(data, offset, was, sizeof was);
+        if (data_read(longer, offset, is, len) != len || memcmp(was, is, len) != 0)
+            return false;
+    }
+    return true;
+}
+
+/* Moves a reader at the end of its version to the newest one, if the file has only grown. The reader then still sees
+ * one version from start to end. If the file was rewritten, the reader gets the end of its own version first. */
+static void follow_appends(struct handle *handle, pid_t tid)
+{
+    struct data *newest = seen_by(handle, tid);
+    if (is_continued(handle->version, newest))
+        move_on(handle, newest);
+    else
+        data_unref(newest);
+}
+
 /* A read from the start begins with the newest version, not with that of the open: a program may have taken a lock on
  * another file in between. */
-struct data *handle_read_from(struct handle *handle, uint64_t offset, pid_t tid)
+struct data *handle_read_from(struct handle *handle, uint64_t offset, size_t len, pid_t tid)
 {
     bool shared = moves_with_others(handle);
     if (!shared && handle->stage.open)
         return handle->stage.view;
     bool process_locked = handle_locked_since(handle), committed = atomic_exchange(&handle->moves_on, false);
     bool anew = atomic_exchange(&handle->locked_anew, false) || process_locked || committed; /* each is noted as seen */
-    if (!shared && !handle->in_flight && (!offset || offset != handle->next || handle->at_end || anew))
+    if (shared || handle->in_flight)
+        return handle->version;
+    if (!offset || offset != handle->next || handle->at_end || anew)
         move_on(handle, seen_by(handle, tid));
+    else if (offset + len > data_size(handle->version))
+        follow_appends(handle, tid);
     return handle->version;
 }
 
@@ -143,7 +177,7 @@ int handle_may_stage(struct handle *handle, const struct data *base, uint64_t si
         return ERR_TOO_BIG;
     if (atomic_load(&mount->staged_bytes) + len > LIMIT_STAGED_BYTES)
         return ERR_NO_SPACE;
-    if (has_data(handle) && size > data_size(base) && !quota_allows(handle, size - data_size(base)))
+    if (handle_has_data(handle) && size > data_size(base) && !quota_allows(handle, size - data_size(base)))
         return ERR_QUOTA;
     return ERR_OK;
 }
@@ -162,6 +196,10 @@ static void has_staged(struct handle *handle, uint64_t bytes_before)
     }
     handle_mark(handle, HANDOVER_STAGED, true);
     files_stage(mount->files, handle);
+    if (handle->written && !handle->written_ns) { /* The interval counts from the first write, not from the open. */
+        handle->written_ns = clock_ns();
+        writeback_remove(mount->writeback, handle);
+    }
     writeback_add(mount->writeback, handle);
 }
 
@@ -247,7 +285,7 @@ void handle_give(struct handle *handle, struct stage *stage)
         stage_clear(&handle->stage);
     }
     handle->written = handle->sized = handle->anew = handle->mixed = false;
-    handle->session = 0;
+    handle->session = handle->written_ns = 0;
     writeback_remove(mount->writeback, handle);
     if (handle->kept)
         handle_unref(handle); /* the caller has a count of its own */
@@ -261,6 +299,7 @@ void handle_take(struct handle *handle, struct stage *stage)
         handle->version = data_ref(handle->stage.view);
     }
     handle->in_flight = true;
+    handle->sent_ns = handle->written_ns;
     stage_copy(&handle->stage, &handle->sent);
     handle->unborn = false;
     handle_give(handle, stage);
@@ -280,10 +319,12 @@ void handle_restage(struct handle *handle, struct stage *stage)
 void handle_settle(struct handle *handle)
 {
     handle->in_flight = false;
+    handle->sent_ns = 0;
+    writeback_wake(handle->mount->writeback, handle->ino);
     stage_clear(&handle->sent);
     if (handle->file)
         files_end_commit(handle->mount->files, handle);
-    if (has_data(handle))
+    if (handle_has_data(handle))
         move_on(handle, handle_current(handle));
 }
 
@@ -291,6 +332,7 @@ void handle_discard(struct handle *handle)
 {
     handle_give(handle, NULL);
     files_stage(handle->mount->files, handle);
+    writeback_wake(handle->mount->writeback, handle->ino);
 }
 
 bool handle_owes(const struct handle *handle)

@@ -32,8 +32,10 @@ struct handle *handle_sharing(struct handle *handle)
     }
     handle_unref(carrier);
     held->mixed |= held->tgid != handle->tgid;
-    if (held != handle)
+    if (held != handle) {
         handle_mark(handle, HANDOVER_STAGED, true);
+        handle_mark(handle, HANDOVER_UNCLOSED, true);
+    }
     handle_unref(handle);
     return held;
 }

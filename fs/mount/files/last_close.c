@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/kcmp.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,6 +36,11 @@ static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
     if (flags < 0 || (flags & O_PATH) || (flags & O_ACCMODE) == O_RDONLY)
         return false;
     return process_mount_is_on(fdtable_pid(table), field(text, "mnt_id:", 10), device);
+}
+
+bool writes_as_stderr(struct fdtable *table, uint64_t ino, dev_t device)
+{
+    return writes_to(table, STDERR_FILENO, ino, device);
 }
 
 /* The distinct open files found so far in a process, with one descriptor of each. Beyond FILES_MAX, or if duplicates
@@ -103,7 +109,14 @@ struct kin {
     uint64_t ino;
     dev_t device;
     unsigned left; /* how many more are looked at */
+    struct pid_range among;
 };
+
+/* Process ids wrap around, and so may the range. */
+static bool is_among(pid_t pid, struct pid_range range)
+{
+    return (uint32_t)(pid - range.after - 1) < (uint32_t)(range.newest - range.after);
+}
 
 static bool kin_writes(pid_t pid, struct kin *kin);
 
@@ -122,6 +135,8 @@ static bool children_write(int tasks, const char *tid, struct kin *kin)
     text[len] = 0;
     for (char *at = text, *end; strtol(at, &end, 10) > 0; at = end) {
         pid_t child = (pid_t)strtol(at, NULL, 10);
+        if (!is_among(child, kin->among))
+            continue;
         if (!kin->left-- || look_once(child, kin->ino, kin->device) == TABLE_WRITES || kin_writes(child, kin))
             return true;
     }
@@ -163,14 +178,25 @@ static bool has_socket(pid_t pid)
 
 bool closing_alone(pid_t opener, uint64_t ino, dev_t device)
 {
-    struct kin kin = {.ino = ino, .device = device, .left = KIN_MAX};
+    struct kin kin = {.ino = ino, .device = device, .left = KIN_MAX, .among = {0, INT32_MAX}};
     if (!opener || kin_writes(opener, &kin))
         return false;
     return kin.left == KIN_MAX || (has_code(opener) && !has_socket(opener)); /* /proc/PID/fd waits for an execve */
 }
 
+bool closing_leaves_heir(pid_t opener, pid_t flusher, struct pid_range started, uint64_t ino, dev_t device)
+{
+    struct kin kin = {.ino = ino, .device = device, .left = KIN_MAX, .among = started};
+    char task[64];
+    if (started.after == started.newest)
+        return false;
+    snprintf(task, sizeof task, "/proc/%d/task/%d", opener, flusher);
+    return children_write(AT_FDCWD, task, &kin);
+}
+
 /* Whether a process is being killed. Its memory is gone first: statm reads zeros. Only then may `stat` be read:
- * before, in an execve that closes its descriptors, a lock that reading needs is held until we answer. */
+ * before, in an execve that closes its descriptors, a lock that reading needs is held until we answer. SIGPIPE does not
+ * count, because it is the ordinary end of a pipeline's writer. */
 static bool is_being_killed(pid_t pid)
 {
     char text[4096];
@@ -179,7 +205,8 @@ static bool is_being_killed(pid_t pid)
     if (!process_file(pid, "stat", text, sizeof text))
         return false;
     const char *code = strrchr(text, ' '); /* the last field */
-    return code && (strtol(code, NULL, 10) & 0x7f);
+    const long number = code ? strtol(code, NULL, 10) & 0x7f : 0;
+    return number && number != SIGPIPE;
 }
 
 enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device, unsigned others)

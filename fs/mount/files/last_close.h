@@ -15,7 +15,7 @@ struct fdtable;
 enum closing {
     CLOSING_NOT,     /* the opener can still write */
     CLOSING_COMMIT,  /* its last descriptor is closed */
-    CLOSING_DISCARD, /* it is being killed by a signal: half a file must not be committed */
+    CLOSING_DISCARD, /* it is being killed by a signal other than SIGPIPE, so the file may be half written */
 };
 
 /* Judges a FLUSH by thread `flusher` of an inode that the process of table `opener` had opened for writing. `others`
@@ -27,5 +27,17 @@ enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, 
  * the opener wrote. Returns false if there are too many descendants, if /proc does not tell, or if the opener may have
  * sent them a descriptor through a socket. */
 bool closing_alone(pid_t opener, uint64_t ino, dev_t device);
+
+/* The processes that were started in a stretch of time: those with an id above `after`, up to `newest`. */
+struct pid_range {
+    pid_t after, newest;
+};
+
+/* Returns whether one of the `started` processes that descends from thread `flusher` has the inode open for writing.
+ * It is cheap enough for every close, because it looks at no other thread and at no older child. */
+bool closing_leaves_heir(pid_t opener, pid_t flusher, struct pid_range started, uint64_t ino, dev_t device);
+
+/* Returns whether the standard error of the table's process writes to the inode. */
+bool writes_as_stderr(struct fdtable *table, uint64_t ino, dev_t device);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "fs/mount/files/handle.h"
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/net/clock.h"
 #include "replica/net/signals.h"
 
@@ -15,8 +16,9 @@ struct writeback {
     uint32_t after_ms;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct handle *owing; /* the one that is due first comes first */
-    bool idle;            /* the thread sleeps until something is added */
+    struct handle *owing;     /* the one that is due first comes first */
+    struct alarm *alarms;     /* in no order; one for each waiting open and each close that waits for a majority */
+    uint64_t sleeps_until_ms; /* 0: the thread is awake */
     bool started, stopping;
     pthread_t thread;
 };
@@ -50,7 +52,7 @@ void writeback_add(struct writeback *writeback, struct handle *handle)
     pthread_mutex_lock(&writeback->lock);
     if (!handle->owing.due_ms)
         queue_handle(writeback, handle);
-    if (writeback->idle)
+    if (handle->owing.due_ms < writeback->sleeps_until_ms)
         pthread_cond_signal(&writeback->changed);
     pthread_mutex_unlock(&writeback->lock);
 }
@@ -76,18 +78,81 @@ static struct handle *take_due(struct writeback *writeback)
     return handle_try_ref(handle) ? handle : NULL;
 }
 
-/* Under the lock: sleeps until the first handle is due, or there is one. */
-static void wait_due(struct writeback *writeback)
+uint32_t writeback_interval_ms(const struct writeback *writeback)
+{
+    return writeback->after_ms;
+}
+
+void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm)
+{
+    pthread_mutex_lock(&writeback->lock);
+    const bool stopping = writeback->stopping;
+    if (!stopping)
+        DL_APPEND(writeback->alarms, alarm);
+    pthread_cond_signal(&writeback->changed);
+    pthread_mutex_unlock(&writeback->lock);
+    if (stopping)
+        alarm->ring(alarm, true);
+}
+
+void writeback_wake(struct writeback *writeback, uint64_t ino)
+{
+    struct alarm *alarm;
+    pthread_mutex_lock(&writeback->lock);
+    DL_FOREACH(writeback->alarms, alarm)
+    {
+        if (alarm->ino != ino)
+            continue;
+        alarm->due_ms = 0;
+        pthread_cond_signal(&writeback->changed);
+    }
+    pthread_mutex_unlock(&writeback->lock);
+}
+
+/* Returns the alarm that is due first, or NULL. The caller holds the lock. */
+static struct alarm *first_alarm(const struct writeback *writeback)
+{
+    struct alarm *alarm, *first = NULL;
+    DL_FOREACH(writeback->alarms, alarm)
+    {
+        if (!first || alarm->due_ms < first->due_ms)
+            first = alarm;
+    }
+    return first;
+}
+
+/* The caller holds the lock, which this function gives up for a while. The alarm stays in the list while it is asked,
+ * so that no writeback_wake is missed. */
+static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
+{
+    const bool stopping = writeback->stopping;
+    alarm->due_ms = UINT64_MAX;
+    pthread_mutex_unlock(&writeback->lock);
+    const uint64_t later_ms = alarm->put_off && !stopping ? alarm->put_off(alarm) : 0;
+    pthread_mutex_lock(&writeback->lock);
+    if (later_ms) {
+        alarm->due_ms = number_min(alarm->due_ms, later_ms);
+        return;
+    }
+    DL_DELETE(writeback->alarms, alarm);
+    pthread_mutex_unlock(&writeback->lock);
+    alarm->ring(alarm, stopping);
+    pthread_mutex_lock(&writeback->lock);
+}
+
+/* Under the lock: sleeps until the first handle or `alarm` is due, or there is an earlier one. */
+static void wait_due(struct writeback *writeback, const struct alarm *alarm)
 {
     const struct handle *first = writeback->owing;
-    writeback->idle = !first;
-    if (first) {
-        struct timespec until = clock_at_ms(first->owing.due_ms);
+    const uint64_t until_ms = number_min(first ? first->owing.due_ms : UINT64_MAX, alarm ? alarm->due_ms : UINT64_MAX);
+    writeback->sleeps_until_ms = until_ms;
+    if (first || alarm) {
+        struct timespec until = clock_at_ms(until_ms);
         pthread_cond_timedwait(&writeback->changed, &writeback->lock, &until);
     } else {
         pthread_cond_wait(&writeback->changed, &writeback->lock);
     }
-    writeback->idle = false;
+    writeback->sleeps_until_ms = 0;
 }
 
 static void *run_writeback(void *arg)
@@ -96,14 +161,19 @@ static void *run_writeback(void *arg)
     pthread_mutex_lock(&writeback->lock);
     while (!writeback->stopping) {
         struct handle *handle = take_due(writeback);
-        if (!handle) {
-            wait_due(writeback);
-            continue;
+        struct alarm *alarm = handle ? NULL : first_alarm(writeback);
+        if (handle) {
+            pthread_mutex_unlock(&writeback->lock);
+            writeback->commit(handle);
+            pthread_mutex_lock(&writeback->lock);
+        } else if (alarm && alarm->due_ms <= clock_ms()) {
+            serve_alarm(writeback, alarm);
+        } else {
+            wait_due(writeback, alarm);
         }
-        pthread_mutex_unlock(&writeback->lock);
-        writeback->commit(handle);
-        pthread_mutex_lock(&writeback->lock);
     }
+    while (writeback->alarms)
+        serve_alarm(writeback, writeback->alarms);
     pthread_mutex_unlock(&writeback->lock);
     return NULL;
 }

@@ -12,6 +12,7 @@
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/call.h"
+#include "fs/mount/ops/close_report.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/release.h"
 #include "fs/mount/processes/fence.h"
@@ -19,6 +20,7 @@
 #include "fs/mount/view/log.h"
 #include "fs/mount/view/request_id.h"
 #include "proto/memory.h"
+#include "replica/net/clock.h"
 
 static void commit_owed(struct handle *handle, struct call *call);
 
@@ -88,12 +90,15 @@ static int settle_commit(struct call *call, int code)
     }
     if (code != ERR_OK && !again && !call->appends)
         files_fail_lent(mount->files, handle, code);
+    if (code != ERR_OK && call->closes && handle->has_committed)
+        handle_mark(call->closed, HANDOVER_UNCLOSED, true);
     if (again) {
         handle_restage(handle, call->stage);
         writeback_add(mount->writeback, handle);
     }
     if (code == ERR_OK && !handle->stage.open)
         settle_left(handle);
+    handle->has_committed |= code == ERR_OK && (handle->sent_ns || call->appends);
     handle_settle(handle);
     if (handle->error && handle->kept) /* nobody else will */
         handle_discard(handle);
@@ -211,6 +216,18 @@ struct commit {
     int code;
 };
 
+/* Returns what the commit says of its writer, and notes whether a close is still to be reported. `changes` says that
+ * the commit has edits. */
+static enum write_end note_end(struct handle *handle, const struct call *call, bool changes)
+{
+    if (handle->control != CONTROL_NONE)
+        return WRITE_WHOLE;
+    handle_mark(call->closes ? call->closed : handle, HANDOVER_UNCLOSED, !call->closes);
+    if (call->closes && changes)
+        return WRITE_WHOLE;
+    return close_report_end(handle->mount, call->closes ? WRITE_CLOSES : WRITE_STAYS_OPEN);
+}
+
 /* The next three functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
@@ -231,6 +248,7 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     ops[0] = (struct request){
         .kind = OP_WRITE,
         .write = {.at = {.id = handle->id}, .version = NO_VERSION_CHECK, .edits = edits, .count = count}};
+    ops[0].write.end = note_end(handle, call, count);
     ops[1] = (struct request){.kind = OP_SET_ATTR};
     attributes(handle, count, &ops[1].set_attr);
     bool is_file = handle->control == CONTROL_NONE; /* a directory's own data is a file of its own to the kernel */
@@ -267,7 +285,7 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
         handle_discard(handle);
     if (commit->code != ERR_OK || removed || !(append || handle_owes(handle)))
         handle->in_flight = true; /* until `finish`, which follows at once */
-    else if (handle->control == CONTROL_NONE || handle->control == CONTROL_DATA)
+    else if (handle_has_data(handle))
         prepare_data(handle, call, append, commit);
     else
         prepare_control(handle, commit);
@@ -436,12 +454,27 @@ static void finish_due(struct call *call, const struct result *result)
     handle_unref(call->handle);
 }
 
-/* A file that was only truncated to zero waits for its new content. A control file waits until its text is complete. */
+/* A control file waits until its text is complete. */
+bool commit_is_possible(const struct handle *handle)
+{
+    return handle_has_data(handle) && handle_owes(handle) && !handle->discarded && !handle->error && !handle->in_flight;
+}
+
+void commit_timed(struct handle *handle)
+{
+    struct call *call = call_new_own(handle->mount, finish_due);
+    call->stage = mem_new(sizeof *call->stage);
+    handle->writing_back = true;
+    commit_begin(handle, call);
+}
+
+/* A file that was only truncated to zero waits for its new content. A first write that came after the handle was found
+ * due has begun a new interval. */
 static bool is_due(const struct handle *handle)
 {
-    bool data = handle->control == CONTROL_NONE || handle->control == CONTROL_DATA;
-    return data && ((handle->stage.open && handle->written) || handle->unborn) && !handle->discarded &&
-           !handle->error && !handle->in_flight;
+    const uint64_t due_ms = handle->written_ns / 1000000 + writeback_interval_ms(handle->mount->writeback);
+    const bool has_content = handle->written || handle->unborn || handle->mount->writes_through;
+    return commit_is_possible(handle) && has_content && (!handle->written_ns || due_ms <= clock_ms());
 }
 
 void commit_due(struct handle *handle)
@@ -451,14 +484,38 @@ void commit_due(struct handle *handle)
     if (reachable && handle->ended && handle->unborn) { /* drops the count that was kept for this retry */
         handle_unref(handle);
         release_again(handle);
-        return;
-    }
-    if (!reachable || !is_due(handle)) {
+    } else if (reachable && is_due(handle)) {
+        commit_timed(handle);
+    } else {
         handle_unlock(handle);
+    }
+}
+
+/* --- commit=0 --- */
+
+static void finish_through(struct call *call, const struct result *result)
+{
+    call->finish_value = commit_end(call, result);
+    handle_unref(call->handle);
+    call->again(call);
+}
+
+/* While the kernel waits for a truncation it writes no page of the file back. The client thread would wait for that
+ * when it drops the pages of a mapped file, and could never reply. Such a file is left to the timed commit. */
+void commit_through(struct call *call, uint64_t fh, void (*then)(struct call *call))
+{
+    struct handle *handle = call->mount->writes_through ? handle_lock(call->mount, fh) : NULL;
+    if (handle)
+        handle = handle_committing(handle);
+    if (handle && handle_has_data(handle) && handle_owes(handle) && !atomic_load(&handle->file->paged)) {
+        call->finish = finish_through;
+        call->again = then;
+        commit_begin(handle, call);
         return;
     }
-    struct call *call = call_new_own(handle->mount, finish_due);
-    call->stage = mem_new(sizeof *call->stage);
-    handle->writing_back = true;
-    commit_begin(handle, call);
+    if (handle)
+        handle_unlock(handle);
+    call->finish_value = ERR_OK;
+    then(call);
+    call_free(call);
 }

@@ -11,6 +11,8 @@
  *   closing   the opener's last close             own view              -                   commit: others wait ≤ 5 ms
  *   discarded the opener dies by a signal         the tree              -                   nothing; unborn: removed
  *
+ * A killed writer's handle is not discarded if that would protect no whole version: see release.c.
+ *
  * A removed file has no transactions: what is staged becomes the remains that its handles share. */
 #ifndef PACT_COMMIT_H
 #define PACT_COMMIT_H
@@ -36,6 +38,10 @@ void commit_unnamed(struct mount *mount, fuse_ino_t ino);
  * handle's lock and count. */
 void commit_then_unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op);
 
+/* With commit=0, commits what is staged through `fh`; otherwise it commits nothing. Then it calls `then`, which finds
+ * the result's code in call->finish_value. Takes over the call. */
+void commit_through(struct call *call, uint64_t fh, void (*then)(struct call *call));
+
 /* --- for release.c --- */
 
 /* Commits what a handle owes, if anything, then runs the call's `finish`, which must begin with commit_end. Takes over
@@ -47,8 +53,13 @@ int commit_end(struct call *call, const struct result *result);
  * not be lost. Returns true if it was committed. The caller holds the handle's lock. */
 bool commit_resumed(struct handle *handle);
 
-/* --- for writeback.h --- */
+/* --- for files that stay open --- */
 
+/* Returns whether commit_timed may be called for the locked handle. */
+bool commit_is_possible(const struct handle *handle);
+/* Commits what the handle owes although no call of its writer asks for that. Without a majority the data stays staged.
+ * Takes over the handle's lock and count. */
+void commit_timed(struct handle *handle);
 /* Commits what is due, if it can be done now. Takes over a count. */
 void commit_due(struct handle *handle);
 

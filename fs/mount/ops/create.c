@@ -11,6 +11,7 @@
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/ops/access.h"
+#include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/create.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
@@ -18,6 +19,7 @@
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
 
 /* Checks the parent's permissions, and applies what it hands down: group, set-group-ID bit and its policy for
  * children. */
@@ -194,9 +196,46 @@ static int open_made(struct call *call, const struct result *result)
     return io_open(call->mount, call->req, inode_of(call->mount, result->id), &call->fi, made);
 }
 
-static void finish_create(struct call *call, const struct result *result)
+static void reply_created(struct call *call, const struct result *result)
 {
     struct fuse_entry_param entry;
+    if (call->name)
+        templates_add(call->mount->templates, call->parent, call->name, fuse_req_ctx(call->req)->pid, result->id);
+    inode_entry(call->mount, &call->stat, &entry);
+    if (fuse_reply_create(call->req, &entry, &call->fi)) {
+        inodes_count(call->mount->inodes, result->id, -1);
+        io_close(call->mount, call->fi.fh);
+    }
+    announce(call, result);
+}
+
+static void reply_published(struct call *call)
+{
+    if (call->finish_value == ERR_OK) {
+        look_at_made(call, call->copy);
+        reply_created(call, call->copy);
+        return;
+    }
+    io_close(call->mount, call->fi.fh);
+    reply_code(call->req, call->finish_value);
+}
+
+/* With commit=0 a file has its name everywhere, and has lost its old content, when the open returns. */
+static void publish_made(const struct call *made, const struct result *result)
+{
+    struct call *call = call_new(made->req, NULL);
+    call->unique = 0; /* The next worker must find the create under the kernel's number. */
+    call->fi = made->fi;
+    call->stat = made->stat;
+    call->parent = made->parent;
+    call->copy = mem_copy(result, sizeof *result);
+    if (made->name)
+        call_set_name(call, made->name);
+    commit_through(call, call->fi.fh, reply_published);
+}
+
+static void finish_create(struct call *call, const struct result *result)
+{
     int code = result->code;
     if (code == ERR_OK) {
         look_at_made(call, result);
@@ -212,14 +251,10 @@ static void finish_create(struct call *call, const struct result *result)
             reply_code(call->req, code);
         return;
     }
-    if (call->name)
-        templates_add(call->mount->templates, call->parent, call->name, fuse_req_ctx(call->req)->pid, result->id);
-    inode_entry(call->mount, &call->stat, &entry);
-    if (fuse_reply_create(call->req, &entry, &call->fi)) {
-        inodes_count(call->mount->inodes, result->id, -1);
-        io_close(call->mount, call->fi.fh);
-    }
-    announce(call, result);
+    if (call->mount->writes_through)
+        publish_made(call, result);
+    else
+        reply_created(call, result);
 }
 
 void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi)

@@ -14,6 +14,7 @@
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/hold.h"
+#include "fs/mount/ops/open_wait.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/release.h"
 #include "fs/mount/ops/rules.h"
@@ -125,6 +126,7 @@ static int make_handle(struct mount *mount, fuse_req_t req, fuse_ino_t ino, stru
     handle->opener = fdtable_identity(opener);
     fdtables_put(mount->fdtables, opener);
     handle->staged.tgid = writes ? handle->tgid : 0;
+    handle->newest_pid = writes ? fdtables_newest_pid(mount->fdtables) : 0;
     if (writes && !files_add_writer(mount->files, handle)) {
         io_close(mount, handle->fh);
         return ERR_NO_NODE;
@@ -182,14 +184,28 @@ void io_close(struct mount *mount, uint64_t fh)
     release_unseen(handle);
 }
 
+static void reply_opened(struct call *call)
+{
+    const int code = call->finish_value;
+    if (code != ERR_OK) {
+        io_close(call->mount, call->fi.fh);
+        reply_code(call->req, code);
+    } else if (fuse_reply_open(call->req, &call->fi)) {
+        io_close(call->mount, call->fi.fh);
+    }
+}
+
 static void open_now(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
     int code = io_open(mount, req, ino, fi, false);
-    if (code != ERR_OK)
+    if (code != ERR_OK) {
         reply_inode_code(req, code);
-    else if (fuse_reply_open(req, fi))
+    } else if (mount->writes_through && (fi->flags & O_TRUNC)) {
+        commit_through(call_opening(call_new(req, NULL), fi->fh, fi), fi->fh, reply_opened);
+    } else if (fuse_reply_open(req, fi)) {
         io_close(mount, fi->fh);
+    }
 }
 
 static void finish_ask(void *arg, const struct message_status *status)
@@ -286,14 +302,10 @@ static void open_judged(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_i
     call_submit(call, &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
 }
 
-void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+/* Asks the replicas what the open needs to know, if anything, and then opens the file. */
+static void open_file(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
-    if (control_is(ino) && control_asks(control_kind(ino)) && !is_write(fi->flags)) {
-        open_asking(req, ino, fi);
-        return;
-    }
-    files_wait_closing(mount->files, ino);
     if (is_write(fi->flags) && open_is_judged(mount, ino)) {
         open_judged(req, ino, fi);
         return;
@@ -305,6 +317,25 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     call_sync(call_opening(hold_call(req, open_synced), ino, fi));
 }
 
+static void open_waited(struct call *call)
+{
+    open_file(call->req, call->fi.fh, &call->fi);
+}
+
+void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    const bool reads = (fi->flags & O_ACCMODE) != O_WRONLY && !(fi->flags & O_TRUNC);
+    if (control_is(ino) && control_asks(control_kind(ino)) && !is_write(fi->flags)) {
+        open_asking(req, ino, fi);
+        return;
+    }
+    files_wait_closing(mount_of(req)->files, ino);
+    if (reads && open_must_wait(req, ino))
+        open_wait(call_opening(hold_call(req, open_waited), ino, fi));
+    else
+        open_file(req, ino, fi);
+}
+
 /* --- reading --- */
 
 /* Returns the data that fills the page cache, for a mapping or an in-kernel copy: the newest version, with staged data
@@ -313,6 +344,8 @@ static struct data *page_version(struct handle *handle, pid_t tid)
 {
     if (!control_is(handle->ino))
         inodes_set_paged(handle->mount->inodes, handle->id);
+    if (handle->file)
+        atomic_store(&handle->file->paged, true);
     if (handle->file && files_begins_sharing(handle->mount, handle, tid)) {
         pthread_mutex_unlock(&handle->lock);
         handles_share(handle->mount, handle->file);
@@ -322,11 +355,11 @@ static struct data *page_version(struct handle *handle, pid_t tid)
 }
 
 /* Returns a reference to the version that answers a read(2). */
-static struct data *read_version(struct handle *handle, uint64_t offset, pid_t tid)
+static struct data *read_version(struct handle *handle, uint64_t offset, size_t len, pid_t tid)
 {
     struct cache *cache = handle->mount->cache;
     cache_begin_read(cache);
-    struct data *data = data_ref(handle_read_from(handle, offset, tid));
+    struct data *data = data_ref(handle_read_from(handle, offset, len, tid));
     cache_end_read(cache);
     return data;
 }
@@ -352,7 +385,7 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
     /* Only read(2) carries a lock owner; reads that fill the page cache have none. */
     bool pages = !fi->lock_owner;
     struct data *data = pages ? page_version(handle, fuse_req_ctx(req)->pid)
-                              : read_version(handle, (uint64_t)offset, fuse_req_ctx(req)->pid);
+                              : read_version(handle, (uint64_t)offset, size, fuse_req_ctx(req)->pid);
     size_t left = data_size(data) > (uint64_t)offset ? data_size(data) - (size_t)offset : 0;
     size_t len = left < size ? left : size;
     char *at = mem_alloc(len + 1);
@@ -382,6 +415,10 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
     handle = handle_sharing(handle);
     if (handle->fh != fi->fh && atomic_load(&handle->file->shared))
         handle_mark(handle, HANDOVER_SHARED, true);
+    /* O_SYNC has the bit of O_DSYNC, too. */
+    const bool synced = (fi->flags & O_DSYNC) || (handle->mount->writes_through && handle_has_data(handle));
+    if (!fi->writepage && !(fi->flags & O_APPEND) && !synced)
+        release_note_writer(handle, fuse_req_ctx(req)->pid);
     handle->by_user |= fuse_req_ctx(req)->uid != 0;
     handle->writer = fuse_req_ctx(req)->pid;
     handle->voider = fi->writepage ? 0 : handle->writer;
@@ -391,7 +428,7 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
         return;
     }
     int code = fence_check(req);
-    if (code == ERR_OK && (fi->flags & O_DSYNC) && !fi->writepage) { /* O_SYNC has this bit, too */
+    if (code == ERR_OK && synced && !fi->writepage) {
         commit_synced(handle, req, at, len, (uint64_t)offset);
         return;
     }
@@ -431,6 +468,11 @@ static int allocate_range(struct handle *handle, int mode, uint64_t offset, uint
     return code;
 }
 
+static void reply_allocated(struct call *call)
+{
+    reply_code(call->req, call->finish_value);
+}
+
 void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi)
 {
     (void)ino;
@@ -447,5 +489,8 @@ void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t 
     handle->writer = fuse_req_ctx(req)->pid;
     int code = allocate_range(handle, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
     handle_unlock(handle);
-    reply_code(req, code);
+    if (code != ERR_OK)
+        reply_code(req, code);
+    else
+        commit_through(call_new(req, NULL), fi->fh, reply_allocated);
 }

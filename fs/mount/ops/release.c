@@ -7,6 +7,7 @@
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/call.h"
+#include "fs/mount/ops/close_report.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/release.h"
@@ -124,6 +125,7 @@ static void end_release(struct handle *handle, fuse_req_t req)
     locks_release(mount->locks, handle);
     handle_relock(handle);
     handle->ended = true;
+    close_report(handle);
     abandon(handle, req);
 }
 
@@ -143,6 +145,11 @@ static void finish_release(struct call *call, const struct result *result)
 static void finish_flush(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
+    if (call->closes) { /* If the call only waited for another commit, that one has left the file open. */
+        handle_relock(handle_ref(call->closed));
+        close_report(call->closed);
+        handle_unlock(call->closed);
+    }
     locks_flush(call->closed, call->fi.lock_owner, call->req, code);
     handle_unref(call->closed);
     handle_unref(call->handle);
@@ -186,18 +193,81 @@ static bool is_all(const struct handle *handle)
     return handle->written || closing_alone(handle->staged.tgid, handle->ino, handle->mount->device);
 }
 
-/* Discards the staged data of a closing process that was killed, if no other process has contributed to it. */
-static void discard_killed(struct handle *handle, const struct handle *closed)
+/* Returns whether the opener's last close is the last of all, so that other hosts can be told of it now. In doubt
+ * RELEASE tells them, which costs a transaction of its own. */
+static bool is_last_close(const struct handle *handle, pid_t flusher)
 {
-    if (!handle_owes(handle) || handle->mixed || handle->tgid != closed->tgid)
+    const struct mount *mount = handle->mount;
+    const pid_t opener = handle->staged.tgid;
+    if (!opener || (flusher != opener && process_of(flusher) != opener) || atomic_load(&handle->file->paged))
+        return false;
+    const struct pid_range started = {handle->newest_pid, fdtables_newest_pid(mount->fdtables)};
+    return !closing_leaves_heir(opener, flusher, started, handle->ino, mount->device);
+}
+
+/* --- a writer that is killed --- */
+
+/* Returns whether the staged data of a killed writer is committed. Dropping it is meant to protect a whole version.
+ * There is none once a part has been committed, and a log of errors is needed most after a crash. */
+static bool outlives_writer(const struct handle *handle)
+{
+    return handle->has_committed || handle->sent_ns || handle->is_stderr;
+}
+
+void release_note_writer(struct handle *handle, pid_t tid)
+{
+    enum { CHECKED_CALLS = 16 }; /* A shell may redirect standard error after its first writes. */
+    struct mount *mount = handle->mount;
+    if (outlives_writer(handle) || (handle->stderr_checks >= CHECKED_CALLS && tid == handle->writer))
         return;
+    handle->stderr_checks++;
+    struct fdtable *table = fdtables_take_of_thread(mount->fdtables, tid);
+    handle->is_stderr = writes_as_stderr(table, handle->ino, mount->device);
+    fdtables_put(mount->fdtables, table);
+}
+
+/* Discards the staged data of a closing process that was killed, if no other process has contributed to it. */
+static void discard_killed(struct handle *handle, const struct handle *closed, pid_t flusher)
+{
+    if (!handle_owes(handle) || handle->discarded || handle->mixed || handle->tgid != closed->tgid ||
+        outlives_writer(handle))
+        return;
+    handle->killed = handle->written ? 0 : flusher;
+    handle->cut_dropped = handle->stage.open;
     handle_discard(handle);
     handle->discarded = true;
 }
 
+/* `job >log 2>&1` makes no call that shows the second redirection until the job writes. If the job is killed before,
+ * only a second FLUSH at its death tells. The log is then emptied after all, so that it is not the last run's. */
+static void revive_log(struct handle *handle, pid_t flusher)
+{
+    if (!handle->discarded || !handle->killed || handle->killed != flusher)
+        return;
+    handle->is_stderr = true;
+    handle->discarded = false;
+    if (handle->cut_dropped)
+        (void)handle_truncate(handle, 0); /* If it fails, the old content stays. */
+}
+
+/* Works like judge_flush, but also decides whether a killed writer's data is kept. */
+static enum closing judge_writer(struct handle *handle, pid_t flusher, uint64_t table)
+{
+    const enum closing closing = judge_flush(handle, flusher, table);
+    if (closing == CLOSING_NOT && !handle->stderr_checks)
+        release_note_writer(handle, flusher);
+    if (closing != CLOSING_DISCARD)
+        return closing;
+    revive_log(handle, flusher);
+    return outlives_writer(handle) ? CLOSING_COMMIT : CLOSING_DISCARD;
+}
+
+/* --- FLUSH and RELEASE --- */
+
 void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
+    const pid_t flusher = fuse_req_ctx(req)->pid;
     struct handle *handle = fi->fh & GHOST_FH ? NULL : handle_lock(mount, fi->fh);
     (void)ino;
     if (!handle) {
@@ -205,10 +275,11 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         return;
     }
     commit_resumed(handle);
-    enum closing closing = handle->writable ? judge_flush(handle, fuse_req_ctx(req)->pid, fi->lock_owner) : CLOSING_NOT;
+    enum closing closing = handle->writable ? judge_writer(handle, flusher, fi->lock_owner) : CLOSING_NOT;
+    const bool closes = closing == CLOSING_COMMIT && is_last_close(handle, flusher);
     struct handle *closed = handle_ref(handle);
     if (closing == CLOSING_DISCARD)
-        discard_killed(handle, closed);
+        discard_killed(handle, closed, flusher);
     if (closing != CLOSING_NOT && files_has_lent(mount->files, handle))
         handle = handle_committing(handle);
     bool owes = handle_owes(handle);
@@ -216,13 +287,16 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         struct call *call = call_new(req, finish_flush);
         call->fi = *fi;
         call->closed = closed;
+        call->closes = closes;
         commit_begin(handle, call);
         return;
     }
     if (owes && closing == CLOSING_COMMIT)
         files_set_closing(mount->files, handle->file, true);
+    if (!owes && closes && handle == closed) /* before the reply, so that it precedes the writer's next change */
+        close_report(handle);
     if (closing == CLOSING_DISCARD)
-        discard_killed(handle, closed);
+        discard_killed(handle, closed, flusher);
     int code = handle->error;
     handle_unlock(handle);
     locks_flush(closed, fi->lock_owner, req, code);
@@ -274,6 +348,7 @@ void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     }
     struct call *call = call_new(req, finish_release);
     call->closed = handle;
+    call->closes = true;
     call->turn = (struct turn){.file = handle->file, .arg = call};
     files_take_turns(handle->mount->files, &call->turn, release_now);
 }

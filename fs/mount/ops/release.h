@@ -1,8 +1,14 @@
-/* release.h - ends handles that the kernel does not release. Both functions take over a handle's lock and count. */
+/* release.h - what other requests need of the code that ends handles. */
 #ifndef PACT_RELEASE_H
 #define PACT_RELEASE_H
 
 #include "fs/mount/files/handle.h"
+
+/* Notes whether the thread that writes through the locked handle has it as its standard error. This cannot wait until
+ * the writer is killed, because a dying process has no descriptors to look at. */
+void release_note_writer(struct handle *handle, pid_t tid);
+
+/* The next two functions take over a handle's lock and count. */
 
 /* Ends a handle that the kernel never saw, or that was lost with its worker. Commits nothing, and removes an unborn
  * file that nobody else is writing. */

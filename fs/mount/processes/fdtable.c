@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -36,13 +37,24 @@ struct fdtables {
     pthread_mutex_t lock;
     struct fdtable *kept; /* the last one first */
     unsigned count;
+    int loadavg; /* /proc/loadavg, or -1 */
 };
 
 struct fdtables *fdtables_new(void)
 {
     struct fdtables *tables = mem_new(sizeof *tables);
     pthread_mutex_init(&tables->lock, NULL);
+    tables->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
     return tables;
+}
+
+pid_t fdtables_newest_pid(const struct fdtables *tables)
+{
+    char text[128];
+    const ssize_t len = pread(tables->loadavg, text, sizeof text - 1, 0);
+    text[len > 0 ? len : 0] = 0;
+    const char *last = strrchr(text, ' ');
+    return last ? (pid_t)strtol(last, NULL, 10) : 0;
 }
 
 void fdtables_free(struct fdtables *tables)
@@ -52,6 +64,8 @@ void fdtables_free(struct fdtables *tables)
     {
         fdtable_close(table);
     }
+    if (tables->loadavg >= 0)
+        close(tables->loadavg);
     pthread_mutex_destroy(&tables->lock);
     free(tables);
 }

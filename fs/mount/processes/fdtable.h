@@ -22,6 +22,9 @@ struct fdtable *fdtables_take(struct fdtables *tables, pid_t pid);
 struct fdtable *fdtables_take_of_thread(struct fdtables *tables, pid_t tid);
 void fdtables_put(struct fdtables *tables, struct fdtable *table);
 
+/* Returns the id that the kernel has given last to a process or thread, or 0 if /proc does not tell. */
+pid_t fdtables_newest_pid(const struct fdtables *tables);
+
 /* Opens a table for a single use. The caller releases it with fdtable_close. */
 struct fdtable *fdtable_open(pid_t pid);
 void fdtable_close(struct fdtable *table);

@@ -364,6 +364,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .fence = fence_new(options->lost, options->handover),
         .record = record_open(options->name, options->mountpoint),
         .memory = options->memory ? options->memory : DEFAULT_VIEW_BYTES,
+        .writes_through = options->writes_through,
         .read_only = options->read_only,
         .background = options->background,
         .tokens = !options->literal,

@@ -20,6 +20,7 @@ struct mount_options {
     const char *flags[MOUNT_FLAGS + 1];         /* for the kernel: "noexec", "context=LABEL" …; NULL: the end */
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
     uint32_t commit_ms;                         /* of files that stay open; 0: the default */
+    bool writes_through;                        /* commit=0; commit_ms then serves mapped files and retries */
     bool background;                            /* whoever started us must not wait for our descriptors */
     bool read_only;                             /* enforced here: on an ro file system the kernel would refuse ghosts */
     bool literal;                               /* tokens in names are not looked for */

@@ -52,6 +52,7 @@ struct mount {
     dev_t device;                          /* st_dev of the mount; 0 until it answers */
     uint64_t memory;                       /* bytes; above this, unused nodes are dropped */
     bool read_only, tokens, linearizable, background;
+    bool writes_through;     /* commit=0: each write and truncation is committed before its call returns */
     bool kernel_permissions; /* default_permissions is on (root); else the daemon checks */
     bool init_patched;       /* the reply to INIT has been seen: start.c */
 };
