@@ -127,7 +127,8 @@ struct edit {
 enum write_end {
     WRITE_WHOLE = 0,      /* the write stands alone: if it changes anything, the file counts as closed */
     WRITE_STAYS_OPEN = 1, /* the writer keeps the file open; state version 11 */
-    WRITE_CLOSES = 2      /* as WRITE_WHOLE, but the close is reported even if nothing changes; state version 11 */
+    WRITE_CLOSES = 2      /* as WRITE_WHOLE, but the close is reported even if nothing changes. A multi has at most one.
+                             State version 11 */
 };
 
 /* Data of a file or directory. Replacing it whole is TRUNCATE 0, PUT 0. No edits is allowed: it gives an unborn file

@@ -149,11 +149,11 @@ static void tell_other(struct watch *watch, uint64_t zxid, const struct change *
     }
 }
 
-/* Sessions and locks change no znode. The name that an unborn file's creator gives is told when it is born. */
+/* Sessions, locks and closes change no znode. The name that an unborn file's creator gives is told when it is born. */
 static void tell_change(struct watch *watch, uint64_t zxid, const struct change *change)
 {
     if (change->kind == CHANGE_SESSION_OPEN || change->kind == CHANGE_SESSION_CLOSE || change->kind == CHANGE_LOCK ||
-        change->unborn)
+        change->kind == CHANGE_CLOSE_WRITE || change->unborn)
         return;
     char *path = mirror_path(watch, change->parent, change->name);
     if (change->kind == CHANGE_RENAME)

@@ -271,6 +271,8 @@ static void carry_out(struct apply *apply)
     result->code = apply_request(apply, &apply->entry->request);
     if (result->code == ERR_OK || result->code == ERR_LOCK_WAITS) {
         journal_commit(apply->state);
+        if (apply->state->touches != NULL && apply->changes != NULL)
+            touches_note_close(apply->state, apply->changes);
         return;
     }
     journal_rollback(apply->state);

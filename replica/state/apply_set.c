@@ -97,11 +97,13 @@ static int write_data(struct apply *apply, struct node *node, const struct op_wr
 }
 
 /* Adds to the changes of a write, which begin at `first`, what its writer does with the file. */
-static void report_end(struct apply *apply, enum write_end end, size_t first)
+static void report_end(struct apply *apply, struct node *node, enum write_end end, size_t first)
 {
     struct changes *changes = apply->changes;
     for (size_t i = first; i < changes->count; i++)
         changes->list[i].stays_open = end == WRITE_STAYS_OPEN;
+    if (end == WRITE_CLOSES && changes->count == first)
+        changes_add(changes, CHANGE_CLOSE_WRITE, node);
 }
 
 int apply_write(struct apply *apply, const struct op_write *op)
@@ -116,7 +118,7 @@ int apply_write(struct apply *apply, const struct op_write *op)
     const bool reports = apply->changes != NULL && node->attr.kind == KIND_FILE;
     code = write_data(apply, node, op);
     if (code == ERR_OK && reports)
-        report_end(apply, op->end, first);
+        report_end(apply, node, op->end, first);
     return code;
 }
 

@@ -404,6 +404,7 @@ struct lost_access *access_lose(const struct node *node);
 
 /* Before an entry's journal is retired: what it did to the tree. */
 void touches_note_nodes(struct state *state);
+void touches_note_close(struct state *state, const struct changes *changes); /* after the journal is committed */
 /* A lock is about to leave the table, or has entered it. */
 void touches_note_lock(struct state *state, const struct lock *lock, bool enters);
 /* view_read.c: puts a znode, or a further name, into a view; it is the view's then, also after an error. `names`: how

@@ -333,8 +333,10 @@ static int multi_check(const struct op_multi *op, uint32_t *failed)
 {
     if (op->count > LIMIT_LARGE_MULTI)
         return ERR_TOO_BIG;
+    size_t closes = 0;
     for (size_t i = 0; i < op->count; i++) {
-        int code = simple_check(&op->ops[i]);
+        closes += op->ops[i].kind == OP_WRITE && op->ops[i].write.end == WRITE_CLOSES;
+        int code = closes > 1 ? ERR_INVALID : simple_check(&op->ops[i]);
         *failed = (uint32_t)i;
         if (code != ERR_OK)
             return code;

@@ -84,6 +84,7 @@ enum change_kind {
     CHANGE_SESSION_CLOSE = 7,
     CHANGE_META = 8, /* policy or quota of a directory */
     CHANGE_LOCK = 9, /* of the locks of the znode `id`, which may be gone: only id, lock and lock_session are set */
+    CHANGE_CLOSE_WRITE = 10, /* a writer has closed the file after its last commit; the znode is as it was */
 };
 
 /* One visible consequence of an entry. The changes of an entry are in order; names are NUL-terminated copies owned

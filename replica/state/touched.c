@@ -93,6 +93,21 @@ void touches_note_nodes(struct state *state)
     }
 }
 
+/* A close changes nothing, so the journal does not have its file. The views that have the file must still hear of it.
+ */
+void touches_note_close(struct state *state, const struct changes *changes)
+{
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct change *change = &changes->list[i];
+        const struct node *node = change->kind == CHANGE_CLOSE_WRITE ? tree_node(state, change->id) : NULL;
+        if (node == NULL || node_touched_zxid(node) == state->zxid)
+            continue;
+        struct touched *touched = add_touched(state->touches, node);
+        touched->was = touched->itself = true;
+        touched->from = touched->to;
+    }
+}
+
 /* --- locks --- */
 
 void touches_note_lock(struct state *state, const struct lock *lock, bool enters)

@@ -352,6 +352,10 @@ static int take_change(struct reader *in, struct changes *changes)
     else
         free(to_name);
     bool known = change->kind >= CHANGE_CREATE && change->kind <= CHANGE_LOCK;
+    if (bits >> 7 && change->kind == CHANGE_LOCK) /* see view_write_change */
+        change->kind = CHANGE_CLOSE_WRITE;
+    else
+        change->stays_open = bits >> 7;
     return in->bad || !known ? ERR_CORRUPT : ERR_OK;
 }
 

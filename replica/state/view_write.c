@@ -226,15 +226,18 @@ static void put_name(struct writer *out, const char *name)
     put_bytes(out, name, len);
 }
 
+/* Older mounts refuse a kind that they do not know, but ignore the last flag and a CHANGE_LOCK without a lock. So
+ * CHANGE_CLOSE_WRITE is written as a CHANGE_LOCK with that flag, which otherwise stands for `stays_open`. */
 void view_write_change(struct view_bytes *to, const struct change *change)
 {
     struct writer out = begin_record(to, VIEW_CHANGE, 128 + 2 * LIMIT_NAME_BYTES);
-    const bool flags[] = {change->replaced, change->exchange, change->linked,         change->unborn,
-                          change->birth,    change->reshaped, change->to_name != NULL};
+    const bool closes = change->kind == CHANGE_CLOSE_WRITE;
+    const bool flags[] = {change->replaced, change->exchange, change->linked,          change->unborn,
+                          change->birth,    change->reshaped, change->to_name != NULL, change->stays_open || closes};
     uint8_t bits = 0;
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
         bits |= (uint8_t)(flags[i] << i);
-    put_u8(&out, (uint8_t)change->kind);
+    put_u8(&out, (uint8_t)(closes ? CHANGE_LOCK : change->kind));
     put_u8(&out, (uint8_t)change->node_kind);
     put_u8(&out, bits);
     put_u64(&out, change->id);

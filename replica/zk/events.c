@@ -344,6 +344,7 @@ static void fire_change(struct firing *firing, size_t at)
     case CHANGE_SESSION_CLOSE:
     case CHANGE_META:
     case CHANGE_LOCK:
+    case CHANGE_CLOSE_WRITE:
         break;
     }
 }

@@ -167,8 +167,8 @@ static void tell_parent(char *to, uint64_t parent)
 
 const char *story_changes(const struct story *story)
 {
-    static const char *const kinds[] = {"",     "create", "delete", "rename", "data",
-                                        "attr", "open",   "close",  "meta",   "lock"};
+    static const char *const kinds[] = {"",     "create", "delete", "rename", "data",       "attr",
+                                        "open", "close",  "meta",   "lock",   "close-write"};
     static char text[4096];
     text[0] = '\0';
     for (size_t i = 0; i < story->changes.count; i++) {

@@ -23,7 +23,7 @@ struct mirror {
     struct seen names[IDS];
     uint64_t sizes[IDS]; /* by znode */
     bool sessions[IDS];
-    uint64_t kinds[CHANGE_LOCK + 1]; /* how many of each */
+    uint64_t kinds[CHANGE_CLOSE_WRITE + 1]; /* how many of each */
     uint64_t births, replaced, exchanged, linked, left, reshaped;
 };
 
@@ -110,6 +110,7 @@ static void see(struct mirror *mirror, const struct change *change)
         break;
     case CHANGE_ATTR:
     case CHANGE_META:
+    case CHANGE_CLOSE_WRITE:
         see_known(mirror, change);
         break;
     case CHANGE_LOCK: /* of a znode that may be gone */

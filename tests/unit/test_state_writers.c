@@ -56,6 +56,21 @@ static void test_changes_say_that_the_file_stays_open(void **state)
     assert_int_equal(append(story, "f", "c", (enum write_end)(WRITE_CLOSES + 1)), ERR_INVALID);
 }
 
+static void test_close_without_data_is_reported_and_changes_nothing(void **state)
+{
+    struct story *story = *state;
+    story_version(story, STATE_VERSION_CLOSES);
+    story_session(story, 1);
+    open_new(story, "f");
+    assert_int_equal(append(story, "f", "", WRITE_CLOSES), ERR_OK);
+    assert_string_equal(story_changes(story), "create f birth");
+    const struct node_stat before = story_stat(story, "f");
+    assert_int_equal(append(story, "f", "", WRITE_CLOSES), ERR_OK);
+    assert_string_equal(story_changes(story), "close-write f");
+    assert_int_equal(story_stat(story, "f").version, before.version);
+    assert_int_equal(story_stat(story, "f").change_zxid, before.change_zxid);
+}
+
 static void test_check_of_a_path(void **state)
 {
     struct story *story = *state;
@@ -91,6 +106,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(test_changes_say_that_the_file_stays_open),
+        STORY(test_close_without_data_is_reported_and_changes_nothing),
         STORY(test_check_of_a_path),
         STORY(test_version_10_refuses_both),
     };

@@ -187,6 +187,7 @@ static bool forget_touched(const struct cache *cache, const struct change *chang
     case CHANGE_SESSION_OPEN:
     case CHANGE_SESSION_CLOSE:
     case CHANGE_LOCK:
+    case CHANGE_CLOSE_WRITE:
         break;
     }
     return all;

@@ -64,6 +64,7 @@ static bool set_kind(const struct change *change, struct ghost_change *to)
     case CHANGE_SESSION_CLOSE:
     case CHANGE_META:
     case CHANGE_LOCK:
+    case CHANGE_CLOSE_WRITE:
         break;
     }
     return false;
