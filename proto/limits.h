@@ -129,6 +129,7 @@
 /* The mount. */
 #define LIMIT_HANDLES       65536u      /* open files and directories of one mount */
 #define LIMIT_STAGED_BYTES  (64u * MIB) /* staged and not yet committed, all handles together */
+#define LIMIT_REMOVED_BYTES (32u * MIB) /* content of removed files that the kernel knows and nobody has open */
 #define LIMIT_GHOSTS        65536u      /* pending changes to announce */
 #define LIMIT_HOLDERS       16384u      /* processes that hold a lock, or own or made an ephemeral, of one mount */
 #define LIMIT_INHERITED_S   2u          /* to look for who has inherited a lock that is lost */

@@ -424,8 +424,6 @@ void snapshot_skip_session(struct state *state, const struct session *session); 
 
 bool xattr_valid(struct bytes packed);                /* well formed and within the limits */
 enum node_special xattr_special(struct bytes packed); /* of a file: what they make it */
-/* A new blob in *to with `name` set, or without it (value NULL). ERR_OK or ERR_XATTR_SPACE. */
-int xattr_edit(struct bytes packed, struct bytes name, const struct bytes *value, struct blob **to);
 
 /* --- request_check.c --- */
 

@@ -242,6 +242,9 @@ struct bytes node_xattrs(const struct node *node);
 /* Takes the first off. False at the end, or if what follows is malformed. */
 bool xattr_next(struct bytes *packed, struct bytes *name, struct bytes *value);
 bool xattr_find(struct bytes packed, struct bytes name, struct bytes *value);
+/* Packs them anew into *to (blob.h), with `name` set, or without it if `value` is NULL. ERR_OK or ERR_XATTR_SPACE. */
+struct blob;
+int xattr_edit(struct bytes packed, struct bytes name, const struct bytes *value, struct blob **to);
 
 /* --- znodes of any kind (op_create.any_kind) ---
  *

@@ -25,6 +25,7 @@
 
 #include "fs/mount/cache/cache_names.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/view/inode_attr.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
@@ -68,14 +69,16 @@ static void forget_all_attrs(struct cache *cache)
 void cache_start(struct cache *cache)
 {
     struct mount *mount = cache->mount;
-    if (!mount->kernel_permissions || mount->linearizable)
-        return;
+    const bool caches = mount->kernel_permissions && !mount->linearizable;
     pthread_rwlock_wrlock(&cache->gate);
     inodes_take_over(mount->inodes);
-    forget_all_attrs(cache);
-    cache->names = cache_names_new(mount);
+    inodes_follow_all(mount);
+    if (caches) {
+        forget_all_attrs(cache);
+        cache->names = cache_names_new(mount);
+    }
     pthread_rwlock_unlock(&cache->gate);
-    atomic_store(&cache->on, true);
+    atomic_store(&cache->on, caches);
 }
 
 void cache_free(struct cache *cache)

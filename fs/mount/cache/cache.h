@@ -47,7 +47,7 @@ void cache_written(struct cache *cache, uint64_t id);
 /* A local call is about to change names in a directory: the kernel holds the directory's lock until it is answered. */
 void cache_set_busy(struct cache *cache, uint64_t parent);
 /* Returns whether a call that removes a name should first be answered with ESTALE. The kernel then looks its names up
- * again, uncached this time, and repeats the call (estale_retry.h). This keeps the removed name out of the cache, where
+ * again, uncached this time, and repeats the call (retry.h). This keeps the removed name out of the cache, where
  * nobody could expire it before the call ends. If it is cached all the same, all names expire. */
 bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
 

@@ -1,48 +1,16 @@
 #include "fs/mount/cache/inode.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <uthash.h>
 
+#include "fs/mount/cache/inode_internal.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/mount.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
-
-struct inode {
-    uint64_t id;
-    uint64_t lookups;    /* what the kernel owes in FORGETs */
-    bool seen;           /* by others than ghosts */
-    bool inherited;      /* a worker before had it looked up: the kernel owes more than `lookups` */
-    uint64_t doubted_ms; /* since when it is not known whether the kernel has it; 0: it has */
-    bool paged, attr_cached, attr_late;
-    bool content_void;     /* of what is cached, the kernel has voided size and times by itself */
-    uint64_t named;        /* the value of inodes.names when its name was cached; 0: it was not */
-    uint64_t barred_ms[2]; /* by enum inode_bar */
-    uint32_t foreign;      /* others' changes in this directory since it was used here … */
-    uint32_t patience;     /* … and how many it takes, in doublings */
-    mode_t mode;           /* 0: nothing told yet */
-    uid_t uid;
-    gid_t gid;
-    off_t size;
-    struct timespec atime, mtime, ctime;
-    uint64_t named_id; /* what it is since it has a name, if it was opened without; 0: it has none */
-    UT_hash_handle hh;
-};
-
-struct inodes {
-    pthread_mutex_t lock;
-    struct handover *handover;
-    bool inherits; /* from a worker before */
-    struct inode *table;
-    uint64_t names; /* raised when all names are forgotten */
-    size_t doubts;  /* how many are doubted */
-    uint64_t *forgotten;
-    size_t forgotten_count, forgotten_capacity;
-};
 
 struct inodes *inodes_new(struct handover *handover)
 {
@@ -75,20 +43,27 @@ static void note_for_next_worker(struct inodes *inodes, uint64_t id, bool known)
         atomic_fetch_and(&inodes->handover->known[id / 64], ~(1ull << (id % 64)));
 }
 
+static void inode_free(struct inodes *inodes, struct inode *inode)
+{
+    inode_free_last(inodes, inode);
+    inode_free_path(inode);
+    free(inode);
+}
+
 void inodes_free(struct inodes *inodes)
 {
     struct inode *inode = inodes->table, *next;
     HASH_CLEAR(hh, inodes->table); /* they are still a list */
     for (; inode; inode = next) {
         next = inode->hh.next;
-        free(inode);
+        inode_free(inodes, inode);
     }
     pthread_mutex_destroy(&inodes->lock);
     free(inodes->forgotten);
     free(inodes);
 }
 
-static struct inode *inode_find(struct inodes *inodes, uint64_t id)
+struct inode *inode_find(struct inodes *inodes, uint64_t id)
 {
     struct inode *inode;
     HASH_FIND(hh, inodes->table, &id, sizeof id, inode);
@@ -120,7 +95,7 @@ static void inode_drop(struct inodes *inodes, struct inode *inode)
     note_forgotten(inodes, inode->id);
     HASH_DEL(inodes->table, inode);
     note_for_next_worker(inodes, inode->id, false);
-    free(inode);
+    inode_free(inodes, inode);
 }
 
 static void set_doubted(struct inodes *inodes, struct inode *inode)
@@ -339,7 +314,7 @@ void inodes_bar(struct inodes *inodes, uint64_t id, enum inode_bar bar, uint64_t
 {
     pthread_mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
-    if (inode)
+    if (inode && until_ms > inode->barred_ms[bar])
         inode->barred_ms[bar] = until_ms;
     pthread_mutex_unlock(&inodes->lock);
 }
@@ -439,24 +414,6 @@ bool inodes_take_paged(struct inodes *inodes, uint64_t id)
     return paged;
 }
 
-bool inodes_remains(struct inodes *inodes, uint64_t id, struct stat *attr)
-{
-    pthread_mutex_lock(&inodes->lock);
-    struct inode *inode = inode_find(inodes, id);
-    bool known = inode && inode->mode;
-    if (known)
-        *attr = (struct stat){.st_ino = id,
-                              .st_mode = inode->mode,
-                              .st_uid = inode->uid,
-                              .st_gid = inode->gid,
-                              .st_size = inode->size,
-                              .st_atim = inode->atime,
-                              .st_mtim = inode->mtime,
-                              .st_ctim = inode->ctime};
-    pthread_mutex_unlock(&inodes->lock);
-    return known;
-}
-
 void inodes_told(struct inodes *inodes, uint64_t id, const struct stat *attr)
 {
     pthread_mutex_lock(&inodes->lock);
@@ -465,10 +422,6 @@ void inodes_told(struct inodes *inodes, uint64_t id, const struct stat *attr)
         inode->mode = attr->st_mode;
         inode->uid = attr->st_uid;
         inode->gid = attr->st_gid;
-        inode->size = attr->st_size;
-        inode->atime = attr->st_atim;
-        inode->mtime = attr->st_mtim;
-        inode->ctime = attr->st_ctim;
     }
     pthread_mutex_unlock(&inodes->lock);
 }
@@ -481,19 +434,6 @@ bool inodes_told_access(struct inodes *inodes, const struct node_stat *stat)
                 ((inode->mode & 07777) == stat->mode && inode->uid == stat->uid && inode->gid == stat->gid);
     pthread_mutex_unlock(&inodes->lock);
     return same;
-}
-
-void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int64_t *mtime_ns)
-{
-    const struct timespec now = clock_wall();
-    pthread_mutex_lock(&inodes->lock);
-    struct inode *inode = inode_find(inodes, id);
-    if (inode) {
-        inode->mtime = mtime_ns ? inode_time(*mtime_ns) : now;
-        inode->ctime = now;
-        inode->mode = by_user ? inode_without_set_id(inode->mode) : inode->mode;
-    }
-    pthread_mutex_unlock(&inodes->lock);
 }
 
 void inodes_set_named(struct inodes *inodes, fuse_ino_t ino, uint64_t id)
@@ -518,4 +458,6 @@ void inode_entry(struct mount *mount, const struct node_stat *stat, struct fuse_
     inode_attr(mount, stat, &entry->attr);
     inodes_count(mount->inodes, stat->id, 1);
     inodes_told(mount->inodes, stat->id, &entry->attr);
+    inode_follow(mount, stat->id);
+    inodes_begin_state(mount->inodes, stat); /* if the znode has left the view already */
 }

@@ -1,6 +1,6 @@
-/* inode.h - what the kernel knows of this mount: each inode's lookup count and the attributes last replied. Those are
- * all that remains of a removed znode that is still open or is a working directory. The functions are thread-safe, and
- * nothing blocks under their lock. */
+/* inode.h - what the kernel knows of this mount: each inode's lookup count, and what the kernel may have cached of it.
+ * The inode also owns its znode's last state (inode_last.h) and the path that led to it (inode_path.h). The functions
+ * are thread-safe, and nothing blocks under their lock. */
 #ifndef PACT_INODE_H
 #define PACT_INODE_H
 
@@ -46,7 +46,7 @@ void inodes_forget_names(struct inodes *inodes); /* of all */
 void inodes_take_over(struct inodes *inodes);    /* whatever the worker before had cached: it may be anything it knew */
 /* Returns the ids whose attributes the kernel may have cached, and clears those marks. The caller frees the array. */
 uint64_t *inodes_take_attrs(struct inodes *inodes, size_t *count);
-/* These set and return the time (CLOCK_MONOTONIC) until which a znode's name, or any name in a directory, must not be
+/* These raise and return the time (CLOCK_MONOTONIC) until which a znode's name, or any name in a directory, must not be
  * cached. 0 means that no such time is known. */
 enum inode_bar { BAR_NAME, BAR_NAMES_IN };
 void inodes_bar(struct inodes *inodes, uint64_t id, enum inode_bar bar, uint64_t until_ms);
@@ -69,22 +69,18 @@ void inodes_settle(struct inodes *inodes, uint64_t id, uint64_t before_ms, bool 
 void inodes_set_paged(struct inodes *inodes, uint64_t id);
 bool inodes_take_paged(struct inodes *inodes, uint64_t id);
 
-/* Fills in the attributes last replied for a removed znode, with a link count of 0. Returns false if the kernel does
- * not know it. */
-bool inodes_remains(struct inodes *inodes, uint64_t id, struct stat *attr);
+/* Records the mode, owner and group of a reply. */
 void inodes_told(struct inodes *inodes, uint64_t id, const struct stat *attr);
 /* Returns whether the mode, owner and group last replied for the znode, if any, match `stat`. */
 bool inodes_told_access(struct inodes *inodes, const struct node_stat *stat);
 
-/* Records a write to an open file without a name. A user's write (`by_user`) clears its set-ID bits. `mtime_ns` points
- * to a time that was set since the write, or is NULL. */
-void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int64_t *mtime_ns);
 /* Records that the inode `ino`, which was opened without a name (view/unnamed.h), is now the znode `id`. */
 void inodes_set_named(struct inodes *inodes, fuse_ino_t ino, uint64_t id);
 /* Returns that znode, or 0 if there is none or the kernel has forgotten the inode. */
 uint64_t inodes_named(struct inodes *inodes, fuse_ino_t ino);
 
-/* Fills and counts an entry reply for a znode; entry and attribute timeouts included. */
+/* Fills and counts an entry reply for a znode; the timeouts are 0. Call it inside the gate of cache.h, or
+ * in the client thread. */
 void inode_entry(struct mount *mount, const struct node_stat *stat, struct fuse_entry_param *entry);
 
 #endif

@@ -2,6 +2,7 @@
 #include <time.h>
 #include <utlist.h>
 
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/view/inode_attr.h"
@@ -20,7 +21,6 @@ static void file_drop(struct files *files, struct file *file)
 {
     file_set_closing(files, file, false);
     HASH_DEL(files->table, file);
-    file_free_xattrs(file);
     data_unref(file->last);
     free(file);
 }
@@ -158,6 +158,8 @@ void files_close(struct files *files, struct handle *handle)
     pthread_mutex_lock(&files->lock);
     if (handle->staged.writes)
         DL_DELETE2(file->writers, handle, staged.writer_prev, staged.writer_next);
+    if (file->handles == 1 && file->removed && !handle->orphaned) /* an O_PATH descriptor may open it again */
+        inodes_set_data(handle->mount->inodes, file->ino, file->last);
     if (!--file->handles)
         file_drop(files, file);
     pthread_mutex_unlock(&files->lock);

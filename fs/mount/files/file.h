@@ -28,7 +28,6 @@ struct file {
     uint64_t begun;         /* so many times a handle has begun to stage something */
     bool deleting;          /* unborn and abandoned, about to be removed: nobody may begin to write to it */
     struct data *last;      /* the newest version seen; owned */
-    struct xattr *xattrs;   /* list of those it was given since it was removed; owned */
     struct handle *staged;  /* list of the handles with staged writes, or such in flight */
     bool queued;            /* closing, and its commit is not submitted yet */
     struct file *queue_prev, *queue_next;
@@ -89,22 +88,10 @@ void files_set_last(struct files *files, struct file *file, struct data *last);
 /* Resizes a file that is removed but still open. Returns ERR_OK or ERR_TOO_BIG. */
 int files_resize_removed(struct files *files, fuse_ino_t ino, uint64_t size);
 
-/* --- extended attributes of a file without a name --- */
+/* --- files without a name --- */
 
 /* Whether a file is open and has no name; *last is then its data (a count for the caller), if asked for. */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
-/* The next two follow the state machine's rules for znodes. They return ERR_NO_NODE if the file is not open or has a
- * name. */
-int files_set_xattr(struct files *files, fuse_ino_t ino, const struct op_xattr *op);
-int files_remove_xattr(struct files *files, fuse_ino_t ino, struct bytes name);
-/* files_xattr finds an attribute by name, files_xattr_at by index. Both return a copy that the caller frees, or
- * NULL. */
-struct xattr {
-    struct bytes name, value; /* behind the struct */
-    struct xattr *next;
-};
-struct xattr *files_xattr(struct files *files, fuse_ino_t ino, struct bytes name);
-struct xattr *files_xattr_at(struct files *files, fuse_ino_t ino, size_t index);
 /* Turns an unnamed file into the znode `id` (handles_name). *last is its data so far (a reference for the caller).
  * Returns false if the file is no longer open. */
 bool files_name(struct files *files, fuse_ino_t ino, uint64_t id, struct data **last);

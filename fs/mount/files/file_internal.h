@@ -23,7 +23,6 @@ bool staged_shows(const struct file *file, const struct staged *staged);
 void staged_set_listed(struct handle *handle, bool listed);
 /* Forgets what a handle showed. */
 void staged_clear(struct staged *staged);
-void file_free_xattrs(struct file *file);
 void file_set_closing(struct files *files, struct file *file, bool closing);
 void file_set_queued(struct files *files, struct file *file, bool queued);
 

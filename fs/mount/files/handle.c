@@ -4,6 +4,7 @@
 #include <uthash.h>
 
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/listing.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/view/inode_attr.h"
@@ -220,7 +221,7 @@ static bool find_data(struct mount *mount, const struct handle *handle, struct d
 {
     struct node_stat stat;
     bool removed;
-    return mount_data(mount, handle->id, &stat, data, &removed) == ERR_OK && !removed;
+    return inode_data(mount, handle->id, &stat, data, &removed) == ERR_OK && !removed;
 }
 
 void handle_lose_lock(struct handle *handle)

@@ -2,6 +2,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/ops/rules.h"
@@ -38,8 +39,10 @@ int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat
         inode_attr(mount, &stat, attr);
         inodes_told(mount->inodes, stat.id, attr);
         s = keep_s ? cache_attr_s(mount->cache, &stat, files_in_flux(mount->files, ino)) : 0;
-    } else if (!inodes_remains(mount->inodes, ino, attr)) {
+    } else if (!inode_remains(mount, ino, attr)) {
         return ERR_NO_NODE;
+    } else {
+        inodes_told(mount->inodes, ino, attr);
     }
     if (attr_add_staged(mount, req, ino, attr))
         s = 0;

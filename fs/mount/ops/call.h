@@ -27,8 +27,7 @@ struct call {
     uint64_t parent;
     char *name;
     int finish_value;
-    bool retried;             /* the kernel has made this call before, and was told to look its names up anew */
-    uint64_t key;             /* identifies the call when the kernel retries it */
+    bool retried;             /* the kernel repeats the call (retry.h) */
     struct owning owning;     /* of a create: the process that owns the new znode */
     bool was_unborn, appends; /* of a commit */
     bool closes;              /* of a commit: the writer has closed the file */

@@ -7,6 +7,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/writeback.h"

@@ -5,6 +5,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
@@ -89,7 +90,7 @@ static void open_listed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
     inodes_used(mount->inodes, control_is(ino) ? control_id(ino) : znode_of(mount, ino));
     if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
-    else if (!control_is(ino) && inodes_remains(mount->inodes, ino, &remains))
+    else if (!control_is(ino) && inode_remains(mount, ino, &remains))
         code = ERR_OK;
     struct handle *handle = code != ERR_OK ? NULL : handle_new(mount, ino, true, NULL);
     if (!handle) {

@@ -8,6 +8,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_thread.h"
@@ -78,25 +79,13 @@ static bool something_mounted(struct mount *mount, const struct asked *asked, ui
     return below;
 }
 
-/* Gets the znode's stat from the tree or, if it is gone, as the kernel was last told. Returns whether the znode
- * exists. */
+/* Gets the znode's stat from the tree or, if it is gone, its last one. Returns whether the znode exists. */
 static bool stat_or_remains(struct mount *mount, uint64_t id, enum node_kind kind, struct node_stat *stat)
 {
-    struct stat attr;
     if (mount_stat(mount, id, stat) == ERR_OK)
         return true;
-    *stat = (struct node_stat){.id = id, .kind = kind, .mode = 0700};
-    if (!inodes_remains(mount->inodes, id, &attr))
-        return false;
-    stat->mode = attr.st_mode & 07777;
-    stat->special = S_ISFIFO(attr.st_mode)   ? SPECIAL_IS_FIFO
-                    : S_ISSOCK(attr.st_mode) ? SPECIAL_IS_SOCKET
-                                             : SPECIAL_NONE;
-    stat->uid = attr.st_uid;
-    stat->gid = attr.st_gid;
-    stat->size = (uint64_t)attr.st_size;
-    stat->mtime_ns = attr.st_mtim.tv_sec * 1000000000 + attr.st_mtim.tv_nsec;
-    stat->ctime_ns = attr.st_ctim.tv_sec * 1000000000 + attr.st_ctim.tv_nsec;
+    if (inode_stat(mount, id, stat) != ERR_OK)
+        *stat = (struct node_stat){.id = id, .kind = kind, .mode = 0700};
     return false;
 }
 
@@ -134,6 +123,7 @@ static void fill_entry(struct mount *mount, uint64_t id, enum node_kind kind, bo
         entry->attr.st_nlink++;
     inodes_count_ghost(mount->inodes, id);
     inodes_told(mount->inodes, id, &entry->attr);
+    inodes_begin_state(mount->inodes, &stat);
     entry->attr_timeout = there ? cache_attr_s(mount->cache, &stat, files_in_flux(mount->files, entry->ino)) : 0;
 }
 

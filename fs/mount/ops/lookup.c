@@ -7,6 +7,8 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/inode_path.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost.h"
@@ -17,10 +19,10 @@
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/hold.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/ops/retry.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/recent_lookups.h"
 
 /* Finds a name in a directory. The kernel asks for "." and ".." when it finds a directory again by its file handle. */
 static const struct node *child(const struct mount *mount, const struct state *state, const struct node *parent,
@@ -48,8 +50,6 @@ static int find_child(struct mount *mount, fuse_req_t req, uint64_t parent_id, c
     if (node) {
         node_stat(node, stat);
         code = ERR_OK;
-        if (stat->kind != KIND_DIRECTORY)
-            recent_lookups_add(mount->recent_lookups, node);
     }
     client_unlock(mount->client);
     if (!parent)
@@ -71,13 +71,17 @@ static void lookup_control(struct mount *mount, fuse_req_t req, fuse_ino_t paren
         control_lookup(mount, req, control_ino(kind, control_id(parent)));
 }
 
-/* The kernel may cache the entry only if the tree has the node under this very name (`by_name`). */
-static void reply_found(fuse_req_t req, uint64_t parent_id, const struct node_stat *stat, bool by_name)
+/* The kernel may cache the entry only if the tree has the node under this very name; `name` is NULL otherwise. */
+static void reply_found(fuse_req_t req, uint64_t parent_id, const char *name, const struct node_stat *stat, bool retry)
 {
     struct mount *mount = mount_of(req); /* the reply frees req */
     struct fuse_entry_param entry;
     inode_entry(mount, stat, &entry);
-    if (by_name)
+    if (name)
+        inodes_found(mount->inodes, stat->id, fuse_req_ctx(req)->pid, parent_id, name);
+    if (retry)
+        retry_found(req, stat->id);
+    if (name)
         entry.entry_timeout = cache_name_s(mount->cache, parent_id, stat);
     entry.attr_timeout = cache_attr_s(mount->cache, stat, files_in_flux(mount->files, entry.ino));
     if (attr_add_staged(mount, req, entry.ino, &entry.attr))
@@ -86,7 +90,7 @@ static void reply_found(fuse_req_t req, uint64_t parent_id, const struct node_st
         inodes_count(mount->inodes, stat->id, -1);
 }
 
-static void lookup_name(fuse_req_t req, fuse_ino_t parent, const char *name)
+static void lookup_name(fuse_req_t req, fuse_ino_t parent, const char *name, bool retry)
 {
     struct mount *mount = mount_of(req);
     struct node_stat stat;
@@ -102,32 +106,30 @@ static void lookup_name(fuse_req_t req, fuse_ino_t parent, const char *name)
     }
     if (code == ERR_OK && !mount_visible(mount, &stat))
         code = ERR_NO_NODE;
-    if (code == ERR_OK) {
-        reply_found(req, parent_id, &stat, by_name);
-        return;
-    }
-    mount_take_retry(req); /* If this is one, it ends here. */
-    reply_code(req, code);
+    if (code == ERR_OK)
+        reply_found(req, parent_id, by_name ? name : NULL, &stat, retry);
+    else
+        reply_code(req, code);
 }
 
-static void answer_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
+static void answer_lookup(fuse_req_t req, fuse_ino_t parent, const char *name, bool retry)
 {
     struct mount *mount = mount_of(req);
     cache_begin_read(mount->cache);
     if (control_is(parent) || !strcmp(name, CONTROL_NAME))
         lookup_control(mount, req, parent, name);
     else
-        lookup_name(req, parent, name);
+        lookup_name(req, parent, name, retry);
     cache_end_read(mount->cache);
 }
 
 static void answer_held_lookup(struct call *call)
 {
-    answer_lookup(call->req, call->parent, call->name);
+    answer_lookup(call->req, call->parent, call->name, call->retried);
 }
 
 /* The first lookup in a directory fetches its names. The stat control file needs the subtree sums instead. */
-static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name)
+static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name, bool retry)
 {
     struct mount *mount = mount_of(req);
     bool stat = control_is(parent) && control_kind(parent) == CONTROL_DIRECTORY &&
@@ -135,31 +137,36 @@ static void lookup_now(fuse_req_t req, fuse_ino_t parent, const char *name)
     uint64_t id = control_is(parent) ? control_id(parent) : znode_of(mount, parent);
     enum need need = stat ? NEED_SUMS : NEED_NAMES;
     if ((control_is(parent) && !stat) || !hold_lacks(mount, id, need)) {
-        answer_lookup(req, parent, name);
+        answer_lookup(req, parent, name, retry);
         return;
     }
     struct call *call = hold_call(req, answer_held_lookup);
     call->parent = parent;
+    call->retried = retry;
     call_set_name(call, name);
     hold_submit(call, id, need);
 }
 
-static void lookup_synced(struct call *call)
+/* If no replica answers, a thread that may be repeating a call reads the view, as any other thread does. */
+static void finish_sync(struct call *call, const struct result *result)
 {
-    lookup_now(call->req, call->parent, call->name);
+    if (result->code != ERR_OK && call->mount->linearizable)
+        reply_code(call->req, result->code);
+    else
+        lookup_now(call->req, call->parent, call->name, call->retried && result->code == ERR_OK);
 }
 
-/* With linearizable a name that another host just made must be found. */
+/* With linearizable, and in a call that is repeated, a name that another host just made must be found. */
 void op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-    struct mount *mount = mount_of(req);
-    bool control = control_is(parent) || !strcmp(name, CONTROL_NAME);
-    if (!mount->linearizable || control) {
-        lookup_now(req, parent, name);
+    const bool control = control_is(parent) || !strcmp(name, CONTROL_NAME), retry = retry_must_sync(req);
+    if (control || (!mount_of(req)->linearizable && !retry)) {
+        lookup_now(req, parent, name, false);
         return;
     }
-    struct call *call = hold_call(req, lookup_synced);
+    struct call *call = call_new(req, finish_sync);
     call->parent = parent;
+    call->retried = retry;
     call_set_name(call, name);
     call_sync(call);
 }
@@ -234,7 +241,7 @@ void op_readlink(fuse_req_t req, fuse_ino_t ino)
     bool removed;
     struct mount *mount = mount_of(req);
     cache_begin_read(mount->cache);
-    int code = mount_data(mount, znode_of(mount, ino), &stat, &data, &removed);
+    int code = inode_data(mount, znode_of(mount, ino), &stat, &data, &removed);
     cache_end_read(mount->cache);
     if (code != ERR_OK) {
         reply_inode_code(req, code);
@@ -332,7 +339,7 @@ void op_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
     struct mount *mount = mount_of(req);
     struct node_stat stat;
-    int code = control_is(ino) ? ERR_OK : mount_stat(mount, znode_of(mount, ino), &stat);
+    int code = control_is(ino) ? ERR_OK : inode_stat(mount, znode_of(mount, ino), &stat);
     if (code == ERR_OK && (mask & W_OK) && mount->read_only)
         code = ERR_READ_ONLY;
     if (code == ERR_OK && !control_is(ino))

@@ -6,6 +6,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/handle.h"
@@ -17,6 +18,7 @@
 #include "fs/mount/ops/open_wait.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/release.h"
+#include "fs/mount/ops/retry.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
@@ -30,17 +32,6 @@
 static bool is_write(int flags)
 {
     return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC);
-}
-
-/* Checks access to a removed file whose lookup is forgotten, but which is still open and reached by /proc/PID/fd/N. */
-static int check_reopened(fuse_req_t req, fuse_ino_t ino, int flags)
-{
-    struct mount *mount = mount_of(req);
-    struct node_stat stat;
-    if (mount->kernel_permissions)
-        return ERR_OK;
-    return mount_remains(mount, znode_of(mount, ino), &stat) ? access_allowed(req, &stat, access_of_flags(flags))
-                                                             : ERR_NO_NODE;
 }
 
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
@@ -57,13 +48,17 @@ static int data_to_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, int
         *removed = files_is_unnamed(mount->files, ino, data);
         return *removed ? ERR_OK : ERR_NO_NODE;
     }
-    int code = mount_data(mount, znode_of(mount, ino), &stat, data, removed);
+    int code = inode_data(mount, znode_of(mount, ino), &stat, data, removed);
+    struct data *written;
+    if (*removed && files_is_unnamed(mount->files, ino, &written)) {
+        data_unref(*data);
+        *data = written;
+        code = inode_stat(mount, znode_of(mount, ino), &stat);
+    }
     if (*removed && is_write(flags) && !retry)
         code = ERR_NO_NODE;
     else if (code == ERR_OK)
         code = access_check(req, &stat, access_of_flags(flags));
-    else if (files_is_unnamed(mount->files, ino, data))
-        code = check_reopened(req, ino, flags);
     if (code == ERR_OK && stat.withheld && (flags & O_ACCMODE) != O_WRONLY)
         code = ERR_ACCESS;
     if (code != ERR_OK) {
@@ -155,8 +150,7 @@ int io_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_fil
 {
     struct data *data = NULL;
     bool writes = is_write(fi->flags), removed = false;
-    const uint64_t key = estale_retry_key((uint32_t)fuse_req_ctx(req)->pid, 0, "", 0, ""); /* OPEN has no name. */
-    const bool retry = writes && estale_retry_again(&mount->handover->estale_retry, key);
+    const bool retry = writes && retry_take(req, znode_of(mount, ino)) == RETRY_CURRENT;
     int code = writes && !unborn ? mount_may_change(req) : ERR_OK;
     if (code == ERR_OK && writes && control_is(ino))
         code = control_writable(control_kind(ino)) ? ERR_OK : ERR_ACCESS;
@@ -165,7 +159,7 @@ int io_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_fil
     if (code == ERR_OK)
         code = make_handle(mount, req, ino, fi, data, removed, unborn);
     if (code == ERR_NO_NODE && writes && !retry) /* The callers answer it with ESTALE. */
-        estale_retry_note(&mount->handover->estale_retry, key);
+        retry_expect(req, znode_of(mount, ino));
     data_unref(data);
     return code;
 }

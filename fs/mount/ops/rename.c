@@ -4,11 +4,14 @@
 #include <string.h>
 
 #include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/ops/access.h"
+#include "fs/mount/ops/by_path.h"
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/ops/retry.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/ops/unnamed.h"
 #include "fs/mount/view/inode_attr.h"
@@ -57,16 +60,10 @@ static struct handle *unborn_writer(struct mount *mount, uint64_t parent_id, con
     return mount_child(mount, parent_id, name, &stat) ? unborn_writer_of(mount, &stat) : NULL;
 }
 
-/* Returns the key that identifies a call when the kernel retries it. */
-static uint64_t key_of(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent, const char *to_name)
-{
-    return estale_retry_key((uint32_t)fuse_req_ctx(req)->pid, parent, name, to_parent, to_name);
-}
-
 /* If an unborn file is renamed over another, publishes it as written so far, as any file system would show it.
  * Otherwise the name would vanish for everyone else. Returns true if so; the kernel then sends the call again. */
 static bool published(fuse_req_t req, const struct op_rename *rename, const char *name, const char *to_name,
-                      unsigned flags, uint64_t key)
+                      unsigned flags)
 {
     struct mount *mount = mount_of(req);
     struct node_stat there;
@@ -77,7 +74,7 @@ static bool published(fuse_req_t req, const struct op_rename *rename, const char
         writer = unborn_writer(mount, rename->to.id, to_name);
     if (!writer)
         return false;
-    estale_retry_note(&mount->handover->estale_retry, key);
+    retry_expect_by_name(req);
     commit_publish(writer, req);
     return true;
 }
@@ -89,25 +86,21 @@ static bool must_ask(struct mount *mount, uint64_t parent, const char *name)
     return cache_must_ask(mount->cache, parent, name);
 }
 
-/* If `ask` is set, replies ESTALE so that the kernel retries, and returns true. A call is sent back only once:
- * `*before` says whether this is already the retry. */
-static bool send_back(fuse_req_t req, uint64_t key, bool ask, bool *before)
+/* Replies ESTALE, so that the kernel looks the call's names up again and repeats it. */
+static void look_anew(fuse_req_t req)
 {
-    struct estale_retry *back = &mount_of(req)->handover->estale_retry;
-    *before = estale_retry_again(back, key);
-    if (*before || !ask)
-        return false;
-    estale_retry_note(back, key);
+    retry_expect_by_name(req);
     fuse_reply_err(req, ESTALE);
-    return true;
 }
 
-/* Replies ESTALE, because the name now refers to another directory than the one the kernel has cached. */
-static void look_anew(const struct call *call)
+/* If `ask` is set, calls look_anew and returns true. The kernel repeats a call only once, so a call that may be the
+ * repetition goes on. */
+static bool send_back(fuse_req_t req, bool ask)
 {
-    if (!call->retried)
-        estale_retry_note(&call->mount->handover->estale_retry, call->key);
-    fuse_reply_err(call->req, ESTALE);
+    if (retry_take(req, 0) != RETRY_NONE || !ask)
+        return false;
+    look_anew(req);
+    return true;
 }
 
 /* --- unlink, rmdir --- */
@@ -131,15 +124,13 @@ static void finish_rmdir(struct call *call, const struct result *result)
         call_submit(call_new(call->req, call_reply_code), &request);
         return;
     }
-    look_anew(call);
+    look_anew(call->req);
 }
 
-static void submit_rmdir(fuse_req_t req, struct request *request, const char *name, uint64_t key, bool retried)
+static void submit_rmdir(fuse_req_t req, struct request *request, const char *name)
 {
     struct call *call = call_new(req, finish_rmdir);
     call->parent = request->delete.at.id;
-    call->key = key;
-    call->retried = retried;
     call_set_name(call, name);
     if (mount_child(call->mount, call->parent, name, &call->stat))
         request->delete.expect_id = call->stat.id;
@@ -159,14 +150,12 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
         reply_code(req, code);
         return;
     }
-    uint64_t key = key_of(req, parent, name, 0, "");
-    bool before;
-    if (send_back(req, key, must_ask(mount, znode_of(mount, parent), name), &before))
+    if (send_back(req, must_ask(mount, znode_of(mount, parent), name)))
         return;
     request.delete = (struct op_delete){
         .at = {znode_of(mount, parent), {name, strlen(name)}}, .type = type, .version = NO_VERSION_CHECK};
     if (type == DELETE_DIRECTORY)
-        submit_rmdir(req, &request, name, key, before);
+        submit_rmdir(req, &request, name);
     else
         call_submit(call_new(req, call_reply_code), &request);
 }
@@ -183,16 +172,28 @@ void op_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 /* --- link --- */
 
-/* A link that was made succeeds, even if the file has left the view since. The reply then has the earlier stat. */
-static void finish_link(struct call *call, const struct result *result)
+/* A link that was made succeeds, even if the file has left the view since. */
+static void finish_link(fuse_req_t req, const struct node_change *change, int code)
 {
-    if (result->code != ERR_OK) {
-        reply_code(call->req, result->code);
-        return;
-    }
-    if (mount_stat(call->mount, result->id, &call->stat) != ERR_OK)
-        call->stat.names++;
-    reply_entry(call->req, &call->stat);
+    struct node_stat stat;
+    if (code == ERR_OK)
+        code = inode_stat(mount_of(req), change->id, &stat);
+    if (code == ERR_OK)
+        reply_entry(req, &stat);
+    else if (change->certain)
+        reply_code(req, code);
+    else
+        reply_inode_code(req, code);
+}
+
+static void submit_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name, enum retry retry)
+{
+    const size_t len = strlen(name);
+    struct node_change *change = by_path_new(ino, retry, len);
+    const struct where at = {znode_of(mount_of(req), parent), {memcpy(change->room, name, len), len}};
+    change->ops[change->count++] = (struct request){.kind = OP_LINK, .link = {.of = {.id = ino}, .at = at}};
+    change->finish = finish_link;
+    by_path_submit(req, change);
 }
 
 /* Checks that the file may get this name, which must have no tokens because the file's lifetime is already set. Fills
@@ -237,27 +238,28 @@ void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name
         unnamed_link(req, ino, parent, name);
         return;
     }
+    const enum retry retry = retry_take(req, ino);
     int code = prepare_link(req, ino, parent, name, &stat, first_name);
+    if (code == ERR_NO_NODE && retry != RETRY_CURRENT) {
+        retry_expect(req, ino);
+        fuse_reply_err(req, ESTALE);
+        return;
+    }
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
     cache_set_busy(mount->cache, znode_of(mount, parent));
-    uint64_t key = key_of(req, ino, "", parent, name);
     struct handle *writer = unborn_writer_of(mount, &stat);
     if (writer) {
-        estale_retry_note(&mount->handover->estale_retry, key);
+        retry_expect(req, ino);
         commit_publish(writer, req);
-        return;
+    } else if (stat.names == 1 && must_ask(mount, stat.parent, first_name) && retry == RETRY_NONE) {
+        retry_expect(req, ino);
+        fuse_reply_err(req, ESTALE);
+    } else {
+        submit_link(req, ino, parent, name, retry);
     }
-    bool before;
-    if (send_back(req, key, stat.names == 1 && must_ask(mount, stat.parent, first_name), &before))
-        return;
-    struct request request = {.kind = OP_LINK,
-                              .link = {.of = {.id = ino}, .at = {znode_of(mount, parent), {name, strlen(name)}}}};
-    struct call *call = call_new(req, finish_link);
-    call->stat = stat;
-    call_submit(call, &request);
 }
 
 /* --- rename --- */
@@ -276,15 +278,14 @@ static void finish_replace(struct call *call, const struct result *result)
     bool replaced = result->code == ERR_NO_NODE && mount_child(call->mount, call->parent, call->name, &there) &&
                     there.id != call->stat.id;
     if (replaced)
-        look_anew(call);
+        look_anew(call->req);
     else
         reply_code(call->req, result->code);
 }
 
 /* Submits a rename that replaces a directory. As with rmdir, the kernel treats the replaced one as dead, so the
  * transaction first checks its identity by renaming it onto itself. Returns false if no directory is replaced. */
-static bool replace_directory(fuse_req_t req, const struct request *request, const char *to_name, uint64_t key,
-                              bool retried)
+static bool replace_directory(fuse_req_t req, const struct request *request, const char *to_name)
 {
     const struct op_rename *rename = &request->rename;
     struct node_stat there;
@@ -296,8 +297,6 @@ static bool replace_directory(fuse_req_t req, const struct request *request, con
     struct call *call = call_new(req, finish_replace);
     call->parent = rename->to.id;
     call->stat = there;
-    call->key = key;
-    call->retried = retried;
     call_set_name(call, to_name);
     call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = 2}});
     return true;
@@ -350,16 +349,14 @@ void op_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t t
     }
     bool ask_from = must_ask(mount, request.rename.from.id, name);
     bool ask = must_ask(mount, request.rename.to.id, to_name) || ask_from;
-    uint64_t key = key_of(req, parent, name, to_parent, to_name);
-    bool before;
-    if (published(req, &request.rename, name, to_name, flags, key) || send_back(req, key, ask, &before))
+    if (published(req, &request.rename, name, to_name, flags) || send_back(req, ask))
         return;
     code = prepare_rename(req, &request.rename, to_name, flags, &to, &owning);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
-    if (!to.any && replace_directory(req, &request, to_name, key, before))
+    if (!to.any && replace_directory(req, &request, to_name))
         return;
     struct call *call = call_new(req, finish_rename);
     call->parent = request.rename.to.id;

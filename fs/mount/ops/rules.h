@@ -20,17 +20,6 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat);
  * lock: the kernel may come back with a request to write a mapped page. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
 
-/* Gets the mode and owner of an open file without a name. Returns false for any other file. */
-bool mount_remains(struct mount *mount, uint64_t id, struct node_stat *stat);
-
-/* Returns whether this call is the kernel's retry of one for which mount_came_late returned false. It says so once, and
- * must be asked wherever the retry can end, also in success: else the thread's next call would pass for it. */
-bool mount_take_retry(fuse_req_t req);
-/* For a call that finds its file gone; `retry` is from mount_take_retry. Returns true if the kernel has looked the name
- * up again already, as happens when others keep replacing the file. The call then acts as if it had come just before,
- * on the file in `found` (recent_lookups.h). On false the caller answers ESTALE. */
-bool mount_came_late(fuse_req_t req, bool retry, uint64_t id, struct node_stat *found);
-
 /* Replies with an entry that the kernel must not cache, and counts the lookup. */
 void reply_entry(fuse_req_t req, const struct node_stat *stat);
 

@@ -5,18 +5,17 @@
 #include <time.h>
 
 #include "fs/mount/cache/cache.h"
-#include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/access.h"
 #include "fs/mount/ops/attr.h"
+#include "fs/mount/ops/by_path.h"
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/unnamed.h"
-#include "replica/net/clock.h"
 
 /* Extracts the attribute changes from the kernel's request. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)
@@ -60,8 +59,8 @@ static int check(fuse_req_t req, uint64_t id, int to_set)
     int code = mount_may_change(req);
     if (code != ERR_OK)
         return code;
-    code = mount_stat(mount, id, &stat);
-    if (code != ERR_OK && !mount_remains(mount, id, &stat))
+    code = inode_stat(mount, id, &stat);
+    if (code != ERR_OK)
         return mount->kernel_permissions ? ERR_OK : code;
     bool given = (to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) &&
                  !(to_set & (FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW | FUSE_SET_ATTR_SIZE));
@@ -91,68 +90,38 @@ static void reply_attr_unchanged(fuse_req_t req, fuse_ino_t ino)
     cache_end_read(cache);
 }
 
-enum { RESIZES = 1 << 30 }; /* beside the ATTR_… of a call's finish_value: it sets the size, too */
-
-/* Applies the call's changes to `attr`. */
-static void change_attr(const struct call *call, struct stat *attr)
+/* Resizes a removed file. Its handles have the content while it is open, else its inode has. */
+static void resize_removed(struct mount *mount, uint64_t id, const struct op_write *op)
 {
-    const struct node_stat *to = &call->stat;
-    int mask = call->finish_value;
-    const struct timespec now = clock_wall();
-    if (mask & ATTR_MODE)
-        attr->st_mode = (attr->st_mode & S_IFMT) | to->mode;
-    if (mask & ATTR_UID)
-        attr->st_uid = to->uid;
-    if (mask & ATTR_GID)
-        attr->st_gid = to->gid;
-    if (mask & (ATTR_ATIME | ATTR_ATIME_NOW))
-        attr->st_atim = mask & ATTR_ATIME ? inode_time(to->atime_ns) : now;
-    if (mask & (ATTR_MTIME | ATTR_MTIME_NOW))
-        attr->st_mtim = mask & ATTR_MTIME ? inode_time(to->mtime_ns) : now;
-    attr->st_ctim = now;
-}
-
-/* Changes an open file without a name locally: only processes that have it open will ever see its attributes. */
-static void change_remains(const struct call *call, fuse_ino_t ino)
-{
-    struct stat attr;
-    if (call->finish_value & RESIZES)
-        files_resize_removed(call->mount->files, ino, call->stat.size); /* which is no more than a file may have */
-    if (!inodes_remains(call->mount->inodes, ino, &attr))
-        return;
-    change_attr(call, &attr);
-    inodes_told(call->mount->inodes, ino, &attr);
-}
-
-/* Replies with success for a file that was replaced or removed since the lookup, as any file system would. Returns
- * false, without a reply, if mount_came_late does. */
-static bool change_found(const struct call *call)
-{
-    struct node_stat found;
-    struct stat attr;
-    if (!mount_came_late(call->req, call->retried, call->stat.id, &found))
-        return false;
-    inode_attr(call->mount, &found, &attr);
-    change_attr(call, &attr);
-    fuse_reply_attr(call->req, &attr, 0);
-    return true;
-}
-
-static void finish_setattr(struct call *call, const struct result *result)
-{
-    fuse_ino_t ino = inode_of(call->mount, call->stat.id);
-    bool removed = result->code == ERR_NO_NODE && files_is_open(call->mount->files, ino);
-    if (result->code == ERR_NO_NODE && !removed && change_found(call))
-        return;
-    if (result->code != ERR_OK && !removed) {
-        if (call->finish_value & ATTR_MTIME)
-            files_drop_mtime(call->mount->files, ino, call->stat.mtime_ns);
-        reply_inode_code(call->req, result->code);
-        return;
+    struct node_stat stat;
+    struct data *before, *after;
+    bool removed;
+    files_resize_removed(mount->files, id, op->edits[op->count - 1].offset); /* no more than a file may have */
+    if (inode_data(mount, id, &stat, &before, &removed) == ERR_OK &&
+        data_edit(before, op->edits, op->count, &after) == ERR_OK) {
+        inodes_set_data(mount->inodes, id, after);
+        data_unref(after);
     }
-    if (removed)
-        change_remains(call, ino);
-    reply_attr(call->req, ino);
+    data_unref(before);
+}
+
+/* A removed file is changed on this mount only: nobody else can reach it by a name. */
+static void finish_setattr(fuse_req_t req, const struct node_change *change, int code)
+{
+    struct mount *mount = mount_of(req);
+    const fuse_ino_t ino = inode_of(mount, change->id);
+    for (const struct request *op = change->ops; op < change->ops + change->count; op++) {
+        if (change->gone && op->kind == OP_WRITE)
+            resize_removed(mount, change->id, &op->write);
+        else if (change->gone)
+            inodes_set_attr(mount->inodes, change->id, &op->set_attr);
+        else if (code != ERR_OK && op->kind == OP_SET_ATTR && (op->set_attr.mask & ATTR_MTIME))
+            files_drop_mtime(mount->files, ino, op->set_attr.mtime_ns);
+    }
+    if (code == ERR_OK || change->gone)
+        reply_attr(req, ino);
+    else
+        reply_inode_code(req, code);
 }
 
 static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
@@ -200,36 +169,20 @@ static struct request resize(fuse_req_t req, fuse_ino_t ino, uint64_t id, uint64
 }
 
 /* Submits the size, the attributes, or both, as one transaction. */
-static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, bool retry)
+static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
-    uint64_t id = znode_of(mount_of(req), ino);
-    struct edit edits[2];
-    struct request ops[2], request;
-    size_t count = 0;
+    struct mount *mount = mount_of(req);
+    struct node_change *change = by_path_new(znode_of(mount, ino), retry, 0);
+    const struct op_set_attr set = attributes(change->id, attr, to_set);
     if (to_set & FUSE_SET_ATTR_SIZE)
-        ops[count++] = resize(req, ino, id, (uint64_t)attr->st_size, edits);
-    struct op_set_attr set = attributes(id, attr, to_set);
+        change->ops[change->count++] = resize(req, ino, change->id, (uint64_t)attr->st_size, change->edits);
     if (set.mask)
-        ops[count++] = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
-    request = count == 2 ? (struct request){.kind = OP_MULTI, .multi = {ops, 2}} : ops[0];
-    struct call *call = call_new(req, finish_setattr);
-    call->stat = (struct node_stat){
-        .id = id, .mode = set.mode, .uid = set.uid, .gid = set.gid, .atime_ns = set.atime_ns, .mtime_ns = set.mtime_ns};
-    call->retried = retry;
-    call->finish_value = (int)set.mask;
-    if (to_set & FUSE_SET_ATTR_SIZE) {
-        call->stat.size = (uint64_t)attr->st_size;
-        call->finish_value |= RESIZES;
-    }
+        change->ops[change->count++] = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
     /* Data that is already staged may be committed right after this request, before its answer arrives. */
     if (set.mask & ATTR_MTIME)
-        files_set_mtime(call->mount->files, ino, set.mtime_ns);
-    if (!unnamed_is(ino)) {
-        call_submit(call, &request);
-        return;
-    }
-    call->finish(call, &(struct result){.code = ERR_NO_NODE});
-    call_free(call);
+        files_set_mtime(mount->files, ino, set.mtime_ns);
+    change->finish = finish_setattr;
+    by_path_submit(req, change);
 }
 
 static void finish_control(struct call *call, const struct result *result)
@@ -290,7 +243,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     int changes = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID | FUSE_SET_ATTR_SIZE |
                   FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW;
     int code = ERR_OK;
-    const bool retry = mount_take_retry(req);
+    const enum retry retry = retry_take(req, id);
     bool through_handle = fi && (to_set & FUSE_SET_ATTR_SIZE);
     if (through_handle) {
         code = stage_size(req, fi->fh, (uint64_t)attr->st_size);
@@ -308,7 +261,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)
-        submit_attr(req, ino, attr, to_set, retry);
+        submit_attr(req, ino, attr, to_set, fi ? RETRY_CURRENT : retry);
     else
         reply_attr_unchanged(req, ino);
 }

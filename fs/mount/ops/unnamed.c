@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/access.h"
@@ -40,23 +41,23 @@ void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct
     struct mount *mount = mount_of(req);
     struct fuse_file_info opened = *fi;
     struct fuse_entry_param entry = {.ino = unnamed_new(mount->handover)};
-    const struct timespec now = clock_wall();
-    entry.attr = (struct stat){.st_ino = entry.ino,
-                               .st_mode = S_IFREG | (mode & 07777),
-                               .st_uid = fuse_req_ctx(req)->uid,
-                               .st_blksize = LIMIT_BLOCK_BYTES,
-                               .st_atim = now,
-                               .st_mtim = now,
-                               .st_ctim = now};
-    int code = judge_directory(req, parent, &entry.attr.st_gid);
+    const int64_t now_ns = clock_wall_ns();
+    struct node_stat stat = {.id = entry.ino,
+                             .kind = KIND_FILE,
+                             .mode = mode & 07777,
+                             .uid = fuse_req_ctx(req)->uid,
+                             .atime_ns = now_ns,
+                             .mtime_ns = now_ns,
+                             .ctime_ns = now_ns};
+    int code = judge_directory(req, parent, &stat.gid);
     if (code == ERR_OK)
         code = io_open_unnamed(mount, req, entry.ino, &opened);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
-    inodes_count(mount->inodes, entry.ino, 1);
-    inodes_told(mount->inodes, entry.ino, &entry.attr);
+    inode_entry(mount, &stat, &entry);
+    entry.attr.st_nlink = 0;
     if (fuse_reply_create(req, &entry, &opened)) {
         inodes_count(mount->inodes, entry.ino, -1);
         io_close(mount, opened.fh);
@@ -102,7 +103,7 @@ static void finish_naming(struct call *call, const struct result *result)
 
 /* Fills `ops` with the operations that turn an open file into a znode, and returns their number. `ops` has room for 2
  * plus one per xattr. */
-static size_t describe(const struct op_create *create, const struct stat *attr, struct xattr *const *xattrs,
+static size_t describe(const struct op_create *create, const struct stat *attr, struct bytes xattrs,
                        struct request *ops)
 {
     size_t count = 0;
@@ -115,33 +116,29 @@ static size_t describe(const struct op_create *create, const struct stat *attr, 
                                                  .mask = ATTR_ATIME | ATTR_MTIME,
                                                  .atime_ns = inode_ns(attr->st_atim),
                                                  .mtime_ns = inode_ns(attr->st_mtim)}};
-    for (; *xattrs; xattrs++)
-        ops[count++] = (struct request){
-            .kind = OP_SET_XATTR, .xattr = {.at = create->at, .name = (*xattrs)->name, .value = (*xattrs)->value}};
+    for (struct bytes name, value; xattr_next(&xattrs, &name, &value);)
+        ops[count++] =
+            (struct request){.kind = OP_SET_XATTR, .xattr = {.at = create->at, .name = name, .value = value}};
     return count;
 }
 
-/* Returns a NULL-terminated copy of an open file's xattrs. The caller frees each one, and the array. */
-static struct xattr **copy_xattrs(struct files *files, fuse_ino_t ino, size_t *count)
+static size_t count_xattrs(struct bytes packed)
 {
-    struct xattr **list = NULL;
-    *count = 0;
-    do {
-        list = mem_grow(list, (*count + 1) * sizeof(struct xattr *));
-    } while ((list[*count] = files_xattr_at(files, ino, *count)) && ++*count);
-    return list;
+    size_t count = 0;
+    for (struct bytes name, value; xattr_next(&packed, &name, &value);)
+        count++;
+    return count;
 }
 
 static void submit_naming(struct call *call, const struct op_create *create, const struct stat *attr)
 {
-    size_t xattrs;
-    struct xattr **list = copy_xattrs(call->mount->files, call->fi.fh, &xattrs);
-    struct request *ops = mem_alloc((2 + xattrs) * sizeof *ops);
-    size_t count = describe(create, attr, list, ops);
+    struct node_stat stat;
+    struct xattrs xattrs;
+    inode_xattrs(call->mount, call->fi.fh, &stat, &xattrs);
+    struct request *ops = mem_alloc((2 + count_xattrs(xattrs.packed)) * sizeof *ops);
+    size_t count = describe(create, attr, xattrs.packed, ops);
     call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = count}});
-    for (size_t i = 0; i < xattrs; i++)
-        free(list[i]);
-    free(list);
+    xattrs_free(&xattrs);
     free(ops);
 }
 
@@ -166,7 +163,7 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
     struct data *data = NULL;
     struct stat attr;
     commit_unnamed(mount, ino);
-    if (!inodes_remains(mount->inodes, ino, &attr) || !files_is_unnamed(mount->files, ino, &data)) {
+    if (!inode_remains(mount, ino, &attr) || !files_is_unnamed(mount->files, ino, &data)) {
         if (!is_named_already(req, ino))
             reply_code(req, ERR_SESSION_EXPIRED);
         return;

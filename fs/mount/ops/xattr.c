@@ -6,16 +6,17 @@
 #include <sys/xattr.h>
 
 #include "fs/mount/cache/cache.h"
-#include "fs/mount/files/file.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/ops/access.h"
 #include "fs/mount/ops/acl_text.h"
+#include "fs/mount/ops/by_path.h"
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/hold.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/recent_lookups.h"
+#include "fs/mount/view/unnamed.h"
 
 #define USER    "user."
 #define VIRTUAL "user.pact."
@@ -65,35 +66,6 @@ static size_t virtual_value(struct mount *mount, const struct node_stat *stat, c
     return 0;
 }
 
-/* Replies with an xattr of an open file without a name. */
-static void get_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
-{
-    struct xattr *xattr = files_xattr(mount->files, ino, (struct bytes){name, strlen(name)});
-    if (xattr)
-        reply_xattr(req, xattr->value.at, xattr->value.len, size);
-    else
-        reply_code(req, ERR_NO_XATTR);
-    free(xattr);
-}
-
-/* Gets the znode's stat and a copy of its attributes, which the caller frees. Of a file that was replaced again after
- * the kernel had looked its name up anew, they are those of that lookup. Returns ERR_OK or ERR_NO_NODE. */
-static int find_xattrs(fuse_req_t req, fuse_ino_t ino, struct node_stat *stat, struct xattrs *xattrs)
-{
-    struct mount *mount = mount_of(req);
-    const uint64_t id = znode_of(mount, ino);
-    const bool retry = mount_take_retry(req);
-    const struct node *node = state_node(client_lock(mount->client), id);
-    *xattrs = (struct xattrs){0};
-    if (node) {
-        node_stat(node, stat);
-        *xattrs = xattrs_copy(node_xattrs(node), node_acl(node));
-    }
-    client_unlock(mount->client);
-    const bool late = !node && !files_is_unnamed(mount->files, ino, NULL) && mount_came_late(req, retry, id, stat);
-    return node || (late && recent_lookups_xattrs(mount->recent_lookups, id, xattrs)) ? ERR_OK : ERR_NO_NODE;
-}
-
 static void reply_value(fuse_req_t req, const struct node_stat *stat, const struct xattrs *xattrs, const char *name,
                         size_t size)
 {
@@ -106,7 +78,7 @@ static void reply_value(fuse_req_t req, const struct node_stat *stat, const stru
         found = acl;
     } else if (has_prefix(name, VIRTUAL)) {
         value = (struct bytes){number, virtual_value(mount_of(req), stat, name, number)};
-        found = value.len > 0;
+        found = value.len > 0 && !unnamed_is(stat->id);
     } else {
         found = xattr_find(xattrs->packed, (struct bytes){name, strlen(name)}, &value);
     }
@@ -125,13 +97,11 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
         reply_code(req, has_prefix(name, USER) ? ERR_NO_XATTR : ERR_NOT_SUPPORTED);
         return;
     }
-    int code = find_xattrs(req, ino, &stat, &xattrs);
+    int code = inode_xattrs(mount, znode_of(mount, ino), &stat, &xattrs);
     if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
     if (code == ERR_OK)
         reply_value(req, &stat, &xattrs, name, size);
-    else if (code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL))
-        get_unnamed(mount, req, ino, name, size);
     else
         reply_inode_code(req, code);
     xattrs_free(&xattrs);
@@ -171,14 +141,14 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 enum { LIST_BYTES = LIMIT_XATTRS_BYTES + 4096 };
 
 /* Writes the names to `to` and returns their length. A symlink, fifo or socket lists none: the kernel lets nobody read
- * its user.* attributes, so programs that copy it would complain. */
+ * its user.* attributes, so programs that copy it would complain. A file without a name lists only the user's. */
 static size_t list_names(const struct node_stat *stat, const struct xattrs *xattrs, char *to)
 {
     struct bytes packed = xattrs->packed, name, value;
     size_t len = 0;
     if (stat->kind == KIND_SYMLINK || stat->special)
         return 0;
-    for (size_t i = 0; i <= VIRTUALS + (xattrs->acl.len > 0); i++) {
+    for (size_t i = 0; stat->names && i <= VIRTUALS + (xattrs->acl.len > 0); i++) {
         const char *its = i < VIRTUALS ? virtuals[i].name : i == VIRTUALS ? LOCK_ZXID : ACL;
         memcpy(to + len, its, strlen(its) + 1);
         len += strlen(its) + 1;
@@ -187,21 +157,6 @@ static size_t list_names(const struct node_stat *stat, const struct xattrs *xatt
         memcpy(to + len, name.at, name.len);
         to[len + name.len] = 0;
         len += name.len + 1;
-    }
-    return len;
-}
-
-static size_t list_unnamed(struct mount *mount, fuse_ino_t ino, char *to)
-{
-    struct xattr *xattr;
-    size_t len = 0;
-    for (size_t i = 0; (xattr = files_xattr_at(mount->files, ino, i)); i++) {
-        if (len + xattr->name.len + 1 <= LIST_BYTES) {
-            memcpy(to + len, xattr->name.at, xattr->name.len);
-            to[len + xattr->name.len] = 0;
-            len += xattr->name.len + 1;
-        }
-        free(xattr);
     }
     return len;
 }
@@ -221,12 +176,10 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
     struct node_stat stat;
     struct xattrs xattrs;
     cache_begin_read(mount->cache);
-    const int code = find_xattrs(req, ino, &stat, &xattrs);
+    const int code = inode_xattrs(mount, znode_of(mount, ino), &stat, &xattrs);
     cache_end_read(mount->cache);
     if (code == ERR_OK)
         reply_xattr(req, names, list_names(&stat, &xattrs, names), size);
-    else if (files_is_unnamed(mount->files, ino, NULL))
-        reply_xattr(req, names, list_unnamed(mount, ino, names), size);
     else
         reply_inode_code(req, code);
     xattrs_free(&xattrs);
@@ -244,49 +197,42 @@ static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
     if (!strcmp(name, SPECIAL_XATTR) || control_is(ino))
         return ERR_NOT_PERMITTED;
     int code = mount_may_change(req);
-    if (code == ERR_OK)
-        code = mount_stat(mount_of(req), znode_of(mount_of(req), ino), &stat);
-    return code != ERR_OK ? code : access_check(req, &stat, W_OK);
+    if (code != ERR_OK || inode_stat(mount_of(req), znode_of(mount_of(req), ino), &stat) != ERR_OK)
+        return code; /* The replicas will say that the znode is gone. */
+    return access_check(req, &stat, W_OK);
 }
 
 /* Returns the error for XATTR_CREATE together with XATTR_REPLACE, which can never both be met. */
-static int refuse_both(struct mount *mount, fuse_ino_t ino, struct bytes name)
+static int refuse_both(struct mount *mount, uint64_t id, struct bytes name)
 {
+    struct node_stat stat;
+    struct xattrs xattrs;
     struct bytes value;
-    const struct node *node = state_node(client_lock(mount->client), znode_of(mount, ino));
-    bool found = node && node_xattr(node, name, &value);
-    client_unlock(mount->client);
-    struct xattr *own = files_xattr(mount->files, ino, name);
-    found |= own != NULL;
-    free(own);
+    inode_xattrs(mount, id, &stat, &xattrs);
+    const bool found = xattr_find(xattrs.packed, name, &value);
+    xattrs_free(&xattrs);
     return found ? ERR_EXISTS : ERR_NO_XATTR;
 }
 
-static void reply_changed(fuse_req_t req, bool retry, uint64_t id, int code)
+/* A file without a name keeps its xattrs on this mount only. */
+static void finish_change(fuse_req_t req, const struct node_change *change, int code)
 {
-    struct node_stat found;
-    if (code == ERR_NO_NODE && mount_came_late(req, retry, id, &found))
-        code = ERR_OK;
+    const struct request *op = change->ops;
+    if (change->gone)
+        code = inodes_change_xattr(mount_of(req)->inodes, change->id, &op->xattr, op->kind == OP_REMOVE_XATTR);
     reply_inode_code(req, code);
 }
 
-static void finish_change(struct call *call, const struct result *result)
+/* Copies the name and the value, which the kernel's request only lends. */
+static void submit_xattr(fuse_req_t req, enum op_kind kind, struct op_xattr op, enum retry retry)
 {
-    reply_changed(call->req, call->retried, call->stat.id, result->code);
-}
-
-/* Submits the change if `code` allows it and the file has a name; else answers with `code`. */
-static void submit_xattr(fuse_req_t req, const struct request *request, int code, bool unnamed)
-{
-    const bool retry = mount_take_retry(req);
-    if (code != ERR_OK || unnamed) {
-        reply_changed(req, retry, request->xattr.at.id, code);
-        return;
-    }
-    struct call *call = call_new(req, finish_change);
-    call->stat.id = request->xattr.at.id;
-    call->retried = retry;
-    call_submit(call, request);
+    struct node_change *change = by_path_new(op.at.id, retry, op.name.len + op.value.len);
+    op.name.at = memcpy(change->room, op.name.at, op.name.len);
+    if (op.value.len)
+        op.value.at = memcpy(change->room + op.name.len, op.value.at, op.value.len);
+    change->ops[change->count++] = (struct request){.kind = kind, .xattr = op};
+    change->finish = finish_change;
+    by_path_submit(req, change);
 }
 
 /* Programs that copy all attributes set and remove user.pact.* too. Such a call changes nothing, and succeeds for a
@@ -301,44 +247,36 @@ static void ignore_change(fuse_req_t req, fuse_ino_t ino)
     reply_code(req, code);
 }
 
-/* An open file without a name keeps its xattrs on this mount only. */
-void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value, size_t size, int flags)
+static void change_xattr(fuse_req_t req, fuse_ino_t ino, enum op_kind kind, const char *name, struct bytes value,
+                         int flags)
 {
     struct mount *mount = mount_of(req);
-    struct request request = {
-        .kind = OP_SET_XATTR,
-        .xattr = {.at = {.id = znode_of(mount, ino)},
-                  .name = {name, strlen(name)},
-                  .value = {value, size},
-                  .flag = flags & XATTR_CREATE    ? XATTR_MUST_CREATE
-                          : flags & XATTR_REPLACE ? XATTR_MUST_REPLACE
-                                                  : XATTR_ANY},
-    };
+    const struct op_xattr op = {.at = {.id = znode_of(mount, ino)},
+                                .name = bytes_of_text(name),
+                                .value = value,
+                                .flag = flags & XATTR_CREATE    ? XATTR_MUST_CREATE
+                                        : flags & XATTR_REPLACE ? XATTR_MUST_REPLACE
+                                                                : XATTR_ANY};
+    const enum retry retry = retry_take(req, op.at.id);
     if (has_prefix(name, VIRTUAL)) {
         ignore_change(req, ino);
         return;
     }
     int code = check_change(req, ino, name);
-    bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
-    if ((code == ERR_OK || unnamed) && (flags & XATTR_CREATE) && (flags & XATTR_REPLACE))
-        code = refuse_both(mount, ino, request.xattr.name);
-    else if (unnamed)
-        code = files_set_xattr(mount->files, ino, &request.xattr);
-    submit_xattr(req, &request, code, unnamed);
+    if (code == ERR_OK && (flags & XATTR_CREATE) && (flags & XATTR_REPLACE))
+        code = refuse_both(mount, op.at.id, op.name);
+    if (code == ERR_OK)
+        submit_xattr(req, kind, op, retry);
+    else
+        reply_code(req, code);
+}
+
+void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value, size_t size, int flags)
+{
+    change_xattr(req, ino, OP_SET_XATTR, name, (struct bytes){value, size}, flags);
 }
 
 void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
-    struct mount *mount = mount_of(req);
-    struct request request = {.kind = OP_REMOVE_XATTR,
-                              .xattr = {.at = {.id = znode_of(mount, ino)}, .name = {name, strlen(name)}}};
-    if (has_prefix(name, VIRTUAL)) {
-        ignore_change(req, ino);
-        return;
-    }
-    int code = check_change(req, ino, name);
-    bool unnamed = code == ERR_NO_NODE && files_is_unnamed(mount->files, ino, NULL);
-    if (unnamed)
-        code = files_remove_xattr(mount->files, ino, request.xattr.name);
-    submit_xattr(req, &request, code, unnamed);
+    change_xattr(req, ino, OP_REMOVE_XATTR, name, (struct bytes){0}, 0);
 }

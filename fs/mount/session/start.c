@@ -40,7 +40,6 @@
 #include "fs/mount/session/serving.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/log.h"
-#include "fs/mount/view/recent_lookups.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
 
@@ -359,7 +358,6 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commit_due, options->commit_ms),
         .templates = templates_new(),
-        .recent_lookups = recent_lookups_new(),
         .owners = owners_new(options->handover),
         .fence = fence_new(options->lost, options->handover),
         .record = record_open(options->name, options->mountpoint),
@@ -454,7 +452,6 @@ void mount_stop(struct mount *mount)
     writeback_free(mount->writeback);
     files_free(mount->files);
     fdtables_free(mount->fdtables);
-    recent_lookups_free(mount->recent_lookups);
     templates_free(mount->templates);
     free(mount->resumed);
     record_close(mount->record, true);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
@@ -51,12 +52,15 @@ static void on_changing(void *arg)
 static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
+    if (changes)
+        inodes_follow_changes(mount, changes);
     cache_changed(mount->cache, changes);
 }
 
 static void on_replaced(void *arg)
 {
     struct mount *mount = arg;
+    inodes_follow_all(mount);
     cache_replaced(mount->cache);
 }
 

@@ -12,7 +12,7 @@
  *   owned               which process owns or has made which znode
  *   fenced              who lost something under an earlier session
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
- *   estale_retry        calls that the kernel will make again
+ *   retries             threads whose call the kernel is expected to repeat
  *   known               a bit for each inode that the kernel has looked up: it may be watched */
 #ifndef PACT_HANDOVER_H
 #define PACT_HANDOVER_H
@@ -21,12 +21,12 @@
 #include <sys/types.h>
 
 #include "fs/client/learner_handover.h"
-#include "fs/mount/view/estale_retry.h"
 
 enum {
     HANDOVER_INIT_BYTES = 256,
     HANDOVER_OWNED = 65536, /* further nodes lose their owner in a kill, and end with the session */
     HANDOVER_GHOSTS = 1024, /* of all workers whose threads the kernel still holds */
+    HANDOVER_RETRIES = 1024,
 };
 #define HANDOVER_KNOWN_IDS  (1ull << 32) /* higher ids are assumed to be known */
 #define HANDOVER_KNOWN_PAGE 32768u       /* ids whose bits are in one page of memory */
@@ -96,8 +96,8 @@ struct handover {
         size_t count;
         struct handover_fenced list[LIMIT_HOLDERS];
     } fenced[2];
-    _Atomic uint64_t ghosts[HANDOVER_GHOSTS]; /* thread and, in the upper half, process; 0: free */
-    struct estale_retry estale_retry;
+    _Atomic uint64_t ghosts[HANDOVER_GHOSTS];   /* thread and, in the upper half, process; 0: free */
+    _Atomic uint64_t retries[HANDOVER_RETRIES]; /* fs/mount/ops/retry.c; 0: free */
     _Atomic uint64_t last_past;
     struct handover_past pasts[LIMIT_PASTS];
     _Atomic uint64_t announced; /* zxid: all changes up to this one have been announced */

@@ -3,8 +3,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "fs/mount/view/recent_lookups.h"
-
 struct mount *mount_of(fuse_req_t req)
 {
     return fuse_req_userdata(req);
@@ -42,20 +40,6 @@ bool mount_child(struct mount *mount, uint64_t parent, const char *name, struct 
         node_stat(node, stat);
     client_unlock(mount->client);
     return node;
-}
-
-int mount_data(struct mount *mount, uint64_t id, struct node_stat *stat, struct data **data, bool *removed)
-{
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, id);
-    *data = NULL;
-    if (node) {
-        node_stat(node, stat);
-        *data = data_ref(node_data(node));
-    }
-    client_unlock(mount->client);
-    *removed = !node;
-    return node || recent_lookups_find(mount->recent_lookups, id, stat, data) ? ERR_OK : ERR_NO_NODE;
 }
 
 void reply_code(fuse_req_t req, int code)

@@ -6,9 +6,9 @@
  * never uses up the FUSE threads.
  *
  * Locks, in the order in which they may be taken: a handle's, then one of client_lock, that of the files (file.h), of
- * the inodes (inode.h), of the recent lookups (recent_lookups.h) or of the templates (template.h). Under client_lock
- * only the files' lock and that of the recent lookups may be taken. Before all of them, but after a handle's, comes the
- * gate of cache.h. Nothing is sent to the kernel under any but a handle's and the gate. */
+ * the inodes (inode.h) or of the templates (template.h). Under client_lock only the locks of the files and of the
+ * inodes may be taken, in this order. Before all of them, but after a handle's, comes the gate of cache.h. Nothing is
+ * sent to the kernel under any but a handle's and the gate. */
 #ifndef PACT_MOUNT_H
 #define PACT_MOUNT_H
 
@@ -30,27 +30,26 @@ struct mount {
     const char *mountpoint;
     uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
     _Atomic uint64_t own_session;
-    _Atomic uint64_t ended_session;        /* the last of its own whose end the tree has shown; 0: none */
-    struct inodes *inodes;                 /* what the kernel knows: inode.h */
-    struct files *files;                   /* open files: file.h */
-    struct handles *handles;               /* open descriptions of files and directories: handle.h */
-    struct locks *locks;                   /* advisory locks: lock.h */
-    struct cache *cache;                   /* what the kernel may keep: cache.h */
-    struct unused *unused;                 /* what nobody here uses: unused.h */
-    struct recent_lookups *recent_lookups; /* files just looked up: recent_lookups.h */
-    struct templates *templates;           /* names with tokens, for a moment after the create: template.h */
-    struct holders *holders;               /* processes that hold something: holder.h */
-    struct owners *owners;                 /* ephemerals that processes own: owner.h */
-    struct fence *fence;                   /* processes that lost something: fence.h */
-    struct record *record;                 /* session and holders, for the next pactfs: record.h */
-    struct ghosts *_Atomic ghosts;         /* NULL until the mount answers */
-    struct writeback *writeback;           /* handles that owe a commit: writeback.h */
-    _Atomic uint64_t staged_bytes;         /* of all handles together; at most LIMIT_STAGED_BYTES */
-    struct fdtables *fdtables;             /* descriptor tables of callers: fdtable.h */
-    struct pasts *pasts;                   /* directories as they were: past.h */
-    struct calls *calls;                   /* how often the kernel asked, and what: calls.h */
-    dev_t device;                          /* st_dev of the mount; 0 until it answers */
-    uint64_t memory;                       /* bytes; above this, unused nodes are dropped */
+    _Atomic uint64_t ended_session; /* the last of its own whose end the tree has shown; 0: none */
+    struct inodes *inodes;          /* what the kernel knows: inode.h */
+    struct files *files;            /* open files: file.h */
+    struct handles *handles;        /* open descriptions of files and directories: handle.h */
+    struct locks *locks;            /* advisory locks: lock.h */
+    struct cache *cache;            /* what the kernel may keep: cache.h */
+    struct unused *unused;          /* what nobody here uses: unused.h */
+    struct templates *templates;    /* names with tokens, for a moment after the create: template.h */
+    struct holders *holders;        /* processes that hold something: holder.h */
+    struct owners *owners;          /* ephemerals that processes own: owner.h */
+    struct fence *fence;            /* processes that lost something: fence.h */
+    struct record *record;          /* session and holders, for the next pactfs: record.h */
+    struct ghosts *_Atomic ghosts;  /* NULL until the mount answers */
+    struct writeback *writeback;    /* handles that owe a commit: writeback.h */
+    _Atomic uint64_t staged_bytes;  /* of all handles together; at most LIMIT_STAGED_BYTES */
+    struct fdtables *fdtables;      /* descriptor tables of callers: fdtable.h */
+    struct pasts *pasts;            /* directories as they were: past.h */
+    struct calls *calls;            /* how often the kernel asked, and what: calls.h */
+    dev_t device;                   /* st_dev of the mount; 0 until it answers */
+    uint64_t memory;                /* bytes; above this, unused nodes are dropped */
     bool read_only, tokens, linearizable, background;
     bool writes_through;     /* commit=0: each write and truncation is committed before its call returns */
     bool kernel_permissions; /* default_permissions is on (root); else the daemon checks */
@@ -67,9 +66,6 @@ void mount_info(const struct mount *mount, struct client_info *info);
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat);
 /* Reads the stat of a directory's child. Returns false if there is none of that name. */
 bool mount_child(struct mount *mount, uint64_t parent, const char *name, struct node_stat *stat);
-/* Reads the stat and data of a file or symlink; the caller owns a reference to *data. A node that was removed after its
- * lookup is returned as it was then. Returns ERR_OK or ERR_NO_NODE. */
-int mount_data(struct mount *mount, uint64_t id, struct node_stat *stat, struct data **data, bool *removed);
 
 /* Replies with the errno of a code; ERR_OK is success. */
 void reply_code(fuse_req_t req, int code);

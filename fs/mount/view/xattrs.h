@@ -14,5 +14,7 @@ struct xattrs {
 /* The caller releases the result with xattrs_free. */
 struct xattrs xattrs_copy(struct bytes packed, struct bytes acl);
 void xattrs_free(struct xattrs *xattrs);
+/* Sets or removes an attribute in the copy. Returns ERR_OK, ERR_EXISTS, ERR_NO_XATTR or ERR_XATTR_SPACE. */
+int xattrs_change(struct xattrs *xattrs, const struct op_xattr *op, bool removes);
 
 #endif

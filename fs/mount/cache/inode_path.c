@@ -1,0 +1,87 @@
+#include "fs/mount/cache/inode_path.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "fs/mount/cache/inode_internal.h"
+#include "proto/memory.h"
+#include "replica/net/clock.h"
+
+/* Removes the thread's record and all that have ended. Returns whether the thread had one that was still valid. */
+static bool take_finder(struct inode *inode, pid_t tid)
+{
+    const uint64_t now_ms = inode->finders ? clock_ms() : 0;
+    bool found = false;
+    for (struct finder **at = &inode->finders; *at;) {
+        struct finder *finder = *at;
+        const bool valid = now_ms < finder->until_ms;
+        if (valid && finder->tid != tid) {
+            at = &finder->next;
+            continue;
+        }
+        found |= valid;
+        *at = finder->next;
+        free(finder);
+    }
+    return found;
+}
+
+void inode_free_path(struct inode *inode)
+{
+    for (struct finder *finder = inode->finders, *next; finder; finder = next) {
+        next = finder->next;
+        free(finder);
+    }
+    free(inode->found_as);
+}
+
+void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name)
+{
+    pthread_mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find(inodes, id);
+    if (inode) {
+        take_finder(inode, tid);
+        inode->found_in = parent;
+    }
+    if (inode && (!inode->found_as || strcmp(inode->found_as, name) != 0)) {
+        free(inode->found_as);
+        inode->found_as = mem_text(name);
+    }
+    pthread_mutex_unlock(&inodes->lock);
+}
+
+uint64_t inodes_found_as(struct inodes *inodes, uint64_t id, char name[LIMIT_NAME_BYTES + 1])
+{
+    pthread_mutex_lock(&inodes->lock);
+    const struct inode *inode = inode_find(inodes, id);
+    const uint64_t parent = inode ? inode->found_in : 0;
+    if (parent)
+        snprintf(name, LIMIT_NAME_BYTES + 1, "%s", inode->found_as);
+    pthread_mutex_unlock(&inodes->lock);
+    return parent;
+}
+
+void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms)
+{
+    inodes_bar(inodes, id, BAR_NAME, until_ms);
+    pthread_mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find(inodes, id);
+    if (inode) {
+        struct finder *finder = mem_alloc(sizeof *finder);
+        *finder = (struct finder){.tid = tid, .until_ms = until_ms};
+        take_finder(inode, tid);
+        LL_PREPEND(inode->finders, finder);
+    }
+    pthread_mutex_unlock(&inodes->lock);
+}
+
+bool inodes_take_current(struct inodes *inodes, uint64_t id, pid_t tid)
+{
+    pthread_mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find(inodes, id);
+    const bool current = inode && take_finder(inode, tid);
+    pthread_mutex_unlock(&inodes->lock);
+    return current;
+}

@@ -1,0 +1,22 @@
+/* inode_path.h - how the kernel has come to an inode. A request names only the inode, and the path that led there may
+ * be out of date: the kernel caches names, and the view lags behind the replicas. The functions are thread-safe. */
+#ifndef PACT_INODE_PATH_H
+#define PACT_INODE_PATH_H
+
+#include <sys/types.h>
+
+#include "fs/mount/cache/inode.h"
+
+/* Records that a lookup by thread `tid` has found the inode under this name. The thread's path is no longer known to be
+ * current. */
+void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name);
+/* Copies the name of the last lookup, and returns its directory. Returns 0 if no lookup has found the inode. */
+uint64_t inodes_found_as(struct inodes *inodes, uint64_t id, char name[LIMIT_NAME_BYTES + 1]);
+
+/* Records that the thread's path to the inode is current. The record ends at `until_ms` (CLOCK_MONOTONIC). The inode's
+ * name is not cached until then, so a later call of the thread begins with a lookup, which ends the record too. */
+void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms);
+/* Returns whether there is such a record, and ends it. */
+bool inodes_take_current(struct inodes *inodes, uint64_t id, pid_t tid);
+
+#endif

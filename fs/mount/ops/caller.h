@@ -1,0 +1,13 @@
+/* caller.h - which system call has caused a request, as /proc/TID/syscall shows it. */
+#ifndef PACT_CALLER_H
+#define PACT_CALLER_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/* Returns whether the thread waits in a call that changes a file by its path, such as chmod(2). Returns false for a
+ * call by descriptor, such as fchmod(2), and if /proc does not say. The thread must be waiting for this mount's reply.
+ * If the scheduler has not yet put the thread to sleep, this waits some milliseconds for that. */
+bool caller_follows_path(pid_t tid);
+
+#endif

@@ -1,0 +1,203 @@
+"""stale_paths.py HERE THERE WORKER CASE - calls on the mount HERE, right after the mount THERE has changed their path.
+
+WORKER is the process that serves HERE. It is stopped while THERE makes its change and until the call has begun, so the
+kernel follows a name that is out of date.
+"""
+import contextlib
+import ctypes
+import itertools
+import os
+import signal
+import sys
+import threading
+import time
+
+here, there, worker, case = sys.argv[1], sys.argv[2], int(sys.argv[3]), sys.argv[4]
+NOBODY = 65534
+numbers = itertools.count()
+
+
+def sync(mount):
+    fd = os.open(mount, os.O_RDONLY)
+    os.fsync(fd)
+    os.close(fd)
+
+
+def put(path, text, uid=0):
+    """Replaces the file by a new one."""
+    with open(path + ".new", "w") as file:
+        file.write(text)
+    os.setxattr(path + ".new", "user.old", b"1")
+    os.chown(path + ".new", uid, uid)
+    os.rename(path + ".new", path)
+
+
+def fresh(uid=0):
+    """Makes a file in a directory of its own, and returns its two paths. The kernel has the first one cached."""
+    name = f"/{case}-{next(numbers)}/file"
+    os.mkdir(os.path.dirname(there + name))
+    put(there + name, "old", uid)
+    sync(here)
+    os.stat(here + name)
+    return here + name, there + name
+
+
+def text_of(path):
+    with open(path) as file:
+        return file.read()
+
+
+def behind(change, call):
+    """Makes the change, and then the call, before HERE has heard of the change."""
+    thread, ended = f"/proc/self/task/{threading.get_native_id()}", threading.Event()
+
+    def resume():
+        while not ended.wait(0.001) and "fuse" not in text_of(thread + "/stack"):
+            pass
+        os.kill(worker, signal.SIGCONT)
+
+    os.kill(worker, signal.SIGSTOP)
+    while any(" T " not in text_of(f"/proc/{worker}/task/{tid}/stat") for tid in os.listdir(f"/proc/{worker}/task")):
+        os.kill(worker, signal.SIGCONT)  # A ghost that waits for the worker's reply cannot stop.
+        time.sleep(0.002)
+        os.kill(worker, signal.SIGSTOP)
+        time.sleep(0.002)
+    resumer = threading.Thread(target=resume)
+    try:
+        change()
+        resumer.start()
+        call()
+    finally:
+        ended.set()
+        os.kill(worker, signal.SIGCONT)
+    resumer.join()
+    sync(there)
+
+
+# Each call, which takes a path or a descriptor, and whether a file shows its effect.
+CALLS = {
+    "chmod": (lambda f: os.chmod(f, 0o600), lambda f: os.stat(f).st_mode & 0o777 == 0o600),
+    "chown": (lambda f: os.chown(f, 7, 7), lambda f: os.stat(f).st_uid == 7),
+    "utime": (lambda f: os.utime(f, (5, 5)), lambda f: os.stat(f).st_mtime == 5),
+    "truncate": (lambda f: os.truncate(f, 1), lambda f: os.stat(f).st_size == 1),
+    "setxattr": (lambda f: os.setxattr(f, "user.new", b"1"), lambda f: "user.new" in os.listxattr(f)),
+    "removexattr": (lambda f: os.removexattr(f, "user.old"), lambda f: "user.old" not in os.listxattr(f)),
+}
+
+
+def replace(path):
+    put(path, "new")
+
+
+def rotate(path):
+    os.rename(path, path + ".1")
+    put(path, "new")
+
+
+def by_path(change, opened):
+    for name, (call, shows) in CALLS.items():
+        mine, theirs = fresh()
+        with open(mine) if opened else contextlib.nullcontext():
+            behind(lambda: change(theirs), lambda: call(mine))
+        assert shows(theirs), f"{name} has not changed the file that has the name"
+        assert not os.path.exists(theirs + ".1") or not shows(theirs + ".1"), f"{name} has changed the old file"
+
+
+def by_descriptor(change):
+    for name, (call, shows) in CALLS.items():
+        mine, theirs = fresh()
+        fd = os.open(mine, os.O_RDWR)
+        behind(lambda: change(theirs), lambda: call(fd))
+        assert shows(fd), f"{name} has not changed the open file"
+        assert not shows(theirs), f"{name} has changed the file that has the name"
+        os.close(fd)
+
+
+def linked():
+    for change in replace, rotate:
+        mine, theirs = fresh()
+        behind(lambda: change(theirs), lambda: os.link(mine, mine + ".link"))
+        assert text_of(theirs + ".link") == "new", f"the old file was linked after {change.__name__}"
+
+
+def other_name():
+    mine, theirs = fresh()
+    os.link(theirs, theirs + ".1")
+    sync(here)
+    os.stat(mine)
+    behind(lambda: replace(theirs), lambda: os.chmod(mine, 0o600))
+    assert CALLS["chmod"][1](theirs) and not CALLS["chmod"][1](theirs + ".1")
+
+
+def after_refusal():
+    """The kernel itself refuses the repetition of the first call. The second call is no repetition."""
+
+    def chmod_as_nobody(path):
+        libc = ctypes.CDLL(None)
+        libc.setfsuid(NOBODY)
+        try:
+            os.chmod(path, 0o600)
+        finally:
+            libc.setfsuid(0)
+
+    for same_name in False, True:
+        mine, theirs = fresh(NOBODY)
+        second = (mine, theirs) if same_name else fresh()
+        with contextlib.suppress(PermissionError):
+            behind(lambda: replace(theirs), lambda: chmod_as_nobody(mine))
+        behind(lambda: replace(second[1]), lambda: os.chmod(second[0], 0o600))
+        assert CALLS["chmod"][1](second[1]), "the second chmod was lost"
+
+
+def last_state():
+    """A removed file has the state that it had last, however many files were looked up since."""
+    mine, theirs = fresh()
+    held = f"/proc/self/fd/{os.open(mine, os.O_PATH)}"
+    with open(theirs, "w") as file:
+        file.write("second")
+    os.chmod(theirs, 0o640)
+    os.setxattr(theirs, "user.old", b"2")
+    os.unlink(theirs)
+    for i in range(100):
+        os.symlink("x", f"{theirs}{i}")
+    sync(here)
+    for i in range(100):
+        os.lstat(f"{mine}{i}")
+    stat = os.stat(held)
+    assert (text_of(held), stat.st_size, stat.st_mode & 0o777, stat.st_nlink) == ("second", 6, 0o640, 0)
+    assert os.getxattr(held, "user.old") == b"2"
+    with open(held, "w") as file:
+        file.write("third")
+    os.chmod(held, 0o600)
+    assert (text_of(held), os.stat(held).st_mode & 0o777) == ("third", 0o600)
+
+
+def often_replaced():
+    """No call fails on a name that always exists."""
+    mine, theirs = fresh()
+    writer = os.fork()
+    while writer == 0:
+        put(theirs, "new")
+    try:
+        end = time.time() + 1.5
+        while time.time() < end:
+            for name in "chmod", "utime", "setxattr":
+                CALLS[name][0](mine)
+            assert text_of(mine) and os.getxattr(mine, "user.old") == b"1"
+    finally:
+        os.kill(writer, signal.SIGKILL)
+
+
+{
+    "replaced": lambda: by_path(replace, False),
+    "replaced-open": lambda: by_path(replace, True),
+    "rotated": lambda: by_path(rotate, False),
+    "rotated-open": lambda: by_path(rotate, True),
+    "descriptor-replaced": lambda: by_descriptor(replace),
+    "descriptor-rotated": lambda: by_descriptor(rotate),
+    "linked": linked,
+    "other-name": other_name,
+    "after-refusal": after_refusal,
+    "last-state": last_state,
+    "often-replaced": often_replaced,
+}[case]()
