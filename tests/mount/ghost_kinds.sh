@@ -94,12 +94,17 @@ told "a local reader" "
     2 ACCESS .
     0 CLOSE f
     2 CLOSE ."
-echo 33 >>"$A/a/f"
-told "append" "
+exec 5>>"$A/a/f"
+echo 33 >&5
+told "an append to a file that stays open" "
+    0 MODIFY f
+    2 MODIFY ."
+exec 5>&-
+closed() { tail -n "+$((seen + 1))" "$WORK/events" | grep -q CLOSE_WRITE; }
+eventually closed
+told "its close" "
     0 OPEN f
     2 OPEN .
-    0 MODIFY f
-    2 MODIFY .
     0 CLOSE_WRITE f
     2 CLOSE_WRITE ."
 chmod 600 "$A/a/f"

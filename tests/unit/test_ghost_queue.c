@@ -522,6 +522,40 @@ static void test_removed_while_it_rests(void **unused)
     expect_empty(queue);
 }
 
+/* Pushes a change of one file for each letter: 'w' is a write, 'c' a close, 'b' both. Returns the one job. */
+static struct ghost_change merged(const char *letters, void (*add)(struct ghost_queue *, const struct ghost_change *))
+{
+    struct ghost_queue *queue = ghost_queue_new(100, no_parent, NULL);
+    for (; *letters; letters++) {
+        struct ghost_change change = named(GHOST_DATA, 5, 1, "f");
+        change.stays_open = *letters == 'w';
+        change.unmodified = *letters == 'c';
+        add(queue, &change);
+    }
+    struct ghost_job *job = expect(queue, GHOST_DATA, 5);
+    const struct ghost_change change = job->change;
+    ghost_queue_done(queue, job);
+    expect_empty(queue);
+    return change;
+}
+
+static void test_no_close_is_lost_or_made_up(void **unused)
+{
+    static const struct {
+        const char *letters;
+        bool stays_open, unmodified, reopened;
+    } cases[] = {{"ww", true, false, false}, {"wc", false, false, false},  {"cc", false, true, false},
+                 {"cw", false, true, true},  {"cwc", false, false, false}, {"bw", false, false, true}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct ghost_change change = merged(cases[i].letters, ghost_queue_push);
+        assert_int_equal(change.stays_open, cases[i].stays_open);
+        assert_int_equal(change.unmodified, cases[i].unmodified);
+        assert_int_equal(change.reopened, cases[i].reopened);
+        assert_int_equal(merged(cases[i].letters, ghost_queue_push_difference).stays_open, cases[i].stays_open);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -531,6 +565,7 @@ int main(void)
         cmocka_unit_test(test_directory_before_and_after_its_children),
         cmocka_unit_test(test_coalescing),
         cmocka_unit_test(test_data_goes_with_the_create),
+        cmocka_unit_test(test_no_close_is_lost_or_made_up),
         cmocka_unit_test(test_beyond_the_limit),
         cmocka_unit_test(test_difference_of_two_trees),
         cmocka_unit_test(test_full_of_a_stuck_directory),

@@ -46,6 +46,7 @@ static bool set_kind(const struct change *change, struct ghost_change *to)
     case CHANGE_CREATE:
         to->kind = GHOST_CREATE;
         to->data = change->node_kind == KIND_FILE && change->new_size && !change->linked;
+        to->stays_open = change->stays_open;
         return true;
     case CHANGE_DELETE:
         to->kind = GHOST_DELETE;
@@ -55,7 +56,10 @@ static bool set_kind(const struct change *change, struct ghost_change *to)
         to->kind = GHOST_RENAME;
         return true;
     case CHANGE_DATA:
+    case CHANGE_CLOSE_WRITE:
         to->kind = GHOST_DATA;
+        to->unmodified = change->kind == CHANGE_CLOSE_WRITE;
+        to->stays_open = change->stays_open || to->own;
         return true;
     case CHANGE_ATTR:
         to->kind = GHOST_ATTR;
@@ -64,7 +68,6 @@ static bool set_kind(const struct change *change, struct ghost_change *to)
     case CHANGE_SESSION_CLOSE:
     case CHANGE_META:
     case CHANGE_LOCK:
-    case CHANGE_CLOSE_WRITE:
         break;
     }
     return false;
@@ -130,7 +133,8 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     bool told = overtakes(ghosts->mount, changes, change);
     if (!told && !foreign(ghosts->mount, changes, change))
         return 1;
-    bool directory_data = change->kind == CHANGE_DATA && change->node_kind == KIND_DIRECTORY;
+    bool directory_data =
+        (change->kind == CHANGE_DATA || change->kind == CHANGE_CLOSE_WRITE) && change->node_kind == KIND_DIRECTORY;
     if (change->kind == CHANGE_META || directory_data) {
         push_control(ghosts, change);
         return 1;

@@ -4,7 +4,8 @@
  * mount, by directory handle; the kernel asks the daemon, the daemon recognises the ghost by its thread id, changes
  * nothing, answers success, and the kernel raises the events.
  *
- * The rules: no handler and no apply ever waits for a ghost; ghost threads hold no lock that a handler needs. */
+ * The rules: no handler and no apply ever waits for a ghost; ghost threads hold no lock that a handler needs. The one
+ * exception is the OPEN of execve, which waits for a limited time (ghost_exec.h). */
 #ifndef PACT_GHOST_H
 #define PACT_GHOST_H
 
@@ -15,6 +16,7 @@
 
 struct mount;
 struct ghosts;
+struct execs;
 
 /* Starts the ghost threads; call it once the mount answers and its device is known. Returns ERR_OK or ERR_IO. The mount
  * must offer FUSE_CAP_EXPORT_SUPPORT, so that LOOKUP of "." and ".." finds a directory that the kernel dropped from its
@@ -63,6 +65,8 @@ bool ghosts_caught_up(struct ghosts *ghosts);
 /* Returns whether the request comes from a ghost; false if `ghosts` is NULL. It is cheap, because it runs for most
  * requests (fs/mount/ops/ghost_route.h). */
 bool ghosts_own(const struct ghosts *ghosts, fuse_req_t req);
+/* Returns what keeps ghosts and execve apart (ghost_exec.h), or NULL if `ghosts` is. */
+struct execs *ghosts_execs(const struct ghosts *ghosts);
 
 /* The handlers for a ghost's requests: each replies. A ghost's open handles are marked in fh (GHOST_FH), as RELEASE
  * has pid 0. */

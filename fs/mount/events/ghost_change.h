@@ -29,11 +29,14 @@ struct ghost_change {
     uint64_t other;         /* RENAME: the znode it replaces, or 0; EXCHANGE: the one at to_name */
     uint64_t other_name_id; /* as name_id */
     enum node_kind other_kind;
-    bool linked;   /* DELETE: the znode lives on, by another name */
-    bool data;     /* CREATE: with content, which is announced too */
-    bool own;      /* DATA: committed through this mount, whose kernel raises all but the MODIFY after it */
-    bool nameless; /* DATA, ATTR: found by its inode; it has got another name through this mount */
-    uint64_t zxid; /* of the entry that brought it; 0: none did */
+    bool linked;     /* DELETE: the znode lives on, by another name */
+    bool data;       /* CREATE: with content, which is announced too */
+    bool stays_open; /* DATA, CREATE: no writer has closed the file, so CLOSE_WRITE is not raised */
+    bool unmodified; /* DATA: a writer has only closed the file, so MODIFY is not raised */
+    bool reopened;   /* DATA, CREATE: the file was written again after the close, so MODIFY follows CLOSE_WRITE */
+    bool own;        /* DATA: committed through this mount, whose kernel raises all but the MODIFY after it */
+    bool nameless;   /* DATA, ATTR: found by its inode; it has got another name through this mount */
+    uint64_t zxid;   /* of the entry that brought it; 0: none did */
     const char *name, *to_name;
 };
 

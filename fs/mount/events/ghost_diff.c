@@ -42,6 +42,7 @@ struct record {
     enum node_kind kind;
     struct slot *at, *to; /* owned; the same pointer if the znode stays */
     bool data, attr, touch;
+    bool closed;  /* a writer has closed the file since it was created or written */
     bool yields;  /* others need not wait for it to leave: that would close a circle */
     uint64_t was; /* the directory in which its place was taken meanwhile; 0: none */
 
@@ -231,6 +232,7 @@ static void note_place(struct ghost_diff *diff, const struct ghost_change *chang
         record->yields = false;
     }
     record->data |= change->kind == GHOST_CREATE && change->data;
+    record->closed |= change->kind == GHOST_CREATE && !change->stays_open;
     record_settle(diff, record);
 }
 
@@ -244,6 +246,7 @@ static void note_content(struct ghost_diff *diff, const struct ghost_change *cha
     }
     record->attr |= change->kind == GHOST_ATTR;
     record->data |= change->kind != GHOST_ATTR;
+    record->closed |= change->kind == GHOST_DATA && !change->stays_open;
 }
 
 void ghost_diff_note(struct ghost_diff *diff, const struct ghost_change *change)
@@ -512,7 +515,7 @@ static void subtract(struct ghost_diff *diff, struct record *record, enum ghost_
     if (kind == GHOST_ATTR)
         record->attr = false;
     if (kind == GHOST_DATA || kind == GHOST_CREATE || kind == GHOST_TOUCH)
-        record->data = false;
+        record->data = record->closed = false;
     set_places(diff, record, to, to);
     record_settle(diff, record);
 }
@@ -542,7 +545,8 @@ static void give(struct ghost_diff *diff, struct record *record, struct ghost_ch
                                     .name_id = further_name(record),
                                     .parent = from->parent,
                                     .name = diff->spent[0]->name,
-                                    .data = record->data};
+                                    .data = record->data,
+                                    .stays_open = !record->closed && !record->touch};
     if (change->kind == GHOST_CREATE)
         change->to_parent = record->was;
     if (change->kind == GHOST_RENAME) {

@@ -85,9 +85,9 @@ static int open_directory(const struct ghost_thread *thread, uint64_t id)
  * save a request and the open file, but fanotify, which hands out descriptors, would report nothing. Writing a byte or
  * setting the size would make the kernel count the attributes as changed and drop the reply to an attribute request in
  * flight, so its caller (lseek to the end, under a lock) would get the old size. */
-static int modify_and_close(int fd)
+static int modify_and_close(int fd, bool modifies)
 {
-    int error = result_of(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1));
+    int error = modifies ? result_of(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1)) : 0;
     close(fd);
     return error;
 }
@@ -149,19 +149,16 @@ static int perform_create(const struct ghost_thread *thread, const struct ghost_
         return result_of(mkdirat(at, change->name, 0755));
     if (change->node_kind == KIND_SYMLINK)
         return result_of(symlinkat(".", at, change->name));
-    int fd = open_name(at, change->name, O_CREAT | O_EXCL | O_WRONLY | O_NONBLOCK, 0600);
+    const int flags = O_CREAT | O_EXCL | O_WRONLY | O_NONBLOCK;
+    int fd = change->stays_open ? -ETXTBSY : open_name(at, change->name, flags, 0600);
     if (in_use(fd)) {
-        error = result_of(mknodat(at, change->name, S_IFREG | 0600, 0));
-        return error || !change->data ? error : touch_inode(thread, change);
+        fd = result_of(mknodat(at, change->name, S_IFREG | 0600, 0));
+        if (fd == 0)
+            return change->data ? touch_inode(thread, change) : 0;
     }
     if (fd == -EOPNOTSUPP)
         return make_special(change, at);
-    if (fd < 0)
-        return fd;
-    if (change->data)
-        return modify_and_close(fd);
-    close(fd);
-    return 0;
+    return fd < 0 ? fd : modify_and_close(fd, change->data);
 }
 
 static int remove_name(const struct ghost_change *change, int at)
@@ -186,21 +183,21 @@ static int attr(const struct ghost_thread *thread, const struct ghost_change *ch
 
 static int data(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
-    int fd = open_name(at, change->name, O_WRONLY | O_NONBLOCK, 0);
+    int fd = change->stays_open ? -ETXTBSY : open_name(at, change->name, O_WRONLY | O_NONBLOCK, 0);
     if (in_use(fd))
-        return attr(thread, change, at);
-    return fd < 0 ? fd : modify_and_close(fd);
+        return change->unmodified ? 0 : attr(thread, change, at);
+    return fd < 0 ? fd : modify_and_close(fd, !change->unmodified);
 }
 
 /* Announces by inode a node that was renamed through this mount. The events carry the name that the kernel knows. */
 static int nameless(const struct ghost_thread *thread, const struct ghost_change *change)
 {
     fuse_ino_t ino = ino_of(thread, change->id);
-    int fd = change->kind == GHOST_DATA ? open_inode(ino, O_WRONLY | O_NONBLOCK) : -ETXTBSY;
+    int fd = change->kind == GHOST_DATA && !change->stays_open ? open_inode(ino, O_WRONLY | O_NONBLOCK) : -ETXTBSY;
     if (fd >= 0)
-        return modify_and_close(fd);
+        return modify_and_close(fd, !change->unmodified);
     if (in_use(fd))
-        return touch_inode(thread, change);
+        return change->unmodified ? 0 : touch_inode(thread, change);
     return fd == -ESTALE ? 0 : fd;
 }
 
@@ -209,7 +206,7 @@ static int touch_virtual(const struct ghost_change *change)
     int fd = open_inode(change->id, O_WRONLY | O_NONBLOCK);
     if (fd == -ESTALE) /* the kernel does not know it: nobody watches */
         return 0;
-    return fd < 0 ? fd : modify_and_close(fd);
+    return fd < 0 ? fd : modify_and_close(fd, true);
 }
 
 static int in_directory(const struct ghost_thread *thread, const struct ghost_change *change)
@@ -316,6 +313,7 @@ static int attempts(struct ghost_thread *thread, const struct ghost_change *chan
         if (!worth_repeating(error))
             break;
     }
+    begin_change(thread, NULL);
     return error;
 }
 
@@ -348,15 +346,40 @@ static int perform_hidden(struct ghost_thread *thread, const struct ghost_change
     return attempts(thread, &half);
 }
 
+static int perform_anywhere(struct ghost_thread *thread, const struct ghost_change *change)
+{
+    int error = attempts(thread, change);
+    if (error == -ESTALE && (change->kind == GHOST_RENAME || change->kind == GHOST_DELETE))
+        error = perform_hidden(thread, change);
+    return error;
+}
+
+/* Opens a file for writing only under a claim, so that no execve fails. Without one the close is not announced. */
+static int perform_claimed(struct ghost_thread *thread, const struct ghost_change *change)
+{
+    struct execs *execs = thread->ghosts->execs;
+    struct ghost_change without_close = *change;
+    without_close.stays_open = true;
+    if (change->node_kind != KIND_FILE || change->stays_open ||
+        (change->kind != GHOST_CREATE && change->kind != GHOST_DATA))
+        return perform_anywhere(thread, change);
+    const bool claimed = execs_claim(execs, change->id);
+    int error = perform_anywhere(thread, claimed ? change : &without_close);
+    if (claimed)
+        execs_unclaim(execs, change->id);
+    without_close.kind = GHOST_DATA;
+    without_close.unmodified = false;
+    if (!error && change->reopened)
+        error = perform_anywhere(thread, &without_close);
+    return error;
+}
+
 int ghost_perform(struct ghost_thread *thread, const struct ghost_change *change)
 {
     ghost_mounts_update(&thread->mounts, thread->ghosts->device);
     int error = enter(thread->ghosts);
     if (!error)
-        error = attempts(thread, change);
-    if (error == -ESTALE && (change->kind == GHOST_RENAME || change->kind == GHOST_DELETE))
-        error = perform_hidden(thread, change);
-    begin_change(thread, NULL);
+        error = perform_claimed(thread, change);
     leave_mount(thread->ghosts);
     return error;
 }

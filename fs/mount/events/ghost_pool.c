@@ -34,6 +34,11 @@ bool ghosts_own(const struct ghosts *ghosts, fuse_req_t req)
     return ghosts_thread((struct ghosts *)ghosts, req);
 }
 
+struct execs *ghosts_execs(const struct ghosts *ghosts)
+{
+    return ghosts ? ghosts->execs : NULL;
+}
+
 pthread_cond_t *ghosts_to_wake(struct ghosts *ghosts)
 {
     bool minded = ghosts->idle ? ghosts->minded : ghosts->watched;
@@ -49,6 +54,7 @@ static void destroy(struct ghosts *ghosts)
     for (unsigned i = 0; i < ghosts->count; i++)
         pthread_mutex_destroy(&ghosts->threads[i].lock);
     ghost_queue_free(ghosts->queue);
+    execs_free(ghosts->execs);
     pthread_cond_destroy(&ghosts->work);
     pthread_cond_destroy(&ghosts->rest);
     pthread_cond_destroy(&ghosts->stuck);
@@ -289,6 +295,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
     condition_init(&ghosts->stuck);
     condition_init(&ghosts->ended);
     ghosts->queue = ghost_queue_new(LIMIT_GHOSTS, parent_of_znode, mount);
+    ghosts->execs = execs_new();
     ghosts->mountpoint = mem_text(mount->mountpoint);
     ghosts->place = -1;
     ghosts->stop = eventfd(0, EFD_CLOEXEC);

@@ -189,6 +189,21 @@ void ghost_forget_repeated(struct ghost_queue *queue, struct waiting *job)
         HASH_DEL(queue->repeated, job);
 }
 
+/* Adds a write, a close or both to a waiting DATA or CREATE. No close is lost, and the last event stays the last. */
+static void merge_data(struct ghost_change *into, const struct ghost_change *change)
+{
+    if (change->stays_open && !into->stays_open) {
+        into->reopened = true;
+        return;
+    }
+    if (!change->unmodified || into->reopened) {
+        into->data = true;
+        into->unmodified = false;
+    }
+    into->stays_open = change->stays_open;
+    into->reopened = false;
+}
+
 /* Makes the change a part of a job that waits already, unless something was created, removed or renamed in the
  * directory since: events must not pass those. */
 static bool coalesce(struct ghost_queue *queue, const struct ghost_change *change)
@@ -198,8 +213,12 @@ static bool coalesce(struct ghost_queue *queue, const struct ghost_change *chang
     struct waiting *job = find_repeated(queue, key_of(change));
     if (!job || job->job.change.parent != change->parent || job->seq < job->places[0].lane->barrier)
         return false;
+    const struct waiting *attr =
+        find_repeated(queue, key_of(&(struct ghost_change){.kind = GHOST_ATTR, .id = change->id}));
+    if (change->unmodified && attr && attr->seq > job->seq) /* The close came after the attributes were set. */
+        return false;
     if (change->kind == GHOST_DATA) {
-        job->job.change.data = true;
+        merge_data(&job->job.change, change);
         if (job->job.change.own && !change->own) {
             job->job.change.own = false;
             wake_lane(queue, job->places[0].lane); /* of this one somebody may wait */

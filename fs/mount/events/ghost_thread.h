@@ -15,6 +15,7 @@
 #include <pthread.h>
 
 #include "fs/mount/cache/submounts.h"
+#include "fs/mount/events/ghost_exec.h"
 #include "fs/mount/events/ghost_queue.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/mount.h"
@@ -48,6 +49,7 @@ struct ghosts {
     pthread_mutex_t lock;
     pthread_cond_t work, rest, stuck, ended; /* CLOCK_MONOTONIC */
     struct ghost_queue *queue;
+    struct execs *execs;
     bool minded, watched;         /* an idle thread waits (on `rest`) for what rests; the keeper, for one that could */
     unsigned idle, running, refs; /* threads, the keeper among the last two */
     _Atomic bool stopping;

@@ -2,6 +2,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/events/ghost_exec.h"
 #include "fs/mount/ops/rules.h"
 
 static const struct fuse_lowlevel_ops *real;
@@ -26,8 +27,6 @@ ROUTE(getattr, IN_GATE(ghost_getattr(mount, req, ino)), (fuse_req_t req, fuse_in
 ROUTE(setattr, ghost_setattr(mount, req, ino),
       (fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi),
       (req, ino, attr, to_set, fi))
-ROUTE(open, ghost_open(mount, req, ino, fi), (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi),
-      (req, ino, fi))
 ROUTE(create, ghost_create(mount, req, parent, name, fi),
       (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi),
       (req, parent, name, mode, fi))
@@ -48,6 +47,26 @@ ROUTE(rename, ghost_rename(mount, req, parent, name),
       (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to, const char *to_name, unsigned flags),
       (req, parent, name, to, to_name, flags))
 
+static void route_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    struct mount *mount = mount_of(req);
+    struct execs *execs = ghosts_execs(atomic_load(&mount->ghosts));
+    if (mount_ghost(mount, req))
+        ghost_open(mount, req, ino, fi);
+    else if (execs)
+        execs_open(execs, req, ino, fi, real->open);
+    else
+        real->open(req, ino, fi);
+}
+
+static void route_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    struct execs *execs = ghosts_execs(atomic_load(&mount_of(req)->ghosts));
+    if (execs)
+        execs_release(execs, ino, fi);
+    real->release(req, ino, fi);
+}
+
 struct fuse_lowlevel_ops ghost_route(const struct fuse_lowlevel_ops *operations)
 {
     struct fuse_lowlevel_ops routed = *operations;
@@ -56,6 +75,7 @@ struct fuse_lowlevel_ops ghost_route(const struct fuse_lowlevel_ops *operations)
     routed.getattr = route_getattr;
     routed.setattr = route_setattr;
     routed.open = route_open;
+    routed.release = route_release;
     routed.create = route_create;
     routed.mkdir = route_mkdir;
     routed.mknod = route_mknod;

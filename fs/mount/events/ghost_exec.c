@@ -1,0 +1,223 @@
+#include "fs/mount/events/ghost_exec.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "fs/mount/view/request_id.h"
+#include "proto/memory.h"
+#include "replica/net/clock.h"
+
+enum {
+    OPEN_FOR_EXEC = 0x20, /* the kernel's __FMODE_EXEC, in the flags of OPEN and RELEASE */
+    SCRIPT_MS = 250,      /* A ghost waits so long for execve to close the file. */
+    STARTED_MS = 2000,    /* So long after its OPEN, execve has shut writers out or has failed. */
+    PARKED_MS = 2000,     /* An OPEN waits so long for a ghost that is stuck. */
+};
+
+/* A file that execve has open, or that a ghost claims or waits for. */
+struct program {
+    fuse_ino_t ino;
+    unsigned opens;     /* by execve. An OPEN that failed has no RELEASE, and stays counted */
+    uint64_t opened_ms; /* of the last */
+    unsigned claims, waiting;
+    uint64_t grants; /* how often the waiting ghosts were given their claims */
+    UT_hash_handle hh;
+};
+
+struct parked {
+    fuse_req_t req;
+    uint64_t unique, until_ms;
+    fuse_ino_t ino;
+    struct fuse_file_info fi;
+    struct parked *prev, *next;
+};
+
+struct execs {
+    pthread_mutex_t lock;
+    pthread_cond_t changed; /* CLOCK_MONOTONIC */
+    struct program *programs;
+    struct parked *parked; /* oldest first; the kernel sends one for each process in execve at most */
+    bool minded;           /* a thread waits for them */
+};
+
+struct execs *execs_new(void)
+{
+    struct execs *execs = mem_new(sizeof *execs);
+    pthread_mutex_init(&execs->lock, NULL);
+    condition_init(&execs->changed);
+    return execs;
+}
+
+void execs_free(struct execs *execs)
+{
+    struct program *program = execs->programs, *next;
+    HASH_CLEAR(hh, execs->programs); /* they are still a list */
+    for (; program; program = next) {
+        next = program->hh.next;
+        free(program);
+    }
+    pthread_cond_destroy(&execs->changed);
+    pthread_mutex_destroy(&execs->lock);
+    free(execs);
+}
+
+/* --- the table; the caller holds the lock --- */
+
+static struct program *find_program(struct execs *execs, fuse_ino_t ino)
+{
+    struct program *program;
+    HASH_FIND(hh, execs->programs, &ino, sizeof ino, program);
+    return program;
+}
+
+static void drop_if_idle(struct execs *execs, struct program *program)
+{
+    if (program->opens || program->claims || program->waiting)
+        return;
+    HASH_DEL(execs->programs, program);
+    free(program);
+}
+
+/* Only OPENs that failed can fill the table, as a mount has no more files open. The oldest entry makes room then. */
+static struct program *add_program(struct execs *execs, fuse_ino_t ino)
+{
+    struct program *program = find_program(execs, ino);
+    if (program)
+        return program;
+    if (HASH_COUNT(execs->programs) > LIMIT_HANDLES) {
+        execs->programs->opens = 0;
+        drop_if_idle(execs, execs->programs);
+    }
+    program = mem_new(sizeof *program);
+    program->ino = ino;
+    HASH_ADD(hh, execs->programs, ino, sizeof program->ino, program);
+    return program;
+}
+
+/* --- ghosts --- */
+
+/* A program that has started refuses the ghost's open by itself. */
+static bool is_starting(const struct program *program)
+{
+    return program->opens && clock_ms() < program->opened_ms + STARTED_MS;
+}
+
+/* Returns whether execs_release has given the caller a claim. The next execve cannot come in between that way. */
+static bool await_grant(struct execs *execs, struct program *program)
+{
+    const struct timespec until = clock_at_ms(clock_ms() + SCRIPT_MS);
+    const uint64_t grants = program->grants;
+    program->waiting++;
+    while (program->grants == grants && !pthread_cond_timedwait(&execs->changed, &execs->lock, &until))
+        ;
+    program->waiting -= program->grants == grants;
+    return program->grants != grants;
+}
+
+bool execs_claim(struct execs *execs, fuse_ino_t ino)
+{
+    pthread_mutex_lock(&execs->lock);
+    struct program *program = add_program(execs, ino);
+    bool claimed = !is_starting(program);
+    if (claimed)
+        program->claims++;
+    else
+        claimed = await_grant(execs, program);
+    drop_if_idle(execs, program);
+    pthread_mutex_unlock(&execs->lock);
+    return claimed;
+}
+
+void execs_unclaim(struct execs *execs, fuse_ino_t ino)
+{
+    pthread_mutex_lock(&execs->lock);
+    struct program *program = find_program(execs, ino);
+    program->claims--;
+    drop_if_idle(execs, program);
+    if (execs->parked)
+        pthread_cond_broadcast(&execs->changed);
+    pthread_mutex_unlock(&execs->lock);
+}
+
+/* --- execve --- */
+
+static bool is_claimed(struct execs *execs, fuse_ino_t ino)
+{
+    const struct program *program = find_program(execs, ino);
+    return program && program->claims;
+}
+
+/* Returns a request that may go on, or NULL. */
+static struct parked *take_parked(struct execs *execs)
+{
+    const uint64_t now_ms = clock_ms();
+    struct parked *parked = execs->parked;
+    while (parked && is_claimed(execs, parked->ino) && now_ms < parked->until_ms)
+        parked = parked->next;
+    if (parked)
+        DL_DELETE(execs->parked, parked);
+    return parked;
+}
+
+/* Stays until no request is parked. The other threads return at once, because the ghost needs them for its requests. */
+static void mind_parked(struct execs *execs, open_handler *open)
+{
+    execs->minded = true;
+    while (execs->parked) {
+        const struct timespec until = clock_at_ms(execs->parked->until_ms);
+        struct parked *parked = take_parked(execs);
+        if (!parked) {
+            pthread_cond_timedwait(&execs->changed, &execs->lock, &until);
+            continue;
+        }
+        pthread_mutex_unlock(&execs->lock);
+        request_set_unique(parked->unique);
+        open(parked->req, parked->ino, &parked->fi);
+        free(parked);
+        pthread_mutex_lock(&execs->lock);
+    }
+    execs->minded = false;
+}
+
+void execs_open(struct execs *execs, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, open_handler *open)
+{
+    if (!(fi->flags & OPEN_FOR_EXEC)) {
+        open(req, ino, fi);
+        return;
+    }
+    pthread_mutex_lock(&execs->lock);
+    struct program *program = add_program(execs, ino);
+    const bool waits = program->claims > 0;
+    program->opens++;
+    program->opened_ms = clock_ms();
+    if (waits) {
+        struct parked *parked = mem_alloc(sizeof *parked);
+        *parked = (struct parked){
+            .req = req, .unique = request_unique(), .until_ms = program->opened_ms + PARKED_MS, .ino = ino, .fi = *fi};
+        DL_APPEND(execs->parked, parked);
+    }
+    if (waits && !execs->minded)
+        mind_parked(execs, open);
+    pthread_mutex_unlock(&execs->lock);
+    if (!waits)
+        open(req, ino, fi);
+}
+
+/* A file that was opened under the previous worker is not counted. */
+void execs_release(struct execs *execs, fuse_ino_t ino, const struct fuse_file_info *fi)
+{
+    if (!(fi->flags & OPEN_FOR_EXEC))
+        return;
+    pthread_mutex_lock(&execs->lock);
+    struct program *program = find_program(execs, ino);
+    if (program && program->opens && !--program->opens) {
+        program->claims += program->waiting;
+        program->waiting = 0;
+        program->grants++;
+        pthread_cond_broadcast(&execs->changed);
+        drop_if_idle(execs, program);
+    }
+    pthread_mutex_unlock(&execs->lock);
+}
