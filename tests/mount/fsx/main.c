@@ -177,7 +177,7 @@ static void do_read(struct handle *handle, size_t offset, size_t len, bool posit
 {
     tell("%s(%d, %zu at %zu)", positioned ? "pread" : "read", handle->fd, len, offset);
     ssize_t got = positioned ? pread(handle->fd, seen, len, (off_t)offset) : read(handle->fd, seen, len);
-    const struct content *content = model_reads(&model, handle, offset);
+    const struct content *content = model_reads(&model, handle, offset, len);
     if (!is_part(content, offset, len, got) && model_may_be_new(&model, handle))
         content = &model.committed;
     compare(content, offset, len, got);

@@ -190,15 +190,18 @@ void model_truncate(struct model *model, int mount, size_t size)
     model->version++;
 }
 
-const struct content *model_reads(struct model *model, struct handle *handle, size_t offset)
+const struct content *model_reads(struct model *model, struct handle *handle, size_t offset, size_t len)
 {
     const struct stage *stage = model_stage(model, handle), *last = staged_last(model, handle->mount);
+    const struct content *newest = last ? &last->view : &model->committed, *own = &handle->version;
+    const bool grew =
+        offset + len > own->size && newest->size > own->size && !memcmp(own->bytes, newest->bytes, own->size);
     if (stage == &handle->own)
         return &stage->view;
     if (stage->staged)
         move_on(handle, &stage->view);
-    else if (!offset || offset != handle->next || handle->at_end || handle->moves_on)
-        move_on(handle, last ? &last->view : &model->committed);
+    else if (!offset || offset != handle->next || handle->at_end || handle->moves_on || grew)
+        move_on(handle, newest);
     handle->moves_on = false;
     return &handle->version;
 }

@@ -11,6 +11,7 @@
  *    than where the last one ended, after one that found the end, or after a commit through this mount by a handle that
  *    can write, moves on: to what the process began to stage last through this mount, or to what is committed. Of a
  *    file up to SMALL the kernel may keep the pages, and each read may show what is committed.
+ *    A read that reaches beyond the end of its version also moves on if the file has only grown since.
  * 4. stat shows a process that has staged something through this mount the size by what it began to stage last; all
  *    others the committed size.
  * 5. A mapping shows what is committed, at once. (From one of a file with staged writes on all see the same of it:
@@ -76,7 +77,7 @@ void model_commit(struct model *model, struct handle *handle, const uint8_t *app
 void model_truncate(struct model *model, int mount, size_t size);
 
 /* The next read's content; and that the read gave so much. */
-const struct content *model_reads(struct model *model, struct handle *handle, size_t offset);
+const struct content *model_reads(struct model *model, struct handle *handle, size_t offset, size_t len);
 void model_has_read(struct handle *handle, size_t offset, size_t len);
 /* What `len` bytes there may be instead: the committed content, for a small file. */
 bool model_may_be_new(struct model *model, struct handle *handle);
