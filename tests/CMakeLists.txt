@@ -121,6 +121,8 @@ file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/lib[.]sh$")
 # What counts milliseconds or takes both processors has them for itself.
 set(alone catchup crash failover netns storm)
+# These count the names that a mount has kept.
+set(counts_kept mounting)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
 set(essential at backup export fsx holds links locks members metrics posix restore session zookeeper)
@@ -142,6 +144,11 @@ foreach(script ${mount_scripts})
       set_property(TEST mount.${name} APPEND PROPERTY LABELS ${label})
     endif()
   endforeach()
+  # drop_caches acts on the whole machine, so it must not happen beside a test that counts what a mount has kept.
+  file(STRINGS ${script} uses_caches REGEX drop_caches)
+  if(uses_caches OR name IN_LIST counts_kept)
+    set_tests_properties(mount.${name} PROPERTIES RESOURCE_LOCK kernel_caches)
+  endif()
   if(name IN_LIST alone)
     set_tests_properties(mount.${name} PROPERTIES RUN_SERIAL TRUE)
   endif()
