@@ -57,9 +57,10 @@ static const struct {
 } rules[CALLS] = {
     [OPEN] = {"open(O_CREAT)", true, {PATH, EISDIR}},
     [CREATE] = {"open(O_EXCL)", true, {PATH, EEXIST}},
-    [WRITE] = {"write", true, {0}},
-    [CLOSE] = {"close", true, {0}},
-    [APPEND] = {"append", true, {0}},
+    /* ESTALE: just before the open, another host had made the name something that is no file. */
+    [WRITE] = {"write", true, {ESTALE}},
+    [CLOSE] = {"close", true, {ESTALE}},
+    [APPEND] = {"append", true, {ESTALE}},
     [READ] = {"open and read", false, {PATH, EISDIR}},
     [RENAME] = {"rename", true, {PATH, EISDIR, ENOTEMPTY, EINVAL}},
     [NOREPLACE] = {"rename(NOREPLACE)", true, {PATH, EEXIST, EINVAL}},

@@ -162,7 +162,35 @@ void files_close(struct files *files, struct handle *handle)
         inodes_set_data(handle->mount->inodes, file->ino, file->last);
     if (!--file->handles)
         file_drop(files, file);
+    if (handle->opened && !--handle->opened->handles)
+        file_drop(files, handle->opened);
     pthread_mutex_unlock(&files->lock);
+}
+
+bool files_move_writer(struct files *files, struct handle *handle, struct file *to)
+{
+    struct staged *staged = &handle->staged;
+    pthread_mutex_lock(&files->lock);
+    const bool may = !to->deleting, listed = staged->listed;
+    if (may) {
+        staged_set_listed(handle, false);
+        DL_DELETE2(handle->file->writers, handle, staged.writer_prev, staged.writer_next);
+        file_set_closing(files, handle->file, false);
+        handle->opened = handle->file;
+        handle->file = to;
+        handle->left->ino = handle->ino = to->ino;
+        handle->id = to->id;
+        DL_APPEND2(to->writers, handle, staged.writer_prev, staged.writer_next);
+        staged_set_listed(handle, listed);
+    } else if (!--to->handles) {
+        file_drop(files, to);
+    }
+    if (may && staged->emptied) {
+        data_unref(staged->over);
+        staged->over = data_ref(to->last);
+    }
+    pthread_mutex_unlock(&files->lock);
+    return may;
 }
 
 bool files_is_open(struct files *files, fuse_ino_t ino)

@@ -73,6 +73,10 @@ void files_free(struct files *files);
 /* Counts one more handle of the inode and returns its file, never NULL. `last` is the current data (borrowed). */
 struct file *files_open(struct files *files, fuse_ino_t ino, uint64_t id, struct data *last);
 void files_close(struct files *files, struct handle *handle);
+/* Makes a locked writer, with what it has staged, a writer of the file `to`, which files_open has counted. The handle
+ * keeps its count of the file that it opened. Returns false, and gives up the count of `to`, if that is being
+ * deleted. */
+bool files_move_writer(struct files *files, struct handle *handle, struct file *to);
 /* Whether any handle of this inode is open. */
 bool files_is_open(struct files *files, fuse_ino_t ino);
 
@@ -118,6 +122,8 @@ void files_end_deleting(struct files *files, struct file *file);
  * has closed this handle. */
 unsigned files_other_writers(struct files *files, const struct handle *handle);
 void files_set_left(struct files *files, struct handle *handle);
+/* Returns whether a new writer of thread `tid` might have its writes staged through another handle (files_carrier). */
+bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid);
 /* Returns whether the file is open for writing here, so that its attributes may change at any time. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
 /* Returns whether written data of the file is staged or in flight. */

@@ -3,6 +3,7 @@
 
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/processes/process.h"
 
 /* Returns whether the handle writes a version of its own, or the text of a control file. */
 static bool is_apart(const struct handle *handle)
@@ -44,6 +45,21 @@ struct handle *files_carrier(struct files *files, struct handle *handle)
     handle->staged.lent |= carrier != handle;
     pthread_mutex_unlock(&files->lock);
     return carrier;
+}
+
+bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid)
+{
+    const struct handle *other;
+    const pid_t tgid = files_in_flux(files, ino) ? process_of(tid) : 0;
+    pthread_mutex_lock(&files->lock);
+    const struct file *file = file_find(files, ino);
+    bool lends = file && file->shared;
+    DL_FOREACH2((file ? file->writers : NULL), other, staged.writer_next)
+    {
+        lends |= tgid && other->staged.tgid == tgid && (other->staged.listed || !other->staged.left);
+    }
+    pthread_mutex_unlock(&files->lock);
+    return lends;
 }
 
 void files_end_carrying(struct files *files, struct handle *handle)

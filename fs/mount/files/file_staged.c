@@ -190,7 +190,7 @@ bool files_has_written(struct files *files, fuse_ino_t ino)
     const struct file *file = file_find(files, ino);
     DL_FOREACH2((file ? file->staged : NULL), handle, staged.next)
     {
-        written |= handle->staged.written;
+        written |= handle->staged.written && staged_shows(file, &handle->staged);
     }
     pthread_mutex_unlock(&files->lock);
     return written;

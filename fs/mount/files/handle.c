@@ -6,6 +6,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/listing.h"
+#include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/request_id.h"
@@ -62,6 +63,9 @@ static void destroy(struct handle *handle)
         files_close(mount->files, handle);
         writeback_wake(mount->writeback, handle->ino);
     }
+    if (handle->opened)
+        inodes_count(mount->inodes, handle->id, -1);
+    origin_free(mount, handle->origin);
     data_unref(handle->version);
     listing_free(handle->listing);
     pthread_mutex_destroy(&handle->lock);
@@ -212,6 +216,34 @@ void handle_drop(struct handle *handle)
     handle->dropped = true;
     pthread_mutex_unlock(&handles->lock);
     free(slot);
+}
+
+/* --- a handle that had opened the wrong file --- */
+
+/* The kernel has not looked the new znode up, so the handle counts as a lookup. That keeps the znode in the view. */
+bool handle_move(struct handle *handle, uint64_t id)
+{
+    struct mount *mount = handle->mount;
+    if (id == handle->id)
+        return true;
+    const struct node *node = state_node(client_lock(mount->client), id);
+    struct file *file = node ? files_open(mount->files, inode_of(mount, id), id, node_data(node)) : NULL;
+    client_unlock(mount->client);
+    if (!file || !files_move_writer(mount->files, handle, file))
+        return false;
+    inodes_count(mount->inodes, id, 1);
+    return true;
+}
+
+void handle_end_origin(struct handle *handle)
+{
+    origin_free(handle->mount, handle->origin);
+    handle->origin = NULL;
+}
+
+fuse_ino_t handle_kernel_ino(const struct handle *handle)
+{
+    return handle->opened ? handle->opened->ino : handle->ino;
 }
 
 /* --- what a worker left --- */

@@ -15,6 +15,7 @@
 
 struct call;
 struct listing;
+struct origin;
 
 struct handle {
     uint64_t fh;
@@ -27,6 +28,8 @@ struct handle {
     uint64_t id;             /* the znode */
     enum control control;    /* CONTROL_NONE: the znode's own data, as for CONTROL_DATA */
     struct file *file;       /* NULL for a directory */
+    struct origin *origin;   /* owned; NULL: the handle is known to have the right file (origin.h) */
+    struct file *opened;     /* after handle_move: the file of the kernel's inode, still counted; else NULL */
     struct listing *listing; /* a directory's names, once they were asked for */
     /* For a writable text in .pact, this returns why the staged text would be refused, or ERR_OK. Otherwise it is
      * NULL. */
@@ -117,6 +120,13 @@ void handles_share(struct mount *mount, struct file *file);
 /* Turns an open unnamed file, and its handles, into the znode `id`. *last is its data so far (a reference for the
  * caller). Returns false if the file is no longer open. The caller holds no handle's lock. */
 bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last);
+/* Moves a locked writer to the znode `id`, which the path of its open names now (origin.h). The kernel's descriptor
+ * keeps its inode. Returns false if the znode is gone or being deleted. */
+bool handle_move(struct handle *handle, uint64_t id);
+/* Notes that a locked handle's open needs no check any more. */
+void handle_end_origin(struct handle *handle);
+/* Returns the inode that the kernel's descriptor has, as /proc shows it. */
+fuse_ino_t handle_kernel_ino(const struct handle *handle);
 /* Takes a locked handle out of the table. */
 void handle_drop(struct handle *handle);
 /* Sets or clears a bit in the handover, for the next worker. */

@@ -10,11 +10,13 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/close_report.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/ops/origin_commit.h"
 #include "fs/mount/ops/release.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/view/inode_attr.h"
@@ -36,6 +38,12 @@ static void settle_left(struct handle *handle)
     files_settle_lent(handle->mount->files, handle);
 }
 
+/* Only the previous worker knew what to do if the check of an open's path fails, so the writes are lost. */
+static int resumed_code(int code)
+{
+    return code == ERR_BAD_VERSION ? ERR_SESSION_EXPIRED : code;
+}
+
 /* If the previous worker was killed during this same call, its commit may have succeeded, and then the staged data is
  * not lost. Returns true in that case. */
 bool commit_resumed(struct handle *handle)
@@ -43,7 +51,7 @@ bool commit_resumed(struct handle *handle)
     struct result result;
     if (!handle->error || !request_resumed(handle->mount, request_unique(), &result))
         return false;
-    handle->error = result.code == ERR_NO_NODE ? ERR_OK : result.code;
+    handle->error = result.code == ERR_NO_NODE ? ERR_OK : resumed_code(result.code);
     if (handle->error)
         return false;
     handle->unborn = false;
@@ -64,10 +72,12 @@ static void begin_waiting(struct handle *handle, struct call *calls)
 }
 
 /* Returns whether a failed commit should be retried. Nobody was told of a periodic commit, and it has no appends, so
- * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. */
+ * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A
+ * probe carries no data at all. */
 static bool is_put_off(const struct call *call, int code)
 {
-    return call->stage && (code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN);
+    return (call->stage || call->probes) &&
+           (code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN);
 }
 
 /* Runs under the handle's lock. A failed commit breaks the handle: if a later fsync succeeded, its caller would believe
@@ -93,24 +103,24 @@ static int settle_commit(struct call *call, int code)
         files_fail_lent(mount->files, handle, code);
     if (code != ERR_OK && call->closes && handle->has_committed)
         handle_mark(call->closed, HANDOVER_UNCLOSED, true);
-    if (again) {
+    if (again && call->stage)
         handle_restage(handle, call->stage);
+    if (again)
         writeback_add(mount->writeback, handle);
-    }
     if (code == ERR_OK && !handle->stage.open)
         settle_left(handle);
     handle->has_committed |= code == ERR_OK && (handle->sent_ns || call->appends);
     handle_settle(handle);
     if (handle->error && handle->kept) /* nobody else will */
         handle_discard(handle);
-    return again ? ERR_OK : code;
+    return again && (call->stage || call->closes) ? ERR_OK : code;
 }
 
 int commit_end(struct call *call, const struct result *result)
 {
     struct handle *handle = call->handle;
     handle_relock(handle);
-    int code = settle_commit(call, result->code);
+    int code = settle_commit(call, resumed_code(result->code));
     if (call->stage)
         handle->writing_back = false;
     struct call *waiting = handle->waiting;
@@ -213,6 +223,7 @@ struct commit {
     struct edit *edits;
     void *bytes;                   /* of edits */
     char room[CONTROL_TEXT_BYTES]; /* of a control file's request */
+    bool checks;                   /* the handle has an origin, so `ops` go to origin_commit */
     bool sends;                    /* false: there is nothing to do, or it was refused; `code` says so */
     int code;
 };
@@ -229,7 +240,7 @@ static enum write_end note_end(struct handle *handle, const struct call *call, b
     return close_report_end(handle->mount, call->closes ? WRITE_CLOSES : WRITE_STAYS_OPEN);
 }
 
-/* The next three functions run under the handle's lock. */
+/* The next four functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
     /* Besides the ranges there may be three truncations and an append. */
@@ -263,6 +274,15 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     take_staged(handle, append, call->stage);
 }
 
+/* Checks the path of the handle's open, and leaves what is staged where it is. */
+static void prepare_probe(struct handle *handle, struct call *call, struct commit *commit)
+{
+    const enum write_end end = call->closes ? WRITE_CLOSES : WRITE_STAYS_OPEN;
+    commit->ops[0] = (struct request){.kind = OP_WRITE, .write = {.version = NO_VERSION_CHECK, .end = end}};
+    commit->ops[1] = (struct request){.kind = OP_SET_ATTR};
+    commit->sends = call->probes = handle->in_flight = true;
+}
+
 static void prepare_control(struct handle *handle, struct commit *commit)
 {
     commit->code = control_request(handle->control, handle->id, handle->stage.view, commit->room, &commit->request);
@@ -276,7 +296,12 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
     const struct edit *append = call->appends ? &edit : NULL;
     struct data *last = NULL;
     commit->code = refusal(handle);
-    bool removed = commit->code == ERR_OK && files_removed(handle->mount->files, handle->file, &last);
+    if (handle->origin && origin_is_moot(handle->mount, handle->origin))
+        handle_end_origin(handle);
+    commit->checks = commit->code == ERR_OK && handle->origin;
+    const bool carries = !call->probes && (append || handle_owes(handle));
+    bool removed =
+        commit->code == ERR_OK && !commit->checks && files_removed(handle->mount->files, handle->file, &last);
     if (removed)
         commit_removed(handle, last, append);
     data_unref(last);
@@ -284,7 +309,9 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
     call->interruptible = append && !handle->stage.open; /* what was staged must not be lost to a signal */
     if (commit->code != ERR_OK)
         handle_discard(handle);
-    if (commit->code != ERR_OK || removed || !(append || handle_owes(handle)))
+    if (commit->checks && !carries)
+        prepare_probe(handle, call, commit);
+    else if (commit->code != ERR_OK || removed || !carries)
         handle->in_flight = true; /* until `finish`, which follows at once */
     else if (handle_has_data(handle))
         prepare_data(handle, call, append, commit);
@@ -292,14 +319,13 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
         prepare_control(handle, commit);
 }
 
-/* Queues the call until the commit in flight ends. The caller holds the handle's lock. */
-static void wait_for_commit(struct handle *handle, struct call *call)
+/* Copies an append that may be needed after the kernel's request is gone. */
+static void keep_append(struct call *call)
 {
     if (call->appends && !call->copy) {
         call->copy = mem_copy(call->append.at, call->append.len);
         call->append.at = call->copy;
     }
-    LL_APPEND(handle->waiting, call);
 }
 
 /* Commits what a handle owes, and takes over its lock and count. The caller has set call->append and finish_value. A
@@ -310,13 +336,19 @@ static void commit_owed(struct handle *handle, struct call *call)
     struct commit commit = {0};
     const bool waits = handle->in_flight;
     call->handle = handle;
+    if (waits || handle->origin)
+        keep_append(call);
     if (waits)
-        wait_for_commit(handle, call);
+        LL_APPEND(handle->waiting, call);
     else
         prepare_commit(handle, call, &commit);
     pthread_mutex_unlock(&handle->lock); /* `finish` locks it, perhaps before the submission returns */
     if (waits)
         return;
+    if (commit.checks) {
+        origin_commit(call, commit.ops, commit.edits, commit.bytes);
+        return;
+    }
     if (commit.sends) {
         call_submit(call, &commit.request);
     } else {
@@ -424,7 +456,7 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
     }
     commit_resumed(handle);
     handle = handle_committing(handle);
-    if (handle_owes(handle) || handle->in_flight) {
+    if (handle_owes(handle) || handle->in_flight || handle->origin) {
         begin_commit(handle, req, -1, finish_commit);
         return;
     }
@@ -461,12 +493,18 @@ bool commit_is_possible(const struct handle *handle)
     return handle_has_data(handle) && handle_owes(handle) && !handle->discarded && !handle->error && !handle->in_flight;
 }
 
-void commit_timed(struct handle *handle)
+static void begin_timed(struct handle *handle, bool probes)
 {
     struct call *call = call_new_own(handle->mount, finish_due);
     call->stage = mem_new(sizeof *call->stage);
+    call->probes = probes;
     handle->writing_back = true;
     commit_begin(handle, call);
+}
+
+void commit_timed(struct handle *handle)
+{
+    begin_timed(handle, false);
 }
 
 /* A file that was only truncated to zero waits for its new content. A first write that came after the handle was found
@@ -487,9 +525,59 @@ void commit_due(struct handle *handle)
         release_again(handle);
     } else if (reachable && is_due(handle)) {
         commit_timed(handle);
+    } else if (reachable && handle->origin && !handle->in_flight && !handle->error && !handle->discarded) {
+        begin_timed(handle, true);
     } else {
+        if (!handle->origin && !handle_owes(handle))
+            writeback_remove(handle->mount->writeback, handle);
         handle_unlock(handle);
     }
+}
+
+/* --- calls that need the handle's file to be certain --- */
+
+/* The call goes on in the thread of writeback.h, because it may wait for the client thread. */
+struct confirmed {
+    struct alarm alarm; /* first, so that the alarm leads to the rest */
+    struct call call;
+};
+
+static void go_on_confirmed(struct alarm *alarm, bool stopping)
+{
+    struct call *call = &((struct confirmed *)alarm)->call;
+    request_set_unique(call->unique);
+    if (stopping)
+        reply_code(call->req, ERR_SESSION_EXPIRED);
+    else
+        call->again(call);
+    request_set_unique(0);
+    free(alarm);
+}
+
+static void finish_confirm(struct call *call, const struct result *result)
+{
+    const int code = commit_end(call, result);
+    struct confirmed *confirmed = call->arg;
+    handle_unref(call->handle);
+    if (code == ERR_OK) {
+        writeback_set_alarm(call->mount->writeback, &confirmed->alarm);
+        return;
+    }
+    reply_code(call->req, code);
+    free(confirmed);
+}
+
+void commit_confirm(struct handle *handle, fuse_req_t req, const struct op_lock *lock, void (*again)(struct call *call))
+{
+    struct call *call = call_new(req, finish_confirm);
+    struct confirmed *confirmed = mem_alloc(sizeof *confirmed);
+    *confirmed = (struct confirmed){
+        .alarm = {.ring = go_on_confirmed},
+        .call = {.mount = call->mount, .req = req, .unique = call->unique, .lock = *lock, .again = again}};
+    call->unique = 0; /* The next worker must find the lock under the kernel's number. */
+    call->probes = true;
+    call->arg = confirmed;
+    commit_begin(handle, call);
 }
 
 /* --- commit=0 --- */

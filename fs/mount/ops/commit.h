@@ -38,6 +38,12 @@ void commit_unnamed(struct mount *mount, fuse_ino_t ino);
  * handle's lock and count. */
 void commit_then_unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op);
 
+/* Checks the path of a handle that has an origin (origin.h) before a lock is taken through it, because the handle may
+ * move to another file. Then it calls `again` with a call that has `req` and `lock`, or replies with the error. Takes
+ * over the handle's lock and count. */
+void commit_confirm(struct handle *handle, fuse_req_t req, const struct op_lock *lock,
+                    void (*again)(struct call *call));
+
 /* With commit=0, commits what is staged through `fh`; otherwise it commits nothing. Then it calls `then`, which finds
  * the result's code in call->finish_value. Takes over the call. */
 void commit_through(struct call *call, uint64_t fh, void (*then)(struct call *call));

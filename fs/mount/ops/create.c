@@ -13,6 +13,7 @@
 #include "fs/mount/ops/access.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/create.h"
+#include "fs/mount/ops/open.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/ops/unnamed.h"
@@ -21,23 +22,18 @@
 #include "fs/mount/view/unnamed.h"
 #include "proto/memory.h"
 
-/* Checks the parent's permissions, and applies what it hands down: group, set-group-ID bit and its policy for
- * children. */
-static int inherit(fuse_req_t req, uint64_t parent_id, struct making *making, struct op_create *create)
+int create_inherit(struct mount *mount, struct making *making, struct op_create *create)
 {
-    struct mount *mount = mount_of(req);
     struct tokens policy = {0};
     struct node_stat parent;
     int code = ERR_NO_NODE;
     const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, parent_id);
+    const struct node *node = state_node(state, create->at.id);
     if (node) {
         node_stat(node, &parent);
         code = token_policy(node_policy(node), &policy);
     }
     client_unlock(mount->client);
-    if (code == ERR_OK)
-        code = access_check(req, &parent, W_OK | X_OK);
     if (code != ERR_OK)
         return code;
     code = token_combine(&making->name.tokens, create->at.path.len, policy, making->kind);
@@ -82,7 +78,12 @@ int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct m
     create->at = (struct where){znode_of(mount, parent), {final, strlen(final)}};
     cache_set_busy(mount->cache, create->at.id);
     making->owning.makes = true;
-    code = inherit(req, create->at.id, making, create);
+    struct node_stat directory;
+    code = mount_stat(mount, create->at.id, &directory);
+    if (code == ERR_OK)
+        code = access_check(req, &directory, W_OK | X_OK);
+    if (code == ERR_OK)
+        code = create_inherit(mount, making, create);
     return code != ERR_OK ? code : owner_find(req, &making->name.tokens, &making->owning);
 }
 
@@ -116,6 +117,8 @@ struct call *create_call(fuse_req_t req, const char *name, const struct making *
 
 void create_finish(struct call *call, const struct result *result)
 {
+    if (path_check_failed(call, result))
+        return;
     if (result->code != ERR_OK) {
         reply_code(call->req, result->code);
         return;
@@ -130,6 +133,8 @@ void create_finish(struct call *call, const struct result *result)
 static void make(fuse_req_t req, fuse_ino_t parent, const char *name, struct making *making)
 {
     struct request request = {.kind = OP_CREATE};
+    if (!path_check_begin(req, parent, &making->trail))
+        return;
     int code = create_prepare(req, parent, name, making, &request.create);
     if (code == ERR_OK && making->special && request.create.lifetime.sequential)
         code = ERR_INVALID; /* the xattr operation needs the name, whose number is not known yet */
@@ -140,7 +145,7 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, struct mak
     const struct op_create *create = &request.create;
     struct call *call = create_call(req, name, making, create, create_finish);
     if (!making->special) {
-        call_submit(call, &request);
+        path_check_submit(call, &making->trail, &request, 1);
         return;
     }
     const struct request ops[] = {request,
@@ -148,7 +153,7 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, struct mak
                                    .xattr = {.at = create->at,
                                              .name = {SPECIAL_XATTR, strlen(SPECIAL_XATTR)},
                                              .value = {making->special, strlen(making->special)}}}};
-    call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = 2}});
+    path_check_submit(call, &making->trail, ops, 2);
 }
 
 void op_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
@@ -189,11 +194,12 @@ static bool made_now(const struct call *call, const struct result *result)
  * O_TRUNC also applies to a new file, because someone else may write to it before this handle's first commit. */
 static int open_made(struct call *call, const struct result *result)
 {
-    bool made = made_now(call, result);
-    int code = made ? ERR_OK : access_allowed(call->req, &call->stat, access_of_flags(call->fi.flags));
-    if (code != ERR_OK)
-        return code;
-    return io_open(call->mount, call->req, inode_of(call->mount, result->id), &call->fi, made);
+    struct opening opening = {.ino = inode_of(call->mount, result->id), .fi = call->fi, .made = made_now(call, result)};
+    int code = opening.made ? ERR_OK : access_allowed(call->req, &call->stat, access_of_flags(call->fi.flags));
+    if (code == ERR_OK)
+        code = open_handle(call->req, &opening);
+    call->fi = opening.fi;
+    return code;
 }
 
 static void reply_created(struct call *call, const struct result *result)
@@ -237,6 +243,8 @@ static void publish_made(const struct call *made, const struct result *result)
 static void finish_create(struct call *call, const struct result *result)
 {
     int code = result->code;
+    if (path_check_failed(call, result))
+        return;
     if (code == ERR_OK) {
         look_at_made(call, result);
         code = open_made(call, result);
@@ -265,6 +273,8 @@ void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
         unnamed_create(req, parent, mode, fi);
         return;
     }
+    if (!path_check_begin(req, parent, &making.trail))
+        return;
     int code = create_prepare(req, parent, name, &making, &request.create);
     if (code != ERR_OK) {
         reply_code(req, code);
@@ -272,5 +282,5 @@ void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
     }
     struct call *call = create_call(req, name, &making, &request.create, finish_create);
     call->fi = *fi;
-    call_submit(call, &request);
+    path_check_submit(call, &making.trail, &request, 1);
 }

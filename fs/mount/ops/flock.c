@@ -6,6 +6,7 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/call.h"
+#include "fs/mount/ops/close_report.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
@@ -52,13 +53,31 @@ static void give_birth(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
     struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
-    if (mount_stat(mount, id, &stat) == ERR_OK && stat.unborn_of)
-        client_submit(mount->client, &request, ignore, NULL);
+    if (mount_stat(mount, id, &stat) != ERR_OK || !stat.unborn_of)
+        return;
+    request.write.end = close_report_end(mount, WRITE_STAYS_OPEN);
+    client_submit(mount->client, &request, ignore, NULL);
+}
+
+static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked);
+
+/* The handle may have moved to another file. */
+static void ask_confirmed(struct call *call)
+{
+    struct handle *handle = handle_of(call->req, &(struct fuse_file_info){.fh = call->lock.handle});
+    if (!handle)
+        return;
+    call->lock.id = handle->id;
+    ask_lock(handle, call->req, &call->lock);
 }
 
 /* Takes over the handle's lock and count. */
 static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked)
 {
+    if (handle->origin) {
+        commit_confirm(handle, req, asked, ask_confirmed);
+        return;
+    }
     struct mount *mount = handle->mount;
     char command[LIMIT_COMMAND_BYTES];
     struct op_lock named = *asked, *op = &named;

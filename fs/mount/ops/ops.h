@@ -35,16 +35,17 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size);
 void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size);
 void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name);
 
-/* open.c: open, read, write. */
+/* open_request.c */
 void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+
+/* read_write.c */
 void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi);
 void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset, struct fuse_file_info *fi);
 void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi);
-/* Opens a handle if the file may be opened with fi->flags, and stores it in fi->fh. Returns ERR_OK, or an error and no
- * handle. */
-int io_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, bool unborn);
+
+/* open.c */
 /* Opens the first handle of an unnamed file. */
-int io_open_unnamed(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+int io_open_unnamed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void io_close(struct mount *mount, uint64_t fh); /* of a handle that the kernel never saw */
 
 /* release.c */

@@ -178,8 +178,8 @@ static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t t
         return CLOSING_COMMIT;
     }
     struct fdtable *opener = fdtables_take(mount->fdtables, handle->staged.tgid);
-    enum closing closing =
-        closing_judge(opener, flusher, handle->ino, mount->device, files_other_writers(mount->files, handle));
+    enum closing closing = closing_judge(opener, flusher, handle_kernel_ino(handle), mount->device,
+                                         files_other_writers(mount->files, handle));
     fdtables_put(mount->fdtables, opener);
     if (closing != CLOSING_NOT)
         files_set_left(mount->files, handle);
@@ -190,7 +190,7 @@ static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t t
  * may still write; RELEASE then ends the file. */
 static bool is_all(const struct handle *handle)
 {
-    return handle->written || closing_alone(handle->staged.tgid, handle->ino, handle->mount->device);
+    return handle->written || closing_alone(handle->staged.tgid, handle_kernel_ino(handle), handle->mount->device);
 }
 
 /* Returns whether the opener's last close is the last of all, so that other hosts can be told of it now. In doubt
@@ -202,7 +202,7 @@ static bool is_last_close(const struct handle *handle, pid_t flusher)
     if (!opener || (flusher != opener && process_of(flusher) != opener) || atomic_load(&handle->file->paged))
         return false;
     const struct pid_range started = {handle->newest_pid, fdtables_newest_pid(mount->fdtables)};
-    return !closing_leaves_heir(opener, flusher, started, handle->ino, mount->device);
+    return !closing_leaves_heir(opener, flusher, started, handle_kernel_ino(handle), mount->device);
 }
 
 /* --- a writer that is killed --- */
@@ -222,7 +222,7 @@ void release_note_writer(struct handle *handle, pid_t tid)
         return;
     handle->stderr_checks++;
     struct fdtable *table = fdtables_take_of_thread(mount->fdtables, tid);
-    handle->is_stderr = writes_as_stderr(table, handle->ino, mount->device);
+    handle->is_stderr = writes_as_stderr(table, handle_kernel_ino(handle), mount->device);
     fdtables_put(mount->fdtables, table);
 }
 
@@ -282,8 +282,8 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         discard_killed(handle, closed, flusher);
     if (closing != CLOSING_NOT && files_has_lent(mount->files, handle))
         handle = handle_committing(handle);
-    bool owes = handle_owes(handle);
-    if (closing == CLOSING_COMMIT && (owes ? handle != closed || is_all(handle) : handle->in_flight)) {
+    const bool owes = handle_owes(handle), probes = closes && handle->origin && !handle->error;
+    if (closing == CLOSING_COMMIT && (owes ? handle != closed || is_all(handle) : handle->in_flight || probes)) {
         struct call *call = call_new(req, finish_flush);
         call->fi = *fi;
         call->closed = closed;
@@ -303,10 +303,11 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     handle_unref(closed);
 }
 
-/* Returns whether a commit must precede the handle's end: it owes data, or a commit is in flight and may fail. */
+/* Returns whether a commit must precede the handle's end: it owes data, its open is not confirmed, or a commit is in
+ * flight and may fail. */
 static bool has_to_commit(const struct handle *handle)
 {
-    return (handle_owes(handle) || handle->writing_back) && !handle->discarded && !handle->error;
+    return (handle_owes(handle) || handle->origin || handle->writing_back) && !handle->discarded && !handle->error;
 }
 
 /* Another handle's commit may by now have carried what this one owed. A mapping's last stores may be staged on a handle
@@ -315,6 +316,7 @@ static void release_now(void *arg)
 {
     struct call *call = arg;
     struct handle *closed = call->closed, *counted = handle_ref(closed), *handle = handle_ref(closed);
+    struct file *file = call->turn.file;
     handle_relock(handle);
     if (!has_to_commit(handle))
         handle = handle_committing(handle);
@@ -326,7 +328,7 @@ static void release_now(void *arg)
         call_free(call);
         end_release(closed, req);
     }
-    files_end_turn(counted->mount->files, counted->file);
+    files_end_turn(counted->mount->files, file);
     handle_unref(counted);
 }
 
@@ -341,6 +343,7 @@ void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     handle_drop(handle);
     commit_resumed(handle);
     bool commits = has_to_commit(handle) || (handle->writable && files_has_lent(handle->mount->files, handle));
+    struct file *file = handle->file;
     pthread_mutex_unlock(&handle->lock);
     if (!commits) {
         end_release(handle, req);
@@ -349,6 +352,6 @@ void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     struct call *call = call_new(req, finish_release);
     call->closed = handle;
     call->closes = true;
-    call->turn = (struct turn){.file = handle->file, .arg = call};
+    call->turn = (struct turn){.file = file, .arg = call};
     files_take_turns(handle->mount->files, &call->turn, release_now);
 }

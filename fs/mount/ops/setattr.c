@@ -12,6 +12,7 @@
 #include "fs/mount/ops/attr.h"
 #include "fs/mount/ops/by_path.h"
 #include "fs/mount/ops/call.h"
+#include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fence.h"
@@ -49,24 +50,18 @@ static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int t
     return op;
 }
 
-/* Only the owner may chmod, chown or set explicit times. Anyone who may write may set the size, or the times to
- * "now". */
-static int check(fuse_req_t req, uint64_t id, int to_set)
+/* Checks that the caller may change the attributes. It may clear the set-group-ID bit in `attr`. */
+static int check(fuse_req_t req, uint64_t id, struct stat *attr, int to_set)
 {
     struct mount *mount = mount_of(req);
     struct node_stat stat;
-    int owner = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID;
     int code = mount_may_change(req);
     if (code != ERR_OK)
         return code;
     code = inode_stat(mount, id, &stat);
     if (code != ERR_OK)
         return mount->kernel_permissions ? ERR_OK : code;
-    bool given = (to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) &&
-                 !(to_set & (FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW | FUSE_SET_ATTR_SIZE));
-    if ((to_set & owner) || given)
-        return access_check_owner(req, &stat);
-    return access_check_owner(req, &stat) != ERR_OK ? access_check(req, &stat, W_OK) : ERR_OK;
+    return access_check_setattr(req, &stat, attr, to_set);
 }
 
 /* Replies with a timeout of 0: the kernel accepts a SETATTR reply even if it has since been told that the attributes
@@ -211,7 +206,7 @@ static int cut_text(struct mount *mount, fuse_ino_t ino, uint64_t size, char roo
 }
 
 /* Sets the size of a writable control file. Its other attributes are the directory's and cannot be changed here. */
-static void set_control(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set)
+static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set)
 {
     enum control kind = control_kind(ino);
     uint64_t id = control_id(ino), size = (uint64_t)attr->st_size;
@@ -220,7 +215,7 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     struct request request;
     int code = to_set & FUSE_SET_ATTR_SIZE ? ERR_OK : ERR_NOT_PERMITTED;
     if (code == ERR_OK)
-        code = control_writable(kind) ? check(req, id, FUSE_SET_ATTR_SIZE) : ERR_ACCESS;
+        code = control_writable(kind) ? check(req, id, attr, FUSE_SET_ATTR_SIZE) : ERR_ACCESS;
     if (code == ERR_OK && size > LIMIT_DATA_BYTES)
         code = ERR_TOO_BIG;
     if (code == ERR_OK && kind != CONTROL_DATA)
@@ -234,6 +229,14 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     struct call *call = call_new(req, finish_control);
     call->fi.fh = ino;
     call_submit(call, &request);
+}
+
+static void reply_resized(struct call *call)
+{
+    if (call->finish_value != ERR_OK)
+        reply_code(call->req, call->finish_value);
+    else
+        reply_attr(call->req, call->fi.fh);
 }
 
 void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi)
@@ -255,13 +258,15 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     }
     bool submits = (to_set & changes) && !control_is(ino);
     if (code == ERR_OK && submits)
-        code = check(req, id, to_set);
+        code = check(req, id, attr, to_set);
     if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && attr->st_size > (off_t)LIMIT_DATA_BYTES)
         code = ERR_TOO_BIG;
     if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)
         submit_attr(req, ino, attr, to_set, fi ? RETRY_CURRENT : retry);
+    else if (through_handle && mount->writes_through)
+        commit_through(call_opening(call_new(req, NULL), ino, fi), fi->fh, reply_resized);
     else
         reply_attr_unchanged(req, ino);
 }

@@ -51,7 +51,7 @@ void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct
                              .ctime_ns = now_ns};
     int code = judge_directory(req, parent, &stat.gid);
     if (code == ERR_OK)
-        code = io_open_unnamed(mount, req, entry.ino, &opened);
+        code = io_open_unnamed(req, entry.ino, &opened);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
@@ -130,14 +130,15 @@ static size_t count_xattrs(struct bytes packed)
     return count;
 }
 
-static void submit_naming(struct call *call, const struct op_create *create, const struct stat *attr)
+static void submit_naming(struct call *call, const struct trail *trail, const struct op_create *create,
+                          const struct stat *attr)
 {
     struct node_stat stat;
     struct xattrs xattrs;
     inode_xattrs(call->mount, call->fi.fh, &stat, &xattrs);
     struct request *ops = mem_alloc((2 + count_xattrs(xattrs.packed)) * sizeof *ops);
     size_t count = describe(create, attr, xattrs.packed, ops);
-    call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = count}});
+    path_check_submit(call, trail, ops, count);
     xattrs_free(&xattrs);
     free(ops);
 }
@@ -162,6 +163,8 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
     struct op_create create;
     struct data *data = NULL;
     struct stat attr;
+    if (!path_check_begin(req, parent, &making.trail))
+        return;
     commit_unnamed(mount, ino);
     if (!inode_remains(mount, ino, &attr) || !files_is_unnamed(mount->files, ino, &data)) {
         if (!is_named_already(req, ino))
@@ -181,7 +184,7 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
         struct call *call = create_call(req, name, &making, &create, finish_naming);
         call->fi.fh = ino;
         call->linked = data;
-        submit_naming(call, &create, &attr);
+        submit_naming(call, &making.trail, &create, &attr);
     }
     free(bytes);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -83,6 +84,23 @@ bool process_in_group(pid_t tid, gid_t gid)
     }
     free(text);
     return found;
+}
+
+mode_t process_umask(pid_t tid)
+{
+    char text[256]; /* It is the second line. */
+    const char *at = process_file(tid, "status", text, sizeof text) ? strstr(text, "\nUmask:") : NULL;
+    return at ? (mode_t)strtoul(at + strlen("\nUmask:"), NULL, 8) : 0;
+}
+
+uint64_t process_cwd(pid_t tid, dev_t device)
+{
+    char path[64];
+    struct statx found;
+    snprintf(path, sizeof path, "/proc/%d/cwd", tid);
+    if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_INO, &found) != 0)
+        return 0;
+    return makedev(found.stx_dev_major, found.stx_dev_minor) == device ? found.stx_ino : 0;
 }
 
 bool process_mount_is_on(pid_t pid, int64_t mount_id, dev_t device)

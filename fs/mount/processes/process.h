@@ -39,6 +39,12 @@ size_t process_command(pid_t pid, char to[LIMIT_COMMAND_BYTES]);
 /* Returns whether gid is one of the thread's supplementary groups. */
 bool process_in_group(pid_t tid, gid_t gid);
 
+/* Returns the thread's umask, or 0 if the thread is gone. */
+mode_t process_umask(pid_t tid);
+/* Returns the inode of the thread's working directory if that is on this device, else 0. It sends the mount no request.
+ * The thread must be waiting for this mount, and not in execve. */
+uint64_t process_cwd(pid_t tid, dev_t device);
+
 /* Returns whether a mount in the process's mount namespace is on this device. */
 bool process_mount_is_on(pid_t pid, int64_t mount_id, dev_t device);
 

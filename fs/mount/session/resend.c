@@ -7,6 +7,8 @@
 
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/files/route.h"
+#include "fs/mount/past/past.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/log.h"
@@ -74,6 +76,17 @@ static void translate(const struct mount *mount, struct fuse_in_header *in, size
         *linked = inode_of(mount, id);
 }
 
+/* Notes the symlinks that a thread reads (route.h). A call that opens a directory or closes a file shows that the path
+ * which they were on has ended without a change. */
+static void follow_links(const struct mount *mount, const struct fuse_in_header *in)
+{
+    struct trail unused;
+    if (in->opcode == FUSE_READLINK && !past_is(in->nodeid))
+        routes_note_link(mount->routes, (pid_t)in->pid, znode_of(mount, in->nodeid));
+    else if (in->opcode == FUSE_FLUSH || in->opcode == FUSE_OPENDIR)
+        routes_take_links(mount->routes, (pid_t)in->pid, &unused);
+}
+
 ssize_t resume_receive(int fd, void *at, size_t len, void *arg)
 {
     struct mount *mount = arg;
@@ -91,6 +104,7 @@ ssize_t resume_receive(int fd, void *at, size_t len, void *arg)
             keep_init(mount->handover, at, (size_t)got);
         translate(mount, in, (size_t)got);
         forget_opened(mount, in);
+        follow_links(mount, in);
         request_set_unique(in->unique);
         return got;
     }

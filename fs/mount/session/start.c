@@ -25,6 +25,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/files/route.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/commit.h"
@@ -354,6 +355,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .pasts = pasts_new(options->handover, &reach),
         .unused = unused_new(),
         .files = files_new(),
+        .routes = routes_new(),
         .fdtables = fdtables_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commit_due, options->commit_ms),
@@ -451,6 +453,7 @@ void mount_stop(struct mount *mount)
     handles_free(mount->handles);
     writeback_free(mount->writeback);
     files_free(mount->files);
+    routes_free(mount->routes);
     fdtables_free(mount->fdtables);
     templates_free(mount->templates);
     free(mount->resumed);

@@ -7,6 +7,7 @@
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/past/past.h"
@@ -52,8 +53,10 @@ static void on_changing(void *arg)
 static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
-    if (changes)
+    if (changes) {
         inodes_follow_changes(mount, changes);
+        routes_changed(mount, changes);
+    }
     cache_changed(mount->cache, changes);
 }
 
@@ -61,6 +64,7 @@ static void on_replaced(void *arg)
 {
     struct mount *mount = arg;
     inodes_follow_all(mount);
+    routes_changed(mount, NULL);
     cache_replaced(mount->cache);
 }
 

@@ -34,6 +34,7 @@ struct mount {
     struct inodes *inodes;          /* what the kernel knows: inode.h */
     struct files *files;            /* open files: file.h */
     struct handles *handles;        /* open descriptions of files and directories: handle.h */
+    struct routes *routes;          /* what others have just moved, and which symlinks threads have read: route.h */
     struct locks *locks;            /* advisory locks: lock.h */
     struct cache *cache;            /* what the kernel may keep: cache.h */
     struct unused *unused;          /* what nobody here uses: unused.h */

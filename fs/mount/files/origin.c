@@ -1,0 +1,115 @@
+#include "fs/mount/files/origin.h"
+
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "fs/mount/files/file_internal.h"
+#include "proto/memory.h"
+#include "replica/net/clock.h"
+
+struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t cwd, int flags)
+{
+    struct mount *mount = mount_of(req);
+    struct route route;
+    if (!route_find(mount, file->id, cwd, &route))
+        return NULL;
+    struct origin *origin = mem_alloc(sizeof *origin);
+    *origin = (struct origin){.route = route,
+                              .opener = *fuse_req_ctx(req),
+                              .flags = flags,
+                              .mode = file->mode,
+                              .times = {.opened_wall_ns = clock_wall_ns(), .opened_ns = clock_ns()}};
+    pthread_mutex_lock(&mount->files->lock);
+    DL_APPEND(mount->files->origins, origin);
+    pthread_mutex_unlock(&mount->files->lock);
+    return origin;
+}
+
+void origin_free(struct mount *mount, struct origin *origin)
+{
+    if (!origin)
+        return;
+    pthread_mutex_lock(&mount->files->lock);
+    DL_DELETE(mount->files->origins, origin);
+    pthread_mutex_unlock(&mount->files->lock);
+    route_clear(&origin->route);
+    free(origin);
+}
+
+bool origin_is_moot(struct mount *mount, const struct origin *origin)
+{
+    pthread_mutex_lock(&mount->files->lock);
+    const bool moot = origin->broken_here;
+    pthread_mutex_unlock(&mount->files->lock);
+    return moot;
+}
+
+struct origin_times origin_times(struct mount *mount, const struct origin *origin, uint64_t sent_ns)
+{
+    const struct state *state = client_lock(mount->client);
+    pthread_mutex_lock(&mount->files->lock);
+    struct origin_times times = origin->times;
+    pthread_mutex_unlock(&mount->files->lock);
+    times.checked = (struct stamp){state_zxid(state), state_stamp_ns(state)};
+    client_unlock(mount->client);
+    times.sent_ns = sent_ns;
+    times.answered_ns = clock_ns();
+    return times;
+}
+
+/* No message was exchanged at the open, so only the clocks can order it. The leader stamped the check between its
+ * sending and its answer, which bounds how far the leader's clock is ahead. If the bounds allow that the clocks agree,
+ * they are trusted. Otherwise the upper bound applies, with which a change counts as later only if it certainly was.
+ * Stamps of two leaders cannot be compared, and stamps stand still after a leader's clock was set back. */
+bool origin_came_late(const struct origin_times *times)
+{
+    const struct stamp changed = times->changed, checked = times->checked;
+    if (!changed.zxid || changed.zxid >> 32 != checked.zxid >> 32 || changed.ns >= checked.ns)
+        return true;
+    const int64_t checked_after_ns = checked.ns - times->opened_wall_ns;
+    const int64_t most_ahead_ns = checked_after_ns - (int64_t)(times->sent_ns - times->opened_ns);
+    const int64_t least_ahead_ns = checked_after_ns - (int64_t)(times->answered_ns - times->opened_ns);
+    const int64_t ahead_ns = least_ahead_ns <= 0 && most_ahead_ns >= 0 ? 0 : most_ahead_ns;
+    return changed.ns - ahead_ns <= times->opened_wall_ns;
+}
+
+static bool is_on_route(const struct route *route, uint64_t id)
+{
+    for (size_t i = 0; i < route->depth; i++)
+        if (route->ids[i] == id)
+            return true;
+    return false;
+}
+
+static bool leads_to_file(const struct state *state, const struct route *route)
+{
+    struct node_stat stat = {0};
+    int code;
+    const struct node *node = state_find(state, route_check(route).check.at, &code);
+    if (node)
+        node_stat(node, &stat);
+    return stat.id == route->ids[0];
+}
+
+void origins_changed(struct mount *mount, const struct changes *changes, const struct change *change)
+{
+    struct origin *origin;
+    const bool own = changes && changes->session && changes->session == atomic_load(&mount->own_session);
+    const struct state *state = client_lock(mount->client);
+    const bool stamped = changes && changes->zxid == state_zxid(state);
+    pthread_mutex_lock(&mount->files->lock);
+    DL_FOREACH(mount->files->origins, origin)
+    {
+        if (change && !is_on_route(&origin->route, change->id))
+            continue;
+        const bool broken = !leads_to_file(state, &origin->route);
+        if (broken == origin->broken)
+            continue;
+        origin->broken = broken;
+        origin->broken_here |= broken && own;
+        origin->times.changed =
+            broken && stamped ? (struct stamp){changes->zxid, state_stamp_ns(state)} : (struct stamp){0};
+    }
+    pthread_mutex_unlock(&mount->files->lock);
+    client_unlock(mount->client);
+}

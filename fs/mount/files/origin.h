@@ -1,0 +1,52 @@
+/* origin.h - the path of an open for writing, as long as no replica has confirmed it.
+ *
+ * The ordinary write, O_TRUNC or O_APPEND, opens its file without a round trip, so another host may have removed or
+ * moved the file just before. The handle's first commit checks the path. If the check fails, the mount has to know what
+ * came first. A change after the open leaves the descriptor with its file, as on a local disk. After a change before
+ * the open, the descriptor moves to the file that the path names now (ops/origin_commit.h). */
+#ifndef PACT_ORIGIN_H
+#define PACT_ORIGIN_H
+
+#include "fs/mount/files/route.h"
+
+/* A moment of the replicas' log. */
+struct stamp {
+    uint64_t zxid; /* 0: not known */
+    int64_t ns;    /* by the leader's clock */
+};
+
+/* The times from which origin_came_late decides. */
+struct origin_times {
+    int64_t opened_wall_ns;                   /* this host's time of day at the open */
+    uint64_t opened_ns, sent_ns, answered_ns; /* clock.h: the open, and the round trip of the check that failed */
+    struct stamp changed, checked;            /* the change that broke the path, and that check */
+};
+
+struct origin {
+    struct route route;
+    struct fuse_ctx opener;
+    int flags;     /* of the open */
+    uint32_t mode; /* of the file that was opened */
+    /* The rest is under the files' lock. */
+    struct origin_times times;
+    bool broken;      /* the view shows that the path no longer leads to the file */
+    bool broken_here; /* a call on this mount did that, so it came after the open */
+    struct origin *prev, *next;
+};
+
+/* Returns the origin of an open of a file, or NULL if its path cannot be checked. Call it inside the gate of cache.h.
+ * `cwd` is the caller's working directory, or 0. */
+struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t cwd, int flags);
+void origin_free(struct mount *mount, struct origin *origin); /* NULL is allowed */
+
+/* Returns whether the path needs no check any more, because this mount has itself removed or moved the file. */
+bool origin_is_moot(struct mount *mount, const struct origin *origin);
+/* Returns the times of an origin whose check, sent at `sent_ns`, has just failed. Call it in the client thread. */
+struct origin_times origin_times(struct mount *mount, const struct origin *origin, uint64_t sent_ns);
+/* Returns whether the open came after the change that broke its path. In doubt it returns true, which loses no data. */
+bool origin_came_late(const struct origin_times *times);
+
+/* Follows a removal or rename, which is one of `changes`. If both are NULL, the tree was replaced. */
+void origins_changed(struct mount *mount, const struct changes *changes, const struct change *change);
+
+#endif

@@ -1,0 +1,179 @@
+#include "fs/mount/files/route.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/mount/files/origin.h"
+#include "proto/memory.h"
+#include "replica/net/clock.h"
+
+enum {
+    MOVES = 4096,    /* Znodes share these slots, and the latest move wins. */
+    THREADS = 256,   /* A thread that takes another's slot makes its symlinks go unchecked. */
+    RECENT_MS = 250, /* The kernel is assumed to take no longer from the first name of a path to its request. */
+};
+
+/* Another host has moved a znode, or removed one of its several names. */
+struct move {
+    uint64_t id, ms;
+};
+
+struct links {
+    pid_t tid;
+    uint64_t ids[TRAIL_LINKS];
+    size_t count; /* of all that were read; the newest overwrite the oldest */
+    uint64_t read_ms;
+};
+
+struct routes {
+    /* The gate of cache.h guards these two. */
+    struct move moves[MOVES]; /* by id */
+    uint64_t replaced_ms;     /* when the tree was last replaced, which may have moved anything */
+    pthread_mutex_t lock;     /* of `links` */
+    struct links links[THREADS];
+};
+
+/* --- paths --- */
+
+/* Counts the znodes and the bytes of the path from route->base, which it sets. Returns false if there is no path. */
+static bool measure(const struct mount *mount, const struct state *state, const struct node *node, uint64_t cwd,
+                    struct route *route, size_t *len)
+{
+    for (*len = 0; node; node = node_parent(state, node)) {
+        route->base = node_own_id(node);
+        if (route->base == mount->root || route->base == cwd)
+            return route->depth && *len <= LIMIT_PATH_BYTES;
+        *len += node_name(node).len + (route->depth > 0);
+        route->depth++;
+    }
+    return false;
+}
+
+bool route_find(struct mount *mount, uint64_t id, uint64_t cwd, struct route *route)
+{
+    size_t len;
+    *route = (struct route){0};
+    const struct state *state = client_lock(mount->client);
+    const struct node *node = state_node(state, id);
+    const bool found = measure(mount, state, node, cwd, route, &len);
+    if (found) {
+        route->path = mem_new(len + 1);
+        route->ids = mem_array(route->depth, sizeof *route->ids);
+    }
+    for (size_t i = 0; found && i < route->depth; i++, node = node_parent(state, node)) {
+        const struct bytes name = node_name(node);
+        if (i)
+            route->path[--len] = '/';
+        len -= name.len;
+        memcpy(route->path + len, name.at, name.len);
+        route->ids[i] = i ? node_own_id(node) : id;
+    }
+    client_unlock(mount->client);
+    return found;
+}
+
+void route_clear(struct route *route)
+{
+    free(route->path);
+    free(route->ids);
+    *route = (struct route){0};
+}
+
+struct request route_check(const struct route *route)
+{
+    const struct where at = {route->base, bytes_of_text(route->path)};
+    return (struct request){.kind = OP_CHECK,
+                            .check = {.at = at, .version = NO_VERSION_CHECK, .expect_id = route->ids[0]}};
+}
+
+bool route_can_check(struct mount *mount)
+{
+    const bool known = state_version(client_lock(mount->client)) >= STATE_VERSION_PATH_CHECKS;
+    client_unlock(mount->client);
+    return known;
+}
+
+/* --- symlinks --- */
+
+struct routes *routes_new(void)
+{
+    struct routes *routes = mem_new(sizeof *routes);
+    pthread_mutex_init(&routes->lock, NULL);
+    return routes;
+}
+
+void routes_free(struct routes *routes)
+{
+    pthread_mutex_destroy(&routes->lock);
+    free(routes);
+}
+
+static bool is_recent(uint64_t then_ms, uint64_t now_ms)
+{
+    return then_ms && then_ms + RECENT_MS > now_ms;
+}
+
+void routes_note_link(struct routes *routes, pid_t tid, uint64_t id)
+{
+    struct links *links = &routes->links[(unsigned)tid % THREADS];
+    const uint64_t now_ms = clock_ms();
+    pthread_mutex_lock(&routes->lock);
+    if (links->tid != tid || !is_recent(links->read_ms, now_ms))
+        *links = (struct links){.tid = tid};
+    links->ids[links->count++ % TRAIL_LINKS] = id;
+    links->read_ms = now_ms;
+    pthread_mutex_unlock(&routes->lock);
+}
+
+void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail)
+{
+    struct links *links = &routes->links[(unsigned)tid % THREADS];
+    *trail = (struct trail){.began_ms = clock_ms()};
+    pthread_mutex_lock(&routes->lock);
+    if (links->tid == tid && is_recent(links->read_ms, trail->began_ms)) {
+        trail->count = links->count < TRAIL_LINKS ? links->count : TRAIL_LINKS;
+        memcpy(trail->ids, links->ids, sizeof links->ids);
+        links->count = 0;
+    }
+    pthread_mutex_unlock(&routes->lock);
+}
+
+/* --- moves --- */
+
+bool routes_have_moved(struct mount *mount, const struct trail *trail)
+{
+    const struct routes *routes = mount->routes;
+    bool moved = is_recent(routes->replaced_ms, trail->began_ms);
+    const struct state *state = client_lock(mount->client);
+    for (size_t i = 0; i < trail->count && !moved; i++) {
+        const struct node *node = state_node(state, trail->ids[i]);
+        moved = !node;
+        for (uint64_t id = trail->ids[i]; node && id != mount->root && !moved; node = state_node(state, id)) {
+            const struct move *move = &routes->moves[id % MOVES];
+            moved = move->id == id && is_recent(move->ms, trail->began_ms);
+            id = node_parent_id(node);
+        }
+    }
+    client_unlock(mount->client);
+    return moved;
+}
+
+void routes_changed(struct mount *mount, const struct changes *changes)
+{
+    struct routes *routes = mount->routes;
+    if (!changes) {
+        routes->replaced_ms = atomic_load(&mount->ghosts) ? clock_ms() : 0; /* The first tree moves nothing. */
+        origins_changed(mount, NULL, NULL);
+        return;
+    }
+    const bool own = changes->session && changes->session == atomic_load(&mount->own_session);
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct change *change = &changes->list[i];
+        if (change->kind != CHANGE_RENAME && change->kind != CHANGE_DELETE)
+            continue;
+        if (!own && (change->kind == CHANGE_RENAME || change->linked))
+            routes->moves[change->id % MOVES] = (struct move){change->id, clock_ms()};
+        origins_changed(mount, changes, change);
+    }
+}

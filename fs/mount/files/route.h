@@ -1,0 +1,56 @@
+/* route.h - the paths by which the kernel has come to a znode.
+ *
+ * A request names only an inode. The kernel has found that inode in its cache or in the view, and both lag behind the
+ * replicas. A modifying call must act on what its path names now, so its transaction begins with a check of the path
+ * (op_check.expect_id). The mount never sees the caller's path. It takes the znode's path in the view, together with
+ * the symlinks that the caller has just read. All functions are thread-safe. */
+#ifndef PACT_ROUTE_H
+#define PACT_ROUTE_H
+
+#include <sys/types.h>
+
+#include "fs/mount/view/mount.h"
+
+struct route {
+    uint64_t base; /* the directory from which `path` leads */
+    char *path;    /* owned */
+    uint64_t *ids; /* owned: the znode first, then the directories above it, without `base` */
+    size_t depth;  /* of `ids` */
+};
+
+/* Fills in the path to a znode's oldest name. It begins at `cwd` if that directory lies on the way, else at the mount's
+ * root. Returns false if there is nothing to check: the znode is that directory, is not in the view, or has a path
+ * beyond LIMIT_PATH_BYTES. */
+bool route_find(struct mount *mount, uint64_t id, uint64_t cwd, struct route *route);
+void route_clear(struct route *route);
+/* Returns the operation that fails with ERR_BAD_VERSION unless the path leads to the znode. It borrows the path. */
+struct request route_check(const struct route *route);
+/* Returns whether the replicas know that operation. */
+bool route_can_check(struct mount *mount);
+
+/* The znodes that a call has come by: the directories or the file that it names, and the symlinks on its way. */
+enum { TRAIL_LINKS = 4, TRAIL_ZNODES = TRAIL_LINKS + 2 };
+struct trail {
+    uint64_t ids[TRAIL_ZNODES];
+    size_t count;
+    uint64_t began_ms; /* of the call (clock.h) */
+};
+
+struct routes;
+struct routes *routes_new(void);
+void routes_free(struct routes *routes);
+
+/* Notes that a thread reads a symlink, perhaps on its way to a modifying call. */
+void routes_note_link(struct routes *routes, pid_t tid, uint64_t id);
+/* Begins the trail of a thread's call with the last symlinks that it has read, and forgets them. A symlink that was not
+ * on the call's way costs a round trip at worst. */
+void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail);
+/* Returns whether a znode of the trail is gone, or whether another host has moved one, or a directory above one, since
+ * shortly before the call. The kernel may then have followed a path that the view no longer has. Call it inside the
+ * gate of cache.h, or in the client thread. */
+bool routes_have_moved(struct mount *mount, const struct trail *trail);
+
+/* Follows the changes of an entry, or a new tree if `changes` is NULL. The client thread calls it inside the gate. */
+void routes_changed(struct mount *mount, const struct changes *changes);
+
+#endif

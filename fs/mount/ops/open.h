@@ -1,0 +1,28 @@
+/* open.h - makes the handle of an open, once everything that the open needs is in the view. */
+#ifndef PACT_OPEN_H
+#define PACT_OPEN_H
+
+#include <fcntl.h>
+
+#include "fs/mount/files/origin.h"
+
+struct opening {
+    fuse_ino_t ino;
+    struct fuse_file_info fi;
+    bool made;             /* the call has created the file, which is unborn */
+    bool current;          /* the call's path has led to the file during the call, even if the file is gone by now */
+    bool repeated;         /* the kernel may be repeating the call, and would not do that a second time */
+    struct trail trail;    /* of an open for writing */
+    struct origin *origin; /* owned; NULL: the first commit need not check the path */
+};
+
+static inline bool open_writes(int flags)
+{
+    return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC);
+}
+
+/* Opens a handle if the file may be opened, and stores it in opening->fi.fh. Takes over the origin. Returns ERR_OK, or
+ * an error and no handle. The caller answers ERR_NO_NODE with ESTALE. */
+int open_handle(fuse_req_t req, struct opening *opening);
+
+#endif

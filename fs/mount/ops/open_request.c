@@ -1,0 +1,265 @@
+/* OPEN: first gets from the replicas what the open needs, if anything, and then makes the handle (open.h).
+ *
+ * The steps, each of which is left out where it is not needed:
+ *  1. A reader waits for the writes of other processes on this host (open_wait.h).
+ *  2. A round trip brings the view up to date, or asks whether the key may write the file.
+ *  3. The view gets what it lacks: the sums for a quota.
+ *  4. The handle is made. With commit=0 its truncation is committed. */
+#include <errno.h>
+
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/control/control.h"
+#include "fs/mount/files/handle.h"
+#include "fs/mount/ops/call.h"
+#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/hold.h"
+#include "fs/mount/ops/open.h"
+#include "fs/mount/ops/open_wait.h"
+#include "fs/mount/ops/ops.h"
+#include "fs/mount/ops/retry.h"
+#include "fs/mount/ops/rules.h"
+#include "fs/mount/processes/process.h"
+#include "fs/mount/view/inode_attr.h"
+#include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
+#include "replica/state/acl.h"
+#include "replica/state/principal.h"
+
+/* Returns a call that carries the opening to the next step. */
+static struct call *carry(struct call *call, const struct opening *opening)
+{
+    call->fi = opening->fi;
+    call->copy = mem_copy(opening, sizeof *opening);
+    return call;
+}
+
+static uint64_t znode_to_open(const struct mount *mount, fuse_ino_t ino)
+{
+    return control_is(ino) ? control_id(ino) : znode_of(mount, ino);
+}
+
+/* --- making the handle --- */
+
+static void reply_opened(struct call *call)
+{
+    const int code = call->finish_value;
+    if (code != ERR_OK) {
+        io_close(call->mount, call->fi.fh);
+        reply_code(call->req, code);
+    } else if (fuse_reply_open(call->req, &call->fi)) {
+        io_close(call->mount, call->fi.fh);
+    }
+}
+
+static void open_now(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    const struct fuse_file_info *fi = &opening->fi;
+    int code = open_handle(req, opening);
+    if (code != ERR_OK)
+        reply_inode_code(req, code);
+    else if (mount->writes_through && (fi->flags & O_TRUNC))
+        commit_through(call_opening(call_new(req, NULL), fi->fh, fi), fi->fh, reply_opened);
+    else if (fuse_reply_open(req, fi))
+        io_close(mount, fi->fh);
+}
+
+/* --- what the view lacks --- */
+
+static void finish_sums(struct call *call, const struct result *result)
+{
+    struct opening *opening = call->copy;
+    if (result->code == ERR_OK) {
+        open_now(call->req, opening);
+        return;
+    }
+    origin_free(call->mount, opening->origin);
+    reply_code(call->req, result->code);
+}
+
+/* Fetches current subtree sums first if quotas apply to the open, or if the file reports usage. */
+static void open_with_sums(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    const bool writes = open_writes(opening->fi.flags);
+    uint64_t id = znode_to_open(mount, opening->ino);
+    enum control kind = control_is(opening->ino) ? control_kind(opening->ino) : CONTROL_NONE;
+    bool sums = kind == CONTROL_STAT || (kind == CONTROL_QUOTA && writes);
+    bool room = writes && (kind == CONTROL_NONE || kind == CONTROL_DATA);
+    if ((sums || room) && hold_lacks(mount, id, sums ? NEED_SUMS : NEED_ROOM))
+        hold_submit(carry(call_new(req, finish_sums), opening), id, NEED_SUMS);
+    else
+        open_now(req, opening);
+}
+
+/* --- opens for writing --- */
+
+/* Returns whether the grants known to this mount let it write the file. An older replica reports no grants. */
+static bool is_granted_writing(const struct mount *mount, fuse_ino_t ino)
+{
+    struct session_info session;
+    struct principal_info principal;
+    const struct state *state = client_lock(mount->client);
+    const struct node *node = state_node(state, znode_of(mount, ino));
+    const bool granted = node && state_session(state, atomic_load(&mount->own_session), &session) &&
+                         state_principal(state, session.principal, &principal) && principal.grant_count &&
+                         principal_may(state, session.principal, node, ACL_WRITE);
+    client_unlock(mount->client);
+    return granted;
+}
+
+/* Returns whether the replicas must be asked. Grants can change with a new connection, so those of a lost connection do
+ * not count. */
+static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
+{
+    struct client_info info;
+    if (control_is(ino) || unnamed_is(ino) || mount->read_only)
+        return false;
+    client_info(mount->client, &info);
+    return info.judged && !(info.state == CLIENT_CONNECTED && is_granted_writing(mount, ino));
+}
+
+/* The view now has every change that had returned before the open. If one of them has moved the file, or something on
+ * the way to it, the kernel must follow the path anew. A removed file may still be open elsewhere and be reopened
+ * through that descriptor. */
+static void finish_round_trip(struct call *call, const struct result *result)
+{
+    struct opening *opening = call->copy;
+    if (result->code != ERR_OK && result->code != ERR_NO_NODE) {
+        reply_code(call->req, result->code);
+    } else if (!opening->repeated && routes_have_moved(call->mount, &opening->trail)) {
+        retry_expect(call->req, znode_to_open(call->mount, opening->ino));
+        fuse_reply_err(call->req, ESTALE);
+    } else {
+        open_with_sums(call->req, opening);
+    }
+}
+
+/* Programs seldom check the result of close(2), so ask the replicas at open whether the file may be written. */
+static void open_judged(fuse_req_t req, const struct opening *opening)
+{
+    const struct op_set_attr nothing = {.at = {.id = znode_of(mount_of(req), opening->ino)},
+                                        .aversion = NO_VERSION_CHECK};
+    call_submit(carry(call_new(req, finish_round_trip), opening),
+                &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
+}
+
+/* Returns whether the first commit can check the path in place of a round trip now. That takes a handle that can move
+ * to another file: it never reads the old content, and stages its writes itself. It also takes a path that is known:
+ * without symlinks, and to the file's only name. */
+static bool is_ordinary(fuse_req_t req, const struct opening *opening, const struct node_stat *file)
+{
+    struct mount *mount = mount_of(req);
+    const int flags = opening->fi.flags;
+    const bool blind = (flags & O_TRUNC) || ((flags & O_APPEND) && (flags & O_ACCMODE) == O_WRONLY);
+    return blind && !control_is(opening->ino) && opening->trail.count == 1 && file->names == 1 &&
+           !mount->writes_through && route_can_check(mount) &&
+           !files_would_lend(mount->files, opening->ino, fuse_req_ctx(req)->pid);
+}
+
+/* A caller whose working directory lies on the way is taken to have come from there. */
+static struct origin *find_origin(fuse_req_t req, const struct opening *opening, const struct node_stat *file)
+{
+    struct mount *mount = mount_of(req);
+    const uint64_t cwd = file->parent == mount->root ? 0 : process_cwd(fuse_req_ctx(req)->pid, mount->device);
+    struct origin *origin = NULL;
+    cache_begin_read(mount->cache);
+    if (opening->repeated || !routes_have_moved(mount, &opening->trail))
+        origin = origin_new(req, file, cwd ? znode_of(mount, cwd) : 0, opening->fi.flags);
+    cache_end_read(mount->cache);
+    return origin;
+}
+
+/* Returns whether the open can learn anything from a round trip. An open that fails here, and one of a file that only
+ * this host sees, cannot. */
+static bool is_in_doubt(fuse_req_t req, const struct opening *opening, struct node_stat *file)
+{
+    struct mount *mount = mount_of(req);
+    return !opening->current && mount_stat(mount, znode_to_open(mount, opening->ino), file) == ERR_OK &&
+           !file->unborn_of && mount_may_change(req) == ERR_OK;
+}
+
+/* An open for writing must find the file that its path names now, whatever this host has seen so far. */
+static void open_to_write(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    const uint64_t id = znode_to_open(mount, opening->ino);
+    struct node_stat file;
+    opening->repeated = retry_must_sync(req);
+    opening->current = retry_take(req, id) == RETRY_CURRENT;
+    opening->repeated |= opening->current;
+    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &opening->trail);
+    opening->trail.ids[opening->trail.count++] = id;
+    if (open_is_judged(mount, opening->ino)) {
+        open_judged(req, opening);
+        return;
+    }
+    const bool doubted = is_in_doubt(req, opening, &file);
+    if (doubted && !mount->linearizable && is_ordinary(req, opening, &file))
+        opening->origin = find_origin(req, opening, &file);
+    if (doubted && !opening->origin)
+        call_sync(carry(call_new(req, finish_round_trip), opening));
+    else
+        open_with_sums(req, opening);
+}
+
+/* --- the request --- */
+
+static void finish_ask(void *arg, const struct message_status *status)
+{
+    struct call *call = arg;
+    struct data *text = control_asked(call->mount, control_kind(call->fi.fh), status);
+    struct handle *handle = handle_new(call->mount, call->fi.fh, false, text);
+    data_unref(text);
+    if (!handle) {
+        reply_code(call->req, ERR_TOO_MANY);
+    } else {
+        call->fi.fh = handle->fh;
+        call->fi.direct_io = 1;
+        if (fuse_reply_open(call->req, &call->fi))
+            io_close(call->mount, call->fi.fh);
+    }
+    call_free(call);
+}
+
+/* Opens a control file whose text is requested anew at each open. */
+static void open_asking(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
+{
+    struct call *call = call_opening(call_new(req, NULL), ino, fi);
+    client_ask(call->mount->client, finish_ask, call);
+}
+
+static void open_synced(struct call *call)
+{
+    open_with_sums(call->req, call->copy);
+}
+
+static void open_file(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
+{
+    struct opening opening = {.ino = ino, .fi = *fi};
+    if (open_writes(fi->flags))
+        open_to_write(req, &opening);
+    else if (mount_of(req)->linearizable)
+        call_sync(carry(hold_call(req, open_synced), &opening));
+    else
+        open_with_sums(req, &opening);
+}
+
+static void open_waited(struct call *call)
+{
+    open_file(call->req, call->fi.fh, &call->fi);
+}
+
+void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    const bool reads = (fi->flags & O_ACCMODE) != O_WRONLY && !(fi->flags & O_TRUNC);
+    if (control_is(ino) && control_asks(control_kind(ino)) && !open_writes(fi->flags)) {
+        open_asking(req, ino, fi);
+        return;
+    }
+    files_wait_closing(mount_of(req)->files, ino);
+    if (reads && open_must_wait(req, ino))
+        open_wait(call_opening(hold_call(req, open_waited), ino, fi));
+    else
+        open_file(req, ino, fi);
+}

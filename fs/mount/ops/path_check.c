@@ -1,0 +1,67 @@
+#include "fs/mount/ops/path_check.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/ops/retry.h"
+#include "fs/mount/view/control_ino.h"
+#include "fs/mount/view/inode_attr.h"
+#include "fs/mount/view/request_id.h"
+#include "proto/memory.h"
+
+static void send_back(fuse_req_t req, uint64_t directory)
+{
+    retry_expect(req, directory);
+    fuse_reply_err(req, ESTALE);
+}
+
+bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail)
+{
+    struct mount *mount = mount_of(req);
+    struct result result;
+    const uint64_t id = control_is(parent) ? mount->root : znode_of(mount, parent);
+    const bool synced = retry_must_sync(req);
+    const enum retry retry = retry_take(req, id);
+    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, trail);
+    if (id != mount->root)
+        trail->ids[trail->count++] = id;
+    if (retry == RETRY_CURRENT || mount->linearizable || request_resumed(mount, request_unique(), &result))
+        trail->count = 0;
+    if (!trail->count || synced || mount_writable(mount) != ERR_OK)
+        return true;
+    cache_begin_read(mount->cache);
+    const bool moved = routes_have_moved(mount, trail);
+    cache_end_read(mount->cache);
+    if (moved)
+        send_back(req, id);
+    return !moved;
+}
+
+void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count)
+{
+    struct route routes[TRAIL_ZNODES];
+    size_t checks = 0;
+    const size_t znodes = trail->count && route_can_check(call->mount) ? trail->count : 0;
+    struct request *all = mem_array(znodes + count, sizeof *all);
+    for (size_t i = 0; i < znodes; i++) {
+        if (!route_find(call->mount, trail->ids[i], 0, &routes[checks]))
+            continue;
+        all[checks] = route_check(&routes[checks]);
+        checks++;
+    }
+    memcpy(all + checks, ops, count * sizeof *ops);
+    const struct request multi = {.kind = OP_MULTI, .multi = {all, checks + count}};
+    call_submit(call, multi.multi.count == 1 ? all : &multi);
+    for (size_t i = 0; i < checks; i++)
+        route_clear(&routes[i]);
+    free(all);
+}
+
+bool path_check_failed(const struct call *call, const struct result *result)
+{
+    if (result->code == ERR_BAD_VERSION)
+        send_back(call->req, call->parent);
+    return result->code == ERR_BAD_VERSION;
+}

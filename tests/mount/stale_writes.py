@@ -1,0 +1,207 @@
+"""stale_writes.py NEAR FAR LOCAL RELAY_PID GROUP - the cases of stale_writes.sh.
+
+Each case makes a change through the mount NEAR while the relay of the mount FAR is stopped, so FAR cannot have seen the
+change when its call begins. The call's error and the resulting tree must be those of the same steps in LOCAL."""
+import errno
+import fcntl
+import os
+import signal
+import stat
+import subprocess
+import sys
+import threading
+from os import O_APPEND, O_CREAT, O_RDWR, O_TRUNC, O_WRONLY
+
+NEAR, FAR, LOCAL = sys.argv[1:4]
+RELAY = int(sys.argv[4])
+HELD_S = 0.04  # A call that begins later than this finds the mount up to date, and passes as well.
+
+
+def put(path, text, flags=O_WRONLY | O_CREAT | O_TRUNC):
+    fd = os.open(path, flags, 0o644)
+    try:
+        if text:
+            os.write(fd, text)
+    finally:
+        os.close(fd)
+
+
+def sync(directory):
+    fd = os.open(directory, os.O_RDONLY)
+    os.fsync(fd)
+    os.close(fd)
+
+
+def tree(top):
+    found = {}
+    for directory, directories, files in os.walk(top):
+        for name in directories + files:
+            path = os.path.join(directory, name)
+            mode = os.lstat(path).st_mode
+            with open(path if stat.S_ISREG(mode) else os.devnull, 'rb') as file:
+                found[os.path.relpath(path, top)] = (stat.filemode(mode), file.read())
+    return found
+
+
+def prepare(top):
+    os.makedirs(top + '/d')
+    os.mkdir(top + '/other')
+    put(top + '/d/f', b'old content\n')
+    put(top + '/other/f', b'other\n')
+    put(top + '/d/linked', b'two names\n')
+    os.link(top + '/d/linked', top + '/second')
+    os.symlink('d', top + '/current')
+
+
+def replace_file(top):
+    put(top + '/next', b'next\n')
+    os.rename(top + '/next', top + '/d/f')
+
+
+def replace_directory(top):
+    os.rename(top + '/d', top + '/away')
+    os.mkdir(top + '/d')
+
+
+def replace_filled_directory(top):
+    os.rename(top + '/d', top + '/away')
+    os.rename(top + '/other', top + '/d')
+
+
+def remove_directory(top):
+    os.unlink(top + '/d/f')
+    os.unlink(top + '/d/linked')
+    os.rmdir(top + '/d')
+
+
+def make_directory_anew(top):
+    remove_directory(top)
+    os.mkdir(top + '/d')
+
+
+def switch_link(top):
+    os.symlink('other', top + '/next')
+    os.rename(top + '/next', top + '/current')
+
+
+def remove(top):
+    os.unlink(top + '/d/f')
+
+
+def move_file(top):
+    os.rename(top + '/d/f', top + '/away')
+
+
+def move_directory(top):
+    os.rename(top + '/d', top + '/away')
+
+
+def remove_link(top):
+    os.unlink(top + '/d/linked')
+
+
+def writes(name, flags, text=b'new\n'):
+    def call(top):
+        put(top + '/' + name, text, flags)
+    call.__name__ = 'open(%s, %#o), write(%r)' % (name, flags, text)
+    return call
+
+
+def makes_directory(top):
+    os.mkdir(top + '/d/made')
+
+
+def shell_writes(top):
+    subprocess.run(['bash', '-c', 'echo new >"$0"/d/f; echo more >>"$0"/d/f', top], check=True)
+
+
+def locks(top):
+    """The lock must be on the file that has the name afterwards."""
+    fd = os.open(top + '/d/f', O_WRONLY | O_CREAT | O_APPEND, 0o644)
+    try:
+        fcntl.flock(fd, fcntl.LOCK_EX)
+        with open(top + '/d/f') as other:
+            fcntl.flock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    finally:
+        os.close(fd)
+
+
+def writes_in_working_directory(top):
+    put('f', b'new\n')
+    put('made', b'new\n')
+
+
+def outcome(call, top):
+    try:
+        call(top)
+    except OSError as error:
+        # A write or close cannot say ENOENT of the open's path.
+        return 'no such file' if error.errno in (errno.ENOENT, errno.ESTALE) else errno.errorcode[error.errno]
+    return 'ok'
+
+
+def run(near, far, change, call):
+    prepare(near)
+    sync(os.path.dirname(far))
+    tree(far)
+    os.chdir(far + '/d' if call is writes_in_working_directory else '/')
+    if near != far:
+        os.kill(RELAY, signal.SIGSTOP)
+    try:
+        if call.__name__.startswith('opened'):
+            result = outcome(lambda top: call(top, lambda: (change(near), os.kill(RELAY, signal.SIGCONT))), far)
+        else:
+            change(near)
+            timer = threading.Timer(HELD_S if near != far else 0, os.kill, (RELAY, signal.SIGCONT))
+            timer.start()
+            result = outcome(call, far)
+            timer.join()
+    finally:
+        os.kill(RELAY, signal.SIGCONT)
+        os.chdir('/')
+    sync(os.path.dirname(near))
+    return result, tree(near)
+
+
+def opened(flags):
+    """The open comes first. It must return while the relay is stopped, so it has cost no round trip."""
+    def call(top, then):
+        fd = os.open(top + '/d/f', flags, 0o644)
+        then()
+        os.write(fd, b'new\n')
+        os.fsync(fd)
+        os.close(fd)
+    call.__name__ = 'opened before with %#o' % flags
+    return call
+
+
+REPLACE, APPEND = O_WRONLY | O_CREAT | O_TRUNC, O_WRONLY | O_CREAT | O_APPEND
+OF_FILE = (remove, replace_file, move_file)
+OF_DIRECTORY = (move_directory, replace_directory, replace_filled_directory, remove_directory, make_directory_anew)
+GROUPS = {
+    'ordinary': [(change, writes('d/f', flags)) for change in OF_FILE + OF_DIRECTORY for flags in (REPLACE, APPEND)] +
+                [(remove, writes('d/f', REPLACE, b'')), (remove, writes('d/f', APPEND, b'')), (remove, shell_writes),
+                 (remove, locks), (replace_file, locks), (replace_directory, writes_in_working_directory)],
+    'in-place': [(change, writes('d/f', flags)) for change in OF_FILE + (replace_directory,)
+                 for flags in (O_WRONLY, O_RDWR | O_CREAT)],
+    'links': [(remove_link, writes('d/linked', REPLACE)), (switch_link, writes('current/f', APPEND)),
+              (switch_link, writes('current/made', REPLACE))],
+    'names': [(change, call) for change in (move_directory, replace_directory, make_directory_anew)
+              for call in (writes('d/made', REPLACE), makes_directory)],
+    'opened': [(change, opened(flags)) for change in OF_FILE + (replace_directory,) for flags in (REPLACE, APPEND)],
+}
+
+
+def main():
+    wrong = 0
+    for number, (change, call) in enumerate(GROUPS[sys.argv[5]]):
+        name = '/%s-%d' % (sys.argv[5], number)
+        wanted, got = run(LOCAL + name, LOCAL + name, change, call), run(NEAR + name, FAR + name, change, call)
+        if got != wanted:
+            wrong += 1
+            print('%s, then %s: %s, locally %s;' % (change.__name__, call.__name__, got[0], wanted[0]),
+                  sorted(got[1].items() - wanted[1].items()), 'locally', sorted(wanted[1].items() - got[1].items()))
+    return wrong > 0
+
+
+sys.exit(main())
