@@ -35,6 +35,7 @@ import os, sys
 path = "/proc/self/fd/%d" % os.open(sys.argv[1], os.O_PATH)
 print("held", flush=True)
 for _ in sys.stdin: print(open(path).read().strip(), flush=True)' "$here/file"; }
+holder=$HOLDER_PID
 held_text() { echo >&"${HOLDER[1]}" && read -r text <&"${HOLDER[0]}" && [[ $text == "$1" ]]; }
 read -r _ <&"${HOLDER[0]}"
 echo second >"$there/file"
@@ -47,8 +48,7 @@ eventually rm "$there/file" || fail "the file cannot be removed"
 kill -CONT "$worker"
 eventually sync "$here" || fail "the mount does not come back"
 check "has the content that the mount has shown last" held_text second
-kill "$HOLDER_PID"
-wait "$HOLDER_PID"
+kill_hard "$holder"
 stop_mount "$here"
 stop_mount "$there"
 stop_pactd
