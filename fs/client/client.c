@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "fs/client/client_internal.h"
+#include "fs/client/client_turn.h"
 #include "fs/client/learner_handover.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
@@ -46,7 +47,7 @@ static int check_options(const struct client_options *options, char *text, size_
                      LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS);
 }
 
-static void free_client(struct client *client)
+void client_free(struct client *client)
 {
     tree_close(&client->tree);
     client_view_close(client);
@@ -65,7 +66,7 @@ static void free_client(struct client *client)
     free(client);
 }
 
-int client_open(const struct client_options *options, struct client **client, char *text, size_t text_len)
+int client_new(const struct client_options *options, struct client **client, char *text, size_t text_len)
 {
     struct servers servers;
     uint32_t seed;
@@ -100,38 +101,53 @@ int client_open(const struct client_options *options, struct client **client, ch
     tree_open(&opened->tree);
     pthread_mutex_init(&opened->mutex, NULL);
     pthread_cond_init(&opened->moved, NULL);
-    *client = opened; /* the first callbacks may come before we return */
+    *client = opened;
+    return ERR_OK;
+}
+
+/* *client is set before the thread starts, since the first callbacks may come before this function returns. */
+int client_open(const struct client_options *options, struct client **client, char *text, size_t text_len)
+{
+    int code = client_new(options, client, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    struct client *opened = *client;
     if (pthread_create(&opened->thread, NULL, client_thread, opened) != 0) {
         snprintf(text, text_len, "no thread can be started");
-        free_client(opened);
+        client_free(opened);
         *client = NULL;
         return ERR_TOO_MANY;
     }
     return ERR_OK;
 }
 
-static void end_thread(struct client *client)
+void client_begin_close(struct client *client)
 {
-    assert(!pthread_equal(pthread_self(), client->thread));
     pthread_mutex_lock(&client->mutex);
     learner_close(client->learner, clock_boot_ms(), &client->output);
     client_carry_out(client);
     client_wake(client);
     pthread_mutex_unlock(&client->mutex);
+}
+
+static void end_thread(struct client *client)
+{
+    assert(!pthread_equal(pthread_self(), client->thread));
+    client_begin_close(client);
     pthread_join(client->thread, NULL);
 }
 
 void client_close(struct client *client)
 {
     end_thread(client);
-    free_client(client);
+    client_free(client);
 }
 
 struct state *client_close_but_tree(struct client *client)
 {
     end_thread(client);
     struct state *state = tree_exchange(&client->tree, NULL);
-    free_client(client);
+    client_free(client);
     return state;
 }
 

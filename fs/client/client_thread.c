@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "fs/client/client_internal.h"
+#include "fs/client/client_turn.h"
 #include "fs/client/learner_handover.h"
 #include "proto/number.h"
 #include "replica/net/clock.h"
@@ -463,10 +464,9 @@ static bool tick(struct client *client)
     return !closed;
 }
 
-static void sleep_until_due(struct client *client, uint64_t due_ms)
+/* Returns how long the client may sleep, in milliseconds. From here on client_wake ends that sleep. */
+static uint32_t plan_sleep(struct client *client, uint64_t due_ms)
 {
-    struct pollfd fds[2] = {{.fd = client->wake_fd, .events = POLLIN}};
-    eventfd_t count;
     pthread_mutex_lock(&client->mutex);
     bool busy = client->deliveries.count > 0 || client->inbox.len > 0 || client->dropped;
     uint64_t deadline_ms = learner_deadline(client->learner), now_ms = clock_boot_ms();
@@ -477,21 +477,25 @@ static void sleep_until_due(struct client *client, uint64_t due_ms)
     const uint64_t wait_ms = due_ms > now_ms ? number_min(due_ms - now_ms, CLIENT_SLEEP_MS) : 0;
     client->sleep_until = busy ? 0 : now_ms + wait_ms;
     pthread_mutex_unlock(&client->mutex);
-    if (busy)
-        return;
+    return busy ? 0 : (uint32_t)wait_ms;
+}
+
+static void sleep_for(struct client *client, uint32_t wait_ms)
+{
+    struct pollfd fds[2] = {{.fd = client->wake_fd, .events = POLLIN}};
+    eventfd_t count;
     if (client->dial != NULL)
         fds[1] = (struct pollfd){.fd = dial_fd(client->dial), .events = POLLIN};
     poll(fds, client->dial != NULL ? 2 : 1, (int)wait_ms);
-    pthread_mutex_lock(&client->mutex);
-    client->sleep_until = 0;
-    pthread_mutex_unlock(&client->mutex);
     if (fds[0].revents != 0)
         eventfd_read(client->wake_fd, &count);
 }
 
-static void close_if_dropped(struct client *client)
+/* Ends the sleep, and closes a link that was dropped meanwhile. */
+static void begin_turn(struct client *client)
 {
     pthread_mutex_lock(&client->mutex);
+    client->sleep_until = 0;
     bool dropped = client->dropped;
     uint32_t delay_ms = client->drop_ms;
     pthread_mutex_unlock(&client->mutex);
@@ -500,21 +504,28 @@ static void close_if_dropped(struct client *client)
 }
 
 /* What has arrived is taken in before anything is judged to be late: see learner.h. */
+bool client_turn(struct client *client, uint32_t *wait_ms)
+{
+    begin_turn(client);
+    uint64_t due_ms = run_link(client);
+    take_inbox(client);
+    if (!tick(client)) {
+        dial_close(client->dial);
+        client->dial = NULL;
+        return false;
+    }
+    if (client->events.idle != NULL)
+        client->events.idle(client->events.arg);
+    *wait_ms = plan_sleep(client, due_ms);
+    return true;
+}
+
 void *client_thread(void *arg)
 {
     struct client *client = arg;
     pthread_setname_np(pthread_self(), "pact-client");
-    for (;;) {
-        close_if_dropped(client);
-        uint64_t due_ms = run_link(client);
-        take_inbox(client);
-        if (!tick(client))
-            break;
-        if (client->events.idle != NULL)
-            client->events.idle(client->events.arg);
-        sleep_until_due(client, due_ms);
-    }
-    dial_close(client->dial);
-    client->dial = NULL;
+    for (uint32_t wait_ms; client_turn(client, &wait_ms);)
+        if (wait_ms > 0)
+            sleep_for(client, wait_ms);
     return NULL;
 }

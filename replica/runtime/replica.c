@@ -426,14 +426,17 @@ static void serve(struct replica *replica)
     uv_run(&replica->loop, UV_RUN_DEFAULT);
 }
 
-int replica_run(struct replica *replica)
+int replica_begin(struct replica *replica)
 {
     uv_timer_start(&replica->tick_timer, on_tick, TICK_MS, TICK_MS);
     key_file_watch(replica);
     replica->session_table.clock_ms = clock_ms();
     turn(replica); /* alone, it leads from here */
-    if (replica->failure == ERR_OK)
-        serve(replica);
+    return replica->failure;
+}
+
+int replica_end(struct replica *replica)
+{
     stop_polling(replica);
     key_file_leave(replica);
     uv_timer_stop(&replica->tick_timer);
@@ -449,6 +452,13 @@ int replica_run(struct replica *replica)
         checkpoint_last(replica);
     report(REPORT_INFO, "replica %u: stopped", replica->id);
     return replica->failure;
+}
+
+int replica_run(struct replica *replica)
+{
+    if (replica_begin(replica) == ERR_OK)
+        serve(replica);
+    return replica_end(replica);
 }
 
 void replica_stop(struct replica *replica)

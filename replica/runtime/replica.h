@@ -16,6 +16,10 @@ int replica_open(const struct replica_options *options, struct replica **replica
  * without having served or called `ready`. ERR_NO_SPACE means that a new epoch could not be stored; the replica can be
  * opened again. */
 int replica_run(struct replica *replica);
+/* These are the parts of replica_run before and after its loop, for a caller that runs the loop itself, as the
+ * simulator does. Both return the replica's fatal error, or ERR_OK. */
+int replica_begin(struct replica *replica);
+int replica_end(struct replica *replica);
 void replica_stop(struct replica *replica); /* from any thread or a signal handler */
 void replica_free(struct replica *replica); /* after replica_run has returned */
 
