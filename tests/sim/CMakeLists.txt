@@ -1,12 +1,26 @@
 # The cluster simulator: cluster.h says what its parts are.
 file(GLOB sim_sources CONFIGURE_DEPENDS *.c)
 list(FILTER sim_sources EXCLUDE REGEX "/(main|plant[^/]*|judge|test_[^/]*)[.]c$")
-set(sim_disk ${CMAKE_CURRENT_SOURCE_DIR}/../support/simdisk.c ${CMAKE_CURRENT_SOURCE_DIR}/../support/simdisk_calls.c
-             ${CMAKE_CURRENT_SOURCE_DIR}/../support/simdisk_fate.c)
+file(GLOB sim_disk CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/../support/simdisk*.c)
 
-add_library(pact_sim STATIC ${sim_sources} ${sim_disk})
-target_include_directories(pact_sim PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(pact_sim PUBLIC pact_zab pact_state pact_store pact_learner pact_proto Threads::Threads)
+# Gives the linker --wrap=NAME for each WRAP(NAME) in the sources: see wrap.h.
+function(sim_wrap target scope)
+  foreach(source ${ARGN})
+    file(STRINGS ${source} lines REGEX "^WRAP[(]")
+    string(REGEX MATCHALL "[a-z_]+" names "${lines}")
+    list(TRANSFORM names PREPEND "LINKER:--wrap=")
+    target_link_options(${target} ${scope} ${names})
+    if(names)
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
+    endif()
+  endforeach()
+endfunction()
+
+# The simulator's objects define what they replace (clocks, links, libuv), so the linker takes those files of the
+# product's libraries no more. They are objects, not an archive, so that they come first.
+add_library(pact_sim OBJECT ${sim_sources} ${sim_disk})
+target_link_libraries(pact_sim PUBLIC pact_replica pact_client)
+sim_wrap(pact_sim INTERFACE ${sim_sources})
 
 add_executable(sim main.c)
 target_link_libraries(sim PRIVATE pact_sim)
@@ -31,14 +45,14 @@ if(PACT_SANITIZE)
   return() # planted bugs tell a sanitizer nothing
 endif()
 
-# The simulator itself is tried: it must find each of the bugs that can be planted (plant.h, replica/zab/plant.h,
-# replica/state/plant.h).
-file(GLOB zab_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/zab/*.c)
-file(GLOB state_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/state/*.c)
-add_executable(sim_planted plant_main.c plant.c ${sim_sources} ${sim_disk} ${zab_sources}
-                           ${state_sources})
+# The simulator itself is tried: it must find each of the bugs that can be planted (plant.h, and the files of that name
+# in replica/).
+file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/zab/*.c ${PROJECT_SOURCE_DIR}/replica/state/*.c
+     ${PROJECT_SOURCE_DIR}/replica/runtime/holds*.c)
+file(GLOB plants CONFIGURE_DEPENDS plant*.c)
+add_executable(sim_planted ${plants} ${planted_sources} ${sim_sources} ${sim_disk})
 target_compile_definitions(sim_planted PRIVATE PACT_PLANT)
-target_include_directories(sim_planted PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(sim_planted PRIVATE pact_state pact_store pact_learner pact_proto Threads::Threads)
+target_link_libraries(sim_planted PRIVATE pact_replica pact_client)
+sim_wrap(sim_planted PRIVATE ${sim_sources} ${plants})
 add_test(NAME sim.planted COMMAND sim_planted)
 set_tests_properties(sim.planted PROPERTIES LABELS "sim;long" TIMEOUT 1800 ENVIRONMENT "${sanitizer_environment}")

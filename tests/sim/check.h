@@ -18,15 +18,17 @@
  *   NotDone             what a mount was told is certainly not done is not done
  *   Expiry              a session's close for silence comes after its mount has taken it for gone: before its locks are
  *                       granted to others, and its ephemerals vanish
- *   Exclusion           never two holders in conflict, in the state; nor a grant while a program elsewhere counts on
- * one Queue               first come, first served; each waiter is granted once, as soon as nothing is in its way
+ *   Exclusion           never two holders in conflict, nor a grant while a program elsewhere counts on one
+ *   Queue               first come, first served; each waiter is granted once, as soon as nothing is in its way
  *   LockLost            no lock goes but by its owner or with its session; none outlives its session
  *   Ephemerals          they go with their session, neither later nor earlier
  *   Revoked             nothing is changed for who might only read from an earlier place in the log on; nor is who may
  *                       write refused
- *   Ttl                 a znode goes no earlier than its TTL after its last change, by the stamps; and soon, once all
- * is well Linearizable        writes and synced reads Sync                a sync shows what was committed before it
- * began Liveness            with a majority well again, every mount's writes succeed */
+ *   Ttl                 a znode goes no earlier than its TTL after its last change; and soon, once all is well
+ *   Linearizable        writes and synced reads
+ *   Sync                a sync shows what was committed before it began
+ *   Liveness            with a majority well again, every mount's writes succeed
+ * Those of a mount's view are in view.h. */
 #ifndef PACT_SIM_CHECK_H
 #define PACT_SIM_CHECK_H
 
@@ -53,7 +55,7 @@ void check_loaded(struct cluster *cluster, uint32_t who, const struct state *sta
 
 /* --- programs: check_history.c --- */
 
-enum op_type { DO_PUT, DO_SWAP, DO_GET, DO_MAKE, DO_REMOVE, DO_TOUCH, DO_LOCK, DO_UNLOCK, DO_GRANT };
+enum op_type { DO_PUT, DO_SWAP, DO_GET, DO_MAKE, DO_REMOVE, DO_TOUCH, DO_LOCK, DO_UNLOCK, DO_GRANT, DO_TREE };
 enum { KEYS = 4 };
 
 struct op {
@@ -78,13 +80,19 @@ struct op {
 
 uint64_t check_next_uid(const struct cluster *cluster);         /* that the next call gets */
 struct op *check_called(struct cluster *cluster, struct op op); /* the checker's until the end */
+/* Requests are recognized in the log by their bytes, so one that was made before must not be made again. */
+bool check_has_request(struct cluster *cluster, struct bytes encoded);
 /* MUST be called once for each: not definite: nothing is known. zxid 0: certainly not done. */
 void check_returned(struct cluster *cluster, struct op *op, bool definite, const struct result *result);
 
 /* All has been well since: no lock of before is still held or waited for, and nothing overdue is still there. */
 void check_settled(struct cluster *cluster, uint64_t since_us);
 
-uint64_t check_committed(const struct cluster *cluster);      /* zxid of the reference's last entry */
+uint64_t check_committed(const struct cluster *cluster);        /* zxid of the reference's last entry */
+const struct state *check_state(const struct cluster *cluster); /* the reference's state as of then */
+const struct item *check_entry(const struct cluster *cluster,
+                               size_t index); /* in the order of the log; NULL: none yet */
+struct secrets *check_secrets(const struct cluster *cluster);
 struct bytes check_membership(const struct cluster *cluster); /* the list of members as of then; empty: the founders */
 
 #endif

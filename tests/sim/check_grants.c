@@ -1,6 +1,7 @@
 /* What the mounts of a principal may do changes by entries: each request of theirs is judged by those before it. */
 #include "replica/state/principal.h"
 #include "tests/sim/check_internal.h"
+#include "tests/sim/tree.h"
 
 /* More than a reader may do. */
 static bool is_change(const struct request *request)
@@ -24,10 +25,10 @@ void grants_applied(struct cluster *cluster, const struct entry *entry, const st
     struct check *check = cluster->check;
     struct session_info info;
     const unsigned long long zxid = entry->zxid, session = entry->session;
-    if (entry->request.kind == OP_GRANT && result->code == ERR_OK)
+    if (entry->request.kind == OP_GRANT && result->code == ERR_OK && entry->request.grant.at.id == ROOT_ID)
         check->may_write = entry->request.grant.write;
-    if (result->none || !state_session(check->state, entry->session, &info) || info.principal == PRINCIPAL_MOUNT ||
-        !is_change(&entry->request))
+    if (result->none || !state_session(check->state, entry->session, &info) || !is_change(&entry->request) ||
+        info.principal == PRINCIPAL_MOUNT || info.principal != tree_principal(check->state, KEY_TEAM))
         return;
     cluster->outcome->counts.denied += result->code == ERR_ACCESS;
     if (!check->may_write && (result->code == ERR_OK || result->code == ERR_LOCK_WAITS))

@@ -87,6 +87,24 @@ static struct op *find_op(struct cluster *cluster, uint64_t hash)
     return op;
 }
 
+/* A replica turns a lock that the key does not allow into one of the root. The command has the number of the call. */
+static struct op *op_of_request(struct cluster *cluster, const struct request *request)
+{
+    char command[LIMIT_COMMAND_BYTES + 1] = "";
+    if (request->kind == OP_LOCK && request->lock.id == ROOT_ID) {
+        memcpy(command, request->lock.command.at, request->lock.command.len);
+        return cluster->check->all[strtoull(command + 1, NULL, 10) - 1];
+    }
+    int code = encode_request(request, &cluster->encoded);
+    assert(code == ERR_OK);
+    return find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
+}
+
+bool check_has_request(struct cluster *cluster, struct bytes encoded)
+{
+    return find_op(cluster, fingerprint(encoded.at, encoded.len, 0));
+}
+
 /* Of one session: in the order of the calls. */
 static void check_fifo(struct cluster *cluster, const struct op *op, uint64_t session)
 {
@@ -106,10 +124,10 @@ static void check_fifo(struct cluster *cluster, const struct op *op, uint64_t se
 static void check_expires(struct cluster *cluster, uint64_t session)
 {
     for (unsigned i = 0; i < cluster->mount_count; i++) {
-        const struct mount *mount = cluster->mounts[i];
+        struct mount *mount = cluster->mounts[i];
         struct client_info info;
-        learner_info(mount->learner, mount_ms(mount), &info);
-        if (info.session == session && info.remaining_ms > 0)
+        mount_info(mount, &info);
+        if (info.session == session && info.remaining_ms > 0 && mount->has_programs) /* Others can lose all grants. */
             violated(cluster, "Expiry", "session %llu is closed for silence; mount %u counts on it for %lld ms more",
                      LLU(session), i, (long long)info.remaining_ms);
     }
@@ -137,11 +155,9 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
                  LLU(entry->zxid), LLU(entry->number), LLU(entry->session));
     if (result->none || result->code == ERR_NO_SESSION)
         return;
-    int code = encode_request(&entry->request, &cluster->encoded);
-    assert(code == ERR_OK);
-    struct op *op = find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
+    struct op *op = op_of_request(cluster, &entry->request);
     if (!op) {
-        if (entry->request.kind != OP_NOOP)
+        if (entry->request.kind != OP_NOOP && entry->request.kind != OP_SET_MEMBERS) /* The leader rewrites those. */
             violated(cluster, "Integrity", "entry %llx was asked for by nobody", LLU(entry->zxid));
         return;
     }

@@ -42,6 +42,7 @@ struct known_node {
 struct check {
     struct state *state;
     struct changes changes; /* of the entry in hand */
+    struct secrets *secrets;
     struct known_lock *locks;
     size_t lock_count, lock_room;
     struct known_node *nodes;

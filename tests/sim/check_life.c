@@ -1,8 +1,10 @@
-/* What goes by itself: ephemerals with their session, znodes with a TTL when it has run out. */
+/* What goes by itself: ephemerals with their session, znodes with a TTL when it has run out. Those in the tree
+ * of tree.c are left out, since they also go by renames and multis. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/sim/check_internal.h"
+#include "tests/sim/tree.h"
 
 #define LLU(x) ((unsigned long long)(x))
 enum { NS_PER_MS = 1000000, OVERDUE_US = 5000 * MS };
@@ -51,7 +53,7 @@ static void seen(struct cluster *cluster, const struct change *change, const str
 {
     struct check *check = cluster->check;
     struct known_node *node = find(check, change->id);
-    if (change->kind == CHANGE_CREATE && !node)
+    if (change->kind == CHANGE_CREATE && !node && !tree_has(check->state, change->parent))
         made(check, entry, change->id);
     else if (change->kind == CHANGE_DELETE && node) {
         judge_end(cluster, node, entry);

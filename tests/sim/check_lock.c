@@ -73,9 +73,9 @@ static void judge_order(struct cluster *cluster, const struct known_lock *lock)
 static void judge_programs(struct cluster *cluster, const struct known_lock *lock)
 {
     for (unsigned i = 0; i < cluster->mount_count; i++) {
-        const struct mount *mount = cluster->mounts[i];
+        struct mount *mount = cluster->mounts[i];
         struct client_info info;
-        learner_info(mount->learner, mount_ms(mount), &info);
+        mount_info(mount, &info);
         for (unsigned who = 0; who < PROGRAMS; who++) {
             const struct program *program = &mount->programs[who];
             bool counts = program->stage == HOLDING && program->session == info.session && info.remaining_ms > 0;

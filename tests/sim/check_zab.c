@@ -2,6 +2,7 @@
 #include "tests/sim/check_internal.h"
 #include "tests/sim/members.h"
 #include "tests/sim/server.h"
+#include "tests/sim/view.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -21,6 +22,7 @@ struct check *check_new(struct cluster *cluster)
     struct check *check = calloc(1, sizeof *check);
     assert(check);
     check->state = state_new();
+    check->secrets = secrets_new();
     return check;
 }
 
@@ -32,6 +34,7 @@ void check_free(struct check *check)
         free(check->all[i]);
     state_free(check->state);
     changes_free(&check->changes);
+    secrets_free(check->secrets);
     free(check->locks);
     free(check->nodes);
     free(check->order);
@@ -183,10 +186,36 @@ static void check_primaries(struct cluster *cluster, uint32_t id, const struct i
     }
 }
 
+const struct state *check_state(const struct cluster *cluster)
+{
+    return cluster->check->state;
+}
+
+const struct item *check_entry(const struct cluster *cluster, size_t index)
+{
+    return index < cluster->check->count ? cluster->check->order[index].item : NULL;
+}
+
+struct secrets *check_secrets(const struct cluster *cluster)
+{
+    return cluster->check->secrets;
+}
+
 struct bytes check_membership(const struct cluster *cluster)
 {
     uint64_t zxid;
     return state_membership(cluster->check->state, &zxid);
+}
+
+static void trace_entry(struct cluster *cluster, const struct entry *entry, const struct result *result)
+{
+    const struct changes *changes = &cluster->check->changes;
+    trace(cluster, "entry " X " of session %" PRIu64 ", operation %d: %s", entry->zxid, entry->session,
+          entry->request.kind, error_name(result->code));
+    for (const struct change *change = changes->list; change < changes->list + changes->count; change++)
+        trace(cluster, "  change %d of %" PRIu64 " (name %" PRIu64 "): %" PRIu64 "/%s %" PRIu64 "/%s", change->kind,
+              change->id, change->name_id, change->parent, change->name, change->to_parent,
+              change->to_name ? change->to_name : "");
 }
 
 /* The first delivery of an entry: the reference goes on. */
@@ -208,12 +237,15 @@ static void extend(struct cluster *cluster, uint32_t id, struct item *item)
     check->order = grown(check->order, check->count, &check->room, sizeof *check->order);
     check->order[check->count++] =
         (struct reference_entry){item_ref(item), state_digest(check->state), result.id, result.code, result.none};
+    if (cluster->options.trace)
+        trace_entry(cluster, &entry, &result);
     note(cluster, 'E', item->zxid, state_digest(check->state));
     cluster->outcome->counts.entries++;
     history_applied(cluster, &entry, &result);
     locks_applied(cluster, &entry, &result);
     lives_applied(cluster, &entry, &result);
     grants_applied(cluster, &entry, &result);
+    secrets_applied(check->secrets, check->state, &entry, &result, &check->changes);
 }
 
 void check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct item *item)

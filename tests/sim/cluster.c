@@ -12,6 +12,7 @@
 #include "tests/sim/mount.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
+#include "tests/sim/tree.h"
 #include "tests/sim/zk.h"
 
 /* --- chance --- */
@@ -226,7 +227,10 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     *outcome = (struct outcome){0};
     *cluster = (struct cluster){.options = *options, .random = mix(options->seed + 1), .outcome = outcome};
     cluster->server_count = options->servers ? options->servers : sizes[pick(cluster, 5)];
-    cluster->mount_count = (unsigned)pick_between(cluster, 2, 4);
+    cluster->mount_count = (unsigned)pick_between(cluster, 3, MOUNTS_MAX);
+    cluster->options.members |= chance(cluster, 400) && !options->calm;
+    cluster->large_files = chance(cluster, 10) || options->large_files;
+    cluster->narrowness = cluster->large_files ? 1 : 1u << 4 * pick(cluster, 3);
     if (chance(cluster, 300)) /* a wide network's times */
         cluster->timing = (struct zab_timing){.ping_ms = (uint32_t)pick_between(cluster, 15, 100),
                                               .silence_ms = (uint32_t)pick_between(cluster, 200, 600),
@@ -237,39 +241,33 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     cluster->arena = arena_new();
     cluster->network = network_new(cluster);
     cluster->check = check_new(cluster);
+    cluster->tree = tree_work_new();
     for (unsigned i = 0; i < cluster->server_count; i++)
         cluster->servers[i] = server_new(cluster, i);
     for (unsigned i = 0; i < cluster->mount_count; i++)
         cluster->mounts[i] = mount_new(cluster, i);
-    cluster->zk = zk_new(cluster);
+    cluster->zk = zk_clients_new(cluster);
     cluster->faults = faults_new(cluster);
 }
 
 static void take_down(struct cluster *cluster)
 {
     struct event event;
-    while (queue_take(&cluster->queue, &event))
-        event_drop(&event);
-    free(cluster->queue.heap);
-    faults_free(cluster->faults);
+    cluster->options.trace = false;
     for (unsigned i = 0; i < cluster->mount_count; i++)
         mount_free(cluster->mounts[i]);
     for (unsigned i = 0; i < cluster->server_count; i++)
         server_free(cluster->servers[i]);
-    zk_free(cluster->zk);
+    while (queue_take(&cluster->queue, &event))
+        event_drop(&event);
+    free(cluster->queue.heap);
+    faults_free(cluster->faults);
+    zk_clients_free(cluster->zk);
+    tree_work_free(cluster->tree);
     check_free(cluster->check);
     network_free(cluster->network);
     arena_free(cluster->arena);
     buffer_free(&cluster->encoded);
-}
-
-/* Half of all runs have changes of who votes. It takes nothing of the chance that all else comes from. */
-static enum vote_changes changes_of(const struct cluster_options *options)
-{
-    uint64_t draw = mix(options->seed + 77) % 4;
-    if (options->calm || (draw < 2 && !options->members))
-        return CHANGES_NONE;
-    return draw % 2 == 0 ? CHANGES_OF_ONE : CHANGES_OF_ANY;
 }
 
 /* The simulated disk numbers its choices by its calls, the rest by the seed: the run is a function of the seed. */
@@ -277,7 +275,6 @@ void cluster_run(const struct cluster_options *options, struct outcome *outcome)
 {
     struct cluster cluster;
     build(&cluster, options, outcome);
-    cluster.changes = changes_of(options);
     uint64_t end_us = options->duration_ms * MS;
     while (!outcome->failed && step(&cluster, end_us))
         ;

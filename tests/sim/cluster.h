@@ -1,14 +1,19 @@
 /* cluster.h - a whole ensemble and its mounts in one process, under one simulated clock, from one seed.
  *
+ * The replicas are the product's runtime (replica/runtime) and the mounts are its client (fs/client). The simulator
+ * replaces what lies below them: clocks, the event loop, links and the disk.
+ *
  * The parts:
  *   cluster.c   the queue of events, chance, the trace; the run from its beginning to its judgement
+ *   process.c   the clocks and the random bytes of each process; wrap.h says how the linker puts them in place
  *   network.c   links between all of them: FIFO, gapless while up; partitions, loss, clogs, late duplicates
- *   members.h   which replicas vote
- *   server*.c   a replica: zab, state, store on a simulated disk, and what a leader and a replica of mounts must do
- *   mount.c     the pure learner and what a mount's runtime does for it; workload.c what its programs ask for
+ *   server*.c   a replica's machine: its loop, its links and its disk
+ *   members.c   an operator who changes which replicas vote
+ *   mount*.c    a client and its link; mount_holds.c asks for parts of the tree and lets go of them
+ *   workload.c  what programs ask for: registers, lifetimes and locks; tree.c: renames, links, modes and grants
  *   zk.c        ZooKeeper's clients, who change replicas with requests under way
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
- *   check_*.c   the invariants, looked at after every step
+ *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
  * The same seed gives the same run: no address, no real clock, no other chance enters. */
 #ifndef PACT_SIM_CLUSTER_H
 #define PACT_SIM_CLUSTER_H
@@ -26,19 +31,21 @@ enum {
     MOUNTS_MAX = 6,
     ENDS_MAX = SERVERS_MAX + MOUNTS_MAX, /* of links: the servers, then the mounts */
     MS = 1000,                           /* in simulated microseconds */
+    RUN_MS = 25000,                      /* the usual duration of a run … */
+    LIVENESS_RUN_MS = 44000,             /* … and of one with the second phase, which is its second half */
 };
-
-/* Of who votes. */
-enum vote_changes { CHANGES_NONE, CHANGES_OF_ONE, CHANGES_OF_ANY };
 
 struct cluster_options {
     uint64_t seed;
-    unsigned servers; /* 0: 3, 5 or 7, as the seed says */
-    bool liveness;    /* with the second phase */
-    bool calm;        /* without faults */
-    bool members;     /* who votes changes, whatever the seed says */
-    bool grants;      /* what most mounts may do changes while they do it */
-    bool trace;       /* print what happens */
+    unsigned servers;    /* 0: 3, 5 or 7, as the seed says */
+    bool liveness;       /* with the second phase */
+    bool calm;           /* without faults */
+    bool members;        /* who votes changes, whatever the seed says */
+    bool grants;         /* what most mounts may do changes while they do it */
+    bool trace;          /* print what happens */
+    bool large_files;    /* one directory has many megabytes, whatever the seed says */
+    uint32_t faults;     /* only these (1 << enum fault), in quick succession; 0: as the seed says */
+    uint32_t session_ms; /* the timeout of all mounts' sessions; 0: as the seed says */
     uint64_t duration_ms;
 };
 
@@ -49,6 +56,7 @@ struct cluster_counts {
     uint64_t changes;                                /* of who votes */
     uint64_t moves;                                  /* of ZooKeeper's clients, to another connection */
     uint64_t denied;                                 /* requests of who might only read by then */
+    uint64_t steps, reloads, told, holds, let_go;    /* of views: installed; replaced; changes; answered; asked for */
 };
 
 struct outcome {
@@ -86,7 +94,8 @@ struct event_queue {
 struct network;
 struct server;
 struct mount;
-struct zk;
+struct zk_clients;
+struct tree_work;
 struct faults;
 struct check;
 
@@ -95,13 +104,16 @@ struct cluster {
     uint64_t random, now_us, hash;
     struct event_queue queue;
     unsigned server_count, mount_count;
-    enum vote_changes changes;
+    bool healed; /* The faults are over. */
+    bool large_files;
+    unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
     struct zab_timing timing; /* of all replicas */
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */
     struct network *network;
     struct server *servers[SERVERS_MAX];
     struct mount *mounts[MOUNTS_MAX];
-    struct zk *zk; /* ZooKeeper's clients */
+    struct zk_clients *zk;
+    struct tree_work *tree;
     struct faults *faults;
     struct check *check;
     struct arena *arena;   /* of the entry or request in hand */

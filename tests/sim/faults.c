@@ -10,37 +10,12 @@
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 
-enum fault {
-    KILL,
-    POWER,
-    POWER_MIDWAY,
-    BETWEEN_ACTIONS,
-    PAUSE,
-    ISOLATE,
-    SPLIT,
-    ONE_WAY,
-    CLOG,
-    LOSSY,
-    ROTATE,
-    SLOW_DISK,
-    FAILING_DISK,
-    FULL_DISK,
-    FLIP,
-    WIPE,
-    CLOCK_JUMP,
-    MOUNT_PAUSE,
-    MOUNT_CUT,
-    MOUNT_END,
-    FAULTS,
-};
-
 enum { FIRST_US = 3000 * MS };
 
 struct faults {
     bool enabled[FAULTS];
     uint64_t pace_us, heal_us; /* between faults; until what can be healed is */
     unsigned on_leader;        /* per mille: it is the leader that suffers */
-    bool over;
 };
 
 static struct server *victim(struct cluster *cluster)
@@ -78,7 +53,7 @@ static unsigned index_of(const struct server *server)
 static void run_start(struct cluster *cluster, struct event *event)
 {
     struct server *server = cluster->servers[event->other];
-    if (server_life(server) == 0 && !cluster->faults->over)
+    if (server_life(server) == 0 && !cluster->healed)
         server_start(server);
 }
 
@@ -96,7 +71,7 @@ static bool disk_may_go(struct cluster *cluster, const struct server *server)
     server_view(server, &view);
     if (view.damaged)
         return true; /* it is lost already */
-    if (cluster->changes)
+    if (cluster->options.members)
         return members_spare(cluster, view.id);
     for (unsigned i = 0; i < cluster->server_count; i++) {
         server_view(cluster->servers[i], &view);
@@ -133,7 +108,7 @@ static void trouble_disk(struct cluster *cluster, struct server *server, enum fa
 void faults_at_truncation(struct cluster *cluster, struct server *server)
 {
     const struct faults *faults = cluster->faults;
-    if (cluster->options.calm || faults->over || !faults->enabled[FULL_DISK] || !chance(cluster, 100))
+    if (cluster->options.calm || cluster->healed || !faults->enabled[FULL_DISK] || !chance(cluster, 100))
         return;
     trace(cluster, "fault: full disk at a truncation");
     server_fail_disk(server, 1, UINT64_MAX / 2, ENOSPC);
@@ -157,8 +132,8 @@ static void trouble_server(struct cluster *cluster, enum fault fault)
         crash(cluster, server, fault == KILL ? PROCESS_KILLED : POWER_LOST);
     else if (fault == POWER_MIDWAY)
         server_cut_power_at_call(server, pick_between(cluster, 1, 10));
-    else if (fault == BETWEEN_ACTIONS)
-        server_crash_at_action(server, (unsigned)pick_between(cluster, 1, 40));
+    else if (fault == MID_TURN)
+        server_crash_at_effect(server, (unsigned)pick_between(cluster, 1, 40));
     else if (fault == PAUSE)
         pause(cluster, server);
     else if (fault == FLIP && disk_may_go(cluster, server))
@@ -175,7 +150,7 @@ static void trouble_server(struct cluster *cluster, enum fault fault)
 
 static void run_join(struct cluster *cluster, struct event *event)
 {
-    if (!cluster->faults->over)
+    if (!cluster->healed)
         network_cut(cluster, event->other, (unsigned)event->tag, false);
 }
 
@@ -212,7 +187,7 @@ static void run_rotate(struct cluster *cluster, struct event *event)
 {
     uint64_t behind = event->tag;
     unsigned other = (unsigned)pick(cluster, cluster->server_count);
-    if (cluster->faults->over)
+    if (cluster->healed)
         return;
     while (behind >> other & 1)
         other = (other + 1) % cluster->server_count;
@@ -292,9 +267,8 @@ static bool find_led(const struct cluster *cluster, unsigned *index, unsigned *l
     struct server_view view;
     for (*index = 0; *index < cluster->mount_count; ++*index) {
         const struct mount *mount = cluster->mounts[*index];
-        if (!mount->linked)
+        if (!mount_server(mount, leader))
             continue;
-        *leader = (unsigned)mount->server;
         server_view(cluster->servers[*leader], &view);
         if (view.leading)
             return true;
@@ -349,11 +323,10 @@ static void trouble_mount(struct cluster *cluster, enum fault fault)
 
 static void trouble(struct cluster *cluster, enum fault fault)
 {
-    static const char *const names[FAULTS] = {"kill",         "power",       "power midway", "crash between actions",
-                                              "pause",        "isolate",     "split",        "one way",
-                                              "clog",         "loss",        "rotate",       "slow disk",
-                                              "failing disk", "full disk",   "flip",         "wipe",
-                                              "clock jump",   "mount pause", "mount cut",    "mount end"};
+    static const char *const names[FAULTS] = {
+        "kill",    "power", "power midway", "crash in a turn", "pause",     "isolate",      "split",
+        "one way", "clog",  "loss",         "rotate",          "slow disk", "failing disk", "full disk",
+        "flip",    "wipe",  "clock jump",   "mount pause",     "mount cut", "mount end"};
     trace(cluster, "fault: %s", names[fault]);
     if (fault >= MOUNT_PAUSE)
         trouble_mount(cluster, fault);
@@ -367,7 +340,7 @@ static void trouble(struct cluster *cluster, enum fault fault)
 static void run_fault(struct cluster *cluster, struct event *event)
 {
     struct faults *faults = cluster->faults;
-    if (faults->over)
+    if (cluster->healed)
         return;
     unsigned fault = (unsigned)pick(cluster, FAULTS);
     for (unsigned i = 0; i < FAULTS && !faults->enabled[fault]; i++)
@@ -380,7 +353,7 @@ static void run_fault(struct cluster *cluster, struct event *event)
 static void run_heal(struct cluster *cluster, struct event *event)
 {
     (void)event;
-    cluster->faults->over = true;
+    cluster->healed = true;
     liveness_begin(cluster);
 }
 
@@ -390,8 +363,10 @@ struct faults *faults_new(struct cluster *cluster)
     assert(faults);
     cluster->faults = faults;
     for (unsigned i = 0; i < FAULTS; i++)
-        faults->enabled[i] = chance(cluster, 450);
+        faults->enabled[i] = cluster->options.faults ? cluster->options.faults >> i & 1 : chance(cluster, 450);
     faults->pace_us = pick_between(cluster, 300, 4000) * MS;
+    if (cluster->options.faults)
+        faults->pace_us = 300 * MS + faults->pace_us / 4;
     faults->heal_us = pick_between(cluster, 200, 3000) * MS;
     faults->on_leader = (unsigned)pick(cluster, 700);
     if (chance(cluster, 500))

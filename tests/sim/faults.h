@@ -7,6 +7,30 @@
 
 #include "tests/sim/cluster.h"
 
+enum fault {
+    KILL,
+    POWER,
+    POWER_MIDWAY,
+    MID_TURN,
+    PAUSE,
+    ISOLATE,
+    SPLIT,
+    ONE_WAY,
+    CLOG,
+    LOSSY,
+    ROTATE,
+    SLOW_DISK,
+    FAILING_DISK,
+    FULL_DISK,
+    FLIP,
+    WIPE,
+    CLOCK_JUMP,
+    MOUNT_PAUSE,
+    MOUNT_CUT,
+    MOUNT_END,
+    FAULTS,
+};
+
 struct faults *faults_new(struct cluster *cluster); /* also switches the servers on */
 void faults_free(struct faults *faults);
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "tests/sim/check.h"
+#include "tests/sim/members.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
@@ -13,7 +14,7 @@ enum { PATIENCE_US = 15000 * MS }; /* more than the longest session and the long
 /* As many as a majority, of those whose disks hold what they promised; all of them where some may have no vote. */
 static unsigned choose(struct cluster *cluster)
 {
-    unsigned chosen = 0, wanted = cluster->changes ? cluster->server_count : cluster->server_count / 2 + 1;
+    unsigned chosen = 0, wanted = cluster->options.members ? cluster->server_count : cluster->server_count / 2 + 1;
     unsigned from = (unsigned)pick(cluster, cluster->server_count);
     for (unsigned i = 0; i < cluster->server_count && wanted > 0; i++) {
         unsigned index = (from + i) % cluster->server_count;
@@ -61,7 +62,7 @@ static void run_judge(struct cluster *cluster, struct event *event)
     uint64_t committed = event->life;
     for (unsigned i = 0; i < cluster->server_count; i++) {
         struct server_view view;
-        if (!(well >> i & 1))
+        if (!(well >> i & 1) || !members_list(cluster, i + 1))
             continue;
         server_view(cluster->servers[i], &view);
         bool between = cluster->counter_last != 0; /* terms are short: it may be between two */
@@ -73,8 +74,7 @@ static void run_judge(struct cluster *cluster, struct event *event)
     }
     check_settled(cluster, cluster->options.duration_ms / 2 * MS);
     for (unsigned i = 0; i < cluster->mount_count; i++)
-        if (cluster->mounts[i]->done_called_us < event->other * (uint64_t)MS)
-            violated(cluster, "Liveness", "no write of mount %u has succeeded since all is well", i);
+        mount_settled(cluster->mounts[i], event->other * (uint64_t)MS, committed);
     if (2u * (unsigned)__builtin_popcount(well) > cluster->server_count) /* else clients may not find one in time */
         zk_settled(cluster, event->other * (uint64_t)MS);
 }

@@ -13,11 +13,12 @@
 
 static const char usage[] =
     "sim --seed N | --seeds FROM:COUNT | --fresh COUNT  [--replicas 3|5|7] [--liveness] [--calm] [--duration MS]\n"
-    "    [--members] [--grants] [--jobs N] [--trace]\n"
+    "    [--members] [--grants] [--large] [--jobs N] [--trace]\n"
     "Runs whole clusters in simulated time, each from one seed. Without --replicas the seed chooses their number, "
     "without\n"
     "--liveness every fifth seed of a range has the second phase, and only with --members does who votes\n"
-    "change in every run. With --grants what mounts may do changes. Ends with 1, and the seed, at a violation.\n";
+    "change in every run. With --grants what mounts may do changes, and with --large one directory has many\n"
+    "megabytes. Ends with 1, and the seed, at a violation.\n";
 
 struct run {
     struct cluster_options options;
@@ -48,16 +49,18 @@ static void add(struct cluster_counts *sum, const struct cluster_counts *one)
 
 static void print_counts(uint64_t seeds, const struct cluster_counts *c, double seconds)
 {
-    printf(
-        "%" PRIu64 " seeds, %.1f ms each: %" PRIu64 " events, %" PRIu64 " terms, %" PRIu64 " entries; writes %" PRIu64
-        " done, %" PRIu64 " unknown, %" PRIu64 " refused; %" PRIu64 " synced reads; %" PRIu64 " crashes (%" PRIu64
-        " of power), %" PRIu64 " partitions, %" PRIu64 " disks lost, %" PRIu64 " snapshots sent, %" PRIu64
-        " truncations, %" PRIu64 " sessions expired; locks: %" PRIu64 " held at once, %" PRIu64
-        " granted to waiters; %" PRIu64 " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, %" PRIu64
-        " changes of who votes; %" PRIu64 " denied\n",
-        seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written, c->unknown,
-        c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots, c->truncations,
-        c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->changes, c->denied);
+    printf("%" PRIu64 " seeds, %.1f ms each: %" PRIu64 " events, %" PRIu64 " terms, %" PRIu64
+           " entries; writes %" PRIu64 " done, %" PRIu64 " unknown, %" PRIu64 " refused; %" PRIu64
+           " synced reads; %" PRIu64 " crashes (%" PRIu64 " of power), %" PRIu64 " partitions, %" PRIu64
+           " disks lost, %" PRIu64 " snapshots sent, %" PRIu64 " truncations, %" PRIu64
+           " sessions expired; locks: %" PRIu64 " held at once, %" PRIu64 " granted to waiters; %" PRIu64
+           " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, %" PRIu64
+           " changes of who votes; %" PRIu64 " denied; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64
+           " changes told, %" PRIu64 " holds, %" PRIu64 " let go\n",
+           seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written,
+           c->unknown, c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots,
+           c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->changes,
+           c->denied, c->steps, c->reloads, c->told, c->holds, c->let_go);
 }
 
 static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts *sum)
@@ -66,6 +69,8 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
     struct outcome outcome;
     options.seed = current_seed = seed;
     options.liveness = run->liveness || (!run->single && seed % 5 == 0);
+    if (options.duration_ms == 0)
+        options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
     cluster_run(&options, &outcome);
     add(sum, &outcome.counts);
     if (run->single)
@@ -148,6 +153,9 @@ static bool parse_option(struct run *run, int option)
     case 'g':
         run->options.grants = true;
         return true;
+    case 'L':
+        run->options.large_files = true;
+        return true;
     case 'd':
         run->options.duration_ms = strtoull(optarg, NULL, 10);
         return run->options.duration_ms >= 1000;
@@ -164,14 +172,20 @@ static bool parse_option(struct run *run, int option)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 't'},          {NULL, 0, NULL, 0}};
-    struct run run = {.options = {.duration_ms = 60000}, .jobs = 1};
+    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
+                                            {"seeds", required_argument, NULL, 'S'},
+                                            {"fresh", required_argument, NULL, 'f'},
+                                            {"replicas", required_argument, NULL, 'r'},
+                                            {"liveness", no_argument, NULL, 'l'},
+                                            {"calm", no_argument, NULL, 'c'},
+                                            {"duration", required_argument, NULL, 'd'},
+                                            {"jobs", required_argument, NULL, 'j'},
+                                            {"members", no_argument, NULL, 'm'},
+                                            {"grants", no_argument, NULL, 'g'},
+                                            {"large", no_argument, NULL, 'L'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {NULL, 0, NULL, 0}};
+    struct run run = {.jobs = 1};
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1)
         if (!parse_option(&run, option)) {

@@ -1,8 +1,12 @@
-/* members.h - which replicas of the simulated ensemble vote, in the runs in which that changes: for the checks. */
+/* members.h - which replicas of the simulated ensemble vote, in the runs in which that changes. */
 #ifndef PACT_SIM_MEMBERS_H
 #define PACT_SIM_MEMBERS_H
 
 #include "tests/sim/item.h"
+
+struct mount;
+void members_turn(struct mount *mount);                        /* asks for some changes of the list */
+bool members_list(const struct cluster *cluster, uint32_t id); /* whether the committed list has this replica */
 
 /* The entry, which is committed, is durable on a majority of those that vote. */
 bool members_hold(struct cluster *cluster, const struct item *item);

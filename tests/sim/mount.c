@@ -1,296 +1,236 @@
 #include "tests/sim/mount.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "tests/sim/faults.h"
+#include "fs/client/client_turn.h"
+#include "proto/memory.h"
 #include "tests/sim/network.h"
-#include "tests/sim/plant.h"
+#include "tests/sim/server.h"
+#include "tests/sim/tree.h"
+#include "tests/sim/view.h"
 
-enum { NONE = -1, WHO = 100 };
-
-static unsigned end_of(const struct mount *mount)
-{
-    return SERVERS_MAX + mount->index;
-}
-
-uint64_t mount_ms(const struct mount *mount)
-{
-    int64_t now_us = (int64_t)mount->cluster->now_us;
-    return mount->boot_ms + (uint64_t)(now_us + now_us / 1000 * mount->drift_ppm / 1000) / MS;
-}
+enum { WHO = 100 };
 
 uint64_t mount_stalled_until(const struct mount *mount)
 {
-    return mount->stalled_us;
+    return mount->process.stalled_us;
 }
 
 void mount_stall(struct mount *mount, uint64_t for_us)
 {
-    mount->stalled_us = mount->cluster->now_us + for_us;
-    event_put_off(mount->cluster, end_of(mount), mount->stalled_us);
-    network_end_stalls(mount->cluster, end_of(mount));
+    mount->process.stalled_us = mount->cluster->now_us + for_us;
+    event_put_off(mount->cluster, mount->process.end, mount->process.stalled_us);
+    network_end_stalls(mount->cluster, mount->process.end);
 }
 
 void mount_goes_on(struct mount *mount)
 {
-    event_put_off(mount->cluster, end_of(mount), mount->cluster->now_us);
-    mount->stalled_us = 0;
+    event_put_off(mount->cluster, mount->process.end, mount->cluster->now_us);
+    mount->process.stalled_us = 0;
     mount->freezes = false;
 }
 
-/* --- dialling --- */
+/* --- calls of the client --- */
 
-static void later(struct mount *mount, void (*run)(struct cluster *, struct event *), uint64_t tag, uint64_t delay_us)
+/* Nothing else runs until the caller is done, so the tree stays as it is without the lock. */
+const struct state *mount_tree(const struct mount *mount)
 {
-    event_add(mount->cluster, (struct event){.run = run, .end = end_of(mount), .other = ENDS_MAX, .tag = tag},
-              delay_us);
+    const struct state *tree = client_lock(mount->client);
+    client_unlock(mount->client);
+    return tree;
 }
 
-static void run_dial(struct cluster *cluster, struct event *event)
+void mount_info(struct mount *mount, struct client_info *info)
 {
-    struct mount *mount = cluster->mounts[event->end - SERVERS_MAX];
-    if (mount->linked || event->tag != mount->dial_number)
+    struct process *before = process_enter(&mount->process);
+    client_info(mount->client, info);
+    process_leave(before);
+}
+
+void mount_submit(struct mount *mount, const struct request *request, client_done done, void *arg)
+{
+    struct process *before = process_enter(&mount->process);
+    client_submit(mount->client, request, done, arg);
+    process_leave(before);
+}
+
+void mount_sync(struct mount *mount, client_done done, void *arg)
+{
+    struct process *before = process_enter(&mount->process);
+    client_sync(mount->client, done, arg);
+    process_leave(before);
+}
+
+/* --- what the client tells --- */
+
+static void see_tree(struct mount *mount, bool replaced)
+{
+    const struct state *tree = mount_tree(mount);
+    if (state_zxid(tree) < mount->position)
+        violated(mount->cluster, "Position", "the tree of mount %u goes back from %" PRIx64 " to %" PRIx64,
+                 mount->index, mount->position, state_zxid(tree));
+    mount->position = state_zxid(tree);
+    note(mount->cluster, 'V', mount->position, state_names_here(tree));
+    if (mount->view)
+        view_moved(mount->view, replaced);
+    else
+        check_loaded(mount->cluster, WHO + mount->index, tree);
+}
+
+static void on_changed(void *arg, const struct changes *changes)
+{
+    struct mount *mount = arg;
+    see_tree(mount, false);
+    if (mount->view && changes)
+        view_compare_changed(mount->view, changes);
+}
+
+static void on_replaced(void *arg)
+{
+    struct mount *mount = arg;
+    trace(mount->cluster, "mount %u has a new tree at %" PRIx64, mount->index, state_zxid(mount_tree(mount)));
+    see_tree(mount, true);
+    mount->reloaded = true;
+}
+
+static void on_changes(void *arg, const struct changes *changes)
+{
+    struct mount *mount = arg;
+    if (mount->view)
+        told_changes(mount->view, changes);
+    programs_see(mount, changes);
+}
+
+static void on_idle(void *arg)
+{
+    struct mount *mount = arg;
+    if (mount->dead)
         return;
-    mount->server = (int)pick(cluster, cluster->server_count);
-    if (mount->server == mount->left) /* as the client, which goes on to the next of its list */
-        mount->server = (mount->server + 1) % (int)cluster->server_count;
-    mount->left = NONE;
-    network_dial(cluster, end_of(mount), (unsigned)mount->server);
-    later(mount, run_dial, ++mount->dial_number, pick_between(cluster, 150, 400) * MS);
+    if (mount->reloaded) /* The results that came with the tree have been delivered by now. */
+        programs_loaded(mount);
+    mount->reloaded = false;
+    if (mount->view)
+        holds_idle(mount);
 }
 
-static void dial(struct mount *mount, uint64_t delay_us)
-{
-    later(mount, run_dial, ++mount->dial_number, delay_us);
-}
-
-/* --- what the learner asks for --- */
-
-static void hang_up(struct mount *mount, uint64_t delay_ms)
-{
-    if (mount->linked)
-        network_drop(mount->cluster, end_of(mount), (unsigned)mount->server);
-    mount->linked = false;
-    mount->left = mount->server;
-    mount->server = NONE;
-    dial(mount, delay_ms * MS + pick(mount->cluster, 30 * MS));
-}
-
-static void run_anew(struct cluster *cluster, struct event *event)
-{
-    struct mount *mount = cluster->mounts[event->end - SERVERS_MAX];
-    if (mount->leaving)
-        mount_dies(mount);
-}
-
-static void note_state(struct mount *mount, enum client_state state)
+static void on_state(void *arg, enum client_state state, uint64_t session)
 {
     static const char *const names[] = {"connecting", "connected", "suspended", "expired", "closed"};
-    trace(mount->cluster, "mount %u: %s", mount->index, names[state]);
+    struct mount *mount = arg;
+    trace(mount->cluster, "mount %u: %s, session %" PRIu64, mount->index, names[state], session);
     if (state == CLIENT_EXPIRED)
         programs_begin(mount);
-    if (state == CLIENT_CLOSED && mount->leaving)
-        later(mount, run_anew, 0, 0);
-    mount->cluster->outcome->counts.expiries += state == CLIENT_EXPIRED;
+    mount->cluster->outcome->counts.expiries += state == CLIENT_EXPIRED && mount->has_programs;
     mount->cluster->outcome->counts.sessions += state == CLIENT_CONNECTED;
-}
-
-static void send(struct mount *mount, const struct learner_action *action)
-{
-    network_send(mount->cluster, end_of(mount), (unsigned)mount->server, packet_of_message(&action->send, NULL, 0));
-    if (!mount->freezes || action->kind != LEARNER_SEND_URGENT)
-        return;
-    mount->freezes = false;
-    faults_freeze(mount->cluster, mount->index);
-}
-
-void mount_carry_out(struct mount *mount)
-{
-    if (mount->carrying)
-        return; /* a completion that asks for more: the loop below comes to it */
-    mount->carrying = true;
-    for (size_t i = 0; i < mount->output.count; i++) {
-        struct learner_action action = mount->output.list[i];
-        if (action.kind == LEARNER_COMPLETE)
-            action.complete.done(action.complete.arg, &action.complete.result);
-        else if (action.kind == LEARNER_DROP_LINK)
-            hang_up(mount, action.drop.delay_ms);
-        else if (action.kind == LEARNER_STATE)
-            note_state(mount, action.state.state);
-        else if (mount->linked)
-            send(mount, &action);
-    }
-    mount->output.count = 0;
-    mount->carrying = false;
-}
-
-static void run_tick(struct cluster *cluster, struct event *event)
-{
-    struct mount *mount = cluster->mounts[event->end - SERVERS_MAX];
-    if (event->tag != mount->tick_number)
-        return;
-    mount->tick_at_us = UINT64_MAX;
-    learner_tick(mount->learner, mount_ms(mount), &mount->output);
-    mount_settle(mount);
-}
-
-void mount_settle(struct mount *mount)
-{
-    mount_carry_out(mount);
-    uint64_t deadline_ms = learner_deadline(mount->learner), now_ms = mount_ms(mount);
-    if (deadline_ms == UINT64_MAX)
-        return;
-    uint64_t delay_us = deadline_ms > now_ms ? (deadline_ms - now_ms) * MS : 500;
-    if (mount->cluster->now_us + delay_us >= mount->tick_at_us)
-        return;
-    mount->tick_at_us = mount->cluster->now_us + delay_us;
-    later(mount, run_tick, ++mount->tick_number, delay_us);
-}
-
-/* --- the link --- */
-
-void mount_link(struct cluster *cluster, unsigned index, unsigned server, bool up)
-{
-    struct mount *mount = cluster->mounts[index];
-    uint8_t nonce[SESSION_NONCE_BYTES], secret[SESSION_SECRET_BYTES];
-    if (mount->server != (int)server || mount->linked == up) {
-        if (up)
-            network_drop(cluster, end_of(mount), server); /* came too late */
-        return;
-    }
-    trace(cluster, "mount %u: link to %u %s", index, server + 1, up ? "up" : "down");
-    mount->linked = up;
-    if (mount->loader)
-        loader_free(mount->loader);
-    mount->loader = NULL;
-    for (size_t i = 0; i < sizeof nonce; i++)
-        nonce[i] = secret[i] = (uint8_t)pick(cluster, 256);
-    if (up) {
-        learner_up(mount->learner, mount_ms(mount), nonce, secret, &mount->output);
-    } else {
-        mount->left = mount->server;
-        mount->server = NONE;
-        learner_down(mount->learner, mount_ms(mount), &mount->output);
-        dial(mount, pick(cluster, 60 * MS));
-    }
-    mount_settle(mount);
-}
-
-/* --- the tree --- */
-
-static void apply(struct mount *mount, const struct packet *packet)
-{
-    struct cluster *cluster = mount->cluster;
-    for (size_t i = 0; i < packet->item_count && mount->linked; i++) {
-        const struct item *item = packet->items[i];
-        struct entry entry;
-        struct result result;
-        if (item->zxid <= learner_applied_zxid(mount->learner))
-            continue;
-        item_decode(cluster, item, &entry);
-        state_apply(mount->tree, &entry, &result, &mount->changes);
-        check_applied(cluster, WHO + mount->index, item->zxid, state_digest(mount->tree), &result);
-        learner_applied(mount->learner, mount_ms(mount), &entry, &result, &mount->output);
-        mount_carry_out(mount);
-        programs_see(mount, &mount->changes);
-    }
-}
-
-static void load_end(struct mount *mount)
-{
-    struct state *tree;
-    int code = loader_finish(mount->loader, &tree);
-    assert(code == ERR_OK);
-    mount->loader = NULL;
-    if (state_zxid(tree) < state_zxid(mount->tree))
-        violated(mount->cluster, "MountOrder", "the tree of mount %u goes back", mount->index);
-    state_free(mount->tree);
-    mount->tree = tree;
-    check_loaded(mount->cluster, WHO + mount->index, tree);
-    learner_loaded(mount->learner, mount_ms(mount), tree, &mount->output);
-    mount_carry_out(mount);
-    programs_loaded(mount);
-}
-
-void mount_receive(struct cluster *cluster, unsigned index, unsigned server, struct packet *packet)
-{
-    struct mount *mount = cluster->mounts[index];
-    if (mount->server != (int)server || !mount->linked)
-        return;
-    const struct message *message = &packet->message;
-    enum learner_verdict verdict = learner_message(mount->learner, mount_ms(mount), message, &mount->output);
-    if (PLANTED(RENEWED_ON_ACK) && message->kind == MESSAGE_HEARTBEAT_ACK)
-        plant_renew(mount->learner);
-    mount_carry_out(mount);
-    if (verdict == LEARNER_APPLY) {
-        apply(mount, packet);
-    } else if (verdict == LEARNER_LOAD_BEGIN) {
-        if (mount->loader)
-            loader_free(mount->loader);
-        mount->loader = loader_new();
-    } else if (verdict == LEARNER_LOAD_CHUNK) {
-        int code = loader_feed(mount->loader, message->chunk.at, message->chunk.len);
-        assert(code == ERR_OK);
-    } else if (verdict == LEARNER_LOAD_END) {
-        load_end(mount);
-    }
-    mount_settle(mount);
 }
 
 /* --- life --- */
 
+static const char *const *choose_keep(const struct mount *mount)
+{
+    static const char *const keeps[][3] = {
+        {TREE_TOP}, {TREE_TOP "/" TREE_CONF}, {TREE_TOP "/" TREE_CONF "/" TREE_CONF, TREE_TOP "/" TREE_SITE}};
+    if (mount->replays || (view_tolerates("kept") && !mount->has_programs))
+        return NULL;
+    return chance(mount->cluster, 400) ? keeps[pick(mount->cluster, 3)] : NULL;
+}
+
 static void begin(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
-    struct buffer noop = {0};
-    encode_request(&(struct request){.kind = OP_NOOP}, &noop);
-    const struct learner_options options = {.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000),
-                                            .op_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000),
-                                            .host = {"host", 4},
-                                            .pid = mount->index + 1,
-                                            .noop = {noop.at, noop.len}};
-    mount->learner = learner_new(&options, mount_ms(mount));
-    buffer_free(&noop);
-    mount->tree = state_new();
-    mount->server = mount->left = NONE;
-    mount->tick_at_us = UINT64_MAX;
-    mount->made_count = 0;
-    mount->leaving = false;
+    struct process *before = process_enter(&mount->process);
+    char servers[SERVERS_MAX * 24], text[256];
+    size_t len = 0;
+    for (unsigned id = 1; id <= cluster->server_count; id++)
+        len += (size_t)snprintf(servers + len, sizeof servers - len, "," SERVER_HOST ":%u", CLIENT_PORTS + id);
+    struct client_options options = {.servers = servers + 1, .keys.name = mount->key_name};
+    options.view = mount->replays ? NULL : mount->has_programs ? "/" : "";
+    options.keep = mount->keep = choose_keep(mount);
+    options.session_timeout_ms = cluster->options.session_ms;
+    if (options.session_timeout_ms == 0)
+        options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
+    options.op_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
+    options.events = (struct client_events){.arg = mount,
+                                            .changed = on_changed,
+                                            .replaced = on_replaced,
+                                            .changes = on_changes,
+                                            .idle = on_idle,
+                                            .state = on_state};
+    int code = client_new(&options, &mount->client, text, sizeof text);
+    assert(code == ERR_OK);
+    mount->view = mount->replays ? NULL : view_check_new(mount);
+    mount->position = mount->made_count = 0;
+    mount->dead = mount->leaving = mount->reloaded = false;
+    trace(cluster, "mount %u begins with key %" PRIu64 ", %s, keep %s", mount->index, mount->key_name,
+          mount->replays ? "no view" : "a view", mount->keep ? mount->keep[0] : "nothing");
     programs_begin(mount);
-    dial(mount, pick(cluster, 300 * MS));
+    process_wake(&mount->process, pick(cluster, 300 * MS));
+    process_leave(before);
 }
 
-static void end(struct mount *mount)
+/* The client closes without a link, on a clock of its own, so that its memory is freed. */
+static void end(struct mount *mount, bool closed)
 {
-    mount->output.count = 0;
-    learner_free(mount->learner);
-    state_free(mount->tree);
-    if (mount->loader)
-        loader_free(mount->loader);
-    mount->loader = NULL;
+    struct process *before = process_enter(&mount->process);
+    mount->dead = true;
+    if (!closed)
+        client_begin_close(mount->client);
+    for (uint32_t wait_ms; !closed && client_turn(mount->client, &wait_ms);)
+        mount->process.boot_ms += wait_ms + 1;
+    client_free(mount->client);
+    view_check_free(mount->view);
+    mount->process.wake_us = 0;
+    process_leave(before);
+}
+
+static void run(struct process *process)
+{
+    struct mount *mount = (struct mount *)process;
+    uint32_t wait_ms;
+    if (client_turn(mount->client, &wait_ms)) {
+        process_wake(process, wait_ms ? (uint64_t)wait_ms * MS : 20);
+        return;
+    }
+    work_forget(mount);
+    end(mount, true);
+    begin(mount);
+}
+
+/* The first mount makes the tree and the grants. */
+static void choose_kind(struct mount *mount)
+{
+    struct cluster *cluster = mount->cluster;
+    mount->has_programs = mount->index < 2 || cluster->options.grants || chance(cluster, 350);
+    mount->replays = mount->has_programs && chance(cluster, 300);
+    if (cluster->options.grants && mount->index > 0)
+        mount->key_name = KEY_TEAM;
+    else if (!mount->has_programs)
+        mount->key_name = chance(cluster, 500) ? KEY_CREW : KEY_USER;
 }
 
 struct mount *mount_new(struct cluster *cluster, unsigned index)
 {
-    struct mount *mount = calloc(1, sizeof *mount);
-    assert(mount);
+    struct mount *mount = mem_new(sizeof *mount);
+    mount->process = (struct process){.cluster = cluster, .end = SERVERS_MAX + index, .run = run};
+    mount->process.drift_ppm = (int64_t)pick(cluster, 10001) - 5000;
+    mount->process.boot_ms = pick_between(cluster, 1000, 1000000);
     mount->cluster = cluster;
     mount->index = index;
-    mount->drift_ppm = (int64_t)pick(cluster, 10001) - 5000;
-    mount->boot_ms = pick_between(cluster, 1000, 1000000);
     mount->think_us = pick_between(cluster, 80, 500) * MS;
+    choose_kind(mount);
     begin(mount);
     work_begin(mount);
+    if (!mount->replays)
+        holds_begin(mount);
     return mount;
 }
 
 void mount_free(struct mount *mount)
 {
-    end(mount);
-    learner_output_free(&mount->output);
-    changes_free(&mount->changes);
+    end(mount, false);
     free(mount);
 }
 
@@ -298,12 +238,8 @@ void mount_dies(struct mount *mount)
 {
     trace(mount->cluster, "mount %u dies and begins anew", mount->index);
     work_forget(mount);
-    if (mount->linked)
-        network_drop(mount->cluster, end_of(mount), (unsigned)mount->server);
-    mount->linked = false;
-    end(mount);
+    end(mount, false);
     begin(mount);
-    mount_settle(mount);
 }
 
 void mount_leaves(struct mount *mount)
@@ -311,8 +247,20 @@ void mount_leaves(struct mount *mount)
     if (mount->leaving)
         return;
     trace(mount->cluster, "mount %u closes its session", mount->index);
+    struct process *before = process_enter(&mount->process);
     mount->leaving = true;
     programs_begin(mount);
-    learner_close(mount->learner, mount_ms(mount), &mount->output);
-    mount_settle(mount);
+    client_begin_close(mount->client);
+    process_leave(before);
+}
+
+/* A key whose directories were removed is refused, so such a mount owes nothing until it has had a grant for long. */
+void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed)
+{
+    struct cluster *cluster = mount->cluster;
+    if (mount->has_programs && mount->done_called_us < since_us)
+        violated(cluster, "Liveness", "no write of mount %u has succeeded since all is well", mount->index);
+    if (mount->position < committed && secrets_open_since(check_secrets(cluster), mount->key_name) <= committed)
+        violated(cluster, "Liveness", "mount %u stands at %" PRIx64 ", but %" PRIx64 " was committed long ago",
+                 mount->index, mount->position, committed);
 }

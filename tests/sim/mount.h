@@ -1,35 +1,39 @@
-/* mount.h - a mount: the learner, and what its runtime and its programs do. */
+/* mount.h - a mount: the product's client, and the programs that use it.
+ *
+ * Most mounts have a view. Some replay the log, as the clients of the first release do. */
 #ifndef PACT_SIM_MOUNT_H
 #define PACT_SIM_MOUNT_H
 
-#include "fs/client/learner.h"
+#include "fs/client/client.h"
 #include "tests/sim/check.h"
+#include "tests/sim/process.h"
 #include "tests/sim/programs.h"
 
 enum { MOUNT_OPS = 12 }; /* outstanding at once */
 
 struct mount {
+    struct process process; /* first, so that the running process leads here */
     struct cluster *cluster;
     unsigned index;
-    int64_t drift_ppm;
-    uint64_t boot_ms, stalled_us;
+    uint64_t key_name; /* KEY_OF_MOUNT, or an enum tree_key */
+    bool has_programs; /* It uses the registers and locks in the root; else only the tree of tree.c. */
+    bool replays;      /* It has no view. */
 
-    struct learner *learner;
-    struct learner_output output;
-    struct state *tree;
-    struct snapshot_loader *loader;
-    int server; /* linked with, or dialling; -1: none */
-    int left;   /* the one it was with, or dialled, before; -1: none */
-    bool linked;
-    uint64_t dial_number, tick_number, tick_at_us;
-    bool carrying;
+    struct client *client;
+    struct dial *dial;       /* NULL: none now */
+    struct view_check *view; /* NULL if it replays */
+    const char *const *keep; /* as in client_options */
+    uint64_t position;       /* the zxid of its tree, as last seen */
+    bool dead;               /* Its process is being killed: nothing that the client still does has an effect. */
+    bool reloaded;           /* The programs have yet to look at a tree that replaced the old one. */
+    bool lets_go;            /* It is to let go of something when the client is idle. */
+    uint64_t look_us;        /* about so long between two asks for a part of the tree */
 
     struct op *ops[MOUNT_OPS]; /* not yet returned */
     uint64_t think_us;
     char made[16][LIMIT_NAME_BYTES + 1]; /* names of znodes of its own, to be removed */
     unsigned made_count;
     struct program programs[PROGRAMS];
-    struct changes changes;  /* of the entry in hand */
     bool freezes;            /* with its next heartbeat */
     bool leaving;            /* it closes its session, and then begins anew */
     uint64_t done_called_us; /* when the newest write that succeeded was called */
@@ -42,12 +46,27 @@ void mount_stall(struct mount *mount, uint64_t for_us);
 void mount_goes_on(struct mount *mount); /* it stalls no more */
 void mount_dies(struct mount *mount);    /* and begins anew, with another session */
 void mount_leaves(struct mount *mount);  /* the same, but it closes its session first */
-uint64_t mount_ms(const struct mount *mount);
+/* All has been well since since_us, when `committed` was: the mount has got that far, and its writes succeed. */
+void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed);
 
-/* --- between mount.c and workload.c --- */
+/* --- the client, called in the mount's process --- */
 
-void mount_carry_out(struct mount *mount);
-void mount_settle(struct mount *mount);
+const struct state *mount_tree(const struct mount *mount); /* valid until the client's next turn */
+void mount_info(struct mount *mount, struct client_info *info);
+void mount_submit(struct mount *mount, const struct request *request, client_done done, void *arg);
+void mount_sync(struct mount *mount, client_done done, void *arg);
+
+/* --- mount_link.c --- */
+
+bool mount_server(const struct mount *mount, unsigned *server); /* Returns false if no link is up. */
+
+/* --- mount_holds.c --- */
+
+void holds_begin(struct mount *mount);
+void holds_idle(struct mount *mount); /* from client_events.idle */
+
+/* --- workload.c --- */
+
 void work_begin(struct mount *mount);
 uint64_t work_key_id(const struct mount *mount, unsigned key); /* of its znode; 0: there is none */
 bool work_has_room(const struct mount *mount);                 /* for one more request */

@@ -180,6 +180,7 @@ static bool reachable(const struct cluster *cluster, unsigned end, unsigned othe
 {
     uint64_t until_us;
     return !way_of(cluster, end, other)->cut && !way_of(cluster, other, end)->cut &&
+           server_accepts(cluster, other, end) && (end >= SERVERS_MAX || server_accepts(cluster, end, other)) &&
            !end_stalled(cluster, other, &until_us);
 }
 
@@ -274,6 +275,20 @@ void network_drop(struct cluster *cluster, unsigned end, unsigned other)
     *side = (struct side){0};
     note(cluster, 'R', end, other);
     leave(cluster, end, other, link);
+}
+
+void network_close(struct cluster *cluster, unsigned end, unsigned other)
+{
+    struct side *side = side_of(cluster, end, other);
+    const uint32_t link = side->link;
+    if (link == 0)
+        return;
+    *side = (struct side){0};
+    note(cluster, 'Q', end, other);
+    const uint64_t delay_us = arrival(cluster, end, other) - cluster->now_us;
+    if (!way_of(cluster, end, other)->cut)
+        add(cluster, run_reset, other, end, link, delay_us);
+    add(cluster, run_check, other, end, link, delay_us + cluster->network->config.silence_us);
 }
 
 /* --- packets --- */

@@ -5,26 +5,32 @@
 #ifndef PACT_SIM_NETWORK_H
 #define PACT_SIM_NETWORK_H
 
-#include "proto/peer.h"
-#include "tests/sim/item.h"
+#include "tests/sim/cluster.h"
 
+/* An encoded message. */
 struct packet {
     unsigned refs;
-    bool of_mount; /* between a mount and its replica: `message`; else `peer` */
-    bool urgent;   /* may overtake others on its link */
-    union {
-        struct message message;
-        struct peer_message peer;
-    };
-    struct item **items; /* ENTRIES of either kind; references */
-    size_t item_count;
-    /* what the message borrows follows */
+    bool urgent; /* may overtake others on its link */
+    size_t len;
+    uint8_t bytes[];
 };
 
-/* Copies of everything the message borrows. */
-struct packet *packet_of_message(const struct message *message, struct item *const *items, size_t count);
-struct packet *packet_of_peer(const struct peer_message *message, struct item *const *items, size_t count);
-void packet_unref(struct packet *packet);
+struct packet *packet_new(const void *message, size_t len, bool urgent); /* copies the message */
+void packet_unref(struct packet *packet);                                /* NULL is allowed */
+
+/* Something that has arrived at a process and is not read yet. A mailbox is a list of these, NULL if it is empty. */
+enum mail_kind { MAIL_UP, MAIL_DOWN, MAIL_MESSAGE };
+struct mail {
+    struct mail *prev, *next;
+    enum mail_kind kind;
+    void *from;            /* the receiver's own record of the link */
+    struct packet *packet; /* counted; NULL but for MAIL_MESSAGE */
+};
+
+void mail_add(struct mail **box, enum mail_kind kind, void *from, struct packet *packet);
+/* Takes the oldest mail, with its count of the packet. Returns false if there is none. */
+bool mail_take(struct mail **box, struct mail *taken);
+void mail_discard(struct mail **box, const void *from);
 
 struct network_config {
     uint64_t delay_us, jitter_us;
@@ -42,6 +48,8 @@ void network_send(struct cluster *cluster, unsigned from, unsigned to, struct pa
 bool network_up(const struct cluster *cluster, unsigned end, unsigned other);
 /* This end resets the link. It is not told; the other end learns it. */
 void network_drop(struct cluster *cluster, unsigned end, unsigned other);
+/* The same, but the other end first gets all that was sent. */
+void network_close(struct cluster *cluster, unsigned end, unsigned other);
 /* All links of an end are gone, with the end itself. */
 void network_end_dies(struct cluster *cluster, unsigned end);
 /* Servers connect with each other by themselves. A mount asks for its link; it comes up, or never. */
@@ -56,12 +64,13 @@ void network_cut(struct cluster *cluster, unsigned from, unsigned to, bool cut);
 void network_clog(struct cluster *cluster, unsigned from, unsigned to, uint64_t for_us);
 bool network_is_cut(const struct cluster *cluster, unsigned from, unsigned to);
 
-/* --- what the network calls: server.c, mount.c --- */
+/* --- what the network calls: server_links.c, mount_link.c --- */
 
 void server_link(struct cluster *cluster, unsigned server, unsigned other, bool up);
 void server_receive(struct cluster *cluster, unsigned server, unsigned other, struct packet *packet);
 void mount_link(struct cluster *cluster, unsigned mount, unsigned server, bool up);
 void mount_receive(struct cluster *cluster, unsigned mount, unsigned server, struct packet *packet);
+bool server_accepts(const struct cluster *cluster, unsigned server, unsigned other); /* a link from that end */
 bool end_alive(const struct cluster *cluster, unsigned end);
 
 #endif

@@ -1,51 +1,175 @@
+/* The planted bugs of the runtime. Each wrapper does what the product does unless its bug is planted. */
 #include "tests/sim/plant.h"
 
-#include "fs/client/learner_internal.h"
-#include "replica/state/lock.h"
-#include "replica/state/plant.h"
+#include "replica/runtime/attach.h"
+#include "replica/runtime/attachment.h"
+#include "replica/runtime/leader_query.h"
+#include "replica/runtime/pipeline.h"
+#include "replica/runtime/plant_holds.h"
+#include "replica/runtime/submit.h"
+#include "tests/sim/wrap.h"
 
 enum sim_bug sim_planted;
-enum state_bug state_planted;
+enum holds_bug holds_planted;
 
-/* As if a snapshot did not have them. */
-void plant_forget_numbers(struct state *state)
+WRAP(submit_request);
+WRAP(session_table_number);
+WRAP(session_table_withdraw);
+WRAP(session_table_pass_time);
+WRAP(session_table_hear_all);
+WRAP(session_table_heard);
+WRAP(leader_query_heartbeat);
+WRAP(leader_query_level);
+WRAP(leader_queries_ask);
+WRAP(attach_send_away);
+WRAP(attach_request);
+WRAP(attach_stream);
+WRAP(view_write_change);
+WRAP(view_write_passage);
+WRAP(view_write_withheld);
+WRAP(view_write_node);
+
+/* --- the numbers of requests --- */
+
+int __wrap_submit_request(struct replica *replica, const struct peer_forward *request, struct attachment *attachment,
+                          uint32_t peer)
 {
-    for (struct session *session = session_first(state); session; session = session_next(state, session)) {
-        session_before_change(state, session);
-        session->info.last_number = session->results_sum = 0;
-        session->kept = 0;
-        session_after_change(state, session);
+    struct live_session *session = session_table_find(&replica->session_table, request->session);
+    if (session && (request->number <= session->number ? PLANTED(DUPLICATES_PROPOSED) : PLANTED(GAP_PROPOSED)))
+        session->number = request->number - 1;
+    return __real_submit_request(replica, request, attachment, peer);
+}
+
+/* Only sessions for which this replica has never proposed anything get their numbers from the state. */
+static void number_new_sessions(struct session_table *table, const struct state *state)
+{
+    struct session_info info;
+    for (struct live_session *session = table->sessions; session; session = session->hh.next)
+        if (state_session(state, session->id, &info) && session->number == 0)
+            session->number = info.last_number;
+}
+
+void __wrap_session_table_number(struct session_table *table, const struct state *state)
+{
+    (PLANTED(NUMBERS_SURVIVE_TERM) ? number_new_sessions : __real_session_table_number)(table, state);
+}
+
+void __wrap_session_table_withdraw(struct session_table *table, const struct state *state)
+{
+    (PLANTED(NUMBERS_SURVIVE_TERM) ? number_new_sessions : __real_session_table_withdraw)(table, state);
+}
+
+/* --- the lives of sessions --- */
+
+void __wrap_session_table_pass_time(struct session_table *table, uint64_t now_ms)
+{
+    __real_session_table_pass_time(table, now_ms);
+    if (PLANTED(LEASE_BY_WALL_CLOCK))
+        table->now_ms = (uint64_t)clock_wall_ns() / 1000000;
+}
+
+void __wrap_session_table_hear_all(struct session_table *table)
+{
+    __real_session_table_hear_all(table);
+    for (struct live_session *session = table->sessions; session && PLANTED(NO_GRACE); session = session->hh.next)
+        session->heard -= session->timeout_ms * 3 / 4;
+}
+
+void __wrap_session_table_heard(struct session_table *table, struct live_session *session)
+{
+    if (!PLANTED(HEARTBEAT_NOT_HEARD))
+        __real_session_table_heard(table, session);
+}
+
+void __wrap_leader_query_heartbeat(struct replica *replica, struct attachment *attachment,
+                                   const struct message_heartbeat *heartbeat)
+{
+    __real_leader_query_heartbeat(replica, attachment, heartbeat);
+    if (PLANTED(HEARTBEAT_WITHOUT_QUORUM) || (PLANTED(LEADER_ACKS_ALONE) && replica_leads(replica)))
+        attachment_send(replica, attachment, &(struct message){.kind = MESSAGE_HEARTBEAT_ACK, .heartbeat = *heartbeat});
+}
+
+/* A replica that answers heartbeats by itself sees no need to send its mounts to one that has a leader. */
+void __wrap_attach_send_away(struct replica *replica)
+{
+    if (!PLANTED(HEARTBEAT_WITHOUT_QUORUM) || !replica_is_alone(replica, clock_ms()) || replica->install.peer ||
+        !replica_is_committed(replica))
+        __real_attach_send_away(replica);
+}
+
+/* --- what mounts are shown --- */
+
+void __wrap_leader_queries_ask(struct replica *replica)
+{
+    __real_leader_queries_ask(replica);
+    if (PLANTED(BARRIER_WITHOUT_QUORUM) && replica_leads(replica))
+        leader_queries_led(replica, replica->leader_queries.last_token, zab_committed(replica->zab));
+}
+
+void __wrap_leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
+                               leader_query_answer *answer)
+{
+    if (PLANTED(ATTACHED_BEHIND) && attachment->state == ASKING && attachment->asked.session)
+        answer(replica, attachment, id, pipeline_applied(replica));
+    else
+        __real_leader_query_level(replica, attachment, id, answer);
+}
+
+void __wrap_attach_request(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
+{
+    struct message_attach heard = *attach;
+    if (PLANTED(ATTACHED_BEHIND) && attach->view)
+        heard.stamp_ns = (int64_t)(heard.applied = heard.seen = 0);
+    __real_attach_request(replica, attachment, &heard);
+}
+
+static uint64_t appended(const struct replica *replica)
+{
+    return store_last_zxid(replica->store);
+}
+
+bool __wrap_attach_stream(struct replica *replica, struct attachment *attachment)
+{
+    static struct stream_sink eager;
+    const bool started = __real_attach_stream(replica, attachment);
+    if (started && PLANTED(STREAM_UNCOMMITTED)) {
+        eager = *attachment->stream.sink;
+        eager.limit = appended;
+        attachment->stream.sink = &eager;
     }
+    return started;
 }
 
-void plant_forget_waiters(struct state *state)
+/* --- the records of views --- */
+
+void __wrap_view_write_change(struct view_bytes *to, const struct change *change)
 {
-    for (struct session *session = session_first(state); session; session = session_next(state, session)) {
-        while (!hook_alone(&session->waits)) {
-            struct lock *lock = lock_of_own(session->waits.next);
-            struct locked *locked = lock->locked;
-            lock_leave(state, lock);
-            lock_free(lock);
-            locked_trim(state, locked);
-        }
-    }
+    if (PLANTED(CHANGE_TOLD_TWICE) && change->kind == CHANGE_DELETE)
+        __real_view_write_change(to, change);
+    if (!PLANTED(CHANGE_NOT_TOLD) || change->kind != CHANGE_ATTR)
+        __real_view_write_change(to, change);
 }
 
-void plant_renew(struct learner *learner)
+/* The neighbour comes as a change of a lock, of which a view keeps nothing. So only the wire shows it. */
+void __wrap_view_write_passage(struct view_bytes *to, const struct node *directory)
 {
-    learner->renewed_ms = learner->now_ms;
+    const struct node *neighbour = node_next_sibling(directory);
+    __real_view_write_passage(to, directory);
+    if (PLANTED(SIBLINGS_SHOWN) && neighbour)
+        __real_view_write_change(to, &(struct change){.kind = CHANGE_LOCK, .name = (char *)node_name(neighbour).at});
 }
 
-void plant_keep(struct state *state, struct node *node)
+void __wrap_view_write_withheld(struct view_bytes *to, const struct node *file, bool say)
 {
-    journal_touch(state, node);
-    lifetime_unindex(state, node);
-    node->more->attr.ephemeral_owner = 0;
-    lifetime_index(state, node);
+    if (PLANTED(CONTENT_NOT_WITHHELD))
+        __real_view_write_node(to, file, VIEW_WHOLE, NULL);
+    else
+        __real_view_write_withheld(to, file, say);
 }
 
-void plant_wait_again(struct state *state, struct lock *lock)
+void __wrap_view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
+                            const struct data *before)
 {
-    lock->handle = 0;
-    lock_enter(state, lock);
+    const bool partial = content == VIEW_KEPT || content == VIEW_PATCHED;
+    __real_view_write_node(to, node, PLANTED(ALWAYS_WHOLE) && partial ? VIEW_WHOLE : content, before);
 }

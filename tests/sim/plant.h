@@ -1,5 +1,6 @@
-/* plant.h - bugs put into the simulated replicas on purpose, to try the simulator. Only sim_planted has them. Those of
- * zab itself stand in replica/zab/plant.h, those of the state machine in replica/state/plant.h. */
+/* plant.h - bugs put into replicas and clients on purpose, to try the simulator. Only sim_planted has them. Those of
+ * zab itself stand in replica/zab/plant.h, those of the state machine in replica/state/plant.h, and some of views in
+ * replica/runtime/plant_holds.h. The ones here need no line in the product: plant.c wraps its functions (wrap.h). */
 #ifndef PACT_SIM_PLANT_H
 #define PACT_SIM_PLANT_H
 
@@ -29,22 +30,19 @@ enum sim_bug {
     SIM_TTL_TRIED_ONCE,           /* what was not deleted when it was due stays */
     SIM_WAITERS_NOT_IN_SNAPSHOT,  /* a snapshot has only the locks that are held */
     SIM_WAITER_HOLDS,             /* a program in the queue counts on its lock already */
+    SIM_ATTACHED_BEHIND,          /* a replica that has not caught up takes a mount that has seen more */
+    SIM_CHANGE_TOLD_TWICE,        /* a view is sent a removal twice */
+    SIM_CHANGE_NOT_TOLD,          /* a view is sent the new attributes, but no change for them */
+    SIM_SIBLINGS_SHOWN,           /* a directory on the way to a grant is sent with the name of its neighbour */
+    SIM_CONTENT_NOT_WITHHELD,     /* a file is sent whole to a user who may not read it */
+    SIM_ALWAYS_WHOLE,             /* each change of a file sends all its content */
 };
 extern enum sim_bug sim_planted;
 #define PLANTED(name) (sim_planted == SIM_##name)
 
-struct state;
-struct learner;
-void plant_forget_numbers(struct state *state);
-void plant_forget_waiters(struct state *state);
-void plant_renew(struct learner *learner);
-
 #else
 
-#define PLANTED(name)               false
-#define plant_forget_numbers(state) ((void)(state))
-#define plant_forget_waiters(state) ((void)(state))
-#define plant_renew(learner)        ((void)(learner))
+#define PLANTED(name) false
 
 #endif
 #endif

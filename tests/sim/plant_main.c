@@ -1,4 +1,6 @@
 /* sim_planted - tries the simulator: with each planted bug, does it find a violation, at which seed, by which checker?
+ *
+ * With --control the runs that have faults of their own go without their bug, and must find nothing.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -10,85 +12,91 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "replica/runtime/plant_holds.h"
 #include "replica/state/plant.h"
 #include "replica/zab/plant.h"
-#include "tests/sim/cluster.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/plant.h"
+#include "tests/sim/view.h"
 
-/* Any seeds would do; of some bugs, which need a leader cut off with a mount, or a lost disk at the wrong moment, about
- * one in 350 finds a violation. */
-enum { DURATION_MS = 60000, FROM = 1, RUN_S = 5 /* of a processor: fifty times what a seed takes */ };
+enum { FROM = 1, RUN_S = 20 /* of a processor: fifty times what a seed takes */ };
 
 struct bug {
     const char *name;
     enum zab_bug zab;
     enum sim_bug sim;
     enum state_bug state;
-    uint64_t skipped; /* the first seeds, which find nothing: few do */
+    enum holds_bug holds;
+    const char *checker; /* the invariant that it is to try; NULL: any may find it */
+    /* Some bugs show only under faults that rarely meet by chance. Their runs get those faults alone, so that a few
+     * seeds find them however the product's timing changes. */
+    struct cluster_options run;
 };
 
-#define ZAB(name)                                                                                                      \
-    {                                                                                                                  \
-        "zab:" #name, BUG_##name, SIM_NONE, STATE_BUG_NONE, 0                                                          \
-    }
-#define SIM(name)                                                                                                      \
-    {                                                                                                                  \
-#name, BUG_NONE, SIM_##name, STATE_BUG_NONE, 0                                                                 \
-    }
-
-#define STATE(name)                                                                                                    \
-    {                                                                                                                  \
-        "state:" #name, BUG_NONE, SIM_NONE, STATE_BUG_##name, 0                                                        \
-    }
+#define ZAB(bug)   .name = "zab:" #bug, .zab = BUG_##bug
+#define SIM(bug)   .name = #bug, .sim = SIM_##bug
+#define STATE(bug) .name = "state:" #bug, .state = STATE_BUG_##bug
+#define HOLDS(bug) .name = "holds:" #bug, .holds = HOLDS_BUG_##bug
+#define F(fault)   (1u << (fault))
 
 /* BUG_OLD_ENTRY is not among them: whoever leaves a leader resets the link to it, so that nothing of an older term is
  * on its way any more. What it guards against comes only through a link that lets it through. */
 static const struct bug bugs[] = {
-    ZAB(ACK_BEFORE_FSYNC),
-    {"zab:EPOCH_BEFORE_HISTORY", BUG_EPOCH_BEFORE_HISTORY, SIM_NONE, STATE_BUG_NONE, 340},
-    ZAB(NEW_LEADER_EARLY),
-    ZAB(HISTORY_KEPT),
-    ZAB(OVER_TRUNCATION),
-    ZAB(UNDER_TRUNCATION),
-    ZAB(DUPLICATE_REFUSED),
-    ZAB(OLD_COMMIT),
-    ZAB(OLD_QUEUE),
-    ZAB(ROLLOVER),
-    ZAB(LONELY_EPOCH),
-    ZAB(MINORITY),
-    ZAB(NON_VOTER),
-    {"zab:LONELY_BARRIER", BUG_LONELY_BARRIER, SIM_NONE, STATE_BUG_NONE, 130},
-    ZAB(NEW_LIST_ALONE),
-    ZAB(SECOND_CHANGE),
-    SIM(SNAPSHOT_NOT_DURABLE),
-    {"TRUNCATE_FAILURE_IGNORED", BUG_NONE, SIM_TRUNCATE_FAILURE_IGNORED, STATE_BUG_NONE, 50},
-    SIM(NUMBERS_NOT_IN_SNAPSHOT),
-    SIM(NUMBERS_SURVIVE_TERM),
-    SIM(DUPLICATES_PROPOSED),
-    SIM(GAP_PROPOSED),
-    SIM(LEASE_BY_WALL_CLOCK),
-    SIM(NO_GRACE),
-    SIM(HEARTBEAT_WITHOUT_QUORUM),
-    SIM(BARRIER_WITHOUT_QUORUM),
-    SIM(STREAM_UNCOMMITTED),
-    SIM(EPOCHS_NOT_DURABLE),
-    SIM(WIPED_VOTER),
-    SIM(RENEWED_ON_ACK),
-    {"LEADER_ACKS_ALONE", BUG_NONE, SIM_LEADER_ACKS_ALONE, STATE_BUG_NONE, 2300},
-    SIM(HEARTBEAT_NOT_HEARD),
-    SIM(TTL_UNCHECKED),
-    SIM(TTL_TRIED_ONCE),
-    SIM(WAITERS_NOT_IN_SNAPSHOT),
-    SIM(WAITER_HOLDS),
-    STATE(READERS_IGNORED),
-    STATE(QUEUE_JUMPED),
-    STATE(LAST_FIRST),
-    STATE(GRANTED_TWICE),
-    STATE(NO_WAKE_UP),
-    STATE(LOCKS_LEFT),
-    STATE(EPHEMERAL_LEFT),
-    STATE(TTL_BY_MTIME),
-    STATE(NUMBERS_GO_ON),
+    {ZAB(ACK_BEFORE_FSYNC)},
+    {ZAB(EPOCH_BEFORE_HISTORY), .run = {.faults = F(MID_TURN) | F(POWER_MIDWAY) | F(ROTATE), .servers = 3}},
+    {ZAB(NEW_LEADER_EARLY)},
+    {ZAB(HISTORY_KEPT)},
+    {ZAB(OVER_TRUNCATION)},
+    {ZAB(UNDER_TRUNCATION)},
+    {ZAB(DUPLICATE_REFUSED)},
+    {ZAB(OLD_COMMIT)},
+    {ZAB(OLD_QUEUE)},
+    {ZAB(ROLLOVER)},
+    {ZAB(LONELY_EPOCH), .run = {.faults = F(ROTATE) | F(SPLIT) | F(ISOLATE)}},
+    {ZAB(MINORITY)},
+    {ZAB(NON_VOTER), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
+    {ZAB(LONELY_BARRIER), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {ZAB(NEW_LIST_ALONE), .run.members = true},
+    {ZAB(SECOND_CHANGE), .run.members = true},
+    {SIM(SNAPSHOT_NOT_DURABLE), .run = {.faults = F(WIPE) | F(POWER)}},
+    {SIM(TRUNCATE_FAILURE_IGNORED), .run = {.faults = F(FULL_DISK) | F(ISOLATE)}},
+    {SIM(NUMBERS_NOT_IN_SNAPSHOT)},
+    {SIM(NUMBERS_SURVIVE_TERM), .run = {.faults = F(ISOLATE), .servers = 3, .liveness = true}},
+    {SIM(DUPLICATES_PROPOSED)},
+    {SIM(GAP_PROPOSED)},
+    {SIM(LEASE_BY_WALL_CLOCK), .run = {.faults = F(CLOCK_JUMP)}},
+    {SIM(NO_GRACE)},
+    {SIM(HEARTBEAT_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(BARRIER_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(STREAM_UNCOMMITTED)},
+    {SIM(EPOCHS_NOT_DURABLE)},
+    {SIM(WIPED_VOTER), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
+    {SIM(RENEWED_ON_ACK), .run = {.faults = F(MOUNT_PAUSE)}},
+    {SIM(LEADER_ACKS_ALONE), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(HEARTBEAT_NOT_HEARD)},
+    {SIM(TTL_UNCHECKED)},
+    {SIM(TTL_TRIED_ONCE), .run.liveness = true},
+    {SIM(WAITERS_NOT_IN_SNAPSHOT)},
+    {SIM(WAITER_HOLDS)},
+    {STATE(READERS_IGNORED)},
+    {STATE(QUEUE_JUMPED)},
+    {STATE(LAST_FIRST)},
+    {STATE(GRANTED_TWICE)},
+    {STATE(NO_WAKE_UP)},
+    {STATE(LOCKS_LEFT)},
+    {STATE(EPHEMERAL_LEFT)},
+    {STATE(TTL_BY_MTIME)},
+    {STATE(NUMBERS_GO_ON)},
+    {HOLDS(MOVED_AWAY)},
+    {HOLDS(NO_LEAVE)},
+    {HOLDS(LET_GO)},
+    {HOLDS(OTHER_NAME)},
+    {SIM(ATTACHED_BEHIND), .checker = "Position", .run.faults = F(CLOG) | F(ISOLATE) | F(LOSSY) | F(MOUNT_CUT)},
+    {SIM(CHANGE_TOLD_TWICE), .checker = "Told"},
+    {SIM(CHANGE_NOT_TOLD), .checker = "Told"},
+    {SIM(SIBLINGS_SHOWN), .checker = "Secret"},
+    {SIM(CONTENT_NOT_WITHHELD), .checker = "Secret"},
+    {SIM(ALWAYS_WHOLE), .checker = "Cost"},
 };
 enum { BUGS = sizeof bugs / sizeof bugs[0] };
 
@@ -120,15 +128,18 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
     zab_planted = bug->zab;
     sim_planted = bug->sim;
     state_planted = bug->state;
+    holds_planted = bug->holds;
     signal(SIGABRT, on_abort);
     signal(SIGSEGV, on_abort);
     signal(SIGPROF, on_abort);
     for (report.seed = from; report.seed < from + count; report.seed++) {
-        const struct cluster_options options = {
-            .seed = report.seed, .duration_ms = DURATION_MS, .liveness = report.seed % 3 == 0};
+        struct cluster_options options = bug->run;
+        options.seed = report.seed;
+        options.liveness |= report.seed % 3 == 0 && !options.faults;
+        options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
         setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = RUN_S}, NULL);
         cluster_run(&options, &outcome);
-        if (!outcome.failed)
+        if (!outcome.failed || (bug->checker && strcmp(outcome.checker, bug->checker) != 0))
             continue;
         memcpy(report.checker, outcome.checker, sizeof report.checker);
         tell();
@@ -172,10 +183,12 @@ int main(int argc, char **argv)
     static const struct option options[] = {{"plant", required_argument, NULL, 'p'},
                                             {"from", required_argument, NULL, 'f'},
                                             {"seeds", required_argument, NULL, 's'},
+                                            {"control", no_argument, NULL, 'c'},
                                             {NULL, 0, NULL, 0}};
     const char *only = NULL;
     uint64_t from = FROM, count = 1000;
     unsigned missed = 0, tried = 0;
+    bool control = false;
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
         if (option == 'p')
@@ -184,6 +197,8 @@ int main(int argc, char **argv)
             from = strtoull(optarg, NULL, 10);
         else if (option == 's')
             count = strtoull(optarg, NULL, 10);
+        else if (option == 'c')
+            control = true;
         else
             return 2;
     }
@@ -191,9 +206,15 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < BUGS; i++) {
         if (only && strcmp(only, bugs[i].name) != 0)
             continue;
+        if (bugs[i].checker && ((strcmp(bugs[i].checker, "Secret") == 0 && view_tolerates("secret")) ||
+                                (strcmp(bugs[i].checker, "Cost") == 0 && view_tolerates("cost"))))
+            continue;
         tried++;
-        missed += !try_bug(&bugs[i], from + bugs[i].skipped, count);
+        if (!control)
+            missed += !try_bug(&bugs[i], from, count);
+        else if (bugs[i].run.faults)
+            missed += try_bug(&(struct bug){.name = bugs[i].name, .run = bugs[i].run}, from, count);
     }
-    printf("%u planted bugs, %u not caught\n", tried, missed);
+    printf("%u planted bugs, %u %s\n", tried, missed, control ? "found though not planted" : "not caught");
     return tried == 0 || missed > 0;
 }

@@ -14,10 +14,10 @@ void programs_begin(struct mount *mount)
         mount->programs[i] = (struct program){.turn = mount->programs[i].turn + 1};
 }
 
-static uint64_t session_of(const struct mount *mount)
+static uint64_t session_of(struct mount *mount)
 {
     struct client_info info;
-    learner_info(mount->learner, mount_ms(mount), &info);
+    mount_info(mount, &info);
     return info.session;
 }
 
@@ -33,7 +33,7 @@ static void ask(struct mount *mount, unsigned who, enum op_type type, struct req
     if (type == DO_LOCK)
         request->lock.command = (struct bytes){command, (size_t)len};
     program->before = program->stage;
-    program->stage = type == DO_LOCK ? ASKING : LEAVING;
+    program->stage = type == DO_LOCK ? LOCKING : LEAVING;
     work_submit(mount, op, request);
 }
 
@@ -139,7 +139,7 @@ static void lock_returned(struct mount *mount, struct program *program, const st
 static bool holds_by_now(const struct mount *mount, const struct program *program)
 {
     struct lock_info info;
-    return state_lock_named(mount->tree, program->lock.id, program->name, &info) && !info.waiting;
+    return state_lock_named(mount_tree(mount), program->lock.id, program->name, &info) && !info.waiting;
 }
 
 /* A waiter that is none any more has been granted: told by a change that came before. */

@@ -8,12 +8,12 @@
 enum { PROGRAMS = 4, LOCK_BYTES = 8 }; /* of a mount; ranges are within so many bytes */
 
 /*  IDLE      has none
- *  ASKING    has asked for one, and is not answered
+ *  LOCKING   has asked for one, and is not answered
  *  WAITING   is in the queue
  *  HOLDING   has it, and counts on it
  *  LEAVING   has given it up, or its place in the queue, and is not answered
  *  DOUBT     does not know: what it asked for last was not answered in time */
-enum stage { IDLE, ASKING, WAITING, HOLDING, LEAVING, DOUBT };
+enum stage { IDLE, LOCKING, WAITING, HOLDING, LEAVING, DOUBT };
 
 struct program {
     enum stage stage, before; /* before: what it is if the answer is a refusal */

@@ -5,6 +5,10 @@
 #include "replica/zab/zab.h"
 #include "tests/sim/item.h"
 
+/* The replica with id N has the peer port N and the client port CLIENT_PORTS + N. No socket is ever opened for them. */
+#define SERVER_HOST "127.0.0.1"
+enum { CLIENT_PORTS = 100 };
+
 enum power { PROCESS_KILLED, POWER_LOST };
 
 struct server *server_new(struct cluster *cluster, unsigned index); /* not running */
@@ -24,7 +28,7 @@ void server_slow_disk(struct server *server, uint64_t sync_us);
 void server_fail_disk(struct server *server, uint64_t calls, uint64_t count, int error); /* errors of later calls */
 void server_heal_disk(struct server *server);
 void server_cut_power_at_call(struct server *server, uint64_t calls); /* in the middle of what it then does */
-void server_crash_at_action(struct server *server, unsigned actions); /* between two actions of zab */
+void server_crash_at_effect(struct server *server, unsigned effects); /* instead of that next send or sync */
 void server_flip_bit(struct server *server);                          /* found at its next start */
 void server_wipe(struct server *server);                              /* down: its disk is replaced by an empty one */
 
@@ -34,10 +38,12 @@ struct server_view {
     bool alive, leading, following;
     bool voter;   /* of one that is down: as its disk says */
     bool damaged; /* its disk has lost, or may have lost, what it acknowledged */
-    uint32_t id, epoch;
-    uint64_t applied, digest, committed, last;
+    uint32_t id;
+    uint64_t applied; /* zxid, of what is committed */
+    uint64_t loaded;  /* the zxid of the state that it last read from its disk or got from the leader */
 };
 void server_view(const struct server *server, struct server_view *view);
+const struct items *server_log(const struct server *server); /* running or not */
 /* Whether its disk durably has this entry (running or not), with that hash. */
 bool server_holds(const struct server *server, uint64_t zxid, uint64_t hash);
 

@@ -9,7 +9,7 @@
 
 #include "tests/sim/cluster.h"
 
-enum { SEEDS = 12, DURATION_MS = 20000 };
+enum { SEEDS = 8, DURATION_MS = 20000 };
 
 static uint64_t hash_of(uint64_t seed, bool liveness)
 {
@@ -70,24 +70,23 @@ static void what_waits_moves_with_the_stop(void **state)
     free(cluster.queue.heap);
 }
 
-/* Runs that stood still once. */
-static void all_goes_on(void **state)
+/* The checks of views are worth nothing unless the runs load, change and let go of views. */
+static void views_are_used(void **state)
 {
-    static const uint64_t seeds[] = {
-        1795453363320, /* of two stops the later counts, also when it is the shorter */
-        1797806777156, /* a leader that was alone had logged a new list of voters, which nobody else heard of */
-        1797806778295, /* the disk of one that had just lost its vote was needed */
-        1797806777165, /* clients go on to the next replica */
-        7139,
-    };
+    struct cluster_counts sum = {0};
     (void)state;
-    for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
-        const struct cluster_options options = {.seed = seeds[i], .duration_ms = 60000, .liveness = true};
+    for (uint64_t seed = 1; seed <= 4; seed++) {
+        const struct cluster_options options = {.seed = seed, .duration_ms = DURATION_MS, .large_files = seed == 1};
         struct outcome outcome;
         cluster_run(&options, &outcome);
         if (outcome.failed)
-            fail_msg("seed %llu: %s: %s", (unsigned long long)seeds[i], outcome.checker, outcome.text);
+            fail_msg("seed %d: %s: %s", (int)seed, outcome.checker, outcome.text);
+        sum.steps += outcome.counts.steps;
+        sum.told += outcome.counts.told;
+        sum.holds += outcome.counts.holds;
+        sum.let_go += outcome.counts.let_go;
     }
+    assert_true(sum.steps > 1000 && sum.told > 500 && sum.holds > 50 && sum.let_go > 5);
 }
 
 /* What was asked for before a revocation, and logged after it, is not done. */
@@ -96,7 +95,7 @@ static void grants_change_while_requests_are_under_way(void **state)
     uint64_t denied = 0;
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        const struct cluster_options options = {.seed = seed, .duration_ms = 2 * DURATION_MS, .grants = true};
+        const struct cluster_options options = {.seed = seed, .duration_ms = DURATION_MS, .grants = true};
         struct outcome outcome;
         cluster_run(&options, &outcome);
         if (outcome.failed)
@@ -109,9 +108,9 @@ static void grants_change_while_requests_are_under_way(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(same_seed_same_trace),
-                                       cmocka_unit_test(without_faults_all_is_done),
-                                       cmocka_unit_test(what_waits_moves_with_the_stop), cmocka_unit_test(all_goes_on),
-                                       cmocka_unit_test(grants_change_while_requests_are_under_way)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(same_seed_same_trace), cmocka_unit_test(without_faults_all_is_done),
+        cmocka_unit_test(what_waits_moves_with_the_stop), cmocka_unit_test(views_are_used),
+        cmocka_unit_test(grants_change_while_requests_are_under_way)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

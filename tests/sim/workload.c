@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/principal.h"
+#include "tests/sim/members.h"
 #include "tests/sim/mount.h"
+#include "tests/sim/tree.h"
 
 /* --- the tree --- */
 
@@ -28,7 +29,7 @@ static const struct node *key_node(const struct mount *mount, unsigned key)
     char name[3];
     int code;
     key_name(key, name);
-    return state_find(mount->tree, below_root(name), &code);
+    return state_find(mount_tree(mount), below_root(name), &code);
 }
 
 uint64_t work_key_id(const struct mount *mount, unsigned key)
@@ -66,6 +67,8 @@ static void returned(void *arg, const struct result *result)
     struct op *op = arg;
     struct mount *mount = op->owner;
     bool definite = result->zxid != 0 || result->code != ERR_OUTCOME_UNKNOWN;
+    if (mount->dead)
+        return;
     forget(mount, op);
     if (op->type == DO_LOCK || op->type == DO_UNLOCK)
         programs_returned(mount, op, result);
@@ -86,6 +89,8 @@ static void read_back(void *arg, const struct result *result)
 {
     struct op *op = arg;
     struct mount *mount = op->owner;
+    if (mount->dead)
+        return;
     forget(mount, op);
     if (result->code == ERR_OK)
         op->value = key_value(mount, op->key);
@@ -160,20 +165,15 @@ static struct op *call(struct mount *mount, struct op op, struct bytes request)
 void work_submit(struct mount *mount, struct op new, const struct request *request)
 {
     struct cluster *cluster = mount->cluster;
-    uint64_t ticket;
     int code = encode_request(request, &cluster->encoded);
     assert(code == ERR_OK);
     struct bytes bytes = {cluster->encoded.at, cluster->encoded.len};
-    struct op *op = call(mount, new, bytes);
+    struct op *op = check_has_request(cluster, bytes) ? NULL : call(mount, new, bytes);
     if (!op)
         return;
     trace(cluster, "mount %u: #%llu is asked (type %d, k%u, value %llu)", mount->index, (unsigned long long)op->uid,
           op->type, op->key, (unsigned long long)op->value);
-    code = learner_submit(mount->learner, mount_ms(mount), bytes, &(struct client_terms){0}, returned, op, &ticket,
-                          &mount->output);
-    if (code != ERR_OK)
-        returned(op, &(struct result){.code = code});
-    mount_settle(mount);
+    mount_submit(mount, request, returned, op);
 }
 
 static void put_or_swap(struct mount *mount, bool swap)
@@ -187,7 +187,7 @@ static void put_or_swap(struct mount *mount, bool swap)
     const struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {&op.value, sizeof op.value}}};
     struct request ops[2] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
     ops[0].create = (struct op_create){.at = below_root(name), .kind = KIND_FILE, .mode = 0644, .open_existing = true};
-    ops[1].write = (struct op_write){below_root(name), NO_VERSION_CHECK, edits, 2};
+    ops[1].write = (struct op_write){.at = below_root(name), .version = NO_VERSION_CHECK, .edits = edits, .count = 2};
     struct request both = {.kind = OP_MULTI, .multi = {ops, 2}};
     if (op.type == DO_SWAP) {
         node_stat(node, &stat);
@@ -227,35 +227,29 @@ static void get(struct mount *mount)
 {
     struct op *op =
         call(mount, (struct op){.type = DO_GET, .key = (unsigned)pick(mount->cluster, KEYS)}, (struct bytes){0});
-    if (!op)
-        return;
-    int code = learner_sync(mount->learner, mount_ms(mount), read_back, op, &mount->output);
-    if (code != ERR_OK)
-        read_back(op, &(struct result){.code = code});
-    mount_settle(mount);
+    if (op)
+        mount_sync(mount, read_back, op);
 }
 
-/* Of the other mounts: to read all, or to write as well. A user's number that nobody looks at makes it unlike others.
- */
+/* Lets the other mounts read all, or write as well. A group that nobody looks at makes the request unlike others. */
 static void grant(struct mount *mount)
 {
-    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {7, 7};
     struct op op = {.type = DO_GRANT, .value = check_next_uid(mount->cluster)};
-    struct request request = {.kind = OP_GRANT};
-    struct principal_info info;
-    size_t index = 0;
-    request.grant = (struct op_grant){.name = {"team", 4}, .at = {.id = ROOT_ID}, .fixed = true};
-    request.grant.write = chance(mount->cluster, 500);
-    request.grant.gid = (uint32_t)op.value;
-    if (!state_next_principal(mount->tree, &index, &info))
-        request.grant.key = (struct bytes){key, sizeof key};
-    work_submit(mount, op, &request);
+    struct op_grant grant = {.at = {.id = ROOT_ID}, .fixed = true, .gid = (uint32_t)op.value};
+    grant.write = chance(mount->cluster, 500);
+    tree_grant(mount, op, KEY_TEAM, grant);
 }
 
 static void one(struct mount *mount)
 {
     if (mount->cluster->options.grants && mount->index == 0 && chance(mount->cluster, 300))
         grant(mount);
+    if (mount->cluster->options.members && mount->index == 0 && chance(mount->cluster, 100))
+        members_turn(mount);
+    if (!mount->has_programs || chance(mount->cluster, 300)) {
+        tree_turn(mount, 0);
+        return;
+    }
     uint64_t kind = pick(mount->cluster, 100);
     if (kind < 20)
         put_or_swap(mount, false);

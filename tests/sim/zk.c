@@ -5,6 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/runtime/pipeline.h"
+#include "replica/runtime/submit.h"
+#include "replica/runtime/zk.h"
 #include "tests/sim/server_internal.h"
 
 enum { LINKS = 8, ASKED = 8, PATIENCE_US = 1500 * MS, TURN_SHIFT = 8 };
@@ -20,7 +23,7 @@ struct pending {
 };
 
 /* One connection, as its replica sees it. It may live on there when the client has long gone elsewhere. */
-struct link {
+struct connection {
     uint64_t turn;   /* of its client, from 1 */
     unsigned server; /* and the next: whose it is; it ends with that life */
     uint64_t life;
@@ -29,21 +32,24 @@ struct link {
     uint64_t arrives_us; /* when what the client sent last comes: they stay in their order */
     struct pending pending[ASKED];
     size_t count;
+    bool arrived; /* Its replica knows of it. */
+    bool begun;   /* Its replica has asked for the session … */
+    size_t sent;  /* … and has handed on so many of the pending requests. */
 };
 
 struct client {
     unsigned index;
-    uint64_t session;         /* 0: none */
-    uint64_t turn;            /* of its newest connection */
-    unsigned tried;           /* the server that it has tried last */
-    struct link links[LINKS]; /* at turn % LINKS */
-    struct op *asked[ASKED];  /* over its newest connection, and not answered */
+    uint64_t session;               /* 0: none */
+    uint64_t turn;                  /* of its newest connection */
+    unsigned tried;                 /* the server that it has tried last */
+    struct connection links[LINKS]; /* at turn % LINKS */
+    struct op *asked[ASKED];        /* over its newest connection, and not answered */
     size_t asked_count;
     uint64_t done_called_us; /* when the newest request that succeeded was made */
     uint64_t reigns;         /* the turn of the connection that has the session, by the reference */
 };
 
-struct zk {
+struct zk_clients {
     struct cluster *cluster;
     struct client clients[ZK_CLIENTS];
 };
@@ -55,18 +61,18 @@ struct parcel {
     struct pending request; /* not yet numbered */
 };
 
-static struct link *newest_link(struct client *client)
+static struct connection *newest_link(struct client *client)
 {
     return &client->links[client->turn % LINKS];
 }
 
-static bool link_lives(const struct cluster *cluster, const struct link *link)
+static bool link_lives(const struct cluster *cluster, const struct connection *link)
 {
     return link->stage != LINK_ENDED && server_life(cluster->servers[link->server]) == link->life;
 }
 
 /* Says in an entry whose connection it is about. */
-static uint64_t mark_of(const struct client *client, const struct link *link)
+static uint64_t mark_of(const struct client *client, const struct connection *link)
 {
     return link->turn << TURN_SHIFT | (client->index + 1);
 }
@@ -80,7 +86,7 @@ static void give_up_asked(struct cluster *cluster, struct client *client)
     client->asked_count = 0;
 }
 
-static void end_link(struct cluster *cluster, struct client *client, struct link *link)
+static void end_link(struct cluster *cluster, struct client *client, struct connection *link)
 {
     link->stage = LINK_ENDED;
     if (link == newest_link(client))
@@ -103,83 +109,92 @@ static void answer(struct cluster *cluster, struct client *client, const struct 
 
 /* --- the replica's side --- */
 
-static void forward_pending(struct server *server, const struct link *link, const struct pending *pending)
+static void forward_pending(struct server *server, const struct connection *link, const struct pending *pending)
 {
     const struct peer_forward message = {
         link->session, pending->number, pending->number, {pending->bytes, pending->len}};
-    server_forward(server, &message);
+    submit_request(server->replica, &message, NULL, 0);
 }
 
-static void begin_session(struct server *server, const struct client *client, const struct link *link)
+/* The root has no ACL list until the first client comes. */
+static void open_root(struct replica *replica)
+{
+    struct request request = {.kind = OP_SET_ACL};
+    request.set_acl = (struct op_set_acl){
+        .at = {.id = ROOT_ID}, .aversion = NO_VERSION_CHECK, .acl = {"\037world:anyone", sizeof "\037world:anyone"}};
+    if (node_acl(state_node(replica->state, ROOT_ID)).len == 0)
+        pipeline_propose_own(replica, &request);
+}
+
+static void begin_session(struct server *server, const struct client *client, const struct connection *link)
 {
     struct request request = {.kind = OP_CREATE_SESSION};
     const struct bytes ids = {"ip:10.0.0.1", sizeof "ip:10.0.0.1"};
     const uint64_t mark = mark_of(client, link);
+    open_root(server->replica);
     if (link->stage == LINK_CREATING) {
         request.create_session = (struct op_create_session){.timeout_ms = 4000, .host = {"zk", 2}, .ids = ids};
         memcpy(request.create_session.nonce, &mark, sizeof mark);
+        pipeline_propose_own(server->replica, &request);
     } else {
         request.kind = OP_TAKE_SESSION;
         request.take_session =
             (struct op_take_session){.session = link->session, .timeout_ms = 4000, .ids = ids, .taker = mark};
+        submit_take_session(server->replica, &request);
     }
-    server_forward_own(server, &request);
 }
 
 static void run_connect(struct cluster *cluster, struct event *event)
 {
     const struct parcel *parcel = event->load;
     struct client *client = &cluster->zk->clients[parcel->client];
-    const struct link *link = &client->links[parcel->turn % LINKS];
+    struct connection *link = &client->links[parcel->turn % LINKS];
     if (link->turn != parcel->turn || !link_lives(cluster, link))
         return;
-    struct server *server = cluster->servers[link->server];
-    begin_session(server, client, link);
-    server_settle(server);
+    link->arrived = true;
+    loop_readable(cluster->servers[link->server], 0);
 }
 
 static void run_request(struct cluster *cluster, struct event *event)
 {
     const struct parcel *parcel = event->load;
-    struct link *link = &cluster->zk->clients[parcel->client].links[parcel->turn % LINKS];
+    struct connection *link = &cluster->zk->clients[parcel->client].links[parcel->turn % LINKS];
     if (link->turn != parcel->turn || link->stage != LINK_OPEN || !link_lives(cluster, link) || link->count == ASKED)
         return;
     struct server *server = cluster->servers[link->server];
     struct pending *pending = &link->pending[link->count++];
     *pending = parcel->request;
     pending->number = ++link->number;
-    forward_pending(server, link, pending);
-    server_settle(server);
+    loop_readable(server, 0);
 }
 
-static void open_link(struct server *server, struct client *client, struct link *link, uint64_t session)
+static void open_link(struct server *server, struct client *client, struct connection *link, uint64_t session)
 {
     struct session_info info;
-    bool known = state_session(server->state, session, &info);
+    bool known = state_session(server->replica->state, session, &info);
     assert(known);
     link->stage = LINK_OPEN;
     link->session = session;
     link->number = info.last_number;
     if (link == newest_link(client))
         client->session = session;
-    NOTE(server, "%u: client %u has session %llu by its connection %llu", server->id, client->index,
-         (unsigned long long)session, (unsigned long long)link->turn);
+    trace(server->cluster, "%u: client %u has session %llu by its connection %llu", server->id, client->index,
+          (unsigned long long)session, (unsigned long long)link->turn);
 }
 
 /* The same entry once more, after a change of leader: what is under way is void, and gets new numbers. */
-static void number_anew(struct server *server, struct link *link)
+static void number_anew(struct server *server, struct connection *link)
 {
     struct session_info info;
-    bool known = state_session(server->state, link->session, &info);
+    bool known = state_session(server->replica->state, link->session, &info);
     assert(known);
     link->number = info.last_number;
-    for (size_t i = 0; i < link->count; i++) {
+    link->sent = 0;
+    for (size_t i = 0; i < link->count; i++)
         link->pending[i].number = ++link->number;
-        forward_pending(server, link, &link->pending[i]);
-    }
 }
 
-static void see_taken(struct server *server, struct client *client, struct link *link, const struct entry *entry,
+static void see_taken(struct server *server, struct client *client, struct connection *link, const struct entry *entry,
                       const struct result *result)
 {
     const struct op_take_session *take = &entry->request.take_session;
@@ -197,19 +212,20 @@ static void see_taken(struct server *server, struct client *client, struct link 
     }
 }
 
-static void see_request(struct server *server, struct client *client, struct link *link, const struct entry *entry,
-                        const struct result *result)
+static void see_request(struct server *server, struct client *client, struct connection *link,
+                        const struct entry *entry, const struct result *result)
 {
     if (link->stage != LINK_OPEN || entry->session != link->session || result->none || link->count == 0 ||
         link->pending[0].number != entry->number)
         return;
     const struct op *op = link->pending[0].op;
     memmove(&link->pending[0], &link->pending[1], --link->count * sizeof link->pending[0]);
+    link->sent -= link->sent > 0;
     if (link == newest_link(client))
         answer(server->cluster, client, op, result);
 }
 
-static void see(struct server *server, struct client *client, struct link *link, const struct entry *entry,
+static void see(struct server *server, struct client *client, struct connection *link, const struct entry *entry,
                 const struct result *result)
 {
     const uint64_t mark = mark_of(client, link);
@@ -231,44 +247,103 @@ static void see(struct server *server, struct client *client, struct link *link,
 }
 
 /* The connections of a server, one after the other; NULL at the end. */
-static struct link *next_link(struct server *server, size_t *at, struct client **client)
+static struct connection *next_link(struct server *server, size_t *at, struct client **client)
 {
     while (*at < ZK_CLIENTS * LINKS) {
         *client = &server->cluster->zk->clients[*at / LINKS];
-        struct link *link = &(*client)->links[(*at)++ % LINKS];
+        struct connection *link = &(*client)->links[(*at)++ % LINKS];
         if (link->server == server->index && link_lives(server->cluster, link))
             return link;
     }
     return NULL;
 }
 
-void zk_applied(struct server *server, const struct entry *entry, const struct result *result)
+/* --- what the runtime calls (replica/runtime/zk.h) --- */
+
+void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
+    struct server *server = server_running();
     struct client *client;
-    struct link *link;
-    for (size_t at = 0; (link = next_link(server, &at, &client)) != NULL;)
+    struct connection *link;
+    (void)replica;
+    for (size_t at = 0; !server->dead && (link = next_link(server, &at, &client)) != NULL;)
         see(server, client, link, entry, result);
 }
 
-void zk_resend(struct server *server, uint64_t session)
+void zk_resend(struct replica *replica)
 {
     struct client *client;
-    struct link *link;
-    for (size_t at = 0; (link = next_link(server, &at, &client)) != NULL;) {
-        if (link->stage != LINK_OPEN && session == 0)
-            begin_session(server, client, link);
-        for (size_t i = 0; link->stage == LINK_OPEN && i < link->count; i++)
-            if (session == 0 || session == link->session)
-                forward_pending(server, link, &link->pending[i]);
+    struct connection *link;
+    replica->clients_resend = false;
+    for (size_t at = 0; (link = next_link(server_running(), &at, &client)) != NULL;) {
+        link->begun = false;
+        link->sent = 0;
     }
 }
 
-void zk_loaded(struct server *server)
+/* Handing a request on can apply entries, which take requests off `pending`, so each one is copied first. */
+bool zk_run(struct replica *replica)
 {
+    struct server *server = server_running();
     struct client *client;
-    struct link *link;
+    struct connection *link;
+    if (replica->clients_resend)
+        zk_resend(replica);
+    if (!replica->serving || replica->taking_over || state_version(replica->state) < STATE_VERSION_CLIENTS)
+        return false;
+    for (size_t at = 0; (link = next_link(server, &at, &client)) != NULL;) {
+        if (link->stage != LINK_OPEN && link->arrived && !link->begun) {
+            link->begun = true;
+            begin_session(server, client, link);
+        }
+        while (link->stage == LINK_OPEN && link->sent < link->count) {
+            const struct pending next = link->pending[link->sent++];
+            forward_pending(server, link, &next);
+        }
+    }
+    return replica->clients_resend;
+}
+
+void zk_send_away(struct replica *replica)
+{
+    struct server *server = server_running();
+    struct client *client;
+    struct connection *link;
+    (void)replica;
     for (size_t at = 0; (link = next_link(server, &at, &client)) != NULL;)
         end_link(server->cluster, client, link);
+}
+
+/* The rest of that interface is for sockets, watches and monitoring, which these clients do not have. */
+int zk_open(struct replica *replica, const struct replica_zookeeper *options, char *text, size_t text_len)
+{
+    (void)replica;
+    (void)options;
+    (void)text_len;
+    *text = '\0';
+    return ERR_OK;
+}
+
+void zk_close(struct replica *replica)
+{
+    (void)replica;
+}
+
+void zk_free(struct replica *replica)
+{
+    (void)replica;
+}
+
+void zk_tell(struct replica *replica)
+{
+    (void)replica;
+}
+
+void zk_figures(const struct replica *replica, struct words_figures *figures)
+{
+    (void)replica;
+    (void)figures;
+    abort();
 }
 
 /* --- the client's side --- */
@@ -277,7 +352,7 @@ void zk_loaded(struct server *server)
 static void post(struct cluster *cluster, struct client *client, void (*run)(struct cluster *, struct event *),
                  const struct pending *request)
 {
-    struct link *link = newest_link(client);
+    struct connection *link = newest_link(client);
     struct parcel *parcel = calloc(1, sizeof *parcel);
     assert(parcel);
     *parcel = (struct parcel){.client = client->index, .turn = client->turn};
@@ -295,8 +370,7 @@ static void post(struct cluster *cluster, struct client *client, void (*run)(str
 static unsigned choose_server(struct cluster *cluster, struct client *client)
 {
     const unsigned any = (unsigned)pick(cluster, cluster->server_count);
-    const bool over = cluster->options.liveness && cluster->now_us >= cluster->options.duration_ms / 2 * MS;
-    const bool next = over && newest_link(client)->stage != LINK_OPEN;
+    const bool next = cluster->healed && newest_link(client)->stage != LINK_OPEN;
     client->tried = next ? (client->tried + 1) % cluster->server_count : any;
     return client->tried;
 }
@@ -308,12 +382,12 @@ static void connect_anew(struct cluster *cluster, struct client *client)
     if (server_life(cluster->servers[server]) == 0)
         return;
     client->turn++;
-    *newest_link(client) = (struct link){.turn = client->turn,
-                                         .server = server,
-                                         .life = server_life(cluster->servers[server]),
-                                         .stage = client->session == 0 ? LINK_CREATING : LINK_TAKING,
-                                         .session = client->session,
-                                         .begun_us = cluster->now_us};
+    *newest_link(client) = (struct connection){.turn = client->turn,
+                                               .server = server,
+                                               .life = server_life(cluster->servers[server]),
+                                               .stage = client->session == 0 ? LINK_CREATING : LINK_TAKING,
+                                               .session = client->session,
+                                               .begun_us = cluster->now_us};
     cluster->outcome->counts.moves += client->session != 0;
     post(cluster, client, run_connect, NULL);
 }
@@ -357,7 +431,7 @@ static void ask(struct cluster *cluster, struct client *client)
 static void run_client(struct cluster *cluster, struct event *event)
 {
     struct client *client = &cluster->zk->clients[event->tag];
-    const struct link *link = newest_link(client);
+    const struct connection *link = newest_link(client);
     bool waits = link->stage != LINK_OPEN && cluster->now_us - link->begun_us < PATIENCE_US;
     bool moves = link->stage != LINK_OPEN || (!cluster->options.calm && chance(cluster, 100));
     if (!link_lives(cluster, link) || (!waits && moves))
@@ -367,9 +441,9 @@ static void run_client(struct cluster *cluster, struct event *event)
     event_add(cluster, *event, pick_between(cluster, 20, 400) * MS);
 }
 
-struct zk *zk_new(struct cluster *cluster)
+struct zk_clients *zk_clients_new(struct cluster *cluster)
 {
-    struct zk *zk = calloc(1, sizeof *zk);
+    struct zk_clients *zk = calloc(1, sizeof *zk);
     assert(zk);
     zk->cluster = cluster;
     for (unsigned i = 0; i < ZK_CLIENTS; i++) {
@@ -380,7 +454,7 @@ struct zk *zk_new(struct cluster *cluster)
     return zk;
 }
 
-void zk_free(struct zk *zk)
+void zk_clients_free(struct zk_clients *zk)
 {
     free(zk);
 }

@@ -1,4 +1,6 @@
-/* zk.h - ZooKeeper's clients, and what a replica does for those that are connected to it.
+/* zk.h - ZooKeeper's clients, and what a replica does for those that are connected to it. The sockets and
+ * the protocol of that port are left out: zk.c takes the place of replica/runtime/zk.h, and hands numbered requests to
+ * the runtime as the port does.
  *
  * A client does not number its requests: its replica does, and goes on where the state says when the client comes from
  * another one. Clients often change replicas with requests under way, which the old replica hands on none the less:
@@ -10,17 +12,8 @@
 
 enum { ZK_CLIENTS = 2, ZK_WHO = 200 /* op.mount of the first client */ };
 
-struct zk *zk_new(struct cluster *cluster);
-void zk_free(struct zk *zk);
-
-/* --- what a server tells --- */
-
-struct server;
-void zk_applied(struct server *server, const struct entry *entry, const struct result *result);
-/* The leader asks for the requests of a session again, or is a new one (0: all). */
-void zk_resend(struct server *server, uint64_t session);
-/* The state is another one: what was under way will not be heard of. */
-void zk_loaded(struct server *server);
+struct zk_clients *zk_clients_new(struct cluster *cluster);
+void zk_clients_free(struct zk_clients *zk);
 
 /* --- what the reference has applied --- */
 

@@ -1,0 +1,211 @@
+/* Who votes. The first mount plays an operator who removes members and adds them again, as voters or as observers. The
+ * checks and the faults need to know which lists count. */
+#include "tests/sim/members.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#include "replica/runtime/members.h"
+#include "replica/zab/plant.h"
+#include "tests/sim/mount.h"
+#include "tests/sim/server_internal.h"
+#include "tests/sim/wrap.h"
+
+WRAP(members_change);
+
+/* --- lists --- */
+
+/* The founders' list is what each was told when it began. */
+static void read_list(const struct cluster *cluster, struct bytes text, struct membership *members)
+{
+    if (text.len > 0) {
+        int code = membership_read(text, members);
+        assert(code == ERR_OK);
+        return;
+    }
+    members->count = 0;
+    for (uint32_t id = 1; id <= cluster->server_count; id++) {
+        struct listed listed = {.id = id, .vote = MEMBER_VOTES, .any = true, .place = {.host = SERVER_HOST}};
+        listed.place.peer_port = (uint16_t)id;
+        listed.place.client_port = (uint16_t)(CLIENT_PORTS + id);
+        membership_put(members, &listed);
+    }
+}
+
+static void find_voters(const struct cluster *cluster, struct bytes text, struct zab_list *list)
+{
+    struct membership members;
+    read_list(cluster, text, &members);
+    list->count = 0;
+    for (size_t i = 0; i < members.count; i++) {
+        const struct listed *listed = &members.list[i];
+        if (listed->vote == MEMBER_VOTES)
+            list->voters[list->count++] = (struct zab_voter){.id = listed->id};
+    }
+}
+
+/* False: the entry changes no list. */
+static bool changed_by(struct cluster *cluster, const struct item *item, struct zab_list *list)
+{
+    struct entry entry;
+    if (!cluster->options.members)
+        return false;
+    item_decode(cluster, item, &entry);
+    if (entry.request.kind != OP_SET_MEMBERS || entry.session != 0)
+        return false;
+    find_voters(cluster, entry.request.set_members.list, list);
+    return true;
+}
+
+bool members_list(const struct cluster *cluster, uint32_t id)
+{
+    struct membership members;
+    read_list(cluster, check_membership(cluster), &members);
+    return membership_find(&members, id);
+}
+
+/* --- the operator --- */
+
+static bool holds_promises(const struct server *server)
+{
+    struct server_view view;
+    server_view(server, &view);
+    return view.voter && !view.damaged;
+}
+
+/* An operator counts on no broken disk: most of the voters that stay must have all that they promised. */
+static bool is_prudent(const struct cluster *cluster, const struct replica *leader, const struct op_set_members *op)
+{
+    struct membership members;
+    uint64_t zxid;
+    size_t votes = 0, lost = 0;
+    if (op->change != MEMBER_REMOVE)
+        return !cluster->servers[op->id - 1]->flipped;
+    members_now(leader, &members, &zxid);
+    for (size_t i = 0; i < members.count; i++) {
+        const struct listed *listed = &members.list[i];
+        const bool stays = listed->vote == MEMBER_VOTES && listed->id != op->id;
+        votes += stays;
+        lost += stays && !holds_promises(cluster->servers[listed->id - 1]);
+    }
+    return 2 * lost < votes && members.count == cluster->server_count;
+}
+
+/* A disk can be lost while a request is on its way, so the operator's care is applied when the leader has it. */
+void __wrap_members_change(struct replica *replica, uint64_t session, const struct request *asked,
+                           struct request *judged)
+{
+    struct cluster *cluster = server_running()->cluster;
+    if (ZAB_BUG(SECOND_CHANGE))
+        replica->proposed_zxid = 0;
+    if (!cluster->healed && is_prudent(cluster, replica, &asked->set_members)) {
+        __real_members_change(replica, session, asked, judged);
+        return;
+    }
+    *judged = *asked;
+    judged->set_members.code = ERR_BUSY;
+}
+
+static void changed(void *arg, const struct result *result)
+{
+    struct mount *mount = arg;
+    trace(mount->cluster, "mount %u: a change of the members returns %s", mount->index, error_name(result->code));
+    mount->cluster->outcome->counts.changes += result->code == ERR_OK;
+}
+
+static void ask_change(struct mount *mount, const struct membership *members, uint32_t id)
+{
+    char place[32];
+    const struct listed *listed = membership_find((struct membership *)members, id);
+    const int len = snprintf(place, sizeof place, SERVER_HOST ":%u:%u", id, CLIENT_PORTS + id);
+    struct request request = {.kind = OP_SET_MEMBERS, .set_members = {.change = MEMBER_REMOVE, .id = id}};
+    if (!listed || listed->vote == MEMBER_OBSERVES) {
+        request.set_members.change = MEMBER_ADD;
+        request.set_members.place = (struct bytes){place, (size_t)len};
+        request.set_members.observes = !listed && chance(mount->cluster, 500);
+    }
+    mount_submit(mount, &request, changed, mount);
+}
+
+void members_turn(struct mount *mount)
+{
+    struct cluster *cluster = mount->cluster;
+    struct membership members;
+    read_list(cluster, check_membership(cluster), &members);
+    for (uint32_t id = 1; id <= cluster->server_count; id++)
+        if (!membership_find(&members, id))
+            ask_change(mount, &members, id);
+    for (uint64_t left = pick(cluster, 4); left > 0; left--)
+        ask_change(mount, &members, (uint32_t)pick_between(cluster, 1, cluster->server_count));
+}
+
+/* --- for the checks --- */
+
+/* Whether so many hold what they promised, also without this one, that the rest can never decide without them. */
+static bool is_spared(const struct cluster *cluster, const struct zab_list *list, uint32_t id)
+{
+    size_t lost = 0;
+    bool listed = false;
+    for (size_t i = 0; i < list->count; i++) {
+        lost += !holds_promises(cluster->servers[list->voters[i].id - 1]);
+        listed |= list->voters[i].id == id;
+    }
+    return !listed || lost < (list->count - 1) / 2;
+}
+
+/* The same by all lists that count in this log: those that may yet be committed, and the last two. Until the second of
+ * these says the same as the first, who begins with this log needs the voters of both. */
+static bool is_spared_by_log(struct cluster *cluster, const struct items *log, uint32_t id)
+{
+    struct zab_list last[2] = {0};
+    bool spared = true;
+    for (size_t i = 0; i < log->count; i++) {
+        struct zab_list list;
+        if (!changed_by(cluster, log->list[i], &list))
+            continue;
+        last[0] = last[1];
+        last[1] = list;
+        if (log->list[i]->zxid > check_committed(cluster))
+            spared = spared && is_spared(cluster, &list, id);
+    }
+    for (size_t i = 0; i < 2; i++)
+        spared = spared && (last[i].count == 0 || is_spared(cluster, &last[i], id));
+    return spared;
+}
+
+bool members_spare(struct cluster *cluster, uint32_t id)
+{
+    struct zab_list list;
+    find_voters(cluster, check_membership(cluster), &list);
+    bool spared = is_spared(cluster, &list, id);
+    for (unsigned i = 0; i < cluster->server_count && spared; i++)
+        spared = is_spared_by_log(cluster, server_log(cluster->servers[i]), id);
+    return spared;
+}
+
+static bool is_held(struct cluster *cluster, const struct zab_list *list, const struct item *item)
+{
+    size_t holders = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct server *server = cluster->servers[list->voters[i].id - 1];
+        struct server_view view;
+        server_view(server, &view);
+        /* One that is lost may have had it, and said so. */
+        holders += view.damaged || server_holds(server, item->zxid, item->hash);
+    }
+    return holders > list->count / 2;
+}
+
+bool members_hold(struct cluster *cluster, const struct item *item)
+{
+    struct zab_list list;
+    find_voters(cluster, check_membership(cluster), &list);
+    return is_held(cluster, &list, item) && (!changed_by(cluster, item, &list) || is_held(cluster, &list, item));
+}
+
+bool members_alone(struct cluster *cluster, uint32_t id)
+{
+    struct zab_list list;
+    find_voters(cluster, check_membership(cluster), &list);
+    return list.count == 1 && list.voters[0].id == id;
+}

@@ -1,0 +1,117 @@
+/* What a mount's kernel does to its view: it looks into directories, opens files, and forgets them again. */
+#include "tests/sim/mount.h"
+#include "tests/sim/tree.h"
+#include "tests/sim/view.h"
+
+enum { PROBE_US = 300 * MS };
+
+/* Returns a name that the view has, each with about the same chance. */
+static const struct node *any_name(struct mount *mount, bool directory)
+{
+    const struct state *tree = mount_tree(mount);
+    const struct node *node, *chosen = state_node(tree, ROOT_ID);
+    uint64_t count = 0;
+    for (uint64_t cursor = 0; (node = state_each_name(tree, &cursor)) != NULL;)
+        if ((node_has_names(node) || !directory) && tree_has(tree, node_own_id(node)) &&
+            pick(mount->cluster, ++count) == 0)
+            chosen = node;
+    return chosen;
+}
+
+static uint64_t znode_of(const struct node *name)
+{
+    struct node_stat stat;
+    node_stat(name, &stat);
+    return stat.id;
+}
+
+static void run_change(struct cluster *cluster, struct event *event)
+{
+    tree_turn(cluster->mounts[event->end - SERVERS_MAX], event->tag);
+}
+
+/* Has another mount change what is in the directory while it is being listed, which chance hardly brings about. */
+static void meet_listing(struct mount *mount, uint64_t id)
+{
+    const struct event event = {
+        .run = run_change, .end = SERVERS_MAX + (mount->index + 1) % 2, .other = ENDS_MAX, .tag = id};
+    for (unsigned left = 3; left > 0; left--)
+        event_add(mount->cluster, event, pick(mount->cluster, 20 * MS));
+}
+
+static void hold(struct mount *mount, enum hold_kind kind, uint64_t id, bool probe)
+{
+    struct view_ask *ask = view_asks(mount->view, kind, id, probe);
+    if (!ask)
+        return;
+    struct process *before = process_enter(&mount->process);
+    client_hold(mount->client, kind, id, view_answered, ask);
+    process_leave(before);
+    if (kind == HOLD_NAMES && chance(mount->cluster, 300))
+        meet_listing(mount, id);
+}
+
+/* A mount may also ask for what it has never been told of, as after a restart of its worker; or for what it may not
+ * read, as a hostile one would. */
+static void look(struct mount *mount)
+{
+    struct cluster *cluster = mount->cluster;
+    const uint64_t kind = pick(cluster, 100);
+    if (kind < 40) {
+        hold(mount, HOLD_NAMES, znode_of(any_name(mount, true)), false);
+    } else if (kind < 55) {
+        hold(mount, HOLD_NAMES, tree_any_id(cluster, true), false);
+    } else if (kind < 65) {
+        hold(mount, HOLD_NODE, tree_any_id(cluster, false), false);
+    } else if (kind < 70) {
+        hold(mount, HOLD_SUMS, znode_of(any_name(mount, true)), false);
+    } else {
+        mount->lets_go = true;
+        process_wake(&mount->process, 0);
+    }
+}
+
+static void run_look(struct cluster *cluster, struct event *event)
+{
+    struct mount *mount = cluster->mounts[event->end - SERVERS_MAX];
+    for (unsigned left = chance(cluster, 150) ? 4 : 1; left > 0 && mount->position != 0; left--)
+        look(mount);
+    event_add(cluster, *event, spread(cluster, mount->look_us) + MS);
+}
+
+static void run_probe(struct cluster *cluster, struct event *event)
+{
+    hold(cluster->mounts[event->end - SERVERS_MAX], HOLD_NODE, ROOT_ID, true);
+    event_add(cluster, *event, PROBE_US);
+}
+
+void holds_begin(struct mount *mount)
+{
+    struct event event = {.run = run_look, .end = mount->process.end, .other = ENDS_MAX};
+    mount->look_us = pick_between(mount->cluster, 100, 1500) * MS;
+    event_add(mount->cluster, event, pick(mount->cluster, 1000 * MS));
+    event.run = run_probe;
+    event_add(mount->cluster, event, PROBE_US);
+}
+
+static bool is_unused(void *arg, uint64_t id)
+{
+    view_lets_go(arg, id);
+    return true;
+}
+
+/* The programs need the names in the root, so that stays. */
+void holds_idle(struct mount *mount)
+{
+    uint64_t ids[3];
+    size_t count = 0;
+    told_all(mount->view);
+    if (!mount->lets_go || (view_tolerates("letgo") && view_is_listing(mount->view)))
+        return;
+    mount->lets_go = false;
+    for (uint64_t left = pick_between(mount->cluster, 1, 3); left > 0; left--) {
+        ids[count] = znode_of(any_name(mount, chance(mount->cluster, 800)));
+        count += ids[count] != ROOT_ID;
+    }
+    client_let_go(mount->client, ids, count, is_unused, mount->view);
+}

@@ -1,0 +1,383 @@
+/* Replaces replica/net/port.c and mesh.c: a replica's ends of the simulated network's links. Messages are the encoded
+ * ones of the product, but they are not cut into frames or encrypted. */
+#include "tests/sim/server_internal.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "proto/memory.h"
+#include "proto/number.h"
+#include "tests/sim/mount.h"
+
+struct peer {
+    struct port *port;
+    unsigned mount;
+    uint64_t key;
+    void *data;
+    bool closing;
+    size_t queued;       /* bytes that count as not acknowledged … */
+    uint64_t drained_us; /* … until this time */
+};
+
+struct port {
+    struct server *server;
+    struct port_events events;
+    struct peer *peers[MOUNTS_MAX]; /* of the links that are up; a MAIL_DOWN owns each other peer */
+    struct mail *box;
+};
+
+struct mesh_link {
+    bool listed;     /* The replica knows this member. */
+    bool up;         /* as the replica was told */
+    unsigned untold; /* ups and downs in the mailbox */
+};
+
+struct mesh {
+    struct server *server;
+    struct mesh_events events;
+    struct mesh_link links[SERVERS_MAX];
+    struct mail *box;
+};
+
+static void transmit(struct server *server, unsigned to, const void *message, size_t len, bool urgent)
+{
+    if (server_has_effect(server))
+        network_send(server->cluster, server->index, to, packet_new(message, len, urgent));
+}
+
+/* --- the port --- */
+
+int port_open(const char *const *addresses, size_t count, const struct link_keys *keys,
+              const struct port_events *events, struct port **port, char *text, size_t text_len)
+{
+    (void)addresses;
+    (void)count;
+    (void)keys;
+    (void)text_len;
+    *text = '\0';
+    *port = mem_new(sizeof **port);
+    **port = (struct port){.server = server_running(), .events = *events};
+    server_running()->port = *port;
+    return ERR_OK;
+}
+
+void port_close(struct port *port)
+{
+    if (!port)
+        return;
+    for (struct mail mail; mail_take(&port->box, &mail); packet_unref(mail.packet))
+        if (mail.kind == MAIL_DOWN)
+            free(mail.from);
+    for (unsigned i = 0; i < MOUNTS_MAX; i++)
+        free(port->peers[i]);
+    port->server->port = NULL;
+    free(port);
+}
+
+static void peer_ends(struct peer *peer)
+{
+    peer->port->peers[peer->mount] = NULL;
+    mail_add(&peer->port->box, MAIL_DOWN, peer, NULL);
+    loop_readable(peer->port->server, 0);
+}
+
+static bool is_linked(const struct peer *peer)
+{
+    return peer->port->peers[peer->mount] == peer;
+}
+
+static void welcome(struct port *port, struct peer *peer, uint64_t now_ms)
+{
+    uint8_t public_key[LINK_KEY_BYTES];
+    if (port->events.key(port->events.arg, peer->key, public_key))
+        port->events.up(port->events.arg, peer);
+    else
+        peer_close(peer, now_ms);
+}
+
+uint64_t port_run(struct port *port, uint64_t now_ms, size_t budget, bool *more)
+{
+    (void)budget;
+    *more = false;
+    for (struct mail mail; mail_take(&port->box, &mail); packet_unref(mail.packet)) {
+        struct peer *peer = mail.from;
+        if (mail.kind == MAIL_UP) {
+            welcome(port, peer, now_ms);
+        } else if (mail.kind == MAIL_DOWN) {
+            port->events.down(port->events.arg, peer, peer->closing ? ERR_OK : ERR_UNREACHABLE);
+            free(peer);
+        } else if (!peer->closing) {
+            port->events.message(port->events.arg, peer, mail.packet->bytes, mail.packet->len);
+        }
+    }
+    return UINT64_MAX;
+}
+
+int peer_send(struct peer *peer, const void *message, size_t len, uint64_t now_ms)
+{
+    struct server *server = peer->port->server;
+    const uint64_t now_us = server->cluster->now_us;
+    (void)now_ms;
+    if (!is_linked(peer))
+        return ERR_UNREACHABLE;
+    if (peer->drained_us <= now_us) {
+        peer->queued = 0;
+        peer->drained_us = now_us + pick_between(server->cluster, 200, 60 * MS);
+    }
+    peer->queued += len * server->cluster->narrowness;
+    transmit(server, SERVERS_MAX + peer->mount, message, len, false);
+    return ERR_OK;
+}
+
+int peer_send_urgent(struct peer *peer, const void *message, size_t len, uint64_t now_ms)
+{
+    (void)now_ms;
+    if (!is_linked(peer))
+        return ERR_UNREACHABLE;
+    transmit(peer->port->server, SERVERS_MAX + peer->mount, message, len, true);
+    return ERR_OK;
+}
+
+/* A replica that finds the queue full goes on when the acknowledgement comes. */
+size_t peer_queued_bytes(const struct peer *peer)
+{
+    struct server *server = peer->port->server;
+    if (peer->drained_us <= server->cluster->now_us)
+        return 0;
+    if (peer->queued >= STREAM_AHEAD_BYTES)
+        loop_readable(server, peer->drained_us - server->cluster->now_us);
+    return peer->queued;
+}
+
+void peer_close(struct peer *peer, uint64_t now_ms)
+{
+    struct server *server = peer->port->server;
+    (void)now_ms;
+    peer->closing = true;
+    if (!is_linked(peer) || server->dead)
+        return;
+    network_close(server->cluster, server->index, SERVERS_MAX + peer->mount);
+    peer_ends(peer);
+}
+
+uint64_t peer_key(const struct peer *peer)
+{
+    return peer->key;
+}
+
+void peer_set_data(struct peer *peer, void *data)
+{
+    peer->data = data;
+}
+
+void *peer_data(const struct peer *peer)
+{
+    return peer->data;
+}
+
+uint16_t port_number(const struct port *port)
+{
+    return (uint16_t)(CLIENT_PORTS + port->server->id);
+}
+
+int port_fd(const struct port *port)
+{
+    (void)port;
+    return -1;
+}
+
+void port_set_keys(struct port *port, const struct link_keys *keys, uint64_t now_ms)
+{
+    (void)port;
+    (void)keys;
+    (void)now_ms;
+    abort(); /* Only a key file leads here. */
+}
+
+/* --- the mesh --- */
+
+int mesh_add(struct mesh *mesh, const struct mesh_peer *peer, char *text, size_t text_len)
+{
+    (void)text_len;
+    *text = '\0';
+    mesh->links[peer->id - 1].listed = true;
+    return ERR_OK;
+}
+
+int mesh_open(const struct mesh_options *options, const struct mesh_events *events, struct mesh **mesh, char *text,
+              size_t text_len)
+{
+    *mesh = mem_new(sizeof **mesh);
+    **mesh = (struct mesh){.server = server_running(), .events = *events};
+    server_running()->mesh = *mesh;
+    for (size_t i = 0; i < options->peer_count; i++)
+        mesh_add(*mesh, &options->peers[i], text, text_len);
+    return ERR_OK;
+}
+
+void mesh_close(struct mesh *mesh)
+{
+    if (!mesh)
+        return;
+    for (unsigned i = 0; i < SERVERS_MAX; i++)
+        mail_discard(&mesh->box, &mesh->links[i]);
+    mesh->server->mesh = NULL;
+    free(mesh);
+}
+
+void mesh_drop(struct mesh *mesh, uint32_t peer, uint64_t now_ms)
+{
+    struct mesh_link *link = &mesh->links[peer - 1];
+    (void)now_ms;
+    mail_discard(&mesh->box, link);
+    *link = (struct mesh_link){.listed = link->listed};
+    if (!mesh->server->dead)
+        network_drop(mesh->server->cluster, mesh->server->index, peer - 1);
+}
+
+void mesh_remove(struct mesh *mesh, uint32_t peer)
+{
+    mesh_drop(mesh, peer, 0);
+    mesh->links[peer - 1].listed = false;
+}
+
+/* Zab must pass over entries that it has already, which the runtime's own stream hardly ever sends. So some messages
+ * of entries are read twice. */
+static bool is_repeated(struct cluster *cluster, const struct packet *packet)
+{
+    struct peer_message message;
+    if (cluster->options.calm || !chance(cluster, 3))
+        return false;
+    arena_reset(cluster->arena);
+    return decode_peer_message((struct bytes){packet->bytes, packet->len}, cluster->arena, &message) == ERR_OK &&
+           message.kind == PEER_ENTRIES;
+}
+
+/* Every turn of the replica begins here and goes on to the port, so both are read now. */
+uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more)
+{
+    struct loop *loop = &mesh->server->loop;
+    (void)now_ms;
+    (void)budget;
+    *more = false;
+    if (loop->readable_us <= mesh->server->cluster->now_us)
+        loop->readable_us = UINT64_MAX;
+    for (struct mail mail; mail_take(&mesh->box, &mail); packet_unref(mail.packet)) {
+        struct mesh_link *link = mail.from;
+        const uint32_t id = (uint32_t)(link - mesh->links) + 1;
+        if (mail.kind == MAIL_MESSAGE) {
+            for (int times = is_repeated(mesh->server->cluster, mail.packet) ? 2 : 1; times > 0 && link->up; times--)
+                mesh->events.message(mesh->events.arg, id, mail.packet->bytes, mail.packet->len);
+            continue;
+        }
+        link->untold--;
+        link->up = mail.kind == MAIL_UP;
+        if (link->up)
+            mesh->events.up(mesh->events.arg, id);
+        else
+            mesh->events.down(mesh->events.arg, id, ERR_UNREACHABLE);
+    }
+    return UINT64_MAX;
+}
+
+/* What is meant for a link that has ended must not get onto the next one. */
+static int send_to_member(struct mesh *mesh, uint32_t peer, const void *message, size_t len, bool urgent)
+{
+    const struct mesh_link *link = &mesh->links[peer - 1];
+    if (link->up && link->untold == 0)
+        transmit(mesh->server, peer - 1, message, len, urgent);
+    return link->up ? ERR_OK : ERR_UNREACHABLE;
+}
+
+int mesh_send(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms)
+{
+    (void)now_ms;
+    return send_to_member(mesh, peer, message, len, false);
+}
+
+int mesh_send_urgent(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms)
+{
+    (void)now_ms;
+    return send_to_member(mesh, peer, message, len, true);
+}
+
+int mesh_send_more(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms)
+{
+    return mesh_send(mesh, peer, message, len, now_ms);
+}
+
+void mesh_flush(struct mesh *mesh, uint64_t now_ms)
+{
+    (void)mesh; /* mesh_send_more holds nothing back. */
+    (void)now_ms;
+}
+
+size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
+{
+    (void)mesh;
+    (void)peer;
+    return 0;
+}
+
+bool mesh_is_mute(const struct mesh *mesh, uint32_t peer)
+{
+    (void)mesh;
+    (void)peer;
+    return false;
+}
+
+int mesh_fd(const struct mesh *mesh)
+{
+    (void)mesh;
+    return -1;
+}
+
+void mesh_set_keys(struct mesh *mesh, const struct link_keys *keys, uint64_t now_ms)
+{
+    (void)mesh;
+    port_set_keys(NULL, keys, now_ms);
+}
+
+/* --- what the network calls --- */
+
+bool server_accepts(const struct cluster *cluster, unsigned server, unsigned other)
+{
+    const struct mesh *mesh = cluster->servers[server]->mesh;
+    return other >= SERVERS_MAX || (mesh && mesh->links[other].listed);
+}
+
+static void link_mount(struct port *port, unsigned mount, bool up)
+{
+    if (!up) {
+        peer_ends(port->peers[mount]);
+        return;
+    }
+    struct peer *peer = mem_new(sizeof *peer);
+    *peer = (struct peer){.port = port, .mount = mount, .key = port->server->cluster->mounts[mount]->key_name};
+    port->peers[mount] = peer;
+    mail_add(&port->box, MAIL_UP, peer, NULL);
+}
+
+void server_link(struct cluster *cluster, unsigned server, unsigned other, bool up)
+{
+    struct server *here = cluster->servers[server];
+    if (other >= SERVERS_MAX) {
+        link_mount(here->port, other - SERVERS_MAX, up);
+    } else if (!here->mesh->links[other].listed) { /* It was removed during the handshake. */
+        network_drop(cluster, server, other);
+    } else {
+        here->mesh->links[other].untold++;
+        mail_add(&here->mesh->box, up ? MAIL_UP : MAIL_DOWN, &here->mesh->links[other], NULL);
+    }
+    loop_readable(here, 0);
+}
+
+void server_receive(struct cluster *cluster, unsigned server, unsigned other, struct packet *packet)
+{
+    struct server *here = cluster->servers[server];
+    if (other >= SERVERS_MAX)
+        mail_add(&here->port->box, MAIL_MESSAGE, here->port->peers[other - SERVERS_MAX], packet);
+    else
+        mail_add(&here->mesh->box, MAIL_MESSAGE, &here->mesh->links[other], packet);
+    loop_readable(here, 0);
+}

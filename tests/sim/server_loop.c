@@ -1,0 +1,218 @@
+/* Replaces the part of libuv that the runtime uses. Each replica has one loop, so the handles are looked up in the
+ * server that runs. */
+#include "tests/sim/server_internal.h"
+
+#include <assert.h>
+
+#include "proto/number.h"
+
+/* A turn takes no simulated time, so a replica that asks for one after another would stop the clock without this. */
+enum { IDLE_US = 20 };
+
+/* --- running --- */
+
+static void finish_work(struct server *server)
+{
+    uv_work_t *work = server->loop.work;
+    server->loop.work = NULL;
+    server->in_worker = true;
+    work->work_cb(work);
+    server->in_worker = false;
+    work->after_work_cb(work, 0);
+}
+
+static struct loop_timer *first_timer(struct loop *loop)
+{
+    struct loop_timer *first = NULL;
+    for (struct loop_timer *timer = loop->timers; timer < loop->timers + LOOP_TIMERS; timer++)
+        if (timer->run && (!first || timer->due_ms < first->due_ms))
+            first = timer;
+    return first;
+}
+
+static void run_timer(struct loop_timer *timer)
+{
+    const uv_timer_cb run = timer->run;
+    timer->due_ms = clock_ms() + timer->repeat_ms;
+    timer->run = timer->repeat_ms ? run : NULL;
+    run(timer->handle);
+}
+
+static void plan(struct server *server)
+{
+    struct loop *loop = &server->loop;
+    const struct loop_timer *timer = first_timer(loop);
+    const uint64_t now_us = server->cluster->now_us, clock_us = clock_ns() / 1000;
+    uint64_t at_us = number_min(loop->readable_us, loop->work ? loop->worked_us : UINT64_MAX);
+    if (loop->run_idle)
+        at_us = number_min(at_us, now_us + IDLE_US);
+    if (timer) {
+        const uint64_t left_us = timer->due_ms * MS > clock_us ? timer->due_ms * MS - clock_us : 0;
+        const uint64_t from_us = number_max(now_us, server->process.blocked_us);
+        at_us = number_min(at_us, from_us + left_us * 1000000 / (uint64_t)(1000000 + server->process.drift_ppm) + 2);
+    }
+    if (at_us != UINT64_MAX)
+        process_wake(&server->process, at_us > now_us ? at_us - now_us : 0);
+}
+
+/* One callback runs at a time, because it may block the process. Each of them but the worker's runs a whole turn. */
+void loop_run(struct server *server)
+{
+    struct loop *loop = &server->loop;
+    struct loop_timer *timer = first_timer(loop);
+    const bool readable = loop->readable_us <= server->cluster->now_us;
+    if (loop->work && loop->worked_us <= server->cluster->now_us) {
+        finish_work(server);
+    } else if (timer && timer->due_ms <= clock_ms()) {
+        run_timer(timer);
+    } else if (readable) {
+        loop->readable_us = UINT64_MAX;
+        loop->run_poll(loop->poll, 0, UV_READABLE);
+    } else if (loop->run_idle) {
+        loop->run_idle(loop->idle);
+    }
+    plan(server);
+}
+
+void loop_readable(struct server *server, uint64_t delay_us)
+{
+    server->loop.readable_us = number_min(server->loop.readable_us, server->cluster->now_us + delay_us);
+    process_wake(&server->process, delay_us);
+}
+
+/* --- the loop --- */
+
+int uv_loop_init(uv_loop_t *loop)
+{
+    (void)loop;
+    server_running()->loop = (struct loop){.readable_us = UINT64_MAX};
+    return 0;
+}
+
+int uv_loop_close(uv_loop_t *loop)
+{
+    return uv_loop_init(loop);
+}
+
+/* The runtime runs the loop itself only to wait for the worker, and for handles to close. */
+int uv_run(uv_loop_t *loop, uv_run_mode mode)
+{
+    struct server *server = server_running();
+    (void)loop;
+    (void)mode;
+    if (server->loop.work)
+        finish_work(server);
+    return 0;
+}
+
+void uv_stop(uv_loop_t *loop)
+{
+    (void)loop; /* server.c looks at the replica's failure after each callback. */
+}
+
+void uv_close(uv_handle_t *handle, uv_close_cb closed)
+{
+    (void)handle;
+    assert(!closed);
+}
+
+int uv_queue_work(uv_loop_t *loop, uv_work_t *req, uv_work_cb work_cb, uv_after_work_cb after_work_cb)
+{
+    struct server *server = server_running();
+    (void)loop;
+    assert(!server->loop.work);
+    req->work_cb = work_cb;
+    req->after_work_cb = after_work_cb;
+    server->loop.work = req;
+    server->loop.worked_us = server->cluster->now_us + server->slow_us + pick(server->cluster, 30 * MS);
+    return 0;
+}
+
+/* --- handles --- */
+
+static struct loop_timer *find_timer(const uv_timer_t *handle)
+{
+    struct loop_timer *timers = server_running()->loop.timers;
+    size_t i = 0;
+    while (i < LOOP_TIMERS && timers[i].handle != handle)
+        i++;
+    assert(i < LOOP_TIMERS);
+    return &timers[i];
+}
+
+int uv_timer_init(uv_loop_t *loop, uv_timer_t *handle)
+{
+    (void)loop;
+    find_timer(NULL)->handle = handle;
+    return 0;
+}
+
+int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat)
+{
+    *find_timer(handle) = (struct loop_timer){handle, cb, clock_ms() + timeout, repeat};
+    return 0;
+}
+
+int uv_timer_stop(uv_timer_t *handle)
+{
+    find_timer(handle)->run = NULL;
+    return 0;
+}
+
+int uv_idle_init(uv_loop_t *loop, uv_idle_t *idle)
+{
+    (void)loop;
+    server_running()->loop.idle = idle;
+    return 0;
+}
+
+int uv_idle_start(uv_idle_t *idle, uv_idle_cb cb)
+{
+    assert(idle == server_running()->loop.idle);
+    server_running()->loop.run_idle = cb;
+    return 0;
+}
+
+int uv_idle_stop(uv_idle_t *idle)
+{
+    return uv_idle_start(idle, NULL);
+}
+
+int uv_poll_init(uv_loop_t *loop, uv_poll_t *handle, int fd)
+{
+    (void)loop;
+    (void)handle;
+    (void)fd;
+    return 0;
+}
+
+/* The port and the mesh have the same callback, which reads both. */
+int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb)
+{
+    (void)events;
+    server_running()->loop.poll = handle;
+    server_running()->loop.run_poll = cb;
+    return 0;
+}
+
+/* A simulated replica has no key file to watch, and is never asked to stop. */
+int uv_fs_poll_init(uv_loop_t *loop, uv_fs_poll_t *handle)
+{
+    (void)loop;
+    (void)handle;
+    return 0;
+}
+
+int uv_fs_poll_stop(uv_fs_poll_t *handle)
+{
+    (void)handle;
+    return 0;
+}
+
+int uv_async_init(uv_loop_t *loop, uv_async_t *async, uv_async_cb async_cb)
+{
+    (void)loop;
+    (void)async;
+    (void)async_cb;
+    return 0;
+}

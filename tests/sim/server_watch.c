@@ -1,0 +1,116 @@
+/* Tells the checks what a replica does: its roles, what it delivers, and its states.
+ *
+ * A starting replica applies its whole log before it knows how much of it is committed. So an entry counts as delivered
+ * once it is both applied and committed, whichever comes last. */
+#include "tests/sim/server_internal.h"
+
+#include "replica/runtime/ensemble.h"
+#include "replica/runtime/pipeline.h"
+#include "tests/sim/wrap.h"
+
+WRAP(zab_new);
+WRAP(zab_step);
+WRAP(start_over);
+WRAP(peers_untell);
+
+static void deliver_up_to(struct server *server, uint64_t zxid)
+{
+    const struct items *log = &server->log;
+    server->durable = store_durable_zxid(server->replica->store);
+    if (zxid > server->delivered && zxid > server->durable)
+        violated(server->cluster, "Durability", "replica %u delivers %llx, but has durably only %llx", server->id,
+                 (unsigned long long)zxid, (unsigned long long)server->durable);
+    if (server->delivered < log->floor)
+        server->delivered = log->floor; /* A snapshot stands for these entries. */
+    for (size_t i = items_after(log, server->delivered); i < log->count && log->list[i]->zxid <= zxid; i++) {
+        check_commits(server->cluster, server->id, server->delivered, log->list[i]);
+        server->delivered = log->list[i]->zxid;
+    }
+}
+
+static void on_applied(struct replica *replica, const struct entry *entry, const struct result *result)
+{
+    struct server *server = server_running();
+    if (!server->dead) {
+        deliver_up_to(server, entry->zxid);
+        check_applied(server->cluster, server->id, entry->zxid, state_digest(replica->state), result);
+    }
+    server->applied(replica, entry, result);
+}
+
+void watch_begin(struct server *server)
+{
+    server->applied = server->replica->applied;
+    server->replica->applied = on_applied;
+    server->voter = store_epochs(server->replica->store).voter;
+    server->delivered = server->log.floor;
+    server->loaded = state_zxid(server->replica->state);
+    server->unchecked = true;
+}
+
+void watch_turn(struct server *server)
+{
+    log_follow(server);
+    deliver_up_to(server, pipeline_applied(server->replica));
+    if (!server->unchecked || !replica_is_committed(server->replica))
+        return;
+    server->unchecked = false;
+    check_loaded(server->cluster, server->id, server->replica->state);
+}
+
+/* The runtime calls this when a snapshot from the leader has taken the place of its state. */
+void __wrap_start_over(struct replica *replica)
+{
+    struct server *server = server_running();
+    __real_start_over(replica);
+    log_follow(server);
+    server->cluster->outcome->counts.snapshots++;
+    server->delivered = server->loaded = state_zxid(replica->state);
+    check_loaded(server->cluster, server->id, replica->state);
+}
+
+struct zab *__wrap_zab_new(const struct zab_options *options, uint64_t now_ms)
+{
+    const struct server *server = server_running();
+    struct zab_options own = *options;
+    own.counter_last = server->cluster->counter_last;
+    if (server->cluster->timing.ping_ms)
+        own.timing = server->cluster->timing;
+    if (PLANTED(WIPED_VOTER) && server->damaged)
+        own.epochs.voter = true;
+    return __real_zab_new(&own, now_ms);
+}
+
+/* The runtime calls this first when it takes a role. It may never get so far, if an epoch cannot be stored. It applies
+ * what Zab has committed before it serves anybody, so that much counts as delivered. */
+void __wrap_peers_untell(struct replica *replica)
+{
+    struct server *server = server_running();
+    const struct zab *zab = replica->zab;
+    __real_peers_untell(replica);
+    if (server->dead || !replica->serving)
+        return;
+    if (zab_role(zab) == ZAB_LEADING)
+        check_leads(server->cluster, server->id, zab_epoch(zab), zab_last(zab), zab_committed(zab));
+    else if (zab_role(zab) == ZAB_FOLLOWING)
+        check_follows(server->cluster, server->id, zab_epoch(zab), zab_committed(zab));
+}
+
+static void see_action(struct server *server, const struct zab_action *action)
+{
+    struct cluster *cluster = server->cluster;
+    note(cluster, 'A', action->kind, (uint64_t)action->peer << 48 ^ action->zxid);
+    if (action->kind == ZAB_FATAL)
+        violated(cluster, "Fatal", "zab of replica %u cannot go on: %s", server->id, error_name(action->code));
+    else if (action->kind == ZAB_TRUNCATE && action->zxid < server->loaded)
+        server->unchecked = true; /* The replica reads its state from the disk again. */
+}
+
+void __wrap_zab_step(struct zab *zab, const struct zab_event *event, struct zab_update *update)
+{
+    struct server *server = server_running();
+    size_t next = update->count;
+    __real_zab_step(zab, event, update);
+    for (; next < update->count && !server->dead; next++)
+        see_action(server, &update->list[next]);
+}

@@ -1,0 +1,50 @@
+/* view.h - the invariants of a mount's view. They look only at what a user of client.h and the wire can see, and
+ * compare it with a state that follows the committed log up to the view's position.
+ *
+ *   View      each name in the view is as the tree had it at that position, and its key may know it; a directory that
+ *             is not partial has all its names; what was asked for stays until the mount lets go of it
+ *   Kept      all that is below a path of `keep` is in the view, whichever directory has that path now
+ *   Position  the position never goes back (mount.c)
+ *   Told      each change in a held directory is told once and in order, also across a reconnect
+ *   Secret    the wire carries no name from outside the key's grants, and no content that the key may not read
+ *   Cost      the bytes on the wire are in proportion to what has changed and to what was asked for */
+#ifndef PACT_SIM_VIEW_H
+#define PACT_SIM_VIEW_H
+
+#include "fs/client/client.h"
+#include "tests/sim/item.h"
+
+struct mount;
+struct view_ask;
+
+struct view_check *view_check_new(struct mount *mount);
+void view_check_free(struct view_check *view); /* NULL is allowed */
+bool view_is_listing(const struct view_check *view);
+bool view_tolerates(const char *fault);
+
+/* --- what the mount does --- */
+
+/* Notes an ask before it is made. The result is the argument for view_answered; NULL: the ask is not to be made, as too
+ * many are under way. A probe asks for next to nothing, and its answer shows that all before it has come. */
+struct view_ask *view_asks(struct view_check *view, enum hold_kind kind, uint64_t id, bool probe);
+void view_answered(void *arg, const struct result *result);
+void view_lets_go(struct view_check *view, uint64_t id);
+
+/* --- what comes --- */
+
+void view_receives(struct view_check *view, struct bytes encoded); /* a message, before the client reads it */
+void view_moved(struct view_check *view, bool replaced);           /* after a step, or when a new tree is in place */
+void view_compare_changed(struct view_check *view, const struct changes *changes); /* after view_moved */
+void told_changes(struct view_check *view, const struct changes *changes);         /* from client_events.changes */
+void told_all(struct view_check *view); /* The client is idle, so it has told all up to its position. */
+
+/* --- which marks (tree.h) each key may see, by the reference --- */
+
+struct secrets *secrets_new(void);
+void secrets_free(struct secrets *secrets);
+void secrets_applied(struct secrets *secrets, const struct state *state, const struct entry *entry,
+                     const struct result *result, const struct changes *changes);
+/* Returns the zxid since which a mount with this key has been admitted without a break; UINT64_MAX: it is not now. */
+uint64_t secrets_open_since(const struct secrets *secrets, uint64_t key);
+
+#endif

@@ -1,0 +1,152 @@
+/* Cost: adds up what the entries, the asks and the new links of a window may cost, and compares that with the bytes of
+ * records that came. The allowance is generous. It is meant to find what is sent again and again, or without need. */
+#include "tests/sim/view_internal.h"
+
+#include <inttypes.h>
+
+#include "proto/number.h"
+
+enum {
+    NAME_BYTES = 400,           /* a znode's record, or a change */
+    WAY_BYTES = 4 * NAME_BYTES, /* the directories above a znode */
+    LINK_BYTES = 16 * KIB,      /* the session with its results */
+    SLACK_BYTES = 4 * KIB,
+    DIRECTORY_BYTES = 4 * MIB, /* of content that comes with a listing, unless the directory is kept */
+};
+
+/* --- weights --- */
+
+static bool is_below(const struct state *state, const struct node *node, const struct node *top)
+{
+    while (node && node != top)
+        node = node_parent(state, node);
+    return node;
+}
+
+/* A file counts once, at the oldest of its names below `top`. */
+static uint64_t content_at(const struct state *state, const struct node *name, const struct node *top)
+{
+    struct node_stat stat;
+    node_stat(name, &stat);
+    const struct node *first = state_node(state, stat.id);
+    while (first != name && !is_below(state, first, top))
+        first = node_next_name(first);
+    return first == name ? stat.size : 0;
+}
+
+static uint64_t weight_below(const struct view_check *view, const struct node *directory, const struct node *top)
+{
+    uint64_t names = 0, content = 0;
+    for (const struct node *child = node_first_child(directory); child; child = node_next_sibling(child)) {
+        names += (node_is_further(child) ? (uint64_t)WAY_BYTES : 0) + NAME_BYTES + weight_below(view, child, top);
+        content += content_at(view->mirror, child, top);
+    }
+    return names + (view->mount->keep ? content : number_min(content, DIRECTORY_BYTES));
+}
+
+static uint64_t weight_alone(const struct node *node)
+{
+    return WAY_BYTES + (node ? data_size(node_data(node)) : 0);
+}
+
+static uint64_t weight_with_all(const struct view_check *view, const struct node *node)
+{
+    return weight_alone(node) + (node ? weight_below(view, node, node) : 0);
+}
+
+/* --- the allowance --- */
+
+static bool is_first_of_znode(const struct changes *changes, size_t index)
+{
+    for (size_t i = 0; i < index; i++)
+        if (changes->list[i].id == changes->list[index].id && changes->list[i].kind == changes->list[index].kind)
+            return false;
+    return true;
+}
+
+/* Returns whether the change can bring a znode, with all below it, before a mount that did not have it. */
+static bool may_reveal(const struct view_check *view, const struct change *change)
+{
+    return change->kind == CHANGE_CREATE || change->kind == CHANGE_RENAME ||
+           (change->kind == CHANGE_DELETE && change->linked) ||
+           (change->kind == CHANGE_ATTR && view->mount->key_name == KEY_USER);
+}
+
+static bool is_small_write(const struct entry *entry)
+{
+    return entry->request.kind == OP_WRITE && entry->request.write.count == 1;
+}
+
+static void allow_new_link(struct view_check *view)
+{
+    view->now.asked += LINK_BYTES + weight_with_all(view, state_node(view->mirror, ROOT_ID));
+    view->now.listings++;
+}
+
+void cost_applied(struct view_check *view, const struct entry *entry)
+{
+    struct allowance *now = &view->now;
+    now->light += NAME_BYTES;
+    now->heavy += NAME_BYTES;
+    if (entry->zxid == view->granted_zxid && view->mount->key_name != KEY_OF_MOUNT)
+        allow_new_link(view);
+    for (size_t i = 0; i < view->changes.count; i++) {
+        const struct change *change = &view->changes.list[i];
+        const struct node *node = change->name_id ? state_node(view->mirror, change->id) : NULL;
+        const bool reveals = may_reveal(view, change), written = change->kind == CHANGE_DATA;
+        const uint64_t whole = !is_first_of_znode(&view->changes, i) ? WAY_BYTES
+                               : reveals                             ? weight_with_all(view, node)
+                                                                     : weight_alone(node);
+        now->heavy += whole;
+        now->light += reveals || (written && !is_small_write(entry)) ? whole
+                      : written                                      ? WAY_BYTES + 2 * LIMIT_BLOCK_BYTES
+                                                                     : WAY_BYTES;
+        now->listings += reveals && change->node_kind == KIND_DIRECTORY && change->kind != CHANGE_CREATE &&
+                         (view->mount->keep || view->limited);
+    }
+}
+
+/* A listing looks ahead into the directories below. */
+void cost_asked(struct view_check *view, enum hold_kind kind, uint64_t id)
+{
+    const struct node *node = state_node(view->mirror, id);
+    view->now.asked += kind == HOLD_NAMES ? weight_with_all(view, node) : weight_alone(node);
+    view->now.listings++;
+}
+
+/* A new link may cost all that the view can hold, but not if the replica itself has ended the last one. */
+void cost_receives(struct view_check *view, const struct message *message)
+{
+    if (message->kind == MESSAGE_RECORDS)
+        view->received += message->chunk.len;
+    if (message->kind == MESSAGE_REFUSED && message->refused.code == ERR_UNREACHABLE)
+        view->sent_away = true;
+    if (message->kind != MESSAGE_ATTACHED)
+        return;
+    if (!view->sent_away)
+        allow_new_link(view);
+    view->reloaded |= view->sent_away;
+    view->sent_away = false;
+}
+
+static uint64_t allowed_bytes(const struct allowance *allowance, uint64_t listings)
+{
+    return allowance->asked + (listings > 0 ? (1 + listings) * allowance->heavy : allowance->light);
+}
+
+/* A listing that began in one window may end in the next. */
+void cost_settle(struct view_check *view)
+{
+    const uint64_t listings = view->now.listings + view->before.listings;
+    const uint64_t allowed = SLACK_BYTES + allowed_bytes(&view->now, listings) +
+                             (view->before.listings > 0 ? allowed_bytes(&view->before, listings) : 0);
+    if (view->received > 2 * allowed && !view_tolerates("cost"))
+        violated(view->cluster, "Cost",
+                 "mount %u at %" PRIx64 " was sent %" PRIu64 " bytes for changes and asks of %" PRIu64 "%s",
+                 view->mount->index, view->mount->position, view->received, allowed,
+                 view->reloaded ? ", after its replica made it attach again" : "");
+    view->before = view->now;
+    view->now = (struct allowance){0};
+    view->received = 0;
+    view->reloaded = false;
+}
