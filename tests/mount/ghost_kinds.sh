@@ -355,7 +355,8 @@ told "through a directory that is gone, and with it" "
     2 MOVE_SELF .
     0 MOVED_FROM,ISDIR ends
     3 MOVE_SELF .
-    1 CREATE,ISDIR moves
+    1 MOVED_TO,ISDIR moves
+    2 MOVE_SELF .
     3 DELETE_SELF .
     3 IGNORED ."
 mkdir "$B/to/moves/new" || fail "nothing can be made in what has moved"

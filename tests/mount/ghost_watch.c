@@ -1,10 +1,10 @@
-/* ghost_watch [-c] DIR... - writes down every inotify event, for the tests of ghosts.
+/* ghost_watch [-c | -n] DIR... - writes down every inotify event, for the tests of ghosts.
  *
  * One line an event: its time (CLOCK_MONOTONIC, ns), the directory's place in the list from 0, what happened, the
  * cookie, the name ("." for the directory itself). With -c the file is read at each CLOSE_WRITE and its first word
  * follows: what a program would see that re-reads on events; OPEN, ACCESS and CLOSE_NOWRITE, which this reading
  * itself causes, are left out. Says "ready" on stderr when all is watched. Ends at SIGTERM, when no more events are
- * waiting. Exit 3 if the kernel's queue has overflowed. */
+ * waiting. Exit 3 if the kernel's queue has overflowed. With -n a symlink is watched itself. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -25,7 +25,7 @@ struct watcher {
     char **dirs;
     int count; /* of dirs */
     int *watch;
-    bool contents, overflow;
+    bool contents, no_follow, overflow;
 };
 
 static volatile sig_atomic_t stopping;
@@ -111,7 +111,7 @@ static void read_events(struct watcher *watcher, char *buffer)
 
 static void watch_all(struct watcher *watcher)
 {
-    uint32_t mask = IN_ALL_EVENTS;
+    uint32_t mask = IN_ALL_EVENTS | (watcher->no_follow ? IN_DONT_FOLLOW : 0);
     if (watcher->contents)
         mask &= ~(uint32_t)(IN_OPEN | IN_ACCESS | IN_CLOSE_NOWRITE);
     watcher->fd = inotify_init1(IN_CLOEXEC);
@@ -128,11 +128,12 @@ static void watch_all(struct watcher *watcher)
 int main(int argc, char **argv)
 {
     struct sigaction end = {.sa_handler = stop};
-    struct watcher watcher = {.contents = argc > 1 && !strcmp(argv[1], "-c")};
+    struct watcher watcher = {.contents = argc > 1 && !strcmp(argv[1], "-c"),
+                              .no_follow = argc > 1 && !strcmp(argv[1], "-n")};
     char *buffer = malloc(BUFFER_BYTES);
     sigset_t term, none;
-    watcher.dirs = argv + 1 + watcher.contents;
-    watcher.count = argc - 1 - watcher.contents;
+    watcher.dirs = argv + 1 + watcher.contents + watcher.no_follow;
+    watcher.count = argc - 1 - watcher.contents - watcher.no_follow;
     sigemptyset(&none);
     sigemptyset(&term);
     sigaddset(&term, SIGTERM);

@@ -6,6 +6,7 @@
 
 #include "fs/mount/cache/inode_internal.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/handover.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/mount.h"
@@ -177,6 +178,16 @@ bool inodes_known(struct inodes *inodes, uint64_t id)
     return known;
 }
 
+bool inodes_known_with_control(struct inodes *inodes, uint64_t id)
+{
+    bool known = inodes_known(inodes, id);
+    pthread_mutex_lock(&inodes->lock);
+    for (enum control kind = CONTROL_STAT; kind < CONTROL_END && !known; kind++)
+        known = control_writable(kind) && inode_find(inodes, control_ino(kind, id));
+    pthread_mutex_unlock(&inodes->lock);
+    return known;
+}
+
 bool inodes_kept(struct inodes *inodes, uint64_t id)
 {
     pthread_mutex_lock(&inodes->lock);
@@ -328,15 +339,20 @@ uint64_t inodes_barred_ms(struct inodes *inodes, uint64_t id, enum inode_bar bar
     return until_ms;
 }
 
+bool staleness_count(struct staleness *staleness, uint32_t least)
+{
+    if (++staleness->changes < least << staleness->patience)
+        return false;
+    staleness->changes = 0;
+    staleness->patience += staleness->patience < 16;
+    return true;
+}
+
 bool inodes_is_stale(struct inodes *inodes, uint64_t id, uint32_t least)
 {
     pthread_mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
-    bool stale = inode && ++inode->foreign >= least << inode->patience;
-    if (stale) {
-        inode->foreign = 0;
-        inode->patience += inode->patience < 16;
-    }
+    bool stale = inode && staleness_count(&inode->staleness, least);
     pthread_mutex_unlock(&inodes->lock);
     return stale;
 }
@@ -346,7 +362,7 @@ void inodes_used(struct inodes *inodes, uint64_t id)
     pthread_mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
     if (inode)
-        inode->foreign = 0;
+        inode->staleness.changes = 0;
     pthread_mutex_unlock(&inodes->lock);
 }
 

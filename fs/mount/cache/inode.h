@@ -25,6 +25,8 @@ bool inodes_next_left(const struct inodes *inodes, uint64_t *id);
  * it is the mount's root. A process that finds a name made by a ghost looks it up again, because ghosts get names with
  * a timeout of 0. */
 bool inodes_known(struct inodes *inodes, uint64_t id);
+/* Returns whether a process may be watching the directory, or a file in its .pact that other hosts can change. */
+bool inodes_known_with_control(struct inodes *inodes, uint64_t id);
 /* Returns whether the kernel has the inode at all, even if only a ghost looked it up. */
 bool inodes_kept(struct inodes *inodes, uint64_t id);
 
@@ -52,9 +54,14 @@ enum inode_bar { BAR_NAME, BAR_NAMES_IN };
 void inodes_bar(struct inodes *inodes, uint64_t id, enum inode_bar bar, uint64_t until_ms);
 uint64_t inodes_barred_ms(struct inodes *inodes, uint64_t id, enum inode_bar bar);
 
-/* Counts one more change by another host in this directory. Returns whether there were `least` of them since its last
- * local use (inodes_used). Each true result doubles the number needed. */
-bool inodes_is_stale(struct inodes *inodes, uint64_t id, uint32_t least);
+/* How often other hosts have changed a directory since its last local use (inodes_used). It begins as {0}. */
+struct staleness {
+    uint32_t changes;
+    uint32_t patience; /* how many it takes, in doublings */
+};
+/* Counts one more change. Returns whether there were `least` of them. Each true result doubles the number needed. */
+bool staleness_count(struct staleness *staleness, uint32_t least);
+bool inodes_is_stale(struct inodes *inodes, uint64_t id, uint32_t least); /* the same, for a directory's inode */
 void inodes_used(struct inodes *inodes, uint64_t id);
 /* Returns the ids that the kernel has forgotten since the last call. The caller frees the array. */
 uint64_t *inodes_take_forgotten(struct inodes *inodes, size_t *count);

@@ -35,9 +35,8 @@ struct inode {
     bool content_void;     /* of what is cached, the kernel has voided size and times by itself */
     uint64_t named;        /* the value of inodes.names when its name was cached; 0: it was not */
     uint64_t barred_ms[2]; /* by enum inode_bar */
-    uint32_t foreign;      /* others' changes in this directory since it was used here … */
-    uint32_t patience;     /* … and how many it takes, in doublings */
-    mode_t mode;           /* this and the next two as last replied; 0: nothing was replied yet */
+    struct staleness staleness;
+    mode_t mode; /* this and the next two as last replied; 0: nothing was replied yet */
     uid_t uid;
     gid_t gid;
     struct last_state last;

@@ -4,9 +4,11 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/uio.h>
+#include <uthash.h>
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 #include "proto/memory.h"
 #include "replica/net/clock.h"
@@ -31,7 +33,16 @@ struct ids {
     size_t count, capacity;
 };
 
+/* A directory that the kernel has forgotten, and that is held for an entry. The record only saves a search of the
+ * entries at each change. */
+struct needed {
+    uint64_t id;
+    struct staleness staleness;
+    UT_hash_handle hh;
+};
+
 struct unused {
+    struct needed *needed;
     struct ids stale;     /* directories that nobody seems to use */
     struct ids ahead;     /* and that the kernel never knew */
     bool cannot_prune;    /* the kernel does not know how */
@@ -48,8 +59,19 @@ struct unused *unused_new(void)
     return unused;
 }
 
+static void forget_all_needed(struct unused *unused)
+{
+    struct needed *needed = unused->needed, *next;
+    HASH_CLEAR(hh, unused->needed); /* they are still a list */
+    for (; needed; needed = next) {
+        next = needed->hh.next;
+        free(needed);
+    }
+}
+
 void unused_free(struct unused *unused)
 {
+    forget_all_needed(unused);
     pthread_mutex_destroy(&unused->lock);
     free(unused->stale.list);
     free(unused->ahead.list);
@@ -107,15 +129,46 @@ static void note_id(struct ids *ids, uint64_t id)
     ids->list[ids->count++] = id;
 }
 
+static struct needed *find_needed(const struct unused *unused, uint64_t id)
+{
+    struct needed *needed;
+    HASH_FIND(hh, unused->needed, &id, sizeof id, needed);
+    return needed;
+}
+
+/* The entry for which a directory was held may have left it, so such a directory is also examined again. */
 static void look_at(struct mount *mount, uint64_t directory)
 {
     struct unused *unused = mount->unused;
     if (!directory || directory == mount->root)
         return;
-    if (!inodes_known(mount->inodes, directory))
-        note_id(&unused->ahead, directory);
-    else if (!unused->cannot_prune && inodes_is_stale(mount->inodes, directory, UNUSED_CHANGES))
+    if (inodes_known(mount->inodes, directory)) {
+        if (inodes_is_stale(mount->inodes, directory, UNUSED_CHANGES))
+            note_id(&unused->stale, directory);
+        return;
+    }
+    struct needed *needed = find_needed(unused, directory);
+    if (needed && !staleness_count(&needed->staleness, UNUSED_CHANGES))
+        return;
+    if (needed)
         note_id(&unused->stale, directory);
+    note_id(&unused->ahead, directory);
+}
+
+static void ignore_answer(void *arg, const struct result *result)
+{
+    (void)arg;
+    (void)result;
+}
+
+/* The replica adds a hold for a znode that moves to a directory that is not held. But the replica may not have heard
+ * yet that this mount has let the directory go. */
+static void hold_moved(struct mount *mount, const struct change *change)
+{
+    struct node_stat to;
+    if (change->kind == CHANGE_RENAME && change->parent != change->to_parent &&
+        inodes_known(mount->inodes, change->id) && mount_stat(mount, change->to_parent, &to) == ERR_OK && to.partial)
+        client_hold(mount->client, HOLD_NODE, change->id, ignore_answer, NULL);
 }
 
 void unused_changed(struct mount *mount, const struct changes *changes)
@@ -125,6 +178,7 @@ void unused_changed(struct mount *mount, const struct changes *changes)
     for (size_t i = 0; i < changes->count; i++) {
         look_at(mount, changes->list[i].parent);
         look_at(mount, changes->list[i].to_parent);
+        hold_moved(mount, &changes->list[i]);
     }
 }
 
@@ -178,7 +232,7 @@ static void prune_stale(struct mount *mount)
 {
     struct ids *stale = &mount->unused->stale, known = {0};
     qsort(stale->list, stale->count, sizeof *stale->list, compare_younger);
-    for (size_t i = 0; i < stale->count && mount->session; i++) {
+    for (size_t i = 0; i < stale->count && mount->session && !mount->unused->cannot_prune; i++) {
         add_with_names(mount, stale->list[i], &known);
         if (known.count >= PRUNED_AT_ONCE)
             prune(mount, &known);
@@ -201,9 +255,10 @@ static void look_at_memory(struct mount *mount)
     if (bytes > mount->memory && bytes > 2 * unused->tried_bytes) {
         unused->tried_bytes = bytes;
         for (uint64_t cursor = 0; (node = state_each_node(state, &cursor));)
-            if (node_has_names(node) && !node_is_partial(node) && node_own_id(node) != mount->root)
-                note_id(inodes_known(mount->inodes, node_own_id(node)) ? &unused->stale : &unused->ahead,
-                        node_own_id(node));
+            if (node_has_names(node) && !node_is_partial(node) && node_own_id(node) != mount->root) {
+                note_id(&unused->stale, node_own_id(node));
+                note_id(&unused->ahead, node_own_id(node));
+            }
     }
     client_unlock(mount->client);
 }
@@ -223,10 +278,60 @@ static void settle_doubts(struct mount *mount)
     free(ids);
 }
 
+/* --- letting go --- */
+
+static bool has_known_entry(struct mount *mount, uint64_t directory)
+{
+    struct node_stat stat;
+    const struct node *node = state_node(client_lock(mount->client), directory);
+    for (node = node ? node_first_child(node) : NULL; node; node = node_next_sibling(node)) {
+        node_stat(node, &stat);
+        if (inodes_known(mount->inodes, stat.id))
+            break;
+    }
+    client_unlock(mount->client);
+    return node;
+}
+
+static void set_needed(struct unused *unused, uint64_t id, bool is_needed)
+{
+    struct needed *needed = find_needed(unused, id);
+    if (needed && !is_needed) {
+        HASH_DEL(unused->needed, needed);
+        free(needed);
+    }
+    if (needed || !is_needed)
+        return;
+    if (HASH_COUNT(unused->needed) >= LIMIT_HOLDS) /* Some are of directories that are gone. */
+        forget_all_needed(unused);
+    needed = mem_new(sizeof *needed);
+    needed->id = id;
+    HASH_ADD(hh, unused->needed, id, sizeof needed->id, needed);
+}
+
 static bool is_unused(void *arg, uint64_t id)
 {
-    const struct mount *mount = arg;
-    return id != mount->root && !inodes_known(mount->inodes, id);
+    struct mount *mount = arg;
+    if (id == mount->root || inodes_known(mount->inodes, id))
+        return false;
+    const bool needed = inodes_known_with_control(mount->inodes, id) || has_known_entry(mount, id);
+    set_needed(mount->unused, id, needed);
+    return !needed;
+}
+
+/* Notes a znode that the kernel has forgotten, and each directory that may have been held for it. */
+static void note_forgotten(struct mount *mount, uint64_t id)
+{
+    struct unused *unused = mount->unused;
+    note_id(&unused->ahead, control_is(id) ? control_id(id) : id);
+    if (!unused->needed)
+        return;
+    for (const struct node *name = state_node(client_lock(mount->client), id); name; name = node_next_name(name))
+        if (find_needed(unused, node_parent_id(name))) {
+            set_needed(unused, node_parent_id(name), false);
+            note_id(&unused->ahead, node_parent_id(name));
+        }
+    client_unlock(mount->client);
 }
 
 void unused_let_go(struct mount *mount)
@@ -239,7 +344,7 @@ void unused_let_go(struct mount *mount)
     if (unused->stale.count)
         prune_stale(mount);
     for (size_t i = 0; i < count; i++)
-        note_id(&unused->ahead, forgotten[i]);
+        note_forgotten(mount, forgotten[i]);
     free(forgotten);
     if (unused->ahead.count)
         client_let_go(mount->client, unused->ahead.list, unused->ahead.count, is_unused, mount);

@@ -11,6 +11,9 @@
  * all that is not open, watched or a working directory. What it keeps is in use, and we try again after twice as many
  * changes. A directory that was only listed ahead is let go at its first change.
  *
+ * A watch keeps only its own inode in the kernel, so the kernel may forget the directory of a watched file. Such a
+ * directory is held as well, for as long as the kernel knows one of its entries.
+ *
  * All but unused_read_ahead runs in the client thread, without a lock. */
 #ifndef PACT_UNUSED_H
 #define PACT_UNUSED_H

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/mount/cache/inode.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/control/lock_text.h"
 #include "fs/mount/control/metrics.h"
@@ -276,10 +277,15 @@ void control_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 {
     struct fuse_entry_param entry = {.ino = ino};
     int code = control_attr(mount, ino, &entry.attr);
-    if (code != ERR_OK)
+    if (code != ERR_OK) {
         reply_code(req, code);
-    else
-        fuse_reply_entry(req, &entry);
+        return;
+    }
+    const bool counts = control_writable(control_kind(ino)); /* Other hosts change these, and they may be watched. */
+    if (counts)
+        inodes_count(mount->inodes, ino, 1);
+    if (fuse_reply_entry(req, &entry) && counts)
+        inodes_count(mount->inodes, ino, -1);
 }
 
 /* --- writing --- */

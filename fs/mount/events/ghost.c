@@ -106,7 +106,7 @@ static void push_control(struct ghosts *ghosts, const struct change *change)
 {
     static const enum control of_meta[] = {CONTROL_CHILDREN, CONTROL_QUOTA}, of_data[] = {CONTROL_DATA};
     bool meta = change->kind == CHANGE_META;
-    if (!kernel_knows(ghosts->mount, change->id))
+    if (!inodes_known_with_control(ghosts->mount->inodes, change->id))
         return;
     for (size_t i = 0; i < (meta ? 2 : 1); i++)
         ghost_queue_push(ghosts->queue,

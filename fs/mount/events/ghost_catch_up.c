@@ -110,7 +110,7 @@ static char *path_of(const struct catching *catching, int fd, bool *unhashed)
 static void find_path(struct catching *catching, struct known *known)
 {
     struct statx stat;
-    int fd = known->id == catching->mount->root ? -1 : ghost_open_inode(known->id);
+    int fd = known->id == catching->mount->root ? -1 : ghost_open_inode(known->id, O_PATH);
     known->path = fd >= 0 ? path_of(catching, fd, &known->unhashed) : NULL;
     if (fd < 0 && known->id == catching->mount->root)
         known->path = strdup("");

@@ -1,22 +1,15 @@
 /* This file performs the operations on our own mount that make the kernel raise the events. */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
-#include <linux/openat2.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "fs/mount/events/ghost_thread.h"
-#include "fs/mount/view/control_ino.h"
 
-enum {
-    ATTEMPTS = 8,       /* a name may need to be looked up anew, and a directory may be moving in the kernel's cache */
-    HANDLE_TYPE = 0x81, /* FUSE's: node id high, low, generation */
-};
+enum { ATTEMPTS = 8 }; /* a name may need to be looked up anew, and a directory may be moving in the kernel's cache */
 
 static int result_of(int returned)
 {
@@ -39,46 +32,6 @@ static void leave_mount(const struct ghosts *ghosts)
 {
     if (ghosts->place < 0 && chdir("/") < 0)
         perror("pactfs: a ghost cannot leave the mount");
-}
-
-static int open_inode(fuse_ino_t ino, int flags)
-{
-    struct {
-        unsigned bytes;
-        int type;
-        uint32_t words[3];
-    } handle = {sizeof handle.words, HANDLE_TYPE, {(uint32_t)(ino >> 32), (uint32_t)ino, 0}};
-    int fd = (int)syscall(SYS_open_by_handle_at, AT_FDCWD, &handle, flags | O_CLOEXEC);
-    return fd < 0 ? -errno : fd;
-}
-
-int ghost_open_inode(fuse_ino_t ino)
-{
-    return open_inode(ino, O_PATH);
-}
-
-/* Works like inode_of, but without the mount, which a thread left behind by ghosts_stop may outlive. Under root=/sub
- * the true root has no inode and maps to 0, which the kernel treats as stale. */
-static fuse_ino_t ino_of(const struct ghost_thread *thread, uint64_t id)
-{
-    return id == thread->ghosts->root ? FUSE_ROOT_ID : id == ROOT_ID ? 0 : id;
-}
-
-/* Opens a name in a directory, but never a file of another file system that is mounted on the name. */
-static int open_name(int directory, const char *name, int flags, mode_t mode)
-{
-    struct open_how how = {.flags = (unsigned)(flags | O_NOFOLLOW | O_CLOEXEC),
-                           .mode = mode,
-                           .resolve = RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS | RESOLVE_BENEATH};
-    int fd = (int)syscall(SYS_openat2, directory, name, &how, sizeof how);
-    return fd < 0 ? -errno : fd;
-}
-
-static int open_directory(const struct ghost_thread *thread, uint64_t id)
-{
-    if (control_is(id)) /* the root's: see perform_hidden */
-        return open_name(AT_FDCWD, CONTROL_NAME, O_PATH | O_DIRECTORY, 0);
-    return open_inode(ino_of(thread, id), O_PATH | O_DIRECTORY);
 }
 
 /* Raises MODIFY and nothing else, by allocating space that exists already. Setting only the modification time would
@@ -112,7 +65,7 @@ static int touch_times(int fd, enum ghost_kind kind)
 /* Touches the inode by its number. The kernel has it with its name, so no lookup is needed. */
 static int touch_inode(const struct ghost_thread *thread, const struct ghost_change *change)
 {
-    int fd = open_inode(ino_of(thread, change->id), O_PATH);
+    int fd = ghost_open_inode(ghost_ino(thread->ghosts, change->id), O_PATH);
     if (fd == -ESTALE) /* forgotten: nobody watches */
         return 0;
     if (fd < 0)
@@ -125,7 +78,7 @@ static int touch_inode(const struct ghost_thread *thread, const struct ghost_cha
 /* Links a further name to a file that the kernel already has. */
 static int link_name(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
-    int fd = open_inode(ino_of(thread, change->id), O_PATH);
+    int fd = ghost_open_inode(ghost_ino(thread->ghosts, change->id), O_PATH);
     if (fd < 0)
         return fd;
     int error = result_of(linkat(fd, "", at, change->name, AT_EMPTY_PATH));
@@ -150,7 +103,7 @@ static int perform_create(const struct ghost_thread *thread, const struct ghost_
     if (change->node_kind == KIND_SYMLINK)
         return result_of(symlinkat(".", at, change->name));
     const int flags = O_CREAT | O_EXCL | O_WRONLY | O_NONBLOCK;
-    int fd = change->stays_open ? -ETXTBSY : open_name(at, change->name, flags, 0600);
+    int fd = change->stays_open ? -ETXTBSY : ghost_open_name(at, change->name, flags, 0600);
     if (in_use(fd)) {
         fd = result_of(mknodat(at, change->name, S_IFREG | 0600, 0));
         if (fd == 0)
@@ -169,11 +122,11 @@ static int remove_name(const struct ghost_change *change, int at)
 static int attr(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
     struct statx stat;
-    int fd = open_name(at, change->name, O_PATH, 0);
+    int fd = ghost_open_name(at, change->name, O_PATH, 0);
     if (fd < 0)
         return fd;
     int error = result_of(statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &stat));
-    if (!error && stat.stx_ino != ino_of(thread, change->id))
+    if (!error && stat.stx_ino != ghost_ino(thread->ghosts, change->id))
         error = -ESTALE; /* another has the name now: the old one's removal is announced next */
     if (!error)
         error = touch_times(fd, change->kind);
@@ -183,7 +136,7 @@ static int attr(const struct ghost_thread *thread, const struct ghost_change *ch
 
 static int data(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
-    int fd = change->stays_open ? -ETXTBSY : open_name(at, change->name, O_WRONLY | O_NONBLOCK, 0);
+    int fd = change->stays_open ? -ETXTBSY : ghost_open_name(at, change->name, O_WRONLY | O_NONBLOCK, 0);
     if (in_use(fd))
         return change->unmodified ? 0 : attr(thread, change, at);
     return fd < 0 ? fd : modify_and_close(fd, !change->unmodified);
@@ -192,8 +145,9 @@ static int data(const struct ghost_thread *thread, const struct ghost_change *ch
 /* Announces by inode a node that was renamed through this mount. The events carry the name that the kernel knows. */
 static int nameless(const struct ghost_thread *thread, const struct ghost_change *change)
 {
-    fuse_ino_t ino = ino_of(thread, change->id);
-    int fd = change->kind == GHOST_DATA && !change->stays_open ? open_inode(ino, O_WRONLY | O_NONBLOCK) : -ETXTBSY;
+    fuse_ino_t ino = ghost_ino(thread->ghosts, change->id);
+    int fd =
+        change->kind == GHOST_DATA && !change->stays_open ? ghost_open_inode(ino, O_WRONLY | O_NONBLOCK) : -ETXTBSY;
     if (fd >= 0)
         return modify_and_close(fd, !change->unmodified);
     if (in_use(fd))
@@ -203,7 +157,7 @@ static int nameless(const struct ghost_thread *thread, const struct ghost_change
 
 static int touch_virtual(const struct ghost_change *change)
 {
-    int fd = open_inode(change->id, O_WRONLY | O_NONBLOCK);
+    int fd = ghost_open_inode(change->id, O_WRONLY | O_NONBLOCK);
     if (fd == -ESTALE) /* the kernel does not know it: nobody watches */
         return 0;
     return fd < 0 ? fd : modify_and_close(fd, true);
@@ -211,7 +165,7 @@ static int touch_virtual(const struct ghost_change *change)
 
 static int in_directory(const struct ghost_thread *thread, const struct ghost_change *change)
 {
-    int at = open_directory(thread, change->parent), error = -EINVAL;
+    int at = ghost_open_directory(thread->ghosts, change->parent), error = -EINVAL;
     if (at < 0)
         return at;
     if (change->kind == GHOST_CREATE)
@@ -228,10 +182,10 @@ static int in_directory(const struct ghost_thread *thread, const struct ghost_ch
 
 static int rename_between(const struct ghost_thread *thread, const struct ghost_change *change)
 {
-    int from = open_directory(thread, change->parent);
+    int from = ghost_open_directory(thread->ghosts, change->parent);
     if (from < 0)
         return from;
-    int to = open_directory(thread, change->to_parent), error = to;
+    int to = ghost_open_directory(thread->ghosts, change->to_parent), error = to;
     if (to >= 0) {
         unsigned flags = change->kind == GHOST_EXCHANGE ? RENAME_EXCHANGE : 0;
         error = result_of(renameat2(from, change->name, to, change->to_name, flags));
@@ -283,7 +237,7 @@ static bool worth_repeating(int error)
  * nothing, because the name exists. */
 static void look_up(const struct ghost_thread *thread, uint64_t directory, const char *name)
 {
-    int at = open_directory(thread, directory);
+    int at = ghost_open_directory(thread->ghosts, directory);
     if (at < 0)
         return;
     mkdirat(at, name, 0);
@@ -313,44 +267,56 @@ static int attempts(struct ghost_thread *thread, const struct ghost_change *chan
         if (!worth_repeating(error))
             break;
     }
-    begin_change(thread, NULL);
     return error;
 }
 
-/* Handles a rename or removal in a directory that the kernel can no longer have, or that lies outside root=/sub. A node
- * that moved there lives on, may be watched and may come back, so the kernel sees it move to the root's .pact, under
- * its id, where nobody finds it. (If the kernel saw a directory removed while in use, it would refuse for good to
- * create anything in it.) A node that comes from there is announced as created; one that is removed there is removed
- * from .pact. */
-static int perform_hidden(struct ghost_thread *thread, const struct ghost_change *change)
+static bool is_reachable(const struct ghost_thread *thread, uint64_t directory)
 {
-    char name[24];
-    struct ghost_change half = *change;
-    uint64_t hidden = control_ino(CONTROL_DIRECTORY, thread->ghosts->root);
-    snprintf(name, sizeof name, "%" PRIu64, change->id);
-    if (change->kind == GHOST_DELETE) {
-        half.parent = hidden;
-        half.name = name;
-        return attempts(thread, &half);
-    }
-    half.kind = GHOST_CREATE;
-    half.parent = change->to_parent;
-    half.name = change->to_name;
-    int error = attempts(thread, &half);
-    if (error != -ESTALE)
+    const int fd = ghost_open_directory(thread->ghosts, directory);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
+}
+
+/* Repeats a change with the root's .pact in place of each directory that the kernel cannot have: one that is gone, is
+ * not held, or lies outside root=/sub. The watchers of the node and of the other directory then hear the same events. A
+ * node that moves away lives on, may be watched and may come back. (If the kernel saw a directory removed while in use,
+ * it would refuse for good to create anything in it.) A node that is known to come from outside root=/sub is announced
+ * as created. */
+static int perform_hidden(struct ghost_thread *thread, const struct ghost_change *change, int error)
+{
+    char name[GHOST_HIDDEN_NAME_BYTES], to_name[GHOST_HIDDEN_NAME_BYTES];
+    struct ghost_change hidden = *change;
+    const bool two = change->kind == GHOST_RENAME || change->kind == GHOST_EXCHANGE;
+    const bool from_lost = !is_reachable(thread, change->parent);
+    const bool to_lost = two && !is_reachable(thread, change->to_parent);
+    if (!from_lost && !to_lost)
         return error;
-    half = *change;
-    half.to_parent = hidden;
-    half.to_name = name;
-    half.other = 0;
-    return attempts(thread, &half);
+    if (two && !to_lost && !change->other && ghost_is_outside(thread->ghosts, change->parent)) {
+        hidden.kind = GHOST_CREATE;
+        hidden.parent = change->to_parent;
+        hidden.name = change->to_name;
+    } else if (from_lost) {
+        hidden.parent = ghost_hidden(thread->ghosts, change->id, name);
+        hidden.name = name;
+    }
+    if (to_lost) { /* The two names must differ. */
+        hidden.to_parent = ghost_hidden(thread->ghosts, change->id, to_name);
+        if (from_lost)
+            snprintf(to_name, sizeof to_name, "%.20s-to", name);
+        hidden.to_name = to_name;
+    }
+    error = attempts(thread, &hidden);
+    begin_change(thread, NULL);
+    return error;
 }
 
 static int perform_anywhere(struct ghost_thread *thread, const struct ghost_change *change)
 {
     int error = attempts(thread, change);
-    if (error == -ESTALE && (change->kind == GHOST_RENAME || change->kind == GHOST_DELETE))
-        error = perform_hidden(thread, change);
+    if ((error == -ESTALE || error == -EHOSTUNREACH) && change->parent)
+        error = perform_hidden(thread, change, error);
+    begin_change(thread, NULL);
     return error;
 }
 

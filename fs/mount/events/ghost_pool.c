@@ -1,4 +1,5 @@
 /* This file runs the ghost threads: two while they make progress, more when the kernel blocks them. */
+#include <fcntl.h>
 #include <linux/close_range.h>
 #include <sched.h>
 #include <signal.h>
@@ -116,7 +117,7 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
  * default, nor in a user namespace on older kernels. The warning is logged while stderr is still open. */
 static void try_handle(struct ghosts *ghosts)
 {
-    int fd = ghost_open_inode(FUSE_ROOT_ID);
+    int fd = ghost_open_inode(FUSE_ROOT_ID, O_PATH);
     if (fd >= 0)
         close(fd);
     if (fd == -EPERM && !atomic_exchange(&ghosts->refused, true) && ghosts->mount->kernel_permissions)

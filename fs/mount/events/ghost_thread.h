@@ -83,8 +83,25 @@ void *ghosts_catch_up(void *ghosts);
 /* Drops an ending thread's reference. The caller holds the lock, and this releases it. */
 void ghosts_end_thread(struct ghosts *ghosts);
 
-/* Opens any inode of the mount by its number, with O_PATH. Returns the descriptor or -errno. */
-int ghost_open_inode(fuse_ino_t ino);
+/* --- ghost_open.c. The functions that open something return the descriptor or -errno --- */
+
+/* Works like inode_of, but without the mount, which a thread left behind by ghosts_stop may outlive. Under root=/sub
+ * the true root has no inode and maps to 0, which the kernel treats as stale. */
+fuse_ino_t ghost_ino(const struct ghosts *ghosts, uint64_t id);
+/* Opens any inode of the mount by its number. */
+int ghost_open_inode(fuse_ino_t ino, int flags);
+/* Opens a name in a directory, but never a file of another file system that is mounted on the name. */
+int ghost_open_name(int directory, const char *name, int flags, mode_t mode);
+/* Opens a directory, or the one that ghost_hidden returns, with O_PATH. Returns -EHOSTUNREACH if the directory is not
+ * below the mount's root in the view, and nobody can be watching it. */
+int ghost_open_directory(struct ghosts *ghosts, uint64_t id);
+/* Returns whether the view has the directory outside root=/sub. */
+bool ghost_is_outside(struct ghosts *ghosts, uint64_t id);
+/* Returns the root's .pact, and writes the name that a znode has there while the kernel can have it nowhere else. */
+enum { GHOST_HIDDEN_NAME_BYTES = 24 };
+uint64_t ghost_hidden(const struct ghosts *ghosts, uint64_t id, char name[GHOST_HIDDEN_NAME_BYTES]);
+
+/* --- performing --- */
 
 /* Marks the thread's job as being announced to the kernel now. Returns false if it must no longer be announced. */
 bool ghost_tell(struct ghost_thread *thread);

@@ -3,6 +3,7 @@
  * Entries have a timeout of 0, so that what a ghost is told of a name does not linger. Attributes are the same for all
  * callers. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -90,7 +91,7 @@ static bool stat_or_remains(struct mount *mount, uint64_t id, enum node_kind kin
 }
 
 /* Returns the id that a name refers to now, or 0. The kernel looks up "." for a directory that its cache has dropped; a
- * directory outside root=/sub must not be found that way. */
+ * directory outside root=/sub must not be found that way. ".." is never found (ghost_open.c). */
 static uint64_t current(struct mount *mount, uint64_t parent_id, const char *name)
 {
     struct node_stat stat = {0};
@@ -100,8 +101,6 @@ static uint64_t current(struct mount *mount, uint64_t parent_id, const char *nam
         for (const struct node *up = parent; up && stat.id != mount->root; up = node_parent(state, up))
             node_stat(up, &stat);
         node = stat.id == mount->root ? parent : NULL;
-    } else if (parent && !strcmp(name, "..")) {
-        node = parent_id == mount->root ? parent : node_parent(state, parent);
     } else if (parent) {
         node = node_child(state, parent, name, strlen(name));
     }
@@ -155,6 +154,8 @@ void ghost_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
     }
     uint64_t now = control_is(parent) ? 0 : current(mount, znode_of(mount, parent), name);
     if (!asked.named) {
+        if (control_is(parent)) /* a directory by its hidden name */
+            now = strtoull(name, NULL, 10);
         if (now)
             reply_node(mount, req, now, KIND_DIRECTORY, ROLE_NONE);
         else

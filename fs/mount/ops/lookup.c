@@ -173,7 +173,7 @@ void op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 static void forget_inode(struct mount *mount, fuse_ino_t ino, uint64_t count)
 {
-    if (!control_is(ino) && !past_is(ino) && ino != FUSE_ROOT_ID)
+    if (control_is(ino) ? control_writable(control_kind(ino)) : !past_is(ino) && ino != FUSE_ROOT_ID)
         inodes_count(mount->inodes, ino, -(int64_t)count);
 }
 

@@ -1,0 +1,124 @@
+/* This file opens inodes and directories for a ghost.
+ *
+ * A watch keeps an inode in the kernel, but not its name. A directory without a name cannot be opened by its handle.
+ * The kernel would find the name by listing the directory above, and watchers would hear that. So the mount refuses
+ * the kernel's lookup of "..", and the ghost looks up the name that the view has. A directory that has no name in the
+ * view gets one in the root's .pact, where only ghosts find it. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "fs/mount/cache/inode.h"
+#include "fs/mount/events/ghost_thread.h"
+#include "fs/mount/view/control_ino.h"
+
+enum { HANDLE_TYPE = 0x81 }; /* FUSE's: node id high, low, generation */
+
+int ghost_open_inode(fuse_ino_t ino, int flags)
+{
+    struct {
+        unsigned bytes;
+        int type;
+        uint32_t words[3];
+    } handle = {sizeof handle.words, HANDLE_TYPE, {(uint32_t)(ino >> 32), (uint32_t)ino, 0}};
+    int fd = (int)syscall(SYS_open_by_handle_at, AT_FDCWD, &handle, flags | O_CLOEXEC);
+    return fd < 0 ? -errno : fd;
+}
+
+fuse_ino_t ghost_ino(const struct ghosts *ghosts, uint64_t id)
+{
+    return id == ghosts->root ? FUSE_ROOT_ID : id == ROOT_ID ? 0 : id;
+}
+
+int ghost_open_name(int directory, const char *name, int flags, mode_t mode)
+{
+    struct open_how how = {.flags = (unsigned)(flags | O_NOFOLLOW | O_CLOEXEC),
+                           .mode = mode,
+                           .resolve = RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS | RESOLVE_BENEATH};
+    int fd = (int)syscall(SYS_openat2, directory, name, &how, sizeof how);
+    return fd < 0 ? -errno : fd;
+}
+
+uint64_t ghost_hidden(const struct ghosts *ghosts, uint64_t id, char name[GHOST_HIDDEN_NAME_BYTES])
+{
+    snprintf(name, GHOST_HIDDEN_NAME_BYTES, "%" PRIu64, id);
+    return control_ino(CONTROL_DIRECTORY, ghosts->root);
+}
+
+/* --- directories --- */
+
+struct place {
+    uint64_t parent; /* 0: the view has the directory nowhere below the mount's root */
+    char name[LIMIT_NAME_BYTES + 1];
+    bool outside; /* the view has it, outside root=/sub */
+    bool known;   /* a process may be watching it */
+};
+
+/* A thread that ghosts_stop has left behind may outlive the mount, so the mount is read only before that. */
+static void find_place(struct ghosts *ghosts, uint64_t id, struct place *place)
+{
+    *place = (struct place){0};
+    pthread_mutex_lock(&ghosts->lock);
+    if (!ghosts->stopping) {
+        const struct state *state = client_lock(ghosts->mount->client);
+        const struct node *node = state_node(state, id), *above = node;
+        while (above && node_own_id(above) != ghosts->root)
+            above = node_parent(state, above);
+        if (above && above != node) {
+            place->parent = node_parent_id(node);
+            snprintf(place->name, sizeof place->name, "%s", (const char *)node_name(node).at);
+        }
+        place->outside = node && !above;
+        client_unlock(ghosts->mount->client);
+        place->known = inodes_known(ghosts->mount->inodes, id);
+    }
+    pthread_mutex_unlock(&ghosts->lock);
+}
+
+bool ghost_is_outside(struct ghosts *ghosts, uint64_t id)
+{
+    struct place place;
+    find_place(ghosts, id, &place);
+    return place.outside;
+}
+
+static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth);
+
+/* The name may lead to another directory by now, so the directory is opened by its handle again. */
+static int open_by_name(struct ghosts *ghosts, uint64_t id, uint64_t parent, const char *name, unsigned depth)
+{
+    const int at = open_directory(ghosts, parent, depth + 1);
+    if (at < 0)
+        return at;
+    const int named = ghost_open_name(at, name, O_PATH | O_DIRECTORY, 0);
+    const int fd = ghost_open_inode(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
+    if (named >= 0)
+        close(named);
+    close(at);
+    return fd;
+}
+
+static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth)
+{
+    struct place place;
+    char hidden_name[GHOST_HIDDEN_NAME_BYTES];
+    if (control_is(id))
+        return ghost_open_name(AT_FDCWD, CONTROL_NAME, O_PATH | O_DIRECTORY, 0);
+    int fd = ghost_open_inode(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
+    if (fd != -ESTALE || depth > LIMIT_DEPTH) /* Moves may lead the walk in a circle. */
+        return fd;
+    find_place(ghosts, id, &place);
+    fd = place.parent ? open_by_name(ghosts, id, place.parent, place.name, depth) : -EHOSTUNREACH;
+    if (fd < 0 && place.known && !depth)
+        fd = open_by_name(ghosts, id, ghost_hidden(ghosts, id, hidden_name), hidden_name, depth);
+    return fd;
+}
+
+int ghost_open_directory(struct ghosts *ghosts, uint64_t id)
+{
+    return open_directory(ghosts, id, 0);
+}
