@@ -4,14 +4,12 @@
 
 #include <inttypes.h>
 
-#include "proto/number.h"
-
 enum {
     NAME_BYTES = 400,           /* a znode's record, or a change */
     WAY_BYTES = 4 * NAME_BYTES, /* the directories above a znode */
     LINK_BYTES = 16 * KIB,      /* the session with its results */
     SLACK_BYTES = 4 * KIB,
-    DIRECTORY_BYTES = 4 * MIB, /* of content that comes with a listing, unless the directory is kept */
+    LARGE_BYTES = 8 * MIB, /* A directory with so much is still beyond 4 MiB when a few files have left it. */
 };
 
 /* --- weights --- */
@@ -34,14 +32,22 @@ static uint64_t content_at(const struct state *state, const struct node *name, c
     return first == name ? stat.size : 0;
 }
 
+static bool has_content(const struct view_check *view, const struct node *name)
+{
+    return state_entry(mount_tree(view->mount), node_own_id(name));
+}
+
+/* Of a large directory only small files come with their content, and those that the view has already. */
 static uint64_t weight_below(const struct view_check *view, const struct node *directory, const struct node *top)
 {
-    uint64_t names = 0, content = 0;
+    uint64_t names = 0, content = 0, needed = 0;
     for (const struct node *child = node_first_child(directory); child; child = node_next_sibling(child)) {
+        const uint64_t size = content_at(view->mirror, child, top);
         names += (node_is_further(child) ? (uint64_t)WAY_BYTES : 0) + NAME_BYTES + weight_below(view, child, top);
-        content += content_at(view->mirror, child, top);
+        content += size;
+        needed += size <= LIMIT_BLOCK_BYTES || has_content(view, child) ? size : 0;
     }
-    return names + (view->mount->keep ? content : number_min(content, DIRECTORY_BYTES));
+    return names + (view->mount->keep || content < LARGE_BYTES ? content : needed);
 }
 
 static uint64_t weight_alone(const struct node *node)
