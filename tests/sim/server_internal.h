@@ -35,6 +35,13 @@ struct loop {
     uint64_t worked_us;   /* when the work is done */
 };
 
+/* A role that Zab has given the replica, with the zxids of that moment. */
+struct role {
+    bool leads;
+    uint32_t epoch;
+    uint64_t last, committed;
+};
+
 struct server {
     struct process process; /* first, so that the running process leads here */
     struct cluster *cluster;
@@ -56,6 +63,7 @@ struct server {
     /* The process. */
     uint64_t life, lives; /* life 0: down */
     struct replica *replica;
+    struct role role;
     struct loop loop;
     struct port *port;
     struct mesh *mesh;

@@ -86,21 +86,23 @@ struct zab *__wrap_zab_new(const struct zab_options *options, uint64_t now_ms)
 void __wrap_peers_untell(struct replica *replica)
 {
     struct server *server = server_running();
-    const struct zab *zab = replica->zab;
+    const struct role *role = &server->role;
     __real_peers_untell(replica);
     if (server->dead || !replica->serving)
         return;
-    if (zab_role(zab) == ZAB_LEADING)
-        check_leads(server->cluster, server->id, zab_epoch(zab), zab_last(zab), zab_committed(zab));
-    else if (zab_role(zab) == ZAB_FOLLOWING)
-        check_follows(server->cluster, server->id, zab_epoch(zab), zab_committed(zab));
+    if (role->leads)
+        check_leads(server->cluster, server->id, role->epoch, role->last, role->committed);
+    else
+        check_follows(server->cluster, server->id, role->epoch, role->committed);
 }
 
-static void see_action(struct server *server, const struct zab_action *action)
+static void see_action(struct server *server, const struct zab *zab, const struct zab_action *action)
 {
     struct cluster *cluster = server->cluster;
     note(cluster, 'A', action->kind, (uint64_t)action->peer << 48 ^ action->zxid);
-    if (action->kind == ZAB_FATAL)
+    if (action->kind == ZAB_ROLE && action->role != ZAB_LOOKING)
+        server->role = (struct role){action->role == ZAB_LEADING, action->epoch, zab_last(zab), zab_committed(zab)};
+    else if (action->kind == ZAB_FATAL)
         violated(cluster, "Fatal", "zab of replica %u cannot go on: %s", server->id, error_name(action->code));
     else if (action->kind == ZAB_TRUNCATE && action->zxid < server->loaded)
         server->unchecked = true; /* The replica reads its state from the disk again. */
@@ -112,5 +114,5 @@ void __wrap_zab_step(struct zab *zab, const struct zab_event *event, struct zab_
     size_t next = update->count;
     __real_zab_step(zab, event, update);
     for (; next < update->count && !server->dead; next++)
-        see_action(server, &update->list[next]);
+        see_action(server, zab, &update->list[next]);
 }

@@ -14,9 +14,9 @@
 enum {
     NAMES_WANTED = 50, /* Beyond so many, removals prevail. */
     NAMES_MAX = 256,
-    PLAN_OPS = 12,
-    PLAN_TEXT_BYTES = 1024,
-    LARGE_FILES = 12, /* of LIMIT_DATA_BYTES each, in the runs that have them */
+    PLAN_OPS = 32,
+    PLAN_TEXT_BYTES = 2048,
+    LARGE_FILES = 12, /* of nearly LIMIT_DATA_BYTES each, in the runs that have them */
     USER_ID = 1000,
     GRANTS_WANTED = 3,
 };
@@ -84,9 +84,11 @@ bool tree_has(const struct state *state, uint64_t id)
     return node && bytes_are(node_name(node), TREE_TOP);
 }
 
+/* Most large files are left alone, so that their directory stays large. */
 static void collect(struct tree_work *work, const struct node *node)
 {
-    if (!node || work->count == NAMES_MAX)
+    if (!node || work->count == NAMES_MAX ||
+        (data_size(node_data(node)) > LIMIT_DATA_BYTES / 2 && node_own_id(node) % 6 != 0))
         return;
     work->names[work->count++] = node;
     for (const struct node *child = node_first_child(node); child; child = node_next_sibling(child))
@@ -349,11 +351,11 @@ static void make_large(struct plan *plan)
 {
     const struct where directory = {stat_of(plan->cluster->tree->names[0]).id, bytes_of_text("large")};
     int code;
-    const struct node *there = state_find(plan->state, directory, &code);
-    plan->cluster->tree->has_large = there && stat_of(there).subtree_bytes >= LARGE_FILES * LIMIT_DATA_BYTES;
-    if (!there)
-        add_create(plan, directory, KIND_DIRECTORY);
-    for (unsigned i = 0; i < 4 && !plan->cluster->tree->has_large; i++) {
+    plan->cluster->tree->has_large = state_find(plan->state, directory, &code);
+    if (plan->cluster->tree->has_large)
+        return;
+    add_create(plan, directory, KIND_DIRECTORY);
+    for (unsigned i = 0; i < LARGE_FILES; i++) {
         const struct where at = new_name_in(plan, directory);
         add_create(plan, at, KIND_FILE);
         add_content(plan, at, LIMIT_DATA_BYTES - KIB);
@@ -418,7 +420,7 @@ void tree_turn(struct mount *mount, uint64_t focus)
         make_large(&plan);
     else
         plan_one(&plan);
-    while (work->count > 0 && plan.count <= PLAN_OPS - 3 && chance(cluster, 200))
+    while (work->count > 0 && plan.count < 10 && chance(cluster, 200))
         plan_one(&plan);
     const struct request multi = {.kind = OP_MULTI, .multi = {plan.ops, plan.count}};
     if (plan.count > 0)
