@@ -89,9 +89,15 @@ def replace(path):
     put(path, "new")
 
 
+def exchange(path, other):
+    """In one step: a lookup between two renames would find no name, and the mount would never see the call."""
+    cwd, flag = -100, 2  # AT_FDCWD, RENAME_EXCHANGE
+    assert ctypes.CDLL(None).renameat2(cwd, path.encode(), cwd, other.encode(), flag) == 0
+
+
 def rotate(path):
-    os.rename(path, path + ".1")
-    put(path, "new")
+    put(path + ".1", "new")
+    exchange(path, path + ".1")
 
 
 def by_path(change, opened):
@@ -118,6 +124,35 @@ def linked():
         mine, theirs = fresh()
         behind(lambda: change(theirs), lambda: os.link(mine, mine + ".link"))
         assert text_of(theirs + ".link") == "new", f"the old file was linked after {change.__name__}"
+
+
+def swapped():
+    """Another directory takes the place of the file's, by a rename or behind a symlink."""
+
+    def swap(directory, aside):
+        os.mkdir(aside)
+        put(aside + "/file", "new")
+        exchange(directory, aside)
+
+    def repoint(link, directory):
+        os.mkdir(directory)
+        put(directory + "/file", "new")
+        os.symlink(os.path.basename(directory), link + ".new")
+        os.rename(link + ".new", link)
+
+    for name, (call, shows) in CALLS.items():
+        mine, theirs = fresh()
+        directory = os.path.dirname(theirs)
+        behind(lambda: swap(directory, directory + ".1"), lambda: call(mine))
+        assert shows(theirs) and not shows(directory + ".1/file"), f"{name} has followed the old directory"
+
+        mine, theirs = fresh()
+        directory, link = os.path.dirname(theirs), os.path.dirname(mine) + ".link"
+        os.symlink(os.path.basename(directory), directory + ".link")
+        sync(here)
+        os.stat(link + "/file")
+        behind(lambda: repoint(directory + ".link", directory + ".2"), lambda: call(link + "/file"))
+        assert shows(directory + ".2/file") and not shows(theirs), f"{name} has followed the old symlink"
 
 
 def other_name():
@@ -195,6 +230,7 @@ def often_replaced():
     "rotated-open": lambda: by_path(rotate, True),
     "descriptor-replaced": lambda: by_descriptor(replace),
     "descriptor-rotated": lambda: by_descriptor(rotate),
+    "swapped": swapped,
     "linked": linked,
     "other-name": other_name,
     "after-refusal": after_refusal,

@@ -13,6 +13,7 @@ start_mount "$here"
 start_mount "$there"
 check "calls by path change the file that has replaced another" try replaced
 check "calls by path leave a file that was renamed away" try rotated
+check "calls by path follow a directory or a symlink that was swapped" try swapped
 if [[ -r /proc/self/syscall ]]; then
     check "calls by path change the new file while the replaced one is open" try replaced-open
     check "calls by path leave an open file that was renamed away" try rotated-open

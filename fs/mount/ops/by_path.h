@@ -1,9 +1,9 @@
 /* by_path.h - changes of a znode that the kernel names by its inode: attributes, size, extended attributes, links.
  *
  * A call by path must act on what the path names when the call is made. A call by descriptor must act on its file,
- * wherever that is. The kernel sends the same request for both. So the transaction first checks that the name of the
- * last lookup still leads to the znode, which costs no round trip. Only if the znode has moved or is gone does the
- * mount find out which kind of call it was. */
+ * wherever that is. The kernel sends the same request for both. So the transaction first checks the name of the last
+ * lookup, and the directories and symlinks on the way (path_check.h). That costs no round trip. Only if the path is out
+ * of date or the znode is gone does the mount find out which kind of call it was. */
 #ifndef PACT_BY_PATH_H
 #define PACT_BY_PATH_H
 
