@@ -111,6 +111,18 @@ def makes_directory(top):
     os.mkdir(top + '/d/made')
 
 
+def unlinks(top):
+    os.unlink(top + '/d/f')
+
+
+def renames_out(top):
+    os.rename(top + '/d/f', top + '/out')
+
+
+def renames_in(top):
+    os.rename(top + '/second', top + '/d/in')
+
+
 def shell_writes(top):
     subprocess.run(['bash', '-c', 'echo new >"$0"/d/f; echo more >>"$0"/d/f', top], check=True)
 
@@ -188,6 +200,8 @@ GROUPS = {
               (switch_link, writes('current/made', REPLACE))],
     'names': [(change, call) for change in (move_directory, replace_directory, make_directory_anew)
               for call in (writes('d/made', REPLACE), makes_directory)],
+    'removals': [(change, call) for change in (move_directory, replace_filled_directory)
+                 for call in (unlinks, renames_out, renames_in)],
     'opened': [(change, opened(flags)) for change in OF_FILE + (replace_directory,) for flags in (REPLACE, APPEND)],
 }
 
@@ -197,6 +211,10 @@ def main():
     for number, (change, call) in enumerate(GROUPS[sys.argv[5]]):
         name = '/%s-%d' % (sys.argv[5], number)
         wanted, got = run(LOCAL + name, LOCAL + name, change, call), run(NEAR + name, FAR + name, change, call)
+        # A name that the kernel had cached uses up the kernel's one retry. The call then fails, and has done nothing.
+        may_fail = sys.argv[5] == 'removals' and got[0] == 'no such file'
+        if may_fail:
+            wanted = got[0], run(LOCAL + name + '-idle', LOCAL + name + '-idle', change, sync)[1]
         if got != wanted:
             wrong += 1
             print('%s, then %s: %s, locally %s;' % (change.__name__, call.__name__, got[0], wanted[0]),

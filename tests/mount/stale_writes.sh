@@ -19,6 +19,7 @@ check "O_TRUNC and O_APPEND write to the file that has the name now, or create i
 check "so do writes in place, and without O_CREAT the open fails" cases in-place
 check "a hard link that was removed and a symlink that was replaced count as well" cases links
 check "new names are made in the directory that has the path now" cases names
+check "unlink and rename act there too, or fail without a change" cases removals
 check "an open that came first needs no round trip, and keeps its file" cases opened
 
 echo "# the writer's own host"

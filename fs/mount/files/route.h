@@ -33,6 +33,7 @@ enum { TRAIL_LINKS = 4, TRAIL_ZNODES = TRAIL_LINKS + 2 };
 struct trail {
     uint64_t ids[TRAIL_ZNODES];
     size_t count;
+    bool repeated;     /* the kernel may be repeating the call, and would not do that a second time */
     uint64_t began_ms; /* of the call (clock.h) */
 };
 

@@ -125,11 +125,13 @@ static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
 static void finish_round_trip(struct call *call, const struct result *result)
 {
     struct opening *opening = call->copy;
-    if (result->code != ERR_OK && result->code != ERR_NO_NODE) {
-        reply_code(call->req, result->code);
-    } else if (!opening->repeated && routes_have_moved(call->mount, &opening->trail)) {
+    const bool may_write = result->code == ERR_OK || result->code == ERR_NO_NODE;
+    const bool answered = may_write || result->code == ERR_ACCESS; /* The file may have left the grant. */
+    if (answered && !opening->repeated && routes_have_moved(call->mount, &opening->trail)) {
         retry_expect(call->req, znode_to_open(call->mount, opening->ino));
         fuse_reply_err(call->req, ESTALE);
+    } else if (!may_write) {
+        reply_code(call->req, result->code);
     } else {
         open_with_sums(call->req, opening);
     }

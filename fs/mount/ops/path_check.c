@@ -6,6 +6,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/ops/retry.h"
+#include "fs/mount/processes/process.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/request_id.h"
@@ -19,17 +20,24 @@ static void send_back(fuse_req_t req, uint64_t directory)
 
 bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail)
 {
+    return path_check_begin_move(req, parent, parent, trail);
+}
+
+bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_parent, struct trail *trail)
+{
     struct mount *mount = mount_of(req);
     struct result result;
     const uint64_t id = control_is(parent) ? mount->root : znode_of(mount, parent);
-    const bool synced = retry_must_sync(req);
     const enum retry retry = retry_take(req, id);
     routes_take_links(mount->routes, fuse_req_ctx(req)->pid, trail);
     if (id != mount->root)
         trail->ids[trail->count++] = id;
+    if (to_parent != parent && to_parent != FUSE_ROOT_ID && !control_is(to_parent))
+        trail->ids[trail->count++] = znode_of(mount, to_parent);
+    trail->repeated = retry != RETRY_NONE;
     if (retry == RETRY_CURRENT || mount->linearizable || request_resumed(mount, request_unique(), &result))
         trail->count = 0;
-    if (!trail->count || synced || mount_writable(mount) != ERR_OK)
+    if (!trail->count || trail->repeated || mount_writable(mount) != ERR_OK)
         return true;
     cache_begin_read(mount->cache);
     const bool moved = routes_have_moved(mount, trail);
@@ -64,4 +72,16 @@ bool path_check_failed(const struct call *call, const struct result *result)
     if (result->code == ERR_BAD_VERSION)
         send_back(call->req, call->parent);
     return result->code == ERR_BAD_VERSION;
+}
+
+bool path_check_is_waived(const struct call *call, const struct trail *trail)
+{
+    struct mount *mount = call->mount;
+    if (!trail->repeated)
+        return false;
+    if (!routes_have_moved(mount, trail))
+        return true;
+    const uint64_t cwd = process_cwd(fuse_req_ctx(call->req)->pid, mount->device);
+    return cwd && cwd != FUSE_ROOT_ID &&
+           routes_have_moved(mount, &(struct trail){.ids = {cwd}, .count = 1, .began_ms = trail->began_ms});
 }

@@ -11,12 +11,24 @@
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/ops/path_check.h"
 #include "fs/mount/ops/retry.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/ops/unnamed.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/token.h"
 #include "fs/mount/view/unnamed.h"
+#include "proto/memory.h"
+
+/* The arguments of an unlink, rmdir or rename. */
+struct naming {
+    fuse_ino_t parent, to_parent;
+    const char *name, *to_name;
+    enum delete_type type; /* of unlink and rmdir */
+    unsigned flags;        /* of rename */
+    struct trail trail;
+    void (*submit)(fuse_req_t req, const struct naming *naming);
+};
 
 /* Refuses changes to .pact and to the names in it. */
 static int check_name(fuse_ino_t parent, const char *name)
@@ -62,16 +74,16 @@ static struct handle *unborn_writer(struct mount *mount, uint64_t parent_id, con
 
 /* If an unborn file is renamed over another, publishes it as written so far, as any file system would show it.
  * Otherwise the name would vanish for everyone else. Returns true if so; the kernel then sends the call again. */
-static bool published(fuse_req_t req, const struct op_rename *rename, const char *name, const char *to_name,
-                      unsigned flags)
+static bool published(fuse_req_t req, const struct naming *naming)
 {
     struct mount *mount = mount_of(req);
     struct node_stat there;
-    if (!mount_child(mount, rename->to.id, to_name, &there))
+    const uint64_t to = znode_of(mount, naming->to_parent);
+    if (!mount_child(mount, to, naming->to_name, &there))
         return false;
-    struct handle *writer = unborn_writer(mount, rename->from.id, name);
-    if (!writer && (flags & RENAME_EXCHANGE))
-        writer = unborn_writer(mount, rename->to.id, to_name);
+    struct handle *writer = unborn_writer(mount, znode_of(mount, naming->parent), naming->name);
+    if (!writer && (naming->flags & RENAME_EXCHANGE))
+        writer = unborn_writer(mount, to, naming->to_name);
     if (!writer)
         return false;
     retry_expect_by_name(req);
@@ -93,13 +105,42 @@ static void look_anew(fuse_req_t req)
     fuse_reply_err(req, ESTALE);
 }
 
-/* If `ask` is set, calls look_anew and returns true. The kernel repeats a call only once, so a call that may be the
- * repetition goes on. */
-static bool send_back(fuse_req_t req, bool ask)
+/* Submits the call, unless the kernel must look its names up again: because the path is in doubt, or because `ask` is
+ * set. The kernel repeats a call only once, so a call that may be the repetition goes on. */
+static void begin_naming(fuse_req_t req, struct naming *naming, bool ask)
 {
-    if (retry_take(req, 0) != RETRY_NONE || !ask)
-        return false;
-    look_anew(req);
+    if (!path_check_begin_move(req, naming->parent, naming->to_parent, &naming->trail))
+        return;
+    if (ask && !naming->trail.repeated)
+        look_anew(req);
+    else
+        naming->submit(req, naming);
+}
+
+/* Returns a call that has a copy of the arguments. */
+static struct call *naming_call(fuse_req_t req, const struct naming *naming,
+                                void (*finish)(struct call *call, const struct result *result))
+{
+    const size_t len = strlen(naming->name) + 1, to_len = strlen(naming->to_name) + 1;
+    struct naming *copy = mem_alloc(sizeof *copy + len + to_len);
+    char *names = (char *)(copy + 1);
+    *copy = *naming;
+    copy->name = memcpy(names, naming->name, len);
+    copy->to_name = memcpy(names + len, naming->to_name, to_len);
+    struct call *call = call_new(req, finish);
+    call->copy = copy;
+    call->parent = znode_of(call->mount, naming->to_parent);
+    return call;
+}
+
+/* Returns whether the check of the path has failed. The call has then been answered, or submitted again. */
+static bool path_was_stale(const struct call *call, const struct result *result)
+{
+    struct naming *naming = call->copy;
+    if (result->code != ERR_BAD_VERSION || !naming->trail.count || !path_check_is_waived(call, &naming->trail))
+        return path_check_failed(call, result);
+    naming->trail.count = 0;
+    naming->submit(call->req, naming);
     return true;
 }
 
@@ -112,6 +153,8 @@ static bool send_back(fuse_req_t req, bool ask)
 static void finish_rmdir(struct call *call, const struct result *result)
 {
     struct node_stat there;
+    if (path_was_stale(call, result))
+        return;
     if (result->code != ERR_NO_NODE || !mount_child(call->mount, call->parent, call->name, &there)) {
         reply_code(call->req, result->code);
         return;
@@ -127,37 +170,41 @@ static void finish_rmdir(struct call *call, const struct result *result)
     look_anew(call->req);
 }
 
-static void submit_rmdir(fuse_req_t req, struct request *request, const char *name)
+static void finish_unlink(struct call *call, const struct result *result)
 {
-    struct call *call = call_new(req, finish_rmdir);
-    call->parent = request->delete.at.id;
-    call_set_name(call, name);
-    if (mount_child(call->mount, call->parent, name, &call->stat))
-        request->delete.expect_id = call->stat.id;
-    call_submit(call, request);
+    if (!path_was_stale(call, result))
+        reply_code(call->req, result->code);
+}
+
+static void submit_removal(fuse_req_t req, const struct naming *naming)
+{
+    const bool directory = naming->type == DELETE_DIRECTORY;
+    struct call *call = naming_call(req, naming, directory ? finish_rmdir : finish_unlink);
+    struct request request = {.kind = OP_DELETE,
+                              .delete = {.at = {call->parent, bytes_of_text(naming->name)},
+                                         .type = naming->type,
+                                         .version = NO_VERSION_CHECK}};
+    if (directory)
+        call_set_name(call, naming->name);
+    if (directory && mount_child(call->mount, call->parent, naming->name, &call->stat))
+        request.delete.expect_id = call->stat.id;
+    path_check_submit(call, &naming->trail, &request, 1);
 }
 
 static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enum delete_type type)
 {
     struct mount *mount = mount_of(req);
-    struct request request = {.kind = OP_DELETE};
+    struct naming naming = {
+        .parent = parent, .to_parent = parent, .name = name, .to_name = "", .type = type, .submit = submit_removal};
     int code = check_name(parent, name);
     if (code == ERR_OK)
         code = mount_may_change(req);
     if (code == ERR_OK)
         code = check_remove(req, znode_of(mount, parent), name);
-    if (code != ERR_OK) {
+    if (code != ERR_OK)
         reply_code(req, code);
-        return;
-    }
-    if (send_back(req, must_ask(mount, znode_of(mount, parent), name)))
-        return;
-    request.delete = (struct op_delete){
-        .at = {znode_of(mount, parent), {name, strlen(name)}}, .type = type, .version = NO_VERSION_CHECK};
-    if (type == DELETE_DIRECTORY)
-        submit_rmdir(req, &request, name);
     else
-        call_submit(call_new(req, call_reply_code), &request);
+        begin_naming(req, &naming, must_ask(mount, znode_of(mount, parent), name));
 }
 
 void op_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -267,6 +314,8 @@ void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name
 static void finish_rename(struct call *call, const struct result *result)
 {
     struct ghosts *ghosts = atomic_load(&call->mount->ghosts);
+    if (path_was_stale(call, result))
+        return;
     reply_code(call->req, result->code);
     if (result->code == ERR_OK && call->name && ghosts)
         ghosts_rename_template(ghosts, call->parent, call->name, result->name, result->id);
@@ -275,6 +324,8 @@ static void finish_rename(struct call *call, const struct result *result)
 static void finish_replace(struct call *call, const struct result *result)
 {
     struct node_stat there;
+    if (path_was_stale(call, result))
+        return;
     bool replaced = result->code == ERR_NO_NODE && mount_child(call->mount, call->parent, call->name, &there) &&
                     there.id != call->stat.id;
     if (replaced)
@@ -285,20 +336,19 @@ static void finish_replace(struct call *call, const struct result *result)
 
 /* Submits a rename that replaces a directory. As with rmdir, the kernel treats the replaced one as dead, so the
  * transaction first checks its identity by renaming it onto itself. Returns false if no directory is replaced. */
-static bool replace_directory(fuse_req_t req, const struct request *request, const char *to_name)
+static bool replace_directory(fuse_req_t req, const struct request *request, const struct naming *naming)
 {
     const struct op_rename *rename = &request->rename;
     struct node_stat there;
-    if (rename->flag != RENAME_PLAIN || !mount_child(mount_of(req), rename->to.id, to_name, &there) ||
+    if (rename->flag != RENAME_PLAIN || !mount_child(mount_of(req), rename->to.id, naming->to_name, &there) ||
         there.kind != KIND_DIRECTORY)
         return false;
     const struct request ops[] = {
         {.kind = OP_RENAME, .rename = {.from = rename->to, .to = rename->to, .expect_from_id = there.id}}, *request};
-    struct call *call = call_new(req, finish_replace);
-    call->parent = rename->to.id;
+    struct call *call = naming_call(req, naming, finish_replace);
     call->stat = there;
-    call_set_name(call, to_name);
-    call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = 2}});
+    call_set_name(call, naming->to_name);
+    path_check_submit(call, &naming->trail, ops, 2);
     return true;
 }
 
@@ -327,41 +377,64 @@ static int prepare_rename(fuse_req_t req, struct op_rename *rename, const char *
     return owner_find(req, &to->tokens, owning);
 }
 
+static void submit_rename(fuse_req_t req, const struct naming *naming)
+{
+    struct mount *mount = mount_of(req);
+    struct token_name to;
+    struct owning owning = {0};
+    struct request request = {.kind = OP_RENAME,
+                              .rename = {.from = {znode_of(mount, naming->parent), bytes_of_text(naming->name)},
+                                         .to = {znode_of(mount, naming->to_parent), bytes_of_text(naming->to_name)}}};
+    const int code = prepare_rename(req, &request.rename, naming->to_name, naming->flags, &to, &owning);
+    if (code != ERR_OK) {
+        reply_code(req, code);
+        return;
+    }
+    if (!to.any && replace_directory(req, &request, naming))
+        return;
+    struct call *call = naming_call(req, naming, finish_rename);
+    call->owning = owning;
+    if (to.any)
+        call_set_name(call, naming->to_name);
+    path_check_submit(call, &naming->trail, &request, 1);
+}
+
+/* A directory that gets another parent must be writable, because its ".." changes. */
+static int check_move(fuse_req_t req, uint64_t parent_id, const char *name)
+{
+    struct node_stat stat;
+    const bool directory = mount_child(mount_of(req), parent_id, name, &stat) && stat.kind == KIND_DIRECTORY;
+    return directory ? access_check(req, &stat, W_OK) : ERR_OK;
+}
+
 void op_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent, const char *to_name,
                unsigned flags)
 {
     struct mount *mount = mount_of(req);
-    struct request request = {.kind = OP_RENAME};
-    struct token_name to;
-    struct owning owning = {0};
-    request.rename = (struct op_rename){.from = {znode_of(mount, parent), {name, strlen(name)}},
-                                        .to = {znode_of(mount, to_parent), {to_name, strlen(to_name)}}};
+    const uint64_t from = znode_of(mount, parent), to = znode_of(mount, to_parent);
+    struct naming naming = {.parent = parent,
+                            .to_parent = to_parent,
+                            .name = name,
+                            .to_name = to_name,
+                            .flags = flags,
+                            .submit = submit_rename};
     int code = check_name(parent, name);
     if (code == ERR_OK)
         code = check_name(to_parent, to_name);
     if (code == ERR_OK)
-        code = check_remove(req, request.rename.from.id, name);
+        code = check_remove(req, from, name);
     if (code == ERR_OK)
-        code = check_remove(req, request.rename.to.id, to_name);
+        code = check_remove(req, to, to_name);
+    if (code == ERR_OK && from != to)
+        code = check_move(req, from, name);
+    if (code == ERR_OK && from != to && (flags & RENAME_EXCHANGE))
+        code = check_move(req, to, to_name);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
     }
-    bool ask_from = must_ask(mount, request.rename.from.id, name);
-    bool ask = must_ask(mount, request.rename.to.id, to_name) || ask_from;
-    if (published(req, &request.rename, name, to_name, flags) || send_back(req, ask))
-        return;
-    code = prepare_rename(req, &request.rename, to_name, flags, &to, &owning);
-    if (code != ERR_OK) {
-        reply_code(req, code);
-        return;
-    }
-    if (!to.any && replace_directory(req, &request, to_name))
-        return;
-    struct call *call = call_new(req, finish_rename);
-    call->parent = request.rename.to.id;
-    call->owning = owning;
-    if (to.any)
-        call_set_name(call, to_name);
-    call_submit(call, &request);
+    bool ask_from = must_ask(mount, from, name);
+    bool ask = must_ask(mount, to, to_name) || ask_from;
+    if (!published(req, &naming))
+        begin_naming(req, &naming, ask);
 }
