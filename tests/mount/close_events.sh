@@ -31,7 +31,7 @@ closes_once() {
     eventually says "$name" part || return
     settle
     early=$(closes "$name")
-    echo >&$go
+    echo >&"$go"
     exec {go}>&-
     eventually has_closed "$name"
     settle

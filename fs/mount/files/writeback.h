@@ -1,8 +1,8 @@
 /* writeback.h - commits what is staged in files that stay open, a second after it was.
  *
- * So a log, a lock file or a swap file is seen by all while its program runs, and a program that is killed loses what
- * it wrote last at most. One thread sleeps until the first handle or alarm is due. Thread-safe; its lock is the
- * innermost. */
+ * So a log, a lock file or a swap file is seen by all while its program runs, and a mount that is killed loses
+ * the last second's writes at most. One thread sleeps until the first handle or alarm is due. Thread-safe; its lock is
+ * the innermost. */
 #ifndef PACT_WRITEBACK_H
 #define PACT_WRITEBACK_H
 
