@@ -88,6 +88,20 @@ echo x >"$A/1/in/.pact/data"
 check "a directory's data is heard" eventually grep -q CLOSE_WRITE "$WORK/events"
 end_watch
 
+if needs resent_calls; then
+    echo "# a watched file is removed while there is no worker"
+    watch "$B/1/in/sub/s"
+    forget
+    worker=$(worker_of "$(mount_pid "$B")")
+    kill -STOP "$worker"
+    rm "$A/1/in/sub/s"
+    kill -9 "$worker"
+    check "the removal is heard" eventually grep -q DELETE_SELF "$WORK/events"
+    end_watch
+    stop_mount "$B"
+    start_mount "$B" -o memory=1 # The next worker takes minutes to learn what the kernel has forgotten.
+fi
+
 echo "# a watched file beside one that changes all the time"
 mkdir "$A/busy"
 for i in {1..200}; do : >"$A/busy/$i"; done

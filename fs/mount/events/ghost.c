@@ -148,6 +148,7 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
         ghost.other = change->id;
         ghost.other_name_id = further_name(change);
         ghost.other_kind = change->node_kind;
+        ghost.linked = change->linked;
     }
     bool exchange = change->kind == CHANGE_RENAME && change->exchange && next && next->exchange;
     if (exchange) {

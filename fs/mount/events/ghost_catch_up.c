@@ -36,6 +36,7 @@ struct known {
     enum node_kind kind;
     bool there;    /* in the tree */
     bool unhashed; /* the kernel has expired the name, or taken it away */
+    bool nameless; /* the kernel has the inode, and no name for it */
     char *path;    /* where the kernel has it, from the mount's root; NULL: nowhere */
     UT_hash_handle hh, hh_path;
 };
@@ -116,6 +117,7 @@ static void find_path(struct catching *catching, struct known *known)
         known->path = strdup("");
     else if (fd >= 0 && !known->there && !statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &stat))
         known->kind = S_ISDIR(stat.stx_mode) ? KIND_DIRECTORY : S_ISLNK(stat.stx_mode) ? KIND_SYMLINK : KIND_FILE;
+    known->nameless = fd >= 0 && (!known->path || !known->path[strspn(known->path, "/")]);
     if (fd >= 0)
         close(fd);
     if (known->path && !known->unhashed)
@@ -140,7 +142,7 @@ static uint64_t place_in_kernel(const struct catching *catching, const struct kn
 {
     const char *slash = known->path ? strrchr(known->path, '/') : NULL;
     struct known *parent;
-    if (!slash)
+    if (!slash || known->nameless)
         return 0;
     *name = slash + 1;
     HASH_FIND(hh_path, catching->by_path, known->path, (size_t)(slash - known->path), parent);
@@ -192,12 +194,17 @@ static void announce_there(struct catching *catching, const struct known *known,
 }
 
 /* Announces a removal. That of a file that is still open may have been announced already, so it is repeated only if no
- * other node has the name. */
+ * other node has the name. An inode that only a watch keeps has no name, and is removed from the hidden directory. */
 static void announce_gone(struct catching *catching, const struct known *known)
 {
+    char hidden_name[GHOST_HIDDEN_NAME_BYTES];
     const char *name = NULL;
     struct node_stat now;
     uint64_t parent = place_in_kernel(catching, known, &name);
+    if (known->nameless) {
+        parent = ghost_hidden(catching->ghosts, known->id, hidden_name);
+        name = hidden_name;
+    }
     if (!parent || (known->unhashed && mount_child(catching->mount, parent, name, &now)))
         return;
     struct change *change = changes_add(&catching->changes, CHANGE_DELETE, NULL);

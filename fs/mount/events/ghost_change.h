@@ -29,7 +29,7 @@ struct ghost_change {
     uint64_t other;         /* RENAME: the znode it replaces, or 0; EXCHANGE: the one at to_name */
     uint64_t other_name_id; /* as name_id */
     enum node_kind other_kind;
-    bool linked;     /* DELETE: the znode lives on, by another name */
+    bool linked;     /* DELETE: the znode lives on, by another name. RENAME: the one that it replaces does */
     bool data;       /* CREATE: with content, which is announced too */
     bool stays_open; /* DATA, CREATE: no writer has closed the file, so CLOSE_WRITE is not raised */
     bool unmodified; /* DATA: a writer has only closed the file, so MODIFY is not raised */

@@ -115,7 +115,7 @@ void ghost_queue_overtake(struct ghost_queue *queue, const struct ghost_change *
         wrong |= overtake_name(queue, &(struct own_name){.directory = change->to_parent,
                                                          .name = change->to_name,
                                                          .before = change->other,
-                                                         .gone = !exchange,
+                                                         .gone = !exchange && !change->linked,
                                                          .taken = true});
     /* This may exceed the limit, because each such change is a call that waited for its commit. If a directory is stuck
      * for so long that AGAIN_MAX is reached, its watchers have to look again. */

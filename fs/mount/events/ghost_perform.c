@@ -114,9 +114,29 @@ static int perform_create(const struct ghost_thread *thread, const struct ghost_
     return fd < 0 ? fd : modify_and_close(fd, change->data);
 }
 
+/* The kernel counts a file's links down when a name goes, and raises DELETE_SELF if it drops that name at a count of 0.
+ * Another process may just have given it the count that the view has, which is lower already. So the name of a file
+ * that lives on is held, and the count is fetched again before the name is dropped. */
+static int hold_name(const struct ghost_change *change, int at, const char *name)
+{
+    return change->linked ? ghost_open_name(at, name, O_PATH, 0) : -1;
+}
+
+static void drop_name(int held)
+{
+    struct statx stat;
+    if (held < 0)
+        return;
+    statx(held, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_NLINK, &stat);
+    close(held);
+}
+
 static int remove_name(const struct ghost_change *change, int at)
 {
-    return result_of(unlinkat(at, change->name, change->node_kind == KIND_DIRECTORY ? AT_REMOVEDIR : 0));
+    const int held = hold_name(change, at, change->name);
+    const int error = result_of(unlinkat(at, change->name, change->node_kind == KIND_DIRECTORY ? AT_REMOVEDIR : 0));
+    drop_name(held);
+    return error;
 }
 
 static int attr(const struct ghost_thread *thread, const struct ghost_change *change, int at)
@@ -188,7 +208,9 @@ static int rename_between(const struct ghost_thread *thread, const struct ghost_
     int to = ghost_open_directory(thread->ghosts, change->to_parent), error = to;
     if (to >= 0) {
         unsigned flags = change->kind == GHOST_EXCHANGE ? RENAME_EXCHANGE : 0;
+        const int held = hold_name(change, to, change->to_name);
         error = result_of(renameat2(from, change->name, to, change->to_name, flags));
+        drop_name(held);
         close(to);
     }
     close(from);

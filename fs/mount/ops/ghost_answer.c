@@ -302,6 +302,14 @@ void ghost_rename(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const 
         reply_removed(mount, req, parent, name, &asked);
 }
 
+/* A ghost may be late, and the znode gone by now. The kernel must not take it for dead before its removal is
+ * announced, or its watches would end without the events in between. */
+static void reply_alive(fuse_req_t req, struct stat *attr, double keep_s)
+{
+    attr->st_nlink += !attr->st_nlink;
+    fuse_reply_attr(req, attr, keep_s);
+}
+
 void ghost_getattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 {
     struct stat attr;
@@ -310,7 +318,7 @@ void ghost_getattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
         struct node_stat stat = {.id = ino, .kind = KIND_DIRECTORY, .mode = 0700};
         inode_attr(mount, &stat, &attr);
     }
-    fuse_reply_attr(req, &attr, keep_s);
+    reply_alive(req, &attr, keep_s);
 }
 
 void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
@@ -319,7 +327,7 @@ void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
     if (lookup_attr(mount, req, ino, &attr, NULL) != ERR_OK)
         fuse_reply_err(req, ESTALE);
     else
-        fuse_reply_attr(req, &attr, 0);
+        reply_alive(req, &attr, 0);
 }
 
 /* ESTALE makes the kernel look the name up again. */
