@@ -47,6 +47,10 @@ check "a lock on a new file" closes_once locked 'exec 3>"$0"; flock 3; echo part
 check "a writer that is killed" closes_once killed 'exec 3>"$0"; echo part >&3; read -r; kill -9 $$'
 check "a child that goes on after the opener's close" closes_once inherited \
     'exec 3>"$0" 4<&0; echo part >&3; { read -ru4; /bin/echo rest >&3; /bin/true; } & exec 3>&-; wait'
+if needs resent_calls; then
+    check "a worker that is replaced before the close" closes_once replaced \
+        "exec 3>\"\$0\"; echo part >&3; read -r; kill -9 $(worker_of "$(mount_pid "$a")")"
+fi
 check "pactctl watch shows no change for a close" test "$(grep -c 'timed$' "$WORK/changes")" -le 2
 
 position() { getfattr --absolute-names --only-values -n user.pact.mzxid "$a/$1"; }

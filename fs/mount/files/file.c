@@ -203,13 +203,14 @@ bool files_is_open(struct files *files, fuse_ino_t ino)
 
 /* --- following the tree --- */
 
-/* Stores a newer version of an open file, or marks the file as removed if `there` is false. */
+/* Stores a newer version of an open file, or marks the file as removed if `there` is false. A file that had only left
+ * the key's grant may come back. */
 static void follow(struct files *files, fuse_ino_t ino, bool there, struct data *data, bool lost)
 {
     pthread_mutex_lock(&files->lock);
     struct file *file = file_find(files, ino);
-    if (file && !there)
-        file->removed = true;
+    if (file)
+        file->removed = !there;
     if (file && !there)
         file->lost |= lost;
     if (file && there) {
@@ -225,10 +226,14 @@ static void fetch(struct mount *mount, fuse_ino_t ino, bool lost)
         return;
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_node(state, znode_of(mount, ino));
-    struct data *data = node ? data_ref(node_data(node)) : NULL;
+    follow(mount->files, ino, node, node ? node_data(node) : NULL, lost);
     client_unlock(mount->client);
-    follow(mount->files, ino, node, data, lost);
-    data_unref(data);
+}
+
+void files_refresh(struct mount *mount, const struct file *file)
+{
+    if (files_removed(mount->files, file, NULL))
+        fetch(mount, file->ino, false);
 }
 
 /* Returns the open inodes in an array that the caller frees. */

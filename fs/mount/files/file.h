@@ -82,6 +82,9 @@ bool files_is_open(struct files *files, fuse_ino_t ino);
 
 /* Applies the changes of an entry, or of a resynchronisation (`changes` NULL). The client thread calls it. */
 void files_changed(struct mount *mount, const struct changes *changes);
+/* Looks whether a file that counts as removed is in the view again. No change says so if its directory has come back
+ * into the key's grant. */
+void files_refresh(struct mount *mount, const struct file *file);
 /* Whether a file was removed; *last is then its data (a count for the caller), if asked for. */
 bool files_removed(struct files *files, const struct file *file, struct data **last);
 void files_set_removed(struct files *files, struct file *file);

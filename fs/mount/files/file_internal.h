@@ -10,10 +10,9 @@ struct files {
     pthread_mutex_t lock;
     pthread_cond_t released; /* a file is no longer closing, or has left the queue */
     struct file *table;
-    struct file *queue;     /* closing files whose commit is not submitted yet, in the order of their last FLUSH */
-    struct turn *turns;     /* their RELEASEs, as they come */
-    struct origin *origins; /* of all handles that have one (origin.h) */
-    bool taking;            /* a thread takes them */
+    struct file *queue; /* closing files whose commit is not submitted yet, in the order of their last FLUSH */
+    struct turn *turns; /* their RELEASEs, as they come */
+    bool taking;        /* a thread takes them */
 };
 
 /* The caller of each function below holds the lock. file_find returns NULL if the inode is not open. */

@@ -27,12 +27,16 @@ struct origin {
     struct fuse_ctx opener;
     int flags;     /* of the open */
     uint32_t mode; /* of the file that was opened */
-    /* The rest is under the files' lock. */
+    /* The rest is under the lock of the origins. */
     struct origin_times times;
     bool broken;      /* the view shows that the path no longer leads to the file */
     bool broken_here; /* a call on this mount did that, so it came after the open */
     struct origin *prev, *next;
 };
+
+struct origins;
+struct origins *origins_new(void);
+void origins_free(struct origins *origins); /* after the handles */
 
 /* Returns the origin of an open of a file, or NULL if its path cannot be checked. Call it inside the gate of cache.h.
  * `cwd` is the caller's working directory, or 0. */

@@ -13,6 +13,7 @@
 #include "fs/mount/ops/access.h"
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/create.h"
+#include "fs/mount/ops/inherit.h"
 #include "fs/mount/ops/open.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
@@ -21,32 +22,6 @@
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
 #include "proto/memory.h"
-
-int create_inherit(struct mount *mount, struct making *making, struct op_create *create)
-{
-    struct tokens policy = {0};
-    struct node_stat parent;
-    int code = ERR_NO_NODE;
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, create->at.id);
-    if (node) {
-        node_stat(node, &parent);
-        code = token_policy(node_policy(node), &policy);
-    }
-    client_unlock(mount->client);
-    if (code != ERR_OK)
-        return code;
-    code = token_combine(&making->name.tokens, create->at.path.len, policy, making->kind);
-    if (code != ERR_OK)
-        return code;
-    create->lifetime = making->name.tokens.lifetime;
-    making->template = making->name.any || create->lifetime.sequential;
-    if (parent.mode & S_ISGID) {
-        create->gid = parent.gid;
-        create->mode |= making->kind == KIND_DIRECTORY ? S_ISGID : 0;
-    }
-    return ERR_OK;
-}
 
 int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct making *making, struct op_create *create)
 {
@@ -83,7 +58,8 @@ int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct m
     if (code == ERR_OK)
         code = access_check(req, &directory, W_OK | X_OK);
     if (code == ERR_OK)
-        code = create_inherit(mount, making, create);
+        code = inherit_from_parent(mount, &making->name.tokens, create);
+    making->template = making->name.any || create->lifetime.sequential;
     return code != ERR_OK ? code : owner_find(req, &making->name.tokens, &making->owning);
 }
 

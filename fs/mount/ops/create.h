@@ -18,9 +18,6 @@ struct making {
     struct trail trail;
 };
 
-/* Applies what the parent hands down to a new znode: its group, the set-group-ID bit and its policy for children.
- * Returns ERR_OK, ERR_NO_NODE, or the error of token_combine. */
-int create_inherit(struct mount *mount, struct making *making, struct op_create *create);
 /* Fills the operation, which borrows from `name` and `making`. On a mount without tokens the whole name is taken
  * literally. */
 int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct making *making,

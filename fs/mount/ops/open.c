@@ -93,6 +93,8 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
         return ERR_TOO_MANY;
     if (removed)
         files_set_removed(mount->files, handle->file);
+    else if (handle->control == CONTROL_NONE)
+        files_refresh(mount, handle->file);
     handle->writable = writes;
     handle->write_only = (fi->flags & O_ACCMODE) == O_WRONLY;
     handle->by_user = writes && fuse_req_ctx(req)->uid != 0;

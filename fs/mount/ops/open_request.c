@@ -236,7 +236,7 @@ static void open_synced(struct call *call)
     open_with_sums(call->req, call->copy);
 }
 
-static void open_file(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
+static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
     struct opening opening = {.ino = ino, .fi = *fi};
     if (open_writes(fi->flags))
@@ -249,7 +249,7 @@ static void open_file(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_inf
 
 static void open_waited(struct call *call)
 {
-    open_file(call->req, call->fi.fh, &call->fi);
+    begin_open(call->req, call->fi.fh, &call->fi);
 }
 
 void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -263,5 +263,5 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     if (reads && open_must_wait(req, ino))
         open_wait(call_opening(hold_call(req, open_waited), ino, fi));
     else
-        open_file(req, ino, fi);
+        begin_open(req, ino, fi);
 }

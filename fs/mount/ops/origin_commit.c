@@ -9,7 +9,7 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/ops/access.h"
-#include "fs/mount/ops/create.h"
+#include "fs/mount/ops/inherit.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/log.h"
@@ -169,7 +169,7 @@ static void create_file(struct first_commit *first, const struct node_stat *dire
 {
     struct mount *mount = first->call->mount;
     const struct fuse_ctx *opener = &first->origin->opener;
-    struct making making = {.kind = KIND_FILE};
+    struct tokens tokens = {0};
     struct request request = {.kind = OP_CREATE,
                               .create = {.at = {directory->id, bytes_of_text(first->rest)},
                                          .kind = KIND_FILE,
@@ -180,7 +180,7 @@ static void create_file(struct first_commit *first, const struct node_stat *dire
                                          .open_existing = true}};
     int code = access_allowed_for(opener, directory, W_OK);
     if (code == ERR_OK)
-        code = create_inherit(mount, &making, &request.create);
+        code = inherit_from_parent(mount, &tokens, &request.create);
     if (code == ERR_OK && (request.create.lifetime.sequential || request.create.lifetime.ephemeral))
         code = ERR_NOT_SUPPORTED;
     if (code != ERR_OK)

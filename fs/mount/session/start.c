@@ -25,6 +25,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/files/origin.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
@@ -356,6 +357,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .unused = unused_new(),
         .files = files_new(),
         .routes = routes_new(),
+        .origins = origins_new(),
         .fdtables = fdtables_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commit_due, options->commit_ms),
@@ -453,6 +455,7 @@ void mount_stop(struct mount *mount)
     handles_free(mount->handles);
     writeback_free(mount->writeback);
     files_free(mount->files);
+    origins_free(mount->origins);
     routes_free(mount->routes);
     fdtables_free(mount->fdtables);
     templates_free(mount->templates);
