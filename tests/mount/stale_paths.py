@@ -5,6 +5,7 @@ kernel follows a name that is out of date.
 """
 import contextlib
 import ctypes
+import errno
 import itertools
 import os
 import signal
@@ -207,6 +208,25 @@ def last_state():
     assert (text_of(held), os.stat(held).st_mode & 0o777) == ("third", 0o600)
 
 
+def bounded():
+    """The mount keeps 32 MiB of removed files. The files that went first are refused, and never shown wrong."""
+    mine, theirs = fresh()
+    held, text = [], "x" * (1 << 20)
+    for _ in range(34):
+        put(theirs, text)
+        sync(here)
+        held.append(os.open(mine, os.O_PATH))
+        assert text_of(mine) == text
+    os.unlink(theirs)
+    sync(here)
+    assert text_of(f"/proc/self/fd/{held[-1]}") == text
+    try:
+        text_of(f"/proc/self/fd/{held[0]}")
+        assert False, "the content of the first file is still kept"
+    except OSError as error:
+        assert error.errno == errno.ESTALE
+
+
 def often_replaced():
     """No call fails on a name that always exists."""
     mine, theirs = fresh()
@@ -235,5 +255,6 @@ def often_replaced():
     "other-name": other_name,
     "after-refusal": after_refusal,
     "last-state": last_state,
+    "bounded": bounded,
     "often-replaced": often_replaced,
 }[case]()

@@ -26,6 +26,7 @@ check "link gives a name to the file that its path names" try linked
 check "chmod leaves a replaced file that lives on under another name" try other-name
 check "a call after one that the kernel has refused is not lost" try after-refusal
 check "a removed file has its last content and attributes" try last-state
+check "the content of removed files takes limited memory" try bounded
 check "no call fails on a name that is replaced all the time" try often-replaced
 
 echo "# a file that is removed while the mount reconnects"
