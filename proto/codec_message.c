@@ -32,6 +32,7 @@ static Pact__Attach *pack_attach(struct arena *arena, const struct message_attac
     to->past_ns = from->past_ns;
     to->knows_withheld = from->knows_withheld;
     to->knows_principal = from->knows_principal;
+    to->knows_content = from->knows_content;
     return to;
 }
 
@@ -58,6 +59,7 @@ static Pact__Attached *pack_attached(struct arena *arena, const struct message_a
     to->view = from->view;
     to->reads = from->reads;
     to->judged = from->judged;
+    to->knows_content = from->knows_content;
     return to;
 }
 
@@ -78,6 +80,7 @@ static Pact__LetGo *pack_let_go(struct arena *arena, const struct message_let_go
     NEW(Pact__LetGo, let_go);
     to->ids = (uint64_t *)(uintptr_t)from->ids; /* packing only reads */
     to->n_ids = from->count;
+    to->content_at = from->content_at;
     return to;
 }
 
@@ -296,6 +299,7 @@ static bool unpack_attach(const Pact__Attach *from, struct message_attach *to)
     to->past_ns = from->past_ns;
     to->knows_withheld = from->knows_withheld;
     to->knows_principal = from->knows_principal;
+    to->knows_content = from->knows_content;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) &&
            unpack_fixed(from->nonce, to->nonce, sizeof to->nonce) &&
            unpack_fixed(from->secret, to->secret, sizeof to->secret);
@@ -312,6 +316,7 @@ static bool unpack_attached(const Pact__Attached *from, struct message_attached 
     to->view = from->view;
     to->reads = from->reads;
     to->judged = from->judged;
+    to->knows_content = from->knows_content;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster);
 }
 
@@ -323,7 +328,7 @@ static bool unpack_hold(struct arena *arena, const Pact__Hold *from, struct mess
     for (size_t i = 0; i < from->n_list; i++) {
         const Pact__HoldAsk *ask = from->list[i];
         list[i] = (struct hold_ask){ask->kind, ask->id, unpack_bytes(ask->path), ask->number};
-        if (ask->kind < HOLD_NODE || ask->kind > HOLD_SUMS)
+        if (ask->kind < HOLD_NODE || ask->kind > HOLD_LAST)
             return false;
     }
     *to = (struct message_hold){list, from->n_list};
@@ -418,7 +423,7 @@ static bool unpack_case(struct arena *arena, const Pact__Message *from, struct m
     case MESSAGE_HOLD:
         return unpack_hold(arena, from->hold, &to->hold);
     case MESSAGE_LET_GO:
-        to->let_go = (struct message_let_go){from->let_go->ids, from->let_go->n_ids};
+        to->let_go = (struct message_let_go){from->let_go->ids, from->let_go->n_ids, from->let_go->content_at};
         return true;
     case MESSAGE_ENTRIES:
         return unpack_entries(arena, from->entries, &to->entries);

@@ -50,11 +50,13 @@
 #define LIMIT_GRANTS          32u /* directories of one principal */
 
 /* The client. */
-#define LIMIT_IN_FLIGHT_BYTES (4u * MIB)  /* of requests sent and not answered: well within a link's queue */
-#define LIMIT_UNSENT          4096u       /* requests that wait to be sent */
-#define LIMIT_UNSENT_BYTES    (64u * MIB) /* of them */
-#define LIMIT_SYNCS           1024u       /* syncs not answered */
-#define DEFAULT_VIEW_BYTES    (64u * MIB) /* of the tree on a mount: above it, what is not in use is let go */
+#define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)  /* of requests sent and not answered: well within a link's queue */
+#define LIMIT_UNSENT                4096u       /* requests that wait to be sent */
+#define LIMIT_UNSENT_BYTES          (64u * MIB) /* of them */
+#define LIMIT_SYNCS                 1024u       /* syncs not answered */
+#define DEFAULT_VIEW_BYTES          (64u * MIB) /* of the tree on a mount: above it, what is not in use is let go */
+#define LIMIT_MISSED_BYTES          (64u * MIB) /* of changes that wait while the next view is loaded */
+#define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)  /* of a larger directory a mount gets large content only at open */
 
 /* Sessions. */
 #define LIMIT_SESSION_TIMEOUT_MIN_MS 1000u
@@ -90,6 +92,7 @@
 
 /* The replica. */
 #define LIMIT_RECENT_BYTES     (64u * MIB) /* entries kept in memory for mounts that lag */
+#define LIMIT_MISSED_CHANGES   65536u      /* the newest changes, kept for mounts that reconnect */
 #define LIMIT_SNAPSHOT_CURSORS 8u          /* snapshots being taken at once, the disk's included */
 #define LIMIT_BATCH_BYTES      (4u * MIB)  /* entries under one fdatasync */
 #define LIMIT_SLOW_MS          1000u       /* a write, or a sync of the log, that takes longer is told in the log */

@@ -43,6 +43,12 @@ enum hold_kind {
     HOLD_NAMES = 2, /* a directory and its names */
     HOLD_ALL = 3,   /* everything below it as well */
     HOLD_SUMS = 4,  /* once: how much is below a directory, and below those above it */
+    /* A client may ask for the following kinds only if ATTACHED says `knows_content`. */
+    HOLD_CONTENT = 5, /* the content of a file that the view has without it */
+    HOLD_KEEP = 6,    /* as HOLD_ALL, with the content of every file */
+    HOLD_UNKEEP = 7,  /* ends a HOLD_KEEP: each directory below it can be let go from then on */
+    HOLD_MISSED = 8,  /* once: the changes after the zxid in `id` that concern the earlier asks of the same message */
+    HOLD_LAST = HOLD_MISSED
 };
 
 struct message_attach {
@@ -60,6 +66,7 @@ struct message_attach {
     uint32_t pid;
     bool knows_withheld;  /* it can be told that the content of a file is withheld; else that one is shown empty */
     bool knows_principal; /* its view can be told what its own principal may do */
+    bool knows_content;   /* its view can have a large file without the content, and asks for it by HOLD_CONTENT */
     bool view;            /* it wants to be told only of what it holds … */
     bool reads;           /* … and to read, also from a replica without a leader, as none has one */
     /* Not both 0: an observer gets the tree as it was, after no later zxid and no later time (ns since 1970). Who does
@@ -72,12 +79,13 @@ struct message_attached {
     uint8_t cluster[CLUSTER_ID_BYTES];
     uint64_t session; /* 0 for an observer */
     uint32_t timeout_ms;
-    uint64_t commit;  /* the commit point; the client is up to date once it has applied it */
-    bool snapshot;    /* a snapshot follows; else entries from attach.applied on */
-    uint32_t replica; /* the id of the replica */
-    uint32_t leader;  /* 0: none known */
-    bool view;        /* nothing but RECORDS follows, of what the client asks for by HOLD */
-    bool reads;       /* until there is a leader it can only read; then it is refused, and attaches anew */
+    uint64_t commit;    /* the commit point; the client is up to date once it has applied it */
+    bool snapshot;      /* a snapshot follows; else entries from attach.applied on */
+    uint32_t replica;   /* the id of the replica */
+    uint32_t leader;    /* 0: none known */
+    bool view;          /* nothing but RECORDS follows, of what the client asks for by HOLD */
+    bool reads;         /* until there is a leader it can only read; then it is refused, and attaches anew */
+    bool knows_content; /* the replica knows HOLD_CONTENT and the kinds after it */
     bool judged; /* the replicas may refuse this client what its kernel allows: its principal may not do everything */
 };
 
@@ -96,6 +104,9 @@ struct message_hold {
 struct message_let_go {
     const uint64_t *ids;
     size_t count;
+    /* If this is not 0, only the content of these files is let go. The client had installed so many bytes of this
+     * link's records when it dropped the content. */
+    uint64_t content_at;
 };
 
 struct message_refused {

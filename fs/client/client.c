@@ -27,6 +27,7 @@ static struct learner *make_learner(const struct client_options *options, struct
     const struct learner_options learner_options = {
         .observer = options->observer || options->asks_only,
         .view = options->view != NULL,
+        .knows_content = options->content_at_open,
         .session_timeout_ms = options->session_timeout_ms ? options->session_timeout_ms : DEFAULT_SESSION_TIMEOUT_MS,
         .op_timeout_ms = options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS,
         .host = {host, strlen(host)},

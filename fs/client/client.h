@@ -41,8 +41,8 @@ struct client_events {
     /* There is nothing else to do for now. In the client thread, no lock held; at least each second. */
     void (*idle)(void *arg);
     /* The tree was replaced by a snapshot: `before` is the old tree (freed after the return), the new one is under
-     * client_lock. In the client thread, no lock held. state_diff gives the difference as changes. Not called for the
-     * first tree: there was none before. */
+     * client_lock. In the client thread, no lock held. state_diff gives the difference as changes, and
+     * client_tell_missed the changes themselves. Not called for the first tree: there was none before. */
     void (*resync)(void *arg, const struct state *before);
     /* In the client thread, no lock held. EXPIRED names the session that was lost; no request is taken between it and
      * the CONNECTED of the next one. */
@@ -71,12 +71,19 @@ struct client_options {
     /* The path of a directory: the tree is a view, which has that directory's names and what is held by client_hold.
      * NULL: it is everything. A replica that knows no views gives everything in any case. */
     const char *view;
+    uint64_t view_id;     /* the id that this directory had for a client before this one; or 0 */
+    bool content_at_open; /* large files may come without their content, which client_hold then fetches */
     /* What a client before this one was told of, and others rely on: directories with their names, other znodes by
      * themselves. */
     const uint64_t *known;
     size_t known_count;
-    const char *const *keep; /* paths below which the view has everything; ends with NULL. NULL: none */
-    bool unknown_hosts;      /* that the name server knows none of the hosts is no error: it may know them later */
+    const uint64_t *open; /* those of them whose content the first view must have */
+    size_t open_count;
+    uint64_t missed_since; /* the zxid up to which that client has told of changes; or 0 */
+    /* Paths, from the view's directory, below which the view has everything. Each follows whatever gets that name, and
+     * need not exist. Ends with NULL. NULL: none. */
+    const char *const *keep;
+    bool unknown_hosts; /* that the name server knows none of the hosts is no error: it may know them later */
     /* A session that a killed process left behind, or NULL: it is closed before one of our own begins. One that is gone
      * already, or another cluster's, is no matter. */
     const struct client_identity *previous;
@@ -145,8 +152,9 @@ void client_sync(struct client *client, client_done done, void *arg);
 const struct state *client_lock(struct client *client);
 void client_unlock(struct client *client);
 
-/* Of a view: `done` is called once a directory's names, a znode, or the sums of a directory are in the tree, if there
- * is such a znode; or with OUTCOME_UNKNOWN: nobody has answered. In the client thread without a lock, or at once. */
+/* Of a view: `done` is called once a directory's names, a znode, a file's content or the sums of a directory are in the
+ * tree, if there is such a znode; or with OUTCOME_UNKNOWN: nobody has answered. In the client thread without a lock, or
+ * at once. */
 void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg);
 /* Asks for a directory's names before anybody waits for them, unless they are on their way or no replica answers. */
 void client_hold_ahead(struct client *client, uint64_t id);
@@ -155,6 +163,19 @@ void client_hold_ahead(struct client *client, uint64_t id);
  * nobody reads the tree (`changing`). */
 void client_let_go(struct client *client, const uint64_t *ids, size_t count, bool (*unused)(void *arg, uint64_t id),
                    void *arg);
+
+/* The same of the content of large files. `unused` is called while the tree is locked for writing. */
+void client_let_go_content(struct client *client, const uint64_t *ids, size_t count,
+                           bool (*unused)(void *arg, uint64_t id), void *arg);
+
+/* Returns whether one of a file's names is at or below a kept path. In the client thread, under client_lock. */
+bool client_keeps(const struct client *client, const struct node *file);
+
+/* From `resync`: calls `tell` for each entry that lies between the old view and the new one, in order, and removes from
+ * `difference` (state_diff) what these entries account for. Returns false and does nothing if the entries are not
+ * known. That is so after more than LIMIT_MISSED_CHANGES changes, and for a tree that is no view. */
+bool client_tell_missed(struct client *client, struct changes *difference,
+                        void (*tell)(void *arg, const struct changes *changes), void *arg);
 
 struct client_answer {
     int code;      /* ERR_OK; as state_find says; NOT_SUPPORTED: the replica is an older one and knows no such query; or

@@ -264,7 +264,7 @@ static void on_client_message(struct client *client, struct bytes bytes)
     else if (verdict == LEARNER_LOAD_END)
         client_load_end(client);
     else if (verdict == LEARNER_VIEW)
-        client_view_begin(client);
+        client_view_begin(client, message.attached.knows_content);
     else if (verdict == LEARNER_RECORDS)
         client_view_take(client, message.chunk);
 }

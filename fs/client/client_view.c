@@ -6,6 +6,7 @@
 
 #include "fs/client/client_internal.h"
 #include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/net/clock.h"
 
 enum { LISTING_STEP_BYTES = 4096 }; /* a step of this size that changes nothing is part of a listing */
@@ -14,29 +15,24 @@ enum { LISTING_STEP_BYTES = 4096 }; /* a step of this size that changes nothing 
 
 void client_view_open(struct client *client, const struct client_options *options)
 {
-    size_t count = 0;
+    struct client_view *view = &client->view;
     if (options->view == NULL)
         return;
-    while (options->keep != NULL && options->keep[count] != NULL)
-        count++;
-    client->view.root = mem_text(options->view);
-    client->view.keep = mem_array(count + 1, sizeof(char *));
-    client->view.known = mem_copy(options->known, options->known_count * sizeof *options->known);
-    client->view.known_count = options->known_count;
-    for (size_t i = 0; i < count; i++) {
-        client->view.keep[i] = mem_text(options->keep[i]);
-    }
+    view->keeps = keeps_new(options->view, options->view_id, options->keep);
+    view->known = mem_copy(options->known, options->known_count * sizeof *options->known);
+    view->known_count = options->known_count;
+    view->open = mem_copy(options->open, options->open_count * sizeof *options->open);
+    view->open_count = options->open_count;
+    view->missed_since = options->missed_since;
+    qsort(view->open, view->open_count, sizeof *view->open, number_compare);
 }
 
 void client_view_close(struct client *client)
 {
     client_view_stop(client);
-    for (size_t i = 0; client->view.keep != NULL && client->view.keep[i] != NULL; i++)
-        free(client->view.keep[i]);
-    free(client->view.keep);
-    free(client->view.root);
+    keeps_free(client->view.keeps);
     free(client->view.known);
-    free(client->view.kept);
+    free(client->view.open);
     view_bytes_free(&client->view.pending);
     view_step_free(&client->view.step);
 }
@@ -46,6 +42,32 @@ void client_view_stop(struct client *client)
     state_free(client->view.loading);
     client->view.loading = NULL;
     client->view.pending.len = 0;
+    missed_free(&client->view.missed);
+}
+
+bool client_tell_missed(struct client *client, struct changes *difference,
+                        void (*tell)(void *arg, const struct changes *changes), void *arg)
+{
+    return missed_tell(&client->view.missed, difference, tell, arg);
+}
+
+/* --- asking --- */
+
+/* An older replica sends all content, and goes on telling of a tree until the link ends. */
+static void ask_as_of_old(struct hold_ask *ask)
+{
+    if (ask->kind == HOLD_KEEP)
+        ask->kind = HOLD_ALL;
+    else if (ask->kind > HOLD_SUMS)
+        *ask = (struct hold_ask){.kind = HOLD_NODE, .id = ROOT_ID, .path = {"", 0}, .number = ask->number};
+}
+
+void client_view_send(struct client *client, struct hold_ask *asks, size_t count)
+{
+    for (size_t i = 0; i < count && !client->view.knows_content; i++)
+        ask_as_of_old(&asks[i]);
+    if (client->view.attached)
+        client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {asks, count}});
 }
 
 /* --- who waits --- */
@@ -95,30 +117,32 @@ bool nobody_answers(const struct client *client)
 }
 
 /* The next three need the mutex. */
-static struct hold_wait *find_listing(const struct client_view *view, uint64_t id)
+static struct hold_wait *find_joinable(const struct client_view *view, enum hold_kind kind, uint64_t id)
 {
     struct hold_wait *wait = view->waits;
-    while (wait != NULL && (!wait->joinable || wait->ask.id != id))
+    while (wait != NULL && (!wait->joinable || wait->ask.kind != kind || wait->ask.id != id))
         wait = wait->next;
     return wait;
 }
 
-static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind, uint64_t id)
+/* `along`, unless NULL, is sent in the same message. */
+static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind, uint64_t id,
+                                     const struct hold_ask *along)
 {
     struct client_view *view = &client->view;
     struct hold_wait *wait = mem_alloc(sizeof *wait);
     *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
                                .until_ms = clock_boot_ms() + client->op_timeout_ms,
-                               .joinable = kind == HOLD_NAMES};
+                               .joinable = kind == HOLD_NAMES || kind == HOLD_CONTENT};
     LL_APPEND(view->waits, wait);
-    if (view->attached)
-        client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {&wait->ask, 1}});
+    struct hold_ask asks[] = {along != NULL ? *along : wait->ask, wait->ask};
+    client_view_send(client, asks, along != NULL ? 2 : 1);
     client_wake(client);
     return wait;
 }
 
-/* Waits for the same answer as `first`: each ask would have the replica send the whole directory again. */
-static struct hold_wait *join_listing(struct hold_wait *first)
+/* Waits for the same answer as `first`: each ask would have the replica send the whole directory or file again. */
+static struct hold_wait *join_wait(struct hold_wait *first)
 {
     struct hold_wait *wait = mem_alloc(sizeof *wait);
     *wait = *first;
@@ -126,13 +150,29 @@ static struct hold_wait *join_listing(struct hold_wait *first)
     return wait;
 }
 
+/* A file may be replaced before the replica gets the ask for its content. So the content of whatever has its name by
+ * then is asked for too, and the kernel's retry of the open finds that. Returns false if the view lacks the file. */
+static bool find_successor(struct client *client, uint64_t id, char *name, struct hold_ask *ask)
+{
+    const struct node *file = state_node(client_lock(client), id);
+    if (file != NULL) {
+        const size_t len = node_name(file).len;
+        *ask = (struct hold_ask){HOLD_CONTENT, node_parent_id(file), {memcpy(name, node_name(file).at, len), len}, 0};
+    }
+    client_unlock(client);
+    return file != NULL;
+}
+
 void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg)
 {
+    char name[LIMIT_NAME_BYTES];
+    struct hold_ask successor;
+    const bool has_successor = kind == HOLD_CONTENT && find_successor(client, id, name, &successor);
     pthread_mutex_lock(&client->mutex);
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
-        struct hold_wait *wait = kind == HOLD_NAMES ? find_listing(&client->view, id) : NULL;
-        wait = wait != NULL ? join_listing(wait) : ask_to_hold(client, kind, id);
+        struct hold_wait *wait = find_joinable(&client->view, kind, id);
+        wait = wait != NULL ? join_wait(wait) : ask_to_hold(client, kind, id, has_successor ? &successor : NULL);
         wait->done = done;
         wait->arg = arg;
     }
@@ -145,19 +185,12 @@ void client_hold_ahead(struct client *client, uint64_t id)
 {
     pthread_mutex_lock(&client->mutex);
     if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
-        find_listing(&client->view, id) == NULL)
-        ask_to_hold(client, HOLD_NAMES, id);
+        find_joinable(&client->view, HOLD_NAMES, id) == NULL)
+        ask_to_hold(client, HOLD_NAMES, id, NULL);
     pthread_mutex_unlock(&client->mutex);
 }
 
-static bool is_kept(const struct client_view *view, const struct state *state, const struct node *node)
-{
-    for (; node != NULL; node = node_parent(state, node))
-        for (size_t i = 0; i < view->kept_count; i++)
-            if (view->kept[i] == node_own_id(node))
-                return true;
-    return false;
-}
+/* --- letting go --- */
 
 /* Whether the view is told of a znode for its own sake. */
 static bool is_held(const struct state *state, const struct node *node)
@@ -168,147 +201,111 @@ static bool is_held(const struct state *state, const struct node *node)
 
 /* Whoever needs one of these znodes from now on must ask behind this message, which undoes earlier requests. So it is
  * sent before anybody reads the tree again, and nobody may join what was asked for before. */
-static void send_let_go(struct client *client, const uint64_t *ids, size_t count)
+static void send_let_go(struct client *client, const struct message_let_go *let_go)
 {
     pthread_mutex_lock(&client->mutex);
     for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->joinable = false;
     if (client->view.attached)
-        client_send(client, &(struct message){.kind = MESSAGE_LET_GO, .let_go = {ids, count}});
+        client_send(client, &(struct message){.kind = MESSAGE_LET_GO, .let_go = *let_go});
     pthread_mutex_unlock(&client->mutex);
 }
 
-/* As long as the next view is on its way nothing is let go: it will have what this one has. */
-void client_let_go(struct client *client, const uint64_t *ids, size_t count, bool (*unused)(void *arg, uint64_t id),
-                   void *arg)
+/* Takes a znode, or its content, out of what the view is told of. Returns false if that must stay. */
+typedef bool leaver(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id), void *arg);
+
+static bool leave_node(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id),
+                       void *arg)
 {
-    struct state *view = client->tree.state;
-    uint64_t *gone = mem_array(count + 1, sizeof *gone);
-    size_t gone_count = 0;
-    if (!state_is_view(view) || client->view.loading != NULL) {
-        free(gone);
+    const struct client_view *view = &client->view;
+    const uint64_t id = node_own_id(node);
+    if (view->all || !is_held(client->tree.state, node) || keeps_pass(view->keeps, id) || !unused(arg, id))
+        return false;
+    pthread_rwlock_wrlock(&client->tree.lock);
+    view_leave(client->tree.state, id);
+    pthread_rwlock_unlock(&client->tree.lock);
+    return true;
+}
+
+bool client_keeps(const struct client *client, const struct node *file)
+{
+    while (file != NULL && !keeps_cover(client->view.keeps, client->tree.state, file))
+        file = node_next_name(file);
+    return file != NULL;
+}
+
+static bool leave_content(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id),
+                          void *arg)
+{
+    const uint64_t id = node_own_id(node);
+    if (!client->view.knows_content || !node_is_large_file(node) || data_is_absent(node_data(node)) ||
+        client_keeps(client, node))
+        return false;
+    pthread_rwlock_wrlock(&client->tree.lock);
+    const bool drops = unused(arg, id);
+    if (drops)
+        view_drop_content(client->tree.state, id);
+    pthread_rwlock_unlock(&client->tree.lock);
+    return drops;
+}
+
+/* As long as the next view is on its way nothing is let go: it will have what this one has. */
+static void let_go(struct client *client, const uint64_t *ids, size_t count, leaver *leave,
+                   bool (*unused)(void *arg, uint64_t id), void *arg)
+{
+    const struct state *view = client->tree.state;
+    if (!state_is_view(view) || client->view.loading != NULL)
         return;
-    }
+    uint64_t *gone = mem_array(count + 1, sizeof *gone);
+    struct message_let_go message = {.ids = gone, .content_at = leave == leave_content ? client->view.installed : 0};
     if (client->events.changing != NULL)
         client->events.changing(client->events.arg);
-    for (size_t i = 0; i < count && gone_count < LIMIT_HOLDS; i++) {
+    for (size_t i = 0; i < count && message.count < LIMIT_HOLDS; i++) {
         const struct node *node = state_entry(view, ids[i]);
-        if (node == NULL || !is_held(view, node) || is_kept(&client->view, view, node) || !unused(arg, ids[i]))
-            continue;
-        pthread_rwlock_wrlock(&client->tree.lock);
-        view_leave(view, ids[i]);
-        pthread_rwlock_unlock(&client->tree.lock);
-        gone[gone_count++] = ids[i];
+        if (node != NULL && !keeps_cover(client->view.keeps, view, node) && leave(client, node, unused, arg))
+            gone[message.count++] = ids[i];
     }
-    if (gone_count > 0)
-        send_let_go(client, gone, gone_count);
+    if (message.count > 0)
+        send_let_go(client, &message);
     if (client->events.changed != NULL)
         client->events.changed(client->events.arg, NULL);
     free(gone);
 }
 
-/* --- what a new link is asked for --- */
-
-struct asks {
-    struct hold_ask *list;
-    size_t count, capacity;
-};
-
-static void add_ask(struct asks *asks, enum hold_kind kind, uint64_t id, const char *path)
+void client_let_go(struct client *client, const uint64_t *ids, size_t count, bool (*unused)(void *arg, uint64_t id),
+                   void *arg)
 {
-    asks->list = mem_reserve(asks->list, &asks->capacity, asks->count + 1, sizeof *asks->list);
-    path += strspn(path, "/"); /* further slashes mean nothing, as anywhere */
-    size_t len = strlen(path);
-    while (len > 0 && path[len - 1] == '/')
-        len--;
-    asks->list[asks->count++] = (struct hold_ask){.kind = kind, .id = id, .path = {path, len}};
+    let_go(client, ids, count, leave_node, unused, arg);
 }
 
-/* A directory of which all names are here; and what is here by itself, not for the sake of what is below it. */
-static void ask_for_node(struct asks *asks, const struct state *state, const struct node *node)
+void client_let_go_content(struct client *client, const uint64_t *ids, size_t count,
+                           bool (*unused)(void *arg, uint64_t id), void *arg)
 {
-    const struct node *above = node_parent(state, node);
-    bool directory = node_has_names(node), partial = node_is_partial(node);
-    if (directory && !partial)
-        add_ask(asks, HOLD_NAMES, node_own_id(node), "");
-    else if (above != NULL && node_is_partial(above) && node_first_child(node) == NULL && !node_is_further(node))
-        add_ask(asks, HOLD_NODE, node_own_id(node), "");
-}
-
-static void find_asks(struct client *client, struct asks *asks)
-{
-    const struct state *state = client->tree.state;
-    const struct node *node;
-    if (state_zxid(state) == 0) {
-        if (*client->view.root != '\0')
-            add_ask(asks, HOLD_NAMES, ROOT_ID, client->view.root);
-        for (size_t i = 0; i < client->view.known_count; i++)
-            add_ask(asks, HOLD_NAMES, client->view.known[i], "");
-    }
-    for (uint64_t cursor = 0; state_is_view(state) && (node = state_each_name(state, &cursor)) != NULL;)
-        ask_for_node(asks, state, node);
-    if ((state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_HOLDS / 2) {
-        asks->count = 0;
-        add_ask(asks, HOLD_ALL, ROOT_ID, "");
-    }
-    client->view.all = false;
-    for (size_t i = 0; i < asks->count; i++)
-        client->view.all |= asks->list[i].kind == HOLD_ALL;
-    for (char **path = client->view.keep; *path != NULL; path++)
-        add_ask(asks, HOLD_ALL, ROOT_ID, *path);
-}
-
-/* What was asked for as a whole is never let go. */
-static void note_kept(struct client *client, const struct state *loaded)
-{
-    struct client_view *view = &client->view;
-    struct asks asks = {0};
-    int code;
-    if (view->all)
-        add_ask(&asks, HOLD_ALL, ROOT_ID, "");
-    for (char **path = view->keep; *path != NULL; path++)
-        add_ask(&asks, HOLD_ALL, ROOT_ID, *path);
-    free(view->kept);
-    view->kept = mem_array(asks.count + 1, sizeof *view->kept);
-    view->kept_count = 0;
-    for (size_t i = 0; i < asks.count; i++) {
-        const struct node *node = state_find(loaded, (struct where){ROOT_ID, asks.list[i].path}, &code);
-        if (node != NULL)
-            view->kept[view->kept_count++] = node_own_id(node);
-    }
-    free(asks.list);
-}
-
-void client_view_begin(struct client *client)
-{
-    struct client_view *view = &client->view;
-    struct asks asks = {0};
-    client_view_stop(client);
-    view->loading = view_new();
-    find_asks(client, &asks);
-    pthread_mutex_lock(&client->mutex);
-    for (const struct hold_wait *wait = view->waits; wait != NULL; wait = wait->next) {
-        if (wait->next != NULL && wait->next->ask.number == wait->ask.number)
-            continue;
-        add_ask(&asks, wait->ask.kind, wait->ask.id, "");
-        asks.list[asks.count - 1].number = wait->ask.number;
-    }
-    add_ask(&asks, HOLD_NODE, ROOT_ID, "");
-    asks.list[asks.count - 1].number = view->last_number = ++view->asked;
-    view->attached = true;
-    client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {asks.list, asks.count}});
-    pthread_mutex_unlock(&client->mutex);
-    free(asks.list);
+    let_go(client, ids, count, leave_content, unused, arg);
 }
 
 /* --- what comes --- */
 
-static void tell_answered(struct client *client, uint64_t last_number)
+void client_view_answered(struct client *client, uint64_t last_number)
 {
     pthread_mutex_lock(&client->mutex);
     struct hold_wait *taken = take_waits(&client->view, last_number);
     pthread_mutex_unlock(&client->mutex);
     hold_waits_tell(taken, ERR_OK);
+}
+
+/* The last ask gets a number, because its answer is the occasion to follow the paths further. */
+static void follow_keeps(struct client *client)
+{
+    struct asks asks = {0};
+    keeps_follow(client->view.keeps, client->tree.state, &asks);
+    if (asks.count == 0)
+        return;
+    pthread_mutex_lock(&client->mutex);
+    asks.list[asks.count - 1].number = ++client->view.asked;
+    client_view_send(client, asks.list, asks.count);
+    pthread_mutex_unlock(&client->mutex);
+    free(asks.list);
 }
 
 /* What an entry has told of it, in the order in which a client that applies it does: client_thread.c. */
@@ -332,7 +329,7 @@ static void announce_step(struct client *client)
     learner_applied(client->learner, clock_boot_ms(), &entry, &result, &client->output);
     client_finish_call(client);
     if (step->answer_count > 0)
-        tell_answered(client, step->answers[step->answer_count - 1]);
+        client_view_answered(client, step->answers[step->answer_count - 1]);
     if (step->changes.count > 0 && events->told != NULL)
         events->told(events->arg);
 }
@@ -358,25 +355,11 @@ static int take_live_step(struct client *client, struct bytes records)
     pthread_rwlock_unlock(&client->tree.lock);
     if (events->changed != NULL)
         events->changed(events->arg, code == ERR_OK && step->changes.count > 0 ? &step->changes : NULL);
-    if (code == ERR_OK)
-        announce_step(client);
-    return code;
-}
-
-static int take_loading_step(struct client *client, struct bytes records)
-{
-    struct client_view *view = &client->view;
-    int code = view_install(view->loading, records, &view->step);
-    if (code == ERR_OK)
-        client_note_progress(client, state_names_here(view->loading), 0);
-    if (code != ERR_OK || view->step.answer_count == 0 ||
-        view->step.answers[view->step.answer_count - 1] < view->last_number)
+    if (code != ERR_OK)
         return code;
-    struct state *loaded = view->loading;
-    note_kept(client, loaded);
-    view->loading = NULL;
-    client_show(client, loaded);
-    tell_answered(client, view->last_number);
+    if (step->changes.count > 0 || step->answer_count > 0)
+        follow_keeps(client);
+    announce_step(client);
     return ERR_OK;
 }
 
@@ -387,7 +370,8 @@ static int take_step(struct client *client, struct bytes *records, size_t *len)
     if (code != ERR_OK || *len == 0)
         return code;
     const struct bytes step = {records->at, *len};
-    code = client->view.loading != NULL ? take_loading_step(client, step) : take_live_step(client, step);
+    client->view.installed += *len;
+    code = client->view.loading != NULL ? client_view_load(client, step) : take_live_step(client, step);
     if (client->view.step.changes.count == 0 && *len >= LISTING_STEP_BYTES)
         prolong_waits(client);
     *records = (struct bytes){(const uint8_t *)records->at + *len, records->len - *len};
@@ -399,6 +383,8 @@ void client_view_take(struct client *client, struct bytes records)
     struct view_bytes *pending = &client->view.pending;
     bool waits = pending->len > 0;
     int code = ERR_OK;
+    if (!client->view.attached) /* A client that is closing asks a new link for no view. */
+        return;
     if (waits) {
         view_append(pending, records);
         records = (struct bytes){pending->at, pending->len};

@@ -1,6 +1,8 @@
 /* What differs between two trees. Names keep their ids, so a rename is found by id; the order of moves, deletions and
  * creations is diff_order.c's. */
 
+#include <stdlib.h>
+
 #include "fs/client/client.h"
 #include "fs/client/diff_internal.h"
 
@@ -87,6 +89,40 @@ static void compare_sessions(const struct state *before, const struct state *aft
             changes_add_nameless(changes, CHANGE_SESSION_OPEN, id);
 }
 
+/* --- the shelf of a view --- */
+
+/* Returns false if the change concerns only names in the shelf, which nobody sees. */
+static bool hide_shelf(const void *after, struct change *change)
+{
+    const bool from = change->parent == VIEW_SHELF_ID, to = change->to_parent == VIEW_SHELF_ID;
+    const struct node *other = from ? state_node(after, change->id) : NULL;
+    if (change->kind == CHANGE_RENAME && from && !to) {
+        free(change->name);
+        *change = (struct change){.kind = CHANGE_CREATE,
+                                  .node_kind = change->node_kind,
+                                  .id = change->id,
+                                  .name_id = change->name_id,
+                                  .parent = change->to_parent,
+                                  .name = change->to_name};
+        return true;
+    }
+    if (to) {
+        free(change->to_name);
+        change->kind = change->kind == CHANGE_RENAME ? CHANGE_DELETE : change->kind;
+        change->to_parent = 0;
+        change->to_name = NULL;
+        change->linked = true;
+    }
+    if (other == NULL || node_next_name(other) == NULL || (change->kind != CHANGE_DATA && change->kind != CHANGE_ATTR))
+        return !from && change->id != VIEW_SHELF_ID;
+    other = node_next_name(other);
+    free(change->name);
+    change->name = changes_name(node_name(other));
+    change->name_id = node_name_id(other);
+    change->parent = node_parent_id(other);
+    return true;
+}
+
 void state_diff(const struct state *before, const struct state *after, struct changes *changes)
 {
     struct mirror mirror = {.before = before, .after = after, .changes = changes};
@@ -98,6 +134,7 @@ void state_diff(const struct state *before, const struct state *after, struct ch
     find_new(&mirror);
     mirror_carry_out(&mirror);
     compare_all(&mirror);
+    changes_filter(changes, hide_shelf, after);
     compare_sessions(before, after, changes);
     mirror_free(&mirror);
 }

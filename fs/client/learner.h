@@ -31,7 +31,8 @@ struct learner;
 
 struct learner_options {
     bool observer;
-    bool view; /* wants to be told only of what it holds */
+    bool view;          /* wants to be told only of what it holds */
+    bool knows_content; /* as in message_attach */
     uint32_t session_timeout_ms, op_timeout_ms;
     struct bytes host; /* ≤ LIMIT_HOST_BYTES; copied */
     uint32_t pid;

@@ -57,6 +57,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     assert(learner != NULL && options->host.len <= sizeof learner->host);
     learner->observer = options->observer;
     learner->view = options->view;
+    learner->knows_content = options->knows_content;
     learner->wanted_timeout_ms = options->session_timeout_ms;
     learner->op_timeout_ms = options->op_timeout_ms;
     learner->pid = options->pid;

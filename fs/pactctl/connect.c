@@ -192,9 +192,9 @@ static int fetch_view(struct tool *tool, const char *path, bool is_directory, st
     const struct where above = parent_of(where_of(path));
     char *view = NULL;
     view = mem_format("/%.*s", (int)above.path.len, (const char *)above.path.at);
-    const char *keep[] = {path, NULL};
+    const char *keep[] = {"/", NULL};
     const struct client_options options = {
-        .observer = true, .view = is_directory ? "" : view, .keep = is_directory ? keep : NULL};
+        .observer = true, .view = is_directory ? path : view, .keep = is_directory ? keep : NULL};
     int code = attach(tool, &options);
     free(view);
     if (code != EXIT_DONE)

@@ -184,8 +184,8 @@ static uint64_t watched_top(struct watch *watch)
     return top;
 }
 
-/* After a long absence the client got the tree whole, and a view after each: what differs is told, and whether there
- * was more. */
+/* After a long absence the client got the tree whole, and a view after each. The missed changes are told if they are
+ * known. Otherwise the difference is told, and whether there was more. */
 static void on_resync(void *arg, const struct state *before)
 {
     struct watch *watch = arg;
@@ -196,9 +196,10 @@ static void on_resync(void *arg, const struct state *before)
     changes.zxid = state_zxid(state);
     const bool has_more = top != 0 && gap_has_more(before, state, &changes, top, watch->deep);
     client_unlock(watch->tool->client);
+    const bool is_known = client_tell_missed(watch->tool->client, &changes, on_changes, arg);
     on_changes(arg, &changes);
     changes_free(&changes);
-    if (has_more)
+    if (has_more && !is_known)
         fail("%s: names have come and gone while it was connected anew, and are not told", watch->path);
 }
 

@@ -158,20 +158,6 @@ static void add_kept(struct mount_options *mount, const char *value)
     mount->keep[count] = value;
 }
 
-/* As the replicas know them: the mount's root is a directory of the namespace. */
-static void place_kept(struct mount_options *mount)
-{
-    char path[PATH_MAX];
-    size_t len = strlen(mount->root);
-    while (len && mount->root[len - 1] == '/')
-        len--;
-    for (size_t i = 0; mount->keep[i]; i++) {
-        if (snprintf(path, sizeof path, "%.*s%s", (int)len, mount->root, mount->keep[i]) >= PATH_MAX)
-            usage_error("keep=%s: too long", mount->keep[i]);
-        mount->keep[i] = kept_copy(path);
-    }
-}
-
 /* Our own options with a value. */
 static bool read_own(struct options *options, const char *name, const char *value)
 {
@@ -345,7 +331,6 @@ void options_read(int argc, char **argv, struct options *options)
         }
     }
     options->mount.background = !options->foreground;
-    place_kept(&options->mount);
     if (argc - optind != 2)
         usage_error("usage: pactfs SERVERS MOUNTPOINT [-f] [-o OPTION,...] (see --help)");
     char *servers = kept_copy(argv[optind]);

@@ -77,6 +77,7 @@ void attach_tell_attached(struct replica *replica, struct attachment *attachment
         .commit = pipeline_applied(replica),
         .snapshot = attachment->past || attachment->stream.snapshot,
         .view = attachment->asked.view,
+        .knows_content = true,
         .replica = replica->id,
         .leader = replica->full ? 0 : zab_leader(replica->zab),
         .judged = attachment->judged,

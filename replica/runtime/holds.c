@@ -21,11 +21,11 @@ static struct told *add_told(struct holds *holds, struct holder *holder)
     return &holds->told[holder->told];
 }
 
-struct sight {
+struct side {
     bool before, after;
 };
 
-static void tell_holders(struct holds *holds, uint64_t id, enum hold_kind least, struct sight sight)
+static void tell_holders(struct holds *holds, uint64_t id, enum hold_kind least, struct side side)
 {
     const struct held *held = held_find(holds, id);
     struct hold *hold;
@@ -33,54 +33,54 @@ static void tell_holders(struct holds *holds, uint64_t id, enum hold_kind least,
         return;
     DL_FOREACH(held->list, hold)
     {
-        if (hold->kind < least)
+        if (hold->kind < least || hold->holder->must_restart)
             continue;
         struct told *told = add_told(holds, hold->holder);
-        told->before |= sight.before;
-        told->all |= sight.before && hold->kind == HOLD_ALL;
-        told->after |= sight.after;
+        told->before |= side.before;
+        told->all |= side.before && hold->kind == HOLD_ALL;
+        told->after |= side.after;
     }
 }
 
-/* Adds the holders with HOLD_ALL on a directory or an ancestor. For the sight before the entry it follows the old
+/* Adds the holders with HOLD_ALL on a directory or an ancestor. For the side before the entry it follows the old
  * parents, since the same entry may have moved or removed the directories. */
-static void tell_those_above(struct holds *holds, const struct state *state, uint64_t id, struct sight sight)
+static void tell_those_above(struct holds *holds, const struct state *state, uint64_t id, struct side side)
 {
     while (holds->all && id) {
         const struct node *node = state_node(state, id);
-        const struct touched *touched = node && sight.after ? NULL : touches_find(&holds->touches, id);
-        tell_holders(holds, id, HOLD_ALL, sight);
-        id = touched && touched->was && (sight.before || !node) ? touched->from : node ? node_parent_id(node) : 0;
+        const struct touched *touched = node && side.after ? NULL : touches_find(&holds->touches, id);
+        tell_holders(holds, id, HOLD_ALL, side);
+        id = touched && touched->was && (side.before || !node) ? touched->from : node ? node_parent_id(node) : 0;
     }
 }
 
-static void tell_directory(struct holds *holds, const struct state *state, uint64_t id, struct sight sight)
+static void tell_directory(struct holds *holds, const struct state *state, uint64_t id, struct side side)
 {
-    tell_holders(holds, id, HOLD_NAMES, sight);
-    tell_those_above(holds, state, id, sight);
+    tell_holders(holds, id, HOLD_NAMES, side);
+    tell_those_above(holds, state, id, side);
 }
 
 static void tell_session(struct holds *holds, uint64_t session)
 {
     struct holder *holder;
     HASH_FIND(hh, holds->by_session, &session, sizeof session, holder);
-    if (session && holder)
+    if (session && holder && !holder->must_restart)
         add_told(holds, holder);
 }
 
 static void find_audience(struct holds *holds, const struct state *state, const struct touched *touched)
 {
     bool only_names = !touched->itself && !touched->placed && touched->was && touched->is;
-    struct sight own = {touched->was, touched->is};
+    struct side own = {touched->was, touched->is};
     tell_holders(holds, touched->id, only_names ? HOLD_NAMES : HOLD_NODE, own);
     if (only_names) {
         tell_those_above(holds, state, touched->id, own);
         return;
     }
     if (touched->was)
-        tell_directory(holds, state, touched->from, (struct sight){.before = true});
+        tell_directory(holds, state, touched->from, (struct side){.before = true});
     if (touched->is)
-        tell_directory(holds, state, touched->to, (struct sight){.after = true});
+        tell_directory(holds, state, touched->to, (struct side){.after = true});
     tell_session(holds, touched->session);
 }
 
@@ -101,12 +101,54 @@ static void hold_moved_trees(struct holds *holds, const struct state *state)
             continue;
         holds->told_count = 0;
         begin_span(holds);
-        tell_those_above(holds, state, touched->from, (struct sight){.before = true});
+        tell_those_above(holds, state, touched->from, (struct side){.before = true});
         for (size_t j = 0; j < holds->told_count; j++) {
             struct holder *holder = holds->told[j].holder;
             if (!holder_covers(holds, state, holder, node) && !holder_may_not_read(holder, state, node))
                 hold_add(holds, holder, touched->id, HOLD_ALL);
         }
+    }
+}
+
+/* The tree before the entry in hand. */
+struct tree_before {
+    const struct state *state;
+    const struct touches *touches;
+};
+
+static bool find_directory_then(const void *arg, uint64_t id, struct directory_place *place)
+{
+    const struct tree_before *tree = arg;
+    const struct touched *touched = tree->touches ? touches_find(tree->touches, id) : NULL;
+    if (touched)
+        *place = touched->place;
+    return touched ? place->id != 0 : find_present_directory(tree->state, id, place);
+}
+
+static void restart(struct holder *holder)
+{
+    holder->must_restart = true;
+    if (holder->wake)
+        holder->wake(holder->arg);
+}
+
+/* Finds the limited holders that must start over. One that has only the directory's new parent counts too, because the
+ * directory may bring a grant along. */
+static void find_upset(struct holds *holds, const struct state *state, const struct moments *moments)
+{
+    for (size_t i = 0; holds->limited && i < holds->touches.count; i++) {
+        const struct touched *touched = &holds->touches.list[i];
+        if (!changes_reach(touched))
+            continue;
+        holds->told_count = 0;
+        begin_span(holds);
+        find_audience(holds, state, touched);
+        if (touched->is && touched->from != touched->to)
+            for (const struct node *up = state_node(state, touched->to); up; up = node_parent(state, up))
+                tell_holders(holds, node_own_id(up), HOLD_NODE, (struct side){0});
+        for (size_t j = 0; j < holds->told_count; j++)
+            if (holder_is_upset_by(holds->told[j].holder, state, moments, touched))
+                restart(holds->told[j].holder);
     }
 }
 
@@ -123,6 +165,21 @@ static void find_audiences(struct holds *holds, const struct state *state)
         holds->spans[i] = begin_span(holds);
         find_audience(holds, state, &touches->list[i]);
         holds->spans[i].count = holds->told_count - holds->spans[i].from;
+    }
+}
+
+/* A file that replaces one whose content a mount uses comes with its content. Otherwise an open could lose the race
+ * with each new version, because the content of a replaced file cannot be fetched any more. */
+static void pass_on_use(struct holds *holds, const struct changes *changes)
+{
+    for (size_t i = 0; i + 1 < changes->count; i++) {
+        const struct change *change = &changes->list[i];
+        const struct touched *next = change->replaced ? touches_find(&holds->touches, change[1].id) : NULL;
+        const struct span *span = next ? &holds->spans[next - holds->touches.list] : NULL;
+        for (size_t j = 0; span && j < span->count; j++) {
+            struct told *told = &holds->told[span->from + j];
+            told->needs_content |= holder_uses_content(told->holder, change->id);
+        }
     }
 }
 
@@ -157,19 +214,6 @@ static void put_in_order(struct holds *holds, const struct touched *touched)
     holds->order[holds->ordered++] = (size_t)(touched - holds->touches.list);
 }
 
-/* Encodes a node's record once, and reuses it for holders that need the same content. */
-static void write_shared(struct holds *holds, struct holder *holder, const struct node *node, enum view_content content,
-                         const struct touched *touched)
-{
-    if (holds->record_of != touched || holds->record_content != content) {
-        holds->record.len = 0;
-        view_write_node(&holds->record, node, content, touched->before);
-        holds->record_of = touched;
-        holds->record_content = content;
-    }
-    view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
-}
-
 /* Marks a new directory as listed if the holder covers it or created it: a creator usually goes on working in it. Names
  * that the same entry put there were sent only to holders with HOLD_ALL above it. */
 static void tell_new_names(struct holds *holds, struct holder *holder, const struct node *node, bool covered, bool own)
@@ -181,61 +225,71 @@ static void tell_new_names(struct holds *holds, struct holder *holder, const str
     view_write_id(holder_step(holds, holder), VIEW_LISTED, node_own_id(node));
 }
 
-/* Queues a listing of a moved directory's subtree if the holder may lack it. A listing under way may not have reached
- * the old place yet, and may already have passed the new one. */
-static void tell_moved_tree(const struct told *told, uint64_t id, bool covered)
+/* Queues a listing of a moved directory's subtree if the holder may lack it, or its content. A listing under way may
+ * not have reached the old place yet, and may already have passed the new one. */
+static void tell_moved_tree(struct holds *holds, const struct state *state, const struct told *told,
+                            const struct touched *touched, bool covered)
 {
-    if (told->all ? told->holder->jobs != NULL : covered)
-        holder_add_job(told->holder, &(struct job){.kind = HOLD_ALL, .id = id}, false);
+    struct holder *holder = told->holder;
+    const bool comes_to_keep = holder_keeps(holds, state, holder, state_node(state, touched->to)) &&
+                               !holder_keeps(holds, state, holder, state_node(state, touched->from));
+    const bool may_lack = holder->jobs || (holder_is_user(holder, state) && touched->from != touched->to);
+    if (comes_to_keep || (told->all ? may_lack : covered))
+        holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = touched->id}, false);
 }
 
-static enum view_content content_for(const struct state *state, const struct told *told, const struct node *node,
-                                     const struct touched *touched)
+static void write_record(struct holds *holds, const struct state *state, const struct told *told,
+                         const struct touched *touched)
 {
-    bool has = told->before && (!told->holder->jobs || HOLDS_BUG(HALF_TOLD)) && !node_is_further(node) &&
-               !node_next_name(node) && !holder_is_user(told->holder, state); /* from whom it may have been withheld */
-    return !has ? VIEW_WHOLE : touched->written ? VIEW_PATCHED : VIEW_KEPT;
+    const struct node *node = state_entry(state, touched->id);
+    struct holder *holder = told->holder;
+    if (!node_has_names(node) && !node_is_further(node))
+        holder_write_file(holds, holder, state, node, &(struct file_news){touched, told});
+    else if (holder_may_not_read(holder, state, node))
+        holder_write_whole(holds, holder, state, node);
+    else if (node_is_further(node) || !holder_had_data(holder, state, told))
+        holder_write_shared(holds, holder, node, VIEW_WHOLE, touched);
+    else
+        holder_write_shared(holds, holder, node, touched->written ? VIEW_PATCHED : VIEW_KEPT, touched);
 }
 
-/* Returns whether the node is in a directory that the holder may not list, is not held, and leads to none of its
- * grants. */
-static bool is_unlisted(const struct holder *holder, const struct state *state, const struct node *node)
+/* Returns where the holder's view has a touched node after the entry. */
+static enum sight sight_of(const struct state *state, const struct told *told, const struct touched *touched)
 {
-    const struct node *parent = node_parent(state, node);
-    uint32_t index = 0;
-    return holder_is_user(holder, state) && parent && holder_may_not_read(holder, state, parent) &&
-           !hold_find(holder, node_own_id(node)) &&
-           !(node_has_names(node) && principal_next_grant(state, holder->principal, node, &index));
+    const struct node *node = state_entry(state, touched->id);
+    const enum sight sight =
+        holder_sight(told->holder, state, node, told->holder->limited && hold_find(told->holder, touched->id));
+    const bool is_new = !told->before && !holder_has_file(told->holder, touched->id);
+    return sight == SIGHT_SHELF && is_new ? SIGHT_NONE : sight;
 }
 
 static void write_arrival(struct holds *holds, const struct state *state, const struct told *told,
                           const struct touched *touched, uint64_t session)
 {
-    const struct node *node = state_entry(state, touched->id);
+    const struct node *node = state_entry(state, touched->id), *parent = node_parent(state, node);
     struct holder *holder = told->holder;
-    bool further = node_is_further(node), arrives = touched->placed || !touched->was;
-    if ((!told->after && (!told->before || further)) || is_unlisted(holder, state, node))
+    const bool further = node_is_further(node), arrives = touched->placed || !touched->was;
+    const enum sight sight = sight_of(state, told, touched);
+    if ((!told->after && (!told->before || further)) || sight == SIGHT_NONE)
         return;
     bool covered = arrives && node_has_names(node) && holder_covers(holds, state, holder, node);
-    if (!told->after && !HOLDS_BUG(MOVED_AWAY)) /* it moved to where nothing is held */
+    if ((!told->after && !HOLDS_BUG(MOVED_AWAY)) || sight == SIGHT_SHELF) /* it moved to where nothing is held */
         hold_add(holds, holder, touched->id, HOLD_NODE);
     else if (node_next_name(node) && !further)
         holder_keep_named(holds, holder, state, node);
-    if (arrives && hold_find(holder, touched->id))
-        holder_make_known(holds, holder, state, node_parent(state, node));
-    else if (arrives && touched->was && holder->jobs && holder_covers(holds, state, holder, node_parent(state, node)))
+    if (sight == SIGHT_PLACE && (arrives || holder->limited) && hold_find(holder, touched->id))
+        holder_make_known(holds, holder, state, parent);
+    else if (sight == SIGHT_PLACE && arrives && touched->was && holder->jobs &&
+             holder_covers(holds, state, holder, parent))
         /* The listing may not have got there yet. The view would then drop the znode and its listed names. */
-        holder_write_way(holds, holder, state, node_parent(state, node));
-    if (further && (!told->before || holder->jobs)) /* A listing may not have come to where the name was. */
+        holder_write_way(holds, holder, state, parent);
+    if (further)
         holder_write_target(holds, holder, state, node);
-    if (holder_may_not_read(holder, state, node))
-        holder_write_whole(holds, holder, state, node);
-    else
-        write_shared(holds, holder, node, content_for(state, told, node, touched), touched);
+    write_record(holds, state, told, touched);
     if (!told->before && touched->was)
         view_write_locks(holder_step(holds, holder), state, touched->znode);
     if (arrives && node_has_names(node) && touched->was)
-        tell_moved_tree(told, touched->id, covered);
+        tell_moved_tree(holds, state, told, touched, covered);
     else if (node_has_names(node) && !touched->was)
         tell_new_names(holds, holder, node, covered, session && holder->session == session);
 }
@@ -250,8 +304,25 @@ static void write_arrivals(struct holds *holds, const struct state *state, uint6
         const struct touched *touched = &holds->touches.list[index];
         holds->record_of = NULL;
         for (size_t j = 0; touched->is && j < holds->spans[index].count; j++) {
-            const struct told told = holds->told[holds->spans[index].from + j];
+            struct told told = holds->told[holds->spans[index].from + j];
+            /* A mount has the files open that it creates or writes. */
+            told.needs_content |= (!touched->was || touched->written) && session && told.holder->session == session;
             write_arrival(holds, state, &told, touched, session);
+        }
+    }
+}
+
+/* Removes from limited views what is out of their sight now. This follows the arrivals, since the same entry may have
+ * taken something out of a directory that it hides. */
+static void write_hidden(struct holds *holds, const struct state *state, const struct moments *moments)
+{
+    for (size_t i = 0; holds->limited && i < holds->touches.count; i++) {
+        const struct touched *touched = &holds->touches.list[i];
+        for (size_t j = 0; touched->was && touched->is && j < holds->spans[i].count; j++) {
+            const struct told *told = &holds->told[holds->spans[i].from + j];
+            const bool had = told->before && (touched->placed || hold_find(told->holder, touched->id));
+            if (told->holder->limited && had && sight_of(state, told, touched) == SIGHT_NONE)
+                holder_hide(holds, told->holder, state, moments, state_entry(state, touched->id), told->all);
         }
     }
 }
@@ -271,6 +342,8 @@ static void forget_gone(struct holds *holds)
         struct held *held = touched->is ? NULL : held_find(holds, touched->id);
         for (size_t left = held ? count_holds(held) : 0; left > 0; left--)
             hold_remove(holds, held->list);
+        for (size_t j = 0; !touched->is && j < holds->spans[i].count; j++)
+            holder_forget_file(holds->told[holds->spans[i].from + j].holder, touched->id);
     }
 }
 
@@ -281,9 +354,9 @@ static struct span find_watchers(struct holds *holds, const struct state *state,
 {
     struct span span = begin_span(holds);
     const struct node *node = state_node(state, id);
-    tell_holders(holds, id, HOLD_NODE, (struct sight){0});
+    tell_holders(holds, id, HOLD_NODE, (struct side){0});
     if (node)
-        tell_directory(holds, state, node_parent_id(node), (struct sight){0});
+        tell_directory(holds, state, node_parent_id(node), (struct side){0});
     tell_session(holds, session);
     span.count = holds->told_count - span.from;
     return span;
@@ -299,7 +372,7 @@ static void write_locks(struct holds *holds, const struct state *state)
         const struct node *node = state_node(state, lock->id);
         for (size_t j = 0; j < span.count; j++) {
             struct holder *holder = holds->told[span.from + j].holder;
-            if (!node || !holder_may_not_read(holder, state, node))
+            if (!node || lock->session == holder->session || !holder_may_not_read(holder, state, node))
                 view_append(holder_step(holds, holder), record);
         }
         holds->told_count = span.from;
@@ -313,7 +386,20 @@ static void add_span(struct holds *holds, const struct touched *touched)
         add_told(holds, holds->told[span->from + i].holder);
 }
 
-static struct span find_change_audience(struct holds *holds, const struct state *state, const struct change *change)
+/* A transaction may give a name that it takes away again. The touched node then does not say where that name was. */
+static void add_passed(struct holds *holds, const struct state *state, const struct change *change)
+{
+    const uint64_t directories[] = {change->parent, change->kind == CHANGE_RENAME ? change->to_parent : 0};
+    for (size_t i = 0; i < 2; i++) {
+        tell_directory(holds, state, directories[i], (struct side){.before = true});
+        tell_those_above(holds, state, directories[i], (struct side){.after = true});
+    }
+}
+
+/* Finds the holders that any of `count` changes concerns, which belong together. `alone` says that the entry has no
+ * other changes. */
+static struct span find_change_audience(struct holds *holds, const struct state *state, const struct change *change,
+                                        size_t count, bool alone)
 {
     if (change->kind == CHANGE_LOCK)
         return find_watchers(holds, state, change->id, change->lock_session);
@@ -323,27 +409,46 @@ static struct span find_change_audience(struct holds *holds, const struct state 
         for (size_t i = 0; i < holds->stepping_count; i++)
             add_told(holds, holds->stepping[i]);
     }
-    if (change->kind != CHANGE_SESSION_CLOSE && change->kind != CHANGE_SESSION_OPEN) {
-        add_span(holds, touches_find(&holds->touches, change->id));
-        add_span(holds, touches_find(&holds->touches, change->name_id));
+    for (size_t i = 0; i < count && change_is_of_tree(change); i++) {
+        add_span(holds, touches_find(&holds->touches, change[i].id));
+        add_span(holds, touches_find(&holds->touches, change[i].name_id));
+        if (!alone)
+            add_passed(holds, state, &change[i]);
     }
     span.count = holds->told_count - span.from;
     return span;
 }
 
-static void write_changes(struct holds *holds, const struct state *state, const struct changes *changes)
+/* Appends the changes from `index` on, as a limited holder may see them. */
+static void write_shown(struct holds *holds, struct holder *holder, const struct state *state,
+                        const struct moments *moments, const struct changes *changes, size_t index)
 {
-    for (size_t i = 0; i < changes->count; i++) {
+    changes_clear(&holds->shown);
+    holder_show_change(holder, state, moments, changes, index, &holds->shown);
+    for (size_t i = 0; i < holds->shown.count; i++)
+        view_write_change(holder_step(holds, holder), &holds->shown.list[i]);
+    holder_reveal(holds, holder, state);
+}
+
+static void write_changes(struct holds *holds, const struct state *state, const struct moments *moments,
+                          const struct changes *changes)
+{
+    for (size_t i = 0, count; i < changes->count; i += count) {
         const struct change *change = &changes->list[i];
-        const struct span span = find_change_audience(holds, state, change);
+        count = changes_together(changes, i);
+        const struct span span = find_change_audience(holds, state, change, count, count == changes->count);
         holds->record.len = 0;
         if (span.count && change->kind == CHANGE_SESSION_CLOSE)
             view_write_id(&holds->record, VIEW_ENDED, change->id);
-        if (span.count)
-            view_write_change(&holds->record, change);
-        for (size_t j = 0; j < span.count; j++)
-            view_append(holder_step(holds, holds->told[span.from + j].holder),
-                        (struct bytes){holds->record.at, holds->record.len});
+        for (size_t j = 0; span.count && j < count; j++)
+            view_write_change(&holds->record, &change[j]);
+        for (size_t j = 0; j < span.count; j++) {
+            struct holder *holder = holds->told[span.from + j].holder;
+            if (holder->limited && change_is_of_tree(change))
+                write_shown(holds, holder, state, moments, changes, i);
+            else
+                view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
+        }
         holds->told_count = span.from;
     }
 }
@@ -362,44 +467,44 @@ static void write_result(struct holds *holds, const struct state *state, const s
     struct session_info info;
     struct holder *holder;
     HASH_FIND(hh, holds->by_session, &entry->session, sizeof entry->session, holder);
-    if (!entry->session || !holder || result->none || !state_session(state, entry->session, &info))
+    if (!entry->session || !holder || holder->must_restart || result->none ||
+        !state_session(state, entry->session, &info))
         return;
     view_write_result(holder_step(holds, holder), entry->number, result);
     if (result->code == ERR_OK && result->id)
         write_room(holds, holder, state, result->id);
 }
 
-/* Notes whether the entry changed who may read a directory. */
-static void note_access(struct holds *holds, const struct state *state)
+static void write_steps(struct holds *holds, const struct state *state, const struct entry *entry,
+                        const struct result *result, const struct changes *changes)
 {
-    const struct touches *touches = &holds->touches;
-    holds->opened = false;
-    for (size_t i = 0; i < touches->count && !holds->opened; i++) {
-        const struct node *node = touches->list[i].access ? state_entry(state, touches->list[i].id) : NULL;
-        holds->opened = node && node_has_names(node);
-    }
-}
-
-void holds_applied(struct holds *holds, const struct state *state, const struct entry *entry,
-                   const struct result *result, const struct changes *changes)
-{
-    if (!holds->holders)
-        return;
+    const struct tree_before before = {state, &holds->touches}, after = {state, NULL};
+    const struct moments moments = {find_directory_then, &before, &after};
     touches_sort(&holds->touches);
-    note_access(holds, state);
+    find_upset(holds, state, &moments);
     hold_moved_trees(holds, state);
     find_audiences(holds, state);
     if (holds->told_count) {
+        pass_on_use(holds, changes);
         /* All nodes leave their old places first, so that their new places are free. Moved nodes leave before removed
          * ones, since a removed node may be the directory they were in. */
         write_departures(holds, VIEW_LIFT);
         write_departures(holds, VIEW_GONE);
         write_arrivals(holds, state, entry->session);
+        write_hidden(holds, state, &moments);
     }
+    holds_check_indirect(holds, state);
     write_locks(holds, state);
-    write_changes(holds, state, changes);
+    write_changes(holds, state, &moments, changes);
     write_result(holds, state, entry, result);
     holds_end_steps(holds, state, entry->session, entry->number);
     forget_gone(holds);
-    touches_clear(&holds->touches);
+}
+
+void holds_applied(struct holds *holds, const struct state *state, const struct entry *entry,
+                   const struct result *result, const struct changes *changes)
+{
+    if (holds->holders)
+        write_steps(holds, state, entry, result, changes);
+    holds_remember(holds, changes);
 }

@@ -7,15 +7,19 @@
  *  a node    | where it is, what it is, that it ends
  *  names     | of a directory: the same, its names, and the znodes that they name
  *  all       | the same of everything below it
+ *  keep      | the same, and no file is sent without its content
  *
  *  1. A mount has a record of each directory above what it holds, and is told if one of them moves: holds of nodes are
  *     added for them.
  *  2. A node that moves to where the mount holds nothing gets its own hold from that entry on: a move leaves no gap.
  *  3. A request is answered after all records that were written before, and at that position.
  *  4. While a listing is under way, changed nodes are sent whole, because the view may not have them yet.
- *
- *  5. A mount learns the name of a directory that its principal may not read only if it is on the path to a readable
- *     one, and sees only such names in it. A move across that border is not sent: the holder must start over.
+ *  5. A mount learns no name that its principal may not list, except those on the way to a grant. A move across that
+ *     border is sent as a creation or a removal (holds_sight.c).
+ *  6. Large content is sent once, whatever names the file has. In a large directory it is sent only on request
+ *     (holds_files.c).
+ *  7. A mount that reconnects is sent the changes that it missed, if they are among the last LIMIT_MISSED_CHANGES
+ *     (holds_missed.c).
  *
  * The module allocates memory but uses no clock and no links. It is not thread-safe. */
 #ifndef PACT_HOLDS_H
@@ -38,7 +42,7 @@ struct holder;
 
 struct holds *holds_new(void);
 void holds_free(struct holds *holds); /* without holders */
-/* Returns the collector to pass to state_watch, or NULL if there are no holders. */
+/* Returns the collector to pass to state_watch before each entry. */
 struct touches *holds_touches(struct holds *holds);
 size_t holds_count(const struct holds *holds); /* of all holders together */
 
@@ -49,13 +53,21 @@ struct holder *holder_new(struct holds *holds, const struct state *state, uint64
 /* Limits the holder to what the principal may read. With `knows_withheld`, it is also told which files have their
  * content withheld. */
 void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld);
+/* Lets the holder be sent large files without their content. */
+void holder_allow_absent(struct holder *holder);
 bool holder_rests(const struct holder *holder); /* it is owed nothing, and waits for nothing to be listed */
 void holder_free(struct holds *holds, struct holder *holder);
 
-/* Asks for a hold, or for the sums of a directory (HOLD_SUMS). The answer carries `number`; 0 asks for no answer.
+/* Asks for anything but HOLD_MISSED. The answer carries `number`; 0 asks for no answer.
  * Returns ERR_TOO_MANY if the holder has LIMIT_HOLDS holds, or that many pending listings. */
 int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number);
+/* Asks for the changes after `zxid` that concern these asks, of which only kind and id are read. They are sent after
+ * the answers to all earlier asks. Returns ERR_TOO_MANY if the holder has asked before. */
+int holder_ask_missed(struct holder *holder, uint64_t zxid, const struct hold_ask *asks, size_t count, uint64_t number);
 void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);
+/* Stops sending a file's content. `installed` is message_let_go.content_at. */
+void holder_let_go_content(const struct holds *holds, struct holder *holder, const struct state *state, uint64_t id,
+                           uint64_t installed);
 /* Tells the holder its principal's grants, if there are any. They stay valid as long as its link lasts. */
 void holder_tell_principal(struct holds *holds, struct holder *holder, const struct state *state, uint64_t principal);
 /* Tells the holder the state's position, unless it knows it already. */
@@ -63,17 +75,16 @@ void holder_tell_position(struct holds *holds, struct holder *holder, const stru
 /* Lists what the holder asked for, as far as there is room. Returns true if there is more to list. */
 bool holder_work(struct holds *holds, struct holder *holder, const struct state *state);
 
-/* Writes the records of an applied entry for the holders it concerns. `changes` may be NULL only if there are no
- * holders. */
+/* Remembers the changes of an applied entry, and writes its records for the holders it concerns. */
 void holds_applied(struct holds *holds, const struct state *state, const struct entry *entry,
                    const struct result *result, const struct changes *changes);
-
-/* holds_may_cross returns whether an entry may have changed the border of what a principal may read, or moved a node
- * across it. holder_is_crossed returns whether it did so for this limited holder; if so, the caller must drop the
- * holder's unsent records and have it start over. */
-bool holds_may_cross(const struct holds *holds, const struct state *state, const struct changes *changes);
-bool holder_is_crossed(const struct holds *holds, const struct holder *holder, const struct state *state,
-                       const struct changes *changes);
+/* Only remembers the changes. This is for the entries that a replica replays from its log, while it has no mounts. */
+void holds_remember(struct holds *holds, const struct changes *changes);
+/* Returns whether an entry has moved or removed a grant of this holder, has changed the modes that let its user into a
+ * held directory, or has brought more than LIMIT_MISSED_CHANGES names into a tree that it holds whole. No records are
+ * written for the holder from that entry on. The caller must send what is owed, and then have the mount attach again.
+ * The holder's `wake` is called when this becomes true. */
+bool holder_must_restart(const struct holder *holder);
 
 /* holder_owed returns the bytes to send next; holder_sent records that `len` of them were sent. */
 struct bytes holder_owed(const struct holder *holder);

@@ -1,4 +1,4 @@
-/* holds_internal.h - what holds.c, holds_table.c and holds_list.c share. */
+/* holds_internal.h - what the files holds*.c share. */
 #ifndef PACT_HOLDS_INTERNAL_H
 #define PACT_HOLDS_INTERNAL_H
 
@@ -11,10 +11,14 @@
 /* One holder's hold of one node. */
 struct hold {
     uint64_t id;
-    enum hold_kind kind;
+    enum hold_kind kind; /* HOLD_NODE, HOLD_NAMES or HOLD_ALL */
+    bool keeps;          /* a HOLD_ALL that was asked for as HOLD_KEEP */
     struct holder *holder;
     struct hold *prev, *next; /* of the same node */
     UT_hash_handle hh;        /* in its holder's table */
+    /* In holds.indirect, if the holder's right to read the file depends on the file's further names. */
+    struct hold *prev_indirect, *next_indirect;
+    bool withheld; /* of such a file: as it was sent last */
 };
 
 /* A node that somebody holds. */
@@ -32,23 +36,37 @@ struct job {
     uint64_t after; /* the child listed last; 0: none yet */
     bool begun;
     bool ahead; /* nobody has asked for it */
+    bool keeps; /* as in struct hold */
+    bool asked; /* the mount has asked for this very directory */
 };
 
+struct sent_file; /* holds_files.c */
+struct interest;  /* holds_missed.c, as the next */
+struct past_entry;
+
 struct holder {
+    struct holds *home;
     uint64_t session;
     bool limited; /* to what its principal may read: */
     uint64_t principal;
-    bool knows_withheld;
+    bool knows_withheld, knows_content;
+    bool must_restart;
     void (*wake)(void *arg);
     void *arg;
     struct hold *holds; /* by id */
     size_t count;
-    struct job *jobs; /* a utlist */
+    struct sent_file *files;    /* by id */
+    size_t absent;              /* how many of them the view has without content */
+    struct interest *interests; /* by id; what a pending HOLD_MISSED is about */
+    bool asked_missed;
+    size_t missed_bytes; /* of `owed`; they do not count as lag */
+    struct job *jobs;    /* a utlist */
     size_t job_count;
     uint64_t way;           /* the directory to which the way was written last */
     size_t ahead;           /* bytes that may still be listed unasked */
     struct view_bytes owed; /* records that are not sent yet, from `sent` on */
     size_t sent;
+    uint64_t owed_from; /* how many bytes were sent before those in `owed` */
     uint64_t told_zxid; /* the last position that it was told */
     bool stepping;      /* its step is not ended; it began at … */
     size_t step_from;
@@ -62,6 +80,7 @@ struct told {
     struct holder *holder;
     bool before, after; /* it sees the node's old place, its new place; neither: it is the owner */
     bool all;           /* it held the whole subtree at the old place */
+    bool needs_content; /* the mount is likely to open the file */
 };
 
 /* The holders that one node concerns: `count` elements of holds.told, starting at `from`. */
@@ -71,12 +90,13 @@ struct span {
 };
 
 struct holds {
-    bool opened;               /* the last entry changed who may read a directory */
     struct held *nodes;        /* by id */
     struct holder *by_session; /* those that have one */
     size_t holders, count;     /* of holds, of all holders together … */
     size_t all;                /* … and of those, how many are HOLD_ALL */
     size_t owed;               /* bytes, of all */
+    struct hold *indirect;     /* a utlist */
+    size_t limited;            /* holders that may not read everything */
     struct touches touches;    /* of the entry in hand, and what is made of them: */
     struct span *spans;
     size_t *order; /* directories before what is in them */
@@ -89,7 +109,19 @@ struct holds {
     struct view_bytes record; /* encoded for one holder, and reused for the next */
     const struct touched *record_of;
     enum view_content record_content;
+    struct changes shown;       /* the changes of one entry, as one holder may see them */
+    uint64_t sized, sized_zxid; /* the directory that was measured last, and when … */
+    bool sized_large;           /* … and whether it was large */
+    struct past_entry *past;    /* a utlist, oldest first: every change after past_from, up to past_to */
+    uint64_t past_from, past_to;
+    size_t past_changes;
 };
+
+/* Returns whether an entry has moved or removed a directory, or has changed who may use it. */
+static inline bool changes_reach(const struct touched *touched)
+{
+    return touched->place.id && (!touched->is || touched->from != touched->to || touched->access);
+}
 
 /* --- holds_table.c --- */
 
@@ -100,11 +132,16 @@ void hold_remove(struct holds *holds, struct hold *hold);
 
 /* Returns the buffer for the holder's current step. The first call begins the step. */
 struct view_bytes *holder_step(struct holds *holds, struct holder *holder);
+/* Writes the record of a touched node. It is encoded once for all holders that need the same content. */
+void holder_write_shared(struct holds *holds, struct holder *holder, const struct node *node, enum view_content content,
+                         const struct touched *touched);
 void holds_end_steps(struct holds *holds, const struct state *state, uint64_t session, uint64_t number);
-/* holder_covers returns whether the holder is told of everything below a directory; holder_told_below, whether it is
- * told of all names in it. */
+/* holder_covers returns whether the holder is told of everything below a directory; holder_keeps, whether that is by
+ * HOLD_KEEP; holder_told_below, whether it is told of all names in the directory. */
 bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,
                    const struct node *directory);
+bool holder_keeps(const struct holds *holds, const struct state *state, const struct holder *holder,
+                  const struct node *node);
 bool holder_told_below(const struct holds *holds, const struct state *state, const struct holder *holder,
                        const struct node *directory);
 /* Ensures at least a node hold on the directory and all its ancestors, and writes the records that the mount lacks. So
@@ -112,10 +149,87 @@ bool holder_told_below(const struct holds *holds, const struct state *state, con
 void holder_make_known(struct holds *holds, struct holder *holder, const struct state *state,
                        const struct node *directory);
 
+/* --- holds_sight.c --- */
+
 /* Returns whether the holder acts as a user, who may read directories and files only as their modes allow. */
 bool holder_is_user(const struct holder *holder, const struct state *state);
 /* Returns whether the holder may know at most the node's name. */
 bool holder_may_not_read(const struct holder *holder, const struct state *state, const struct node *node);
+/* Returns whether the holder gets a file without its content and its extended attributes. */
+bool holder_withholds(const struct holder *holder, const struct state *state, const struct node *file);
+/* Returns whether the node is a granted directory, or a directory above one. */
+bool holder_is_on_way(const struct holder *holder, const struct state *state, const struct node *node);
+
+/* Says where a holder's view may have a node. */
+enum sight { SIGHT_NONE, SIGHT_PLACE, SIGHT_SHELF };
+/* `by_id` says that the mount holds the node, or asks for it, so that it need not list the node's directory. */
+enum sight holder_sight(const struct holder *holder, const struct state *state, const struct node *node, bool by_id);
+
+/* The directories of the tree just before and just after one entry. */
+struct moments {
+    directory_finder *find;
+    const void *before, *after; /* the arguments for `find` */
+};
+/* A directory_finder for the present tree; `state` is a const struct state. */
+bool find_present_directory(const void *state, uint64_t id, struct directory_place *place);
+/* Returns how many changes from `index` on belong together: two of an exchange or of a rename that replaces a name,
+ * else one. */
+size_t changes_together(const struct changes *changes, size_t index);
+/* Appends the changes that belong together from `index` on to `shown`, as far as the holder may see them. */
+void holder_show_change(const struct holder *holder, const struct state *state, const struct moments *moments,
+                        const struct changes *changes, size_t index, struct changes *shown);
+/* Looks for directories that come into sight among holds->shown. If the holder covers one, it writes a creation for
+ * each name below. It clears holds->shown. */
+void holder_reveal(struct holds *holds, struct holder *holder, const struct state *state);
+/* Removes a node that is out of sight now from the view, with all below it. `covered` says that the holder was told of
+ * everything there. */
+void holder_hide(struct holds *holds, struct holder *holder, const struct state *state, const struct moments *moments,
+                 const struct node *node, bool covered);
+/* Notes how a file was sent, if only its further names can make it readable for the holder. A change of any directory
+ * may then end that, also of one that the holder does not hold: holds_check_indirect looks after such a change. */
+void holder_note_indirect(struct holds *holds, struct holder *holder, const struct state *state,
+                          const struct node *file, bool withheld);
+void holds_check_indirect(struct holds *holds, const struct state *state);
+/* Returns whether what happened to a directory makes holder_must_restart true. */
+bool holder_is_upset_by(const struct holder *holder, const struct state *state, const struct moments *moments,
+                        const struct touched *touched);
+
+/* --- holds_files.c --- */
+
+/* Says what is known about a file that an entry has touched. */
+struct file_news {
+    const struct touched *touched;
+    const struct told *told;
+};
+/* Writes the record of a file or symlink, with as much of its content as the view needs. `name` is the name by which
+ * the view gets the file. `news` is NULL outside of an entry's own records. */
+void holder_write_file(struct holds *holds, struct holder *holder, const struct state *state, const struct node *name,
+                       const struct file_news *news);
+/* Writes the file that a further name refers to and its locks, unless the view has all that it needs of the file. */
+void holder_write_linked(struct holds *holds, struct holder *holder, const struct state *state,
+                         const struct node *name);
+/* Returns whether the view certainly has the data that a touched node had before the entry, going by the holds alone.
+ */
+bool holder_had_data(const struct holder *holder, const struct state *state, const struct told *told);
+/* Returns whether the view is known to have this file, which has several names or is large. */
+bool holder_has_file(const struct holder *holder, uint64_t id);
+/* Notes that the mount asks for a file's content. The next record of the file has it. Returns false if the view is not
+ * known to have the file. */
+bool holder_want_content(struct holder *holder, uint64_t id);
+/* Writes a file for which holder_want_content was called, unless its content has been written since. */
+void holder_write_content(struct holds *holds, struct holder *holder, const struct state *state,
+                          const struct node *file);
+bool holder_uses_content(const struct holder *holder, uint64_t id); /* it has asked for it, and not let go */
+/* Notes that the view no longer has the file. Any other id is ignored. */
+void holder_forget_file(struct holder *holder, uint64_t id);
+void holder_forget_files(struct holder *holder);
+
+/* --- holds_missed.c --- */
+
+void holds_forget_past(struct holds *holds);
+/* Writes the changes after `zxid` that concern holder->interests, unless some of them are no longer known. */
+void holder_write_missed(struct holds *holds, struct holder *holder, const struct state *state, uint64_t zxid);
+void holder_drop_interests(struct holder *holder);
 
 /* --- holds_list.c --- */
 
@@ -124,7 +238,13 @@ void holder_add_job(struct holder *holder, const struct job *job, bool first);
 void holder_drop_jobs(struct holder *holder);
 /* Notes that a node has left its place. A listing that was to continue after that node starts over. */
 void holder_note_departure(struct holder *holder, uint64_t id);
-/* Writes a node with all its data and, for a znode, its locks. */
+/* Notes that the hold of a directory ends. A listing of it that is under way needs the hold, and starts over. */
+void holder_note_unheld(struct holder *holder, uint64_t id);
+/* Works like holder_make_known for the directory of a node, unless the view has the node in the shelf. */
+void holder_hold_place(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
+/* Holds a znode by itself and writes its record, if the holder may have it. */
+void holder_hold_node(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
+/* Writes a node that the view may lack and, for a znode, its locks. */
 void holder_write_whole(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
 /* Writes the records of a directory and its ancestors while a listing is under way, since the mount may not have them
  * yet. */
@@ -135,7 +255,15 @@ void holder_write_target(struct holds *holds, struct holder *holder, const struc
                          const struct node *name);
 /* Adds a hold on a file that the mount sees through another of its names, because that name may be removed. */
 void holder_keep_named(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
+/* Returns whether the mount sees a file through another of its names. */
+bool holder_sees_elsewhere(const struct holds *holds, const struct state *state, const struct holder *holder,
+                           const struct node *node);
 /* Writes the subtree sums of a node, if it is a directory, and of its ancestors, as far as the holder may read them. */
 void holder_write_sums(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node);
+
+/* --- holds_let_go.c --- */
+
+/* Replaces a HOLD_ALL by a hold of the names of each directory below it, if there is room for so many holds. */
+void holder_unkeep(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);
 
 #endif

@@ -37,21 +37,15 @@ int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t
     if (holder->job_count >= LIMIT_HOLDS || (more && holder->count >= LIMIT_HOLDS && !hold_find(holder, id)))
         return ERR_TOO_MANY;
     holder->ahead = kind == HOLD_NAMES ? HOLDS_AHEAD_BYTES : 0;
-    holder_add_job(holder, &(struct job){.kind = kind, .id = id, .number = number}, false);
+    const bool keeps = kind == HOLD_KEEP;
+    struct job job = {.kind = keeps ? HOLD_ALL : kind, .id = id, .number = number, .keeps = keeps, .asked = true};
+    /* The file may be replaced before the job's turn, and its successor must inherit the use. */
+    job.begun = kind == HOLD_CONTENT && holder_want_content(holder, id);
+    holder_add_job(holder, &job, false);
     return ERR_OK;
 }
 
 /* --- records --- */
-
-/* Only a file's content is withheld: a holder that sees a symbolic link may know its target. */
-static bool hides_content(const struct holder *holder, const struct state *state, const struct node *node)
-{
-    struct node_stat stat;
-    if (!holder_may_not_read(holder, state, node) || node_is_further(node))
-        return false;
-    node_stat(node, &stat);
-    return stat.kind == KIND_FILE;
-}
 
 void holder_write_whole(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
 {
@@ -59,10 +53,10 @@ void holder_write_whole(struct holds *holds, struct holder *holder, const struct
         view_write_passage(holder_step(holds, holder), node);
         return;
     }
-    if (hides_content(holder, state, node))
-        view_write_withheld(holder_step(holds, holder), node, holder->knows_withheld);
-    else
+    if (node_has_names(node) || node_is_further(node))
         view_write_node(holder_step(holds, holder), node, VIEW_WHOLE, NULL);
+    else
+        holder_write_file(holds, holder, state, node, NULL);
     if (!node_is_further(node))
         view_write_locks(holder_step(holds, holder), state, node_own_id(node));
 }
@@ -74,19 +68,36 @@ void holder_write_sums(struct holds *holds, struct holder *holder, const struct 
             view_write_sums(holder_step(holds, holder), node);
 }
 
+void holder_hold_place(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+{
+    if (holder_sight(holder, state, node, true) == SIGHT_PLACE)
+        holder_make_known(holds, holder, state, node_parent(state, node));
+}
+
 void holder_keep_named(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
 {
     const bool told = holder_told_below(holds, state, holder, node_parent(state, node));
     if ((told && !holder_is_user(holder, state)) || HOLDS_BUG(OTHER_NAME))
         return;
-    holder_make_known(holds, holder, state, node_parent(state, node));
+    holder_hold_place(holds, holder, state, node);
     hold_add(holds, holder, node_own_id(node), HOLD_NODE);
+}
+
+bool holder_sees_elsewhere(const struct holds *holds, const struct state *state, const struct holder *holder,
+                           const struct node *node)
+{
+    for (const struct node *name = node_is_further(node) ? NULL : node_next_name(node); name;
+         name = node_next_name(name))
+        if (holder_told_below(holds, state, holder, node_parent(state, name)))
+            return true;
+    return false;
 }
 
 void holder_write_way(struct holds *holds, struct holder *holder, const struct state *state,
                       const struct node *directory)
 {
-    if (!holder->jobs || !node_parent(state, directory) || holder->way == node_own_id(directory))
+    if (!holder->jobs || !node_parent(state, directory) || holder->way == node_own_id(directory) ||
+        hold_find(holder, node_own_id(directory)))
         return;
     holder_write_way(holds, holder, state, node_parent(state, directory));
     if (holder_may_not_read(holder, state, directory))
@@ -98,12 +109,8 @@ void holder_write_way(struct holds *holds, struct holder *holder, const struct s
 
 void holder_write_target(struct holds *holds, struct holder *holder, const struct state *state, const struct node *name)
 {
-    struct node_stat stat;
-    node_stat(name, &stat);
-    const struct node *target = state_node(state, stat.id);
-    holder_keep_named(holds, holder, state, target);
-    holder_write_way(holds, holder, state, node_parent(state, target));
-    holder_write_whole(holds, holder, state, target);
+    holder_keep_named(holds, holder, state, node_znode(name));
+    holder_write_linked(holds, holder, state, name);
 }
 
 static void write_child(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
@@ -128,6 +135,14 @@ void holder_note_departure(struct holder *holder, uint64_t id)
         holder->jobs->after = 0;
 }
 
+void holder_note_unheld(struct holder *holder, uint64_t id)
+{
+    if (!holder->jobs || holder->jobs->id != id)
+        return;
+    holder->jobs->after = 0;
+    holder->jobs->begun = false;
+}
+
 static const struct node *next_child(const struct state *state, const struct node *directory, uint64_t after)
 {
     const struct node *last = after ? state_entry(state, after) : NULL;
@@ -146,12 +161,12 @@ static bool list_children(struct holds *holds, struct holder *holder, const stru
     return !child;
 }
 
-/* Drops all holds but `id`: a mount that holds the whole tree needs no others. */
+/* Drops all holds but `id` and those that keep content: a mount that holds the whole tree needs no others. */
 static void drop_other_holds(struct holds *holds, struct holder *holder, uint64_t id)
 {
     struct hold *hold, *next;
     HASH_ITER(hh, holder->holds, hold, next)
-    if (hold->id != id)
+    if (hold->id != id && !hold->keeps)
         hold_remove(holds, hold);
 }
 
@@ -161,8 +176,11 @@ static void begin_listing(struct holds *holds, struct holder *holder, const stru
     job->begun = true;
     holder_make_known(holds, holder, state, node_parent(state, node));
     holder_write_whole(holds, holder, state, node);
-    if (job->kind != HOLD_ALL || !holder_covers(holds, state, holder, node))
+    const bool keeps = job->keeps && (job->asked || !holder_keeps(holds, state, holder, node));
+    if (job->kind != HOLD_ALL || keeps || !holder_covers(holds, state, holder, node))
         hold_add(holds, holder, job->id, job->kind);
+    if (keeps)
+        hold_find(holder, job->id)->keeps = true;
     if (job->kind == HOLD_ALL && job->id == ROOT_ID && !holder_is_user(holder, state))
         drop_other_holds(holds, holder, job->id);
 }
@@ -176,7 +194,8 @@ static void go_on_below(struct holder *holder, const struct node *directory, con
     for (; child && (job->kind == HOLD_ALL || holder->ahead); child = node_next_sibling(child)) {
         if (!node_has_names(child))
             continue;
-        const struct job below = {.kind = job->kind, .id = node_own_id(child), .ahead = job->kind == HOLD_NAMES};
+        const struct job below = {
+            .kind = job->kind, .id = node_own_id(child), .ahead = job->kind == HOLD_NAMES, .keeps = job->keeps};
         const struct hold *hold = hold_find(holder, below.id);
         if (below.ahead && hold && hold->kind >= HOLD_NAMES)
             continue;
@@ -187,12 +206,6 @@ static void go_on_below(struct holder *holder, const struct node *directory, con
 }
 
 /* --- the way to what may be read --- */
-
-static bool is_on_way(const struct state *state, const struct holder *holder, const struct node *node)
-{
-    uint32_t index = 0;
-    return node_has_names(node) && principal_next_grant(state, holder->principal, node, &index);
-}
 
 /* Lists only the names that lead to a granted directory. HOLD_ALL then covers everything below the granted
  * directories. */
@@ -207,27 +220,21 @@ static void list_passages(struct holds *holds, struct holder *holder, const stru
     while ((granted = principal_next_grant(state, holder->principal, directory, &index))) {
         holder_make_known(holds, holder, state, granted);
         if (job->kind == HOLD_ALL && granted != directory) /* which may be granted to a user who cannot read it */
-            holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(granted)}, true);
+            holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(granted), .keeps = job->keeps},
+                           true);
     }
     view_write_id(holder_step(holds, holder), VIEW_LISTED, job->id);
     if (job->kind == HOLD_ALL)
         job->number = 0;
 }
 
-static bool write_node_itself(struct holds *holds, struct holder *holder, const struct state *state,
-                              const struct job *job)
+void holder_hold_node(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
 {
-    const struct node *node = state_node(state, job->id);
-    if (node && job->kind == HOLD_SUMS)
-        holder_write_sums(holds, holder, state, node);
-    if (!node || job->kind == HOLD_SUMS)
-        return true;
-    if (holder_may_not_read(holder, state, node) && !is_on_way(state, holder, node))
-        return true;
-    holder_make_known(holds, holder, state, node_parent(state, node));
-    write_child(holds, holder, state, node);
-    hold_add(holds, holder, job->id, HOLD_NODE);
-    return true;
+    if (holder_may_not_read(holder, state, node) && !holder_is_on_way(holder, state, node))
+        return;
+    holder_hold_place(holds, holder, state, node);
+    holder_write_whole(holds, holder, state, node);
+    hold_add(holds, holder, node_own_id(node), HOLD_NODE);
 }
 
 /* Returns true when the job is done. */
@@ -236,11 +243,11 @@ static bool list_names(struct holds *holds, struct holder *holder, const struct 
     const struct node *node = state_node(state, job->id);
     const size_t owed = holder->owed.len;
     if (node && !node_has_names(node) && !holder_told_below(holds, state, holder, node_parent(state, node)))
-        return write_node_itself(holds, holder, state, &(struct job){.kind = HOLD_NODE, .id = job->id});
+        holder_hold_node(holds, holder, state, node);
     if (!node || !node_has_names(node))
         return true;
     if (holder_may_not_read(holder, state, node)) {
-        if (is_on_way(state, holder, node))
+        if (holder_is_on_way(holder, state, node))
             list_passages(holds, holder, state, node, job);
         return true;
     }
@@ -265,11 +272,24 @@ static bool do_job(struct holds *holds, struct holder *holder, const struct stat
         return true;
     if (job->kind == HOLD_NAMES || job->kind == HOLD_ALL)
         return list_names(holds, holder, state, job);
-    return !job->kind || write_node_itself(holds, holder, state, job);
+    const struct node *node = job->kind == HOLD_MISSED ? NULL : state_node(state, job->id);
+    if (job->kind == HOLD_MISSED)
+        holder_write_missed(holds, holder, state, job->id);
+    else if (node && job->kind == HOLD_NODE)
+        holder_hold_node(holds, holder, state, node);
+    else if (node && job->kind == HOLD_SUMS)
+        holder_write_sums(holds, holder, state, node);
+    else if (node && job->kind == HOLD_UNKEEP)
+        holder_unkeep(holds, holder, state, job->id);
+    else if (node && job->kind == HOLD_CONTENT && (job->begun || holder_want_content(holder, job->id)))
+        holder_write_content(holds, holder, state, node);
+    return true;
 }
 
 bool holder_work(struct holds *holds, struct holder *holder, const struct state *state)
 {
+    if (holder->must_restart)
+        return false;
     while (holder->jobs && has_room(holder)) {
         struct job *job = holder->jobs;
         if (!do_job(holds, holder, state, job))
@@ -280,70 +300,4 @@ bool holder_work(struct holds *holds, struct holder *holder, const struct state 
     }
     holds_end_steps(holds, state, 0, 0);
     return holder->jobs;
-}
-
-/* --- letting go --- */
-
-/* Returns whether the mount sees a file through another of its names. */
-static bool is_seen_elsewhere(const struct holds *holds, const struct state *state, const struct holder *holder,
-                              const struct node *node)
-{
-    for (const struct node *name = node_is_further(node) ? NULL : node_next_name(node); name;
-         name = node_next_name(name))
-        if (holder_told_below(holds, state, holder, node_parent(state, name)))
-            return true;
-    return false;
-}
-
-/* Returns the ids of the children that keep their own holds when a directory is let go. The caller frees the array. */
-static uint64_t *keep_children(struct holds *holds, struct holder *holder, const struct state *state,
-                               const struct node *directory, size_t *count)
-{
-    size_t capacity = 16;
-    uint64_t *ids = mem_alloc(capacity * sizeof *ids);
-    *count = 0;
-    for (const struct node *child = node_first_child(directory); child; child = node_next_sibling(child)) {
-        const uint64_t id = node_own_id(child);
-        if (is_seen_elsewhere(holds, state, holder, child))
-            hold_add(holds, holder, id, HOLD_NODE);
-        if (!hold_find(holder, id))
-            continue;
-        ids = mem_reserve(ids, &capacity, *count + 1, sizeof *ids);
-        ids[(*count)++] = id;
-    }
-    return ids;
-}
-
-/* Returns whether the node leads through an unreadable directory to a grant. The mount was told that such names are all
- * the directory has, so it would never ask for the node again. */
-static bool is_passage(const struct state *state, const struct holder *holder, const struct node *node)
-{
-    const struct node *above = node_parent(state, node);
-    return above && holder_may_not_read(holder, state, above) && is_on_way(state, holder, node);
-}
-
-/* A directory above another held node stays known to the mount. */
-void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
-{
-    const struct node *node = state_node(state, id), *above = node ? node_parent(state, node) : NULL;
-    struct hold *hold = hold_find(holder, id);
-    size_t count = 0;
-    if (!hold || !node || hold->kind == HOLD_ALL)
-        return;
-    if (holder_covers(holds, state, holder, node)) {
-        hold_remove(holds, hold);
-        return;
-    }
-    bool names = hold->kind == HOLD_NAMES;
-    hold->kind = HOLD_NODE;
-    uint64_t *kept = keep_children(holds, holder, state, node, &count);
-    if (names && !HOLDS_BUG(LET_GO))
-        view_write_left(holder_step(holds, holder), id, kept, count);
-    free(kept);
-    count += is_seen_elsewhere(holds, state, holder, node) || is_passage(state, holder, node);
-    if (!count)
-        hold_remove(holds, hold);
-    if (!count && above && !holder_told_below(holds, state, holder, above))
-        view_write_id(holder_step(holds, holder), VIEW_GONE, id);
-    holds_end_steps(holds, state, 0, 0);
 }

@@ -16,6 +16,8 @@ struct holds *holds_new(void)
 void holds_free(struct holds *holds)
 {
     assert(!holds->holders);
+    holds_forget_past(holds);
+    changes_free(&holds->shown);
     touches_free(&holds->touches);
     view_bytes_free(&holds->record);
     free(holds->told);
@@ -27,7 +29,7 @@ void holds_free(struct holds *holds)
 
 struct touches *holds_touches(struct holds *holds)
 {
-    return holds->holders ? &holds->touches : NULL;
+    return &holds->touches;
 }
 
 size_t holds_count(const struct holds *holds)
@@ -76,6 +78,8 @@ void hold_remove(struct holds *holds, struct hold *hold)
 {
     struct held *held = held_find(holds, hold->id);
     DL_DELETE(held->list, hold);
+    if (hold->prev_indirect)
+        DL_DELETE2(holds->indirect, hold, prev_indirect, next_indirect);
     HASH_DELETE(hh, hold->holder->holds, hold);
     hold->holder->count--;
     holds->count--;
@@ -93,6 +97,7 @@ struct holder *holder_new(struct holds *holds, const struct state *state, uint64
                           void *arg)
 {
     struct holder *holder = mem_new(sizeof *holder), *before;
+    holder->home = holds;
     holder->session = session;
     holder->wake = wake;
     holder->arg = arg;
@@ -119,107 +124,36 @@ void holder_free(struct holds *holds, struct holder *holder)
     if (listed == holder)
         HASH_DELETE(hh, holds->by_session, holder);
     holder_drop_jobs(holder);
+    holder_drop_interests(holder);
+    holder_forget_files(holder);
     holds->owed -= holder->owed.len;
     holds->holders--;
+    holds->limited -= holder->limited;
     view_bytes_free(&holder->owed);
     free(holder);
 }
 
 void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld)
 {
+    holder->home->limited += !holder->limited;
     holder->limited = true;
     holder->knows_withheld = knows_withheld;
     holder->principal = principal;
 }
 
-bool holder_may_not_read(const struct holder *holder, const struct state *state, const struct node *node)
+void holder_allow_absent(struct holder *holder)
 {
-    return holder->limited && !principal_may_read(state, holder->principal, node);
+    holder->knows_content = true;
 }
 
-bool holder_is_user(const struct holder *holder, const struct state *state)
+bool holder_must_restart(const struct holder *holder)
 {
-    struct principal_info info;
-    return holder->limited && state_principal(state, holder->principal, &info) && info.fixed;
-}
-
-static bool moves(const struct change *change)
-{
-    return change->kind == CHANGE_RENAME && change->parent != change->to_parent;
-}
-
-/* Returns whether the change removes one name of a file that has others. */
-static bool unlinks(const struct change *change)
-{
-    return change->kind == CHANGE_DELETE && change->linked;
-}
-
-/* Returns whether the change removes a directory that is granted to a principal. */
-static bool ends_grant(const struct state *state, const struct change *change)
-{
-    struct principal_info who;
-    if (change->kind != CHANGE_DELETE || change->node_kind != KIND_DIRECTORY)
-        return false;
-    for (size_t index = 0; state_next_principal(state, &index, &who);)
-        for (uint32_t i = 0; i < who.grant_count; i++)
-            if (who.grants[i].id == change->id)
-                return true;
-    return false;
-}
-
-bool holds_may_cross(const struct holds *holds, const struct state *state, const struct changes *changes)
-{
-    bool any = holds->opened;
-    for (size_t i = 0; i < changes->count && !any; i++)
-        any = moves(&changes->list[i]) || unlinks(&changes->list[i]) || ends_grant(state, &changes->list[i]);
-    return any;
-}
-
-static bool sees(const struct holder *holder, const struct state *state, uint64_t directory)
-{
-    const struct node *node = state_node(state, directory);
-    return node && principal_may_read(state, holder->principal, node);
-}
-
-/* Returns whether a move crosses the border of what the holder may read. A move between two unreadable directories
- * counts only if the moved node leads to one of the holder's grants. */
-static bool is_crossed_by(const struct holder *holder, const struct state *state, const struct change *change)
-{
-    const struct node *moved = state_node(state, change->id);
-    const bool saw = sees(holder, state, change->parent);
-    uint32_t index = 0;
-    return saw != sees(holder, state, change->to_parent) ||
-           (!saw && moved && principal_next_grant(state, holder->principal, moved, &index));
-}
-
-/* Returns whether the holder saw a file by the removed name (or may have, if the directory is gone too) and sees none
- * of its other names. */
-static bool is_left_by(const struct holder *holder, const struct state *state, const struct change *change)
-{
-    const struct node *file = state_node(state, change->id);
-    const bool saw = !state_node(state, change->parent) || sees(holder, state, change->parent);
-    return saw && file && !principal_may_read(state, holder->principal, file);
-}
-
-bool holder_is_crossed(const struct holds *holds, const struct holder *holder, const struct state *state,
-                       const struct changes *changes)
-{
-    const bool user = holder_is_user(holder, state);
-    if (user && holds->opened)
-        return true;
-    for (size_t i = 0; i < changes->count && holder->limited; i++) {
-        const struct change *change = &changes->list[i];
-        const bool takes_along = user && change->node_kind == KIND_DIRECTORY; /* what may be reached by another way */
-        if (ends_grant(state, change) || (moves(change) && (takes_along || is_crossed_by(holder, state, change))) ||
-            (unlinks(change) && is_left_by(holder, state, change)))
-            return true;
-    }
-    return false;
+    return holder->must_restart;
 }
 
 bool holder_rests(const struct holder *holder)
 {
-    return !holder->jobs && holder->sent == holder->owed.len;
+    return !holder->jobs && !holder->must_restart && holder->sent == holder->owed.len;
 }
 
 struct bytes holder_owed(const struct holder *holder)
@@ -234,7 +168,8 @@ void holder_sent(struct holds *holds, struct holder *holder, size_t len)
     if (holder->sent < holder->owed.len)
         return;
     holds->owed -= holder->owed.len;
-    holder->owed.len = holder->sent = 0;
+    holder->owed_from += holder->owed.len;
+    holder->owed.len = holder->sent = holder->missed_bytes = 0;
     if (holder->owed.capacity > ROOM_KEPT)
         view_bytes_free(&holder->owed);
 }
@@ -242,7 +177,8 @@ void holder_sent(struct holds *holds, struct holder *holder, size_t len)
 bool holder_lags(const struct holds *holds, const struct holder *holder)
 {
     size_t waits = holder->owed.len - holder->sent;
-    return waits > HOLDER_OWED_BYTES || (holds->owed > HOLDS_OWED_BYTES && waits > HOLDS_OWED_BYTES / LIMIT_LINKS);
+    return waits > HOLDER_OWED_BYTES + holder->missed_bytes ||
+           (holds->owed > HOLDS_OWED_BYTES && waits > HOLDS_OWED_BYTES / LIMIT_LINKS);
 }
 
 /* --- steps --- */
@@ -262,6 +198,18 @@ struct view_bytes *holder_step(struct holds *holds, struct holder *holder)
     return &holder->owed;
 }
 
+void holder_write_shared(struct holds *holds, struct holder *holder, const struct node *node, enum view_content content,
+                         const struct touched *touched)
+{
+    if (holds->record_of != touched || holds->record_content != content) {
+        holds->record.len = 0;
+        view_write_node(&holds->record, node, content, touched->before);
+        holds->record_of = touched;
+        holds->record_content = content;
+    }
+    view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
+}
+
 void holds_end_steps(struct holds *holds, const struct state *state, uint64_t session, uint64_t number)
 {
     for (size_t i = 0; i < holds->stepping_count; i++) {
@@ -276,7 +224,7 @@ void holds_end_steps(struct holds *holds, const struct state *state, uint64_t se
 
 void holder_tell_position(struct holds *holds, struct holder *holder, const struct state *state)
 {
-    if (holder->told_zxid >= state_zxid(state))
+    if (holder->told_zxid >= state_zxid(state) || holder->must_restart)
         return;
     holder_step(holds, holder);
     holds_end_steps(holds, state, 0, 0);
@@ -304,11 +252,23 @@ bool holder_covers(const struct holds *holds, const struct state *state, const s
     return false;
 }
 
+bool holder_keeps(const struct holds *holds, const struct state *state, const struct holder *holder,
+                  const struct node *node)
+{
+    for (; holds->all && node; node = node_parent(state, node)) {
+        const struct hold *hold = hold_find(holder, node_own_id(node));
+        if (hold && hold->keeps)
+            return true;
+    }
+    return false;
+}
+
 bool holder_told_below(const struct holds *holds, const struct state *state, const struct holder *holder,
                        const struct node *directory)
 {
     const struct hold *hold = hold_find(holder, node_own_id(directory));
-    return (hold && hold->kind >= HOLD_NAMES) || holder_covers(holds, state, holder, directory);
+    return ((hold && hold->kind >= HOLD_NAMES) || holder_covers(holds, state, holder, directory)) &&
+           !holder_may_not_read(holder, state, directory);
 }
 
 void holder_make_known(struct holds *holds, struct holder *holder, const struct state *state,

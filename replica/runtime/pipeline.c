@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "replica/runtime/priority.h"
-#include "replica/runtime/removed.h"
 
 /* What an entry adds around its request: five numbers and their tags. */
 enum { ENTRY_OVERHEAD_BYTES = 128 };
@@ -162,14 +161,6 @@ static void note_times(struct replica *replica, const struct entry *entry, uint6
         slow_note(&replica->slow_writes, (uint64_t)since_ns, clock_ms());
 }
 
-/* Returns where the next entry to be applied records its changes, or NULL if nothing needs them. */
-static struct changes *wanted_changes(struct replica *replica)
-{
-    struct touches *touches = holds_touches(replica->holds);
-    state_watch(replica->state, touches);
-    return replica->zk || touches || removed_counts(replica) ? &replica->changes : NULL;
-}
-
 static bool apply(struct replica *replica, struct bytes bytes)
 {
     struct entry entry;
@@ -185,7 +176,8 @@ static bool apply(struct replica *replica, struct bytes bytes)
         return false;
     }
     const uint64_t from_ns = clock_ns();
-    state_apply(replica->state, &entry, &result, wanted_changes(replica));
+    state_watch(replica->state, holds_touches(replica->holds));
+    state_apply(replica->state, &entry, &result, &replica->changes);
     note_times(replica, &entry, from_ns);
     replica->applied(replica, &entry, &result);
     priority_give_way();

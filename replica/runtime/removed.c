@@ -12,7 +12,8 @@ struct removed {
     uint64_t id, parent;
 };
 
-bool removed_counts(const struct replica *replica)
+/* Returns whether any principals exist; only then are removals recorded. */
+static bool removed_counts(const struct replica *replica)
 {
     struct principal_info info;
     size_t index = 0;

@@ -5,8 +5,6 @@
 
 #include "replica/runtime/runtime.h"
 
-/* Returns whether any principals exist; only then are removals recorded. */
-bool removed_counts(const struct replica *replica);
 /* Records the znodes that an entry removed. Runs after each apply. */
 void removed_note(struct replica *replica, const struct changes *changes);
 void removed_free(struct replica *replica);

@@ -142,7 +142,9 @@ static int replay_entry(struct replica *replica, struct history *history, uint64
     if (!replica_knows(replica, &entry))
         return ERR_BAD_FORMAT;
     note_change(replica, history, &entry);
-    state_apply(replica->state, &entry, &result, NULL);
+    state_watch(replica->state, holds_touches(replica->holds));
+    state_apply(replica->state, &entry, &result, &replica->changes);
+    holds_remember(replica->holds, &replica->changes);
     priority_give_way();
     return ERR_OK;
 }

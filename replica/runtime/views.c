@@ -25,6 +25,8 @@ void views_begin(struct replica *replica, struct attachment *attachment, uint64_
     attachment->holder = holder_new(replica->holds, replica->state, session, wake_owed, attachment);
     if (is_limited(replica, attachment))
         holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
+    if (attachment->asked.knows_content)
+        holder_allow_absent(attachment->holder);
     if (attachment->asked.knows_principal)
         holder_tell_principal(replica->holds, attachment->holder, replica->state, attachment->principal);
 }
@@ -40,10 +42,13 @@ void views_begin_reading(struct replica *replica, struct attachment *attachment,
                                                  .replica = replica->id,
                                                  .view = true,
                                                  .reads = true,
+                                                 .knows_content = true,
                                                  .judged = attachment->judged};
     memcpy(message.attached.cluster, state_cluster(replica->state), CLUSTER_ID_BYTES);
     attachment->state = ATTACHED;
     attachment->reads = true;
+    attachment->asked = *attach;
+    attachment->asked.host = (struct bytes){"", 0};
     attachment_send(replica, attachment, &message);
     if (attachment->state == ATTACHED)
         views_begin(replica, attachment, session);
@@ -68,7 +73,7 @@ void views_end(struct replica *replica, struct attachment *attachment)
 }
 
 /* Checks a request by path, as for a mount's own directory. A principal that may not read the directory learns only
- * that it is refused. */
+ * that it is refused. HOLD_CONTENT needs no check, since it is ignored for a file that the view does not have. */
 static bool may_name(const struct replica *replica, const struct attachment *attachment, const struct hold_ask *ask)
 {
     struct where at = {ask->id, ask->path};
@@ -98,19 +103,27 @@ void views_hold(struct replica *replica, struct attachment *attachment, const st
 {
     for (size_t i = 0; i < hold->count && attachment->holder; i++) {
         const struct hold_ask *ask = &hold->list[i];
-        if (!may_name(replica, attachment, ask)) {
+        if (ask->kind != HOLD_CONTENT && !may_name(replica, attachment, ask)) {
             attachment_refuse(replica, attachment, ERR_ACCESS, "a mount of a directory that its key does not open");
             return;
         }
-        if (holder_ask(attachment->holder, ask->kind, find_id(replica, ask), ask->number) != ERR_OK)
+        const int code = ask->kind == HOLD_MISSED
+                             ? holder_ask_missed(attachment->holder, ask->id, hold->list, i, ask->number)
+                             : holder_ask(attachment->holder, ask->kind, find_id(replica, ask), ask->number);
+        if (code != ERR_OK)
             attachment_refuse(replica, attachment, ERR_TOO_MANY, "a mount holds more than a replica can tell it of");
     }
 }
 
 void views_let_go(struct replica *replica, struct attachment *attachment, const struct message_let_go *let_go)
 {
-    for (size_t i = 0; i < let_go->count && attachment->holder; i++)
-        holder_let_go(replica->holds, attachment->holder, replica->state, let_go->ids[i]);
+    for (size_t i = 0; i < let_go->count && attachment->holder; i++) {
+        if (let_go->content_at)
+            holder_let_go_content(replica->holds, attachment->holder, replica->state, let_go->ids[i],
+                                  let_go->content_at);
+        else
+            holder_let_go(replica->holds, attachment->holder, replica->state, let_go->ids[i]);
+    }
 }
 
 void views_await(struct replica *replica, struct attachment *attachment, uint64_t zxid)
@@ -148,6 +161,8 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
         }
         send_owed(replica, attachment);
     }
+    if (attachment->holder && holder_must_restart(attachment->holder))
+        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the way to what its key opens has changed");
     return more;
 }
 
@@ -158,26 +173,8 @@ bool views_may_rest(const struct attachment *attachment)
     return holder && !attachment->due_zxid && holder_rests(holder) && !peer_queued_bytes(attachment->peer);
 }
 
-/* If a znode moves into or out of what a principal may read, its view is not told of the move: it must attach again. */
-static void look_at_borders(struct replica *replica, const struct changes *changes)
-{
-    struct attachment *attachment, *next;
-    if (!holds_may_cross(replica->holds, replica->state, changes) || !removed_counts(replica))
-        return;
-    attachment_wake_all(replica);
-    DL_FOREACH_SAFE(replica->attachments, attachment, next)
-    {
-        if (attachment->holder && holder_is_crossed(replica->holds, attachment->holder, replica->state, changes))
-            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "something has moved into its sight, or out of it");
-    }
-}
-
 void views_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
-    const struct changes *changes = &replica->changes;
-    removed_note(replica, changes);
-    if (holds_touches(replica->holds))
-        holds_applied(replica->holds, replica->state, entry, result, changes);
-    if (holds_touches(replica->holds))
-        look_at_borders(replica, changes);
+    removed_note(replica, &replica->changes);
+    holds_applied(replica->holds, replica->state, entry, result, &replica->changes);
 }

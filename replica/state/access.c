@@ -182,6 +182,13 @@ bool principal_modes_allow(const struct state *state, uint64_t principal, const 
     return limits == NULL || grant_modes_allow(limits, then);
 }
 
+unsigned principal_directory_rights(const struct state *state, uint64_t principal, uint64_t id, directory_finder *find,
+                                    const void *arg)
+{
+    const struct principal_info *limits = limits_of(state, principal);
+    return limits == NULL ? DIRECTORY_SEARCH | DIRECTORY_LIST : grant_directory_rights(limits, id, find, arg);
+}
+
 const struct node *principal_next_grant(const struct state *state, uint64_t principal, const struct node *top,
                                         uint32_t *index)
 {

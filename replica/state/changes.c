@@ -3,17 +3,38 @@
 #include "proto/memory.h"
 #include "replica/state/internal.h"
 
+static void change_free(struct change *change)
+{
+    free(change->name);
+    free(change->to_name);
+    free(change->access);
+}
+
+void changes_filter(struct changes *changes, bool (*keep)(const void *arg, struct change *change), const void *arg)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < changes->count; i++) {
+        if (keep(arg, &changes->list[i]))
+            changes->list[kept++] = changes->list[i];
+        else
+            change_free(&changes->list[i]);
+    }
+    changes->count = kept;
+}
+
 void changes_clear(struct changes *changes)
 {
-    for (size_t i = 0; i < changes->count; i++) {
-        free(changes->list[i].name);
-        free(changes->list[i].to_name);
-        free(changes->list[i].access);
-    }
+    for (size_t i = 0; i < changes->count; i++)
+        change_free(&changes->list[i]);
     for (size_t i = 0; i < changes->outcome_count; i++)
         free(changes->outcomes[i].name);
     changes->count = changes->outcome_count = 0;
     changes->taken = 0;
+}
+
+bool change_is_of_tree(const struct change *change)
+{
+    return change->kind != CHANGE_SESSION_OPEN && change->kind != CHANGE_SESSION_CLOSE && change->kind != CHANGE_LOCK;
 }
 
 bool changes_have(const struct changes *changes, enum change_kind kind)
@@ -68,6 +89,16 @@ struct change *changes_add_nameless(struct changes *changes, enum change_kind ki
     change->id = id;
     change->name = changes_name((struct bytes){"", 0});
     return change;
+}
+
+struct change *changes_add_copy(struct changes *changes, const struct change *change)
+{
+    struct change *copy = changes_add(changes, change->kind, NULL);
+    *copy = *change;
+    copy->name = mem_text(change->name);
+    copy->to_name = change->to_name == NULL ? NULL : mem_text(change->to_name);
+    copy->access = NULL;
+    return copy;
 }
 
 void changes_add_outcome(struct changes *changes, const struct node *node, struct bytes name)

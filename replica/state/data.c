@@ -20,7 +20,8 @@ struct block {
     uint8_t bytes[];
 };
 
-/* Up to one block the bytes are inside, beyond it pointers to blocks; a NULL block is a hole, all zeros. */
+/* Up to one block the bytes are inside, beyond it pointers to blocks; a NULL block is a hole, all zeros. A
+ * placeholder has only holes, except for a first block of length 0. */
 struct data {
     atomic_uint refs;
     uint32_t size;
@@ -110,6 +111,24 @@ size_t data_size(const struct data *data)
     return data == NULL ? 0 : data->size;
 }
 
+struct data *data_absent(size_t size, uint64_t hash)
+{
+    assert(size > BLOCK && size <= LIMIT_DATA_BYTES);
+    const size_t room = block_count(size) * sizeof(struct block *);
+    struct data *data = data_blank(size, room);
+    struct block *mark = mem_new(sizeof *mark);
+    atomic_init(&mark->refs, 1);
+    memset(data->bytes, 0, room);
+    blocks_of(data)[0] = mark;
+    data->hash = hash;
+    return data;
+}
+
+bool data_is_absent(const struct data *data)
+{
+    return data_size(data) > BLOCK && blocks_of(data)[0] != NULL && blocks_of(data)[0]->len == 0;
+}
+
 uint64_t data_hash(const struct data *data)
 {
     return data == NULL ? 0 : data->hash;
@@ -122,7 +141,7 @@ static const uint8_t *piece(const struct data *data, uint64_t offset, size_t *le
     if (data->size <= BLOCK)
         return data->bytes + offset;
     const struct block *block = blocks_of(data)[offset / BLOCK];
-    return (block == NULL ? zeros : block->bytes) + offset % BLOCK;
+    return (block == NULL || block->len == 0 ? zeros : block->bytes) + offset % BLOCK;
 }
 
 size_t data_read(const struct data *data, uint64_t offset, void *to, size_t len)

@@ -12,10 +12,15 @@ struct data;
 /* A version holding a copy of the bytes. len ≤ LIMIT_DATA_BYTES (asserted). Never NULL; the caller owns one count. */
 struct data *data_new(const void *at, size_t len);
 
+/* Returns a placeholder for content that a view does not have. It has the size and the hash of the content, and reads
+ * as zeros. LIMIT_BLOCK_BYTES < size ≤ LIMIT_DATA_BYTES (asserted). The caller owns one count. */
+struct data *data_absent(size_t size, uint64_t hash);
+
 /* NULL is allowed in all of the following and means empty. */
 struct data *data_ref(struct data *data);
 void data_unref(struct data *data);
 size_t data_size(const struct data *data);
+bool data_is_absent(const struct data *data); /* made by data_absent */
 
 /* The sum over blocks of a hash of (block, index): part of the digest. 0 for empty data. */
 uint64_t data_hash(const struct data *data);

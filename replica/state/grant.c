@@ -10,14 +10,18 @@ static bool is_held_to_modes(const struct principal_info *who)
 
 /* --- modes --- */
 
-static unsigned mode_for(const struct principal_info *who, const struct node *node)
+static unsigned mode_bits(const struct principal_info *who, uint32_t mode, uint32_t uid, uint32_t gid)
 {
-    const struct node_attr *attr = &node->attr;
     if (!is_held_to_modes(who))
         return MODE_ALL;
-    if (attr->uid == who->uid)
-        return attr->mode >> 6 & MODE_ALL;
-    return (attr->gid == who->gid ? attr->mode >> 3 : attr->mode) & MODE_ALL;
+    if (uid == who->uid)
+        return mode >> 6 & MODE_ALL;
+    return (gid == who->gid ? mode >> 3 : mode) & MODE_ALL;
+}
+
+static unsigned mode_for(const struct principal_info *who, const struct node *node)
+{
+    return mode_bits(who, node->attr.mode, node->attr.uid, node->attr.gid);
 }
 
 /* A file's owner may always read and write it: programs open one and make it read-only before they write. */
@@ -93,6 +97,24 @@ bool grant_modes_allow(const struct principal_info *who, const struct node *name
             break;
     }
     return true;
+}
+
+void directory_place_of(const struct node *directory, struct directory_place *place)
+{
+    const struct node_attr *attr = &directory->attr;
+    *place = (struct directory_place){directory->id, node_parent_id(directory), attr->mode, attr->uid, attr->gid};
+}
+
+unsigned grant_directory_rights(const struct principal_info *who, uint64_t id, directory_finder *find, const void *arg)
+{
+    struct directory_place at;
+    if (!find(arg, id, &at))
+        return 0;
+    const unsigned mode = mode_bits(who, at.mode, at.uid, at.gid);
+    while (!is_granted(who, at.id, false))
+        if (!find(arg, at.parent, &at) || (mode_bits(who, at.mode, at.uid, at.gid) & MODE_SEARCH) == 0)
+            return 0;
+    return ((mode & MODE_READ) != 0 ? DIRECTORY_LIST : 0u) | ((mode & MODE_SEARCH) != 0 ? DIRECTORY_SEARCH : 0u);
 }
 
 bool grant_reads_all(const struct principal_info *who)

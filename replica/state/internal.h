@@ -362,6 +362,8 @@ bool grant_reaches(const struct principal_info *who, const struct node *node, bo
 bool grant_is_whole(const struct principal_info *who);
 /* Of a name in another state: its modes let it be read, and reached from a granted directory or from the root. */
 bool grant_modes_allow(const struct principal_info *who, const struct node *name);
+/* As principal_directory_rights. */
+unsigned grant_directory_rights(const struct principal_info *who, uint64_t id, directory_finder *find, const void *arg);
 /* It may read every znode, whatever the modes say. */
 bool grant_reads_all(const struct principal_info *who);
 /* Whether anybody was granted this directory. */
@@ -401,6 +403,8 @@ bool access_judge(const struct actor *actor, const struct node *node, unsigned p
 struct lost_access *access_lose(const struct node *node);
 
 /* --- touched.c --- */
+
+enum { VIEW_NODE_BYTES = 280 }; /* about the memory that a view takes for a name, without content */
 
 /* Before an entry's journal is retired: what it did to the tree. */
 void touches_note_nodes(struct state *state);

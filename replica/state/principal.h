@@ -44,6 +44,21 @@ bool principal_may_read(const struct state *state, uint64_t principal, const str
 bool principal_may_read_all(const struct state *state, uint64_t principal);
 /* Of a znode in a state of the past, in which the grants of now count: whether its modes let the principal read it. */
 bool principal_modes_allow(const struct state *state, uint64_t principal, const struct node *then);
+
+/* The attributes of a directory that decide who can reach and list it. */
+struct directory_place {
+    uint64_t id, parent; /* the root's parent is 0 */
+    uint32_t mode, uid, gid;
+};
+void directory_place_of(const struct node *directory, struct directory_place *place);
+/* Fills *place for a directory at some moment. Returns false if the directory did not exist then. */
+typedef bool directory_finder(const void *arg, uint64_t id, struct directory_place *place);
+enum directory_right { DIRECTORY_SEARCH = 01, DIRECTORY_LIST = 04 };
+/* Returns the enum directory_right bits that the principal's present grants give for a directory, in the tree that
+ * `find` describes. */
+unsigned principal_directory_rights(const struct state *state, uint64_t principal, uint64_t id, directory_finder *find,
+                                    const void *arg);
+
 /* The directories at or below `top` that it was granted: start with *index = 0; NULL at the end. */
 const struct node *principal_next_grant(const struct state *state, uint64_t principal, const struct node *top,
                                         uint32_t *index);

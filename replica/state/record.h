@@ -34,6 +34,8 @@ size_t record_lock(const struct lock *lock, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 int record_read_node(struct bytes from, struct node **node, uint64_t *parent, size_t *head_len);
 /* The same of a record without the znode's data, which is `data` (counted anew): it must be what the head says. */
 int record_read_node_with(struct bytes from, struct data *data, struct node **node, uint64_t *parent);
+/* The same of a large file, which gets a placeholder (data_absent) as its data. */
+int record_read_node_absent(struct bytes from, struct node **node, uint64_t *parent);
 int record_read_session(struct bytes from, struct state *state);
 int record_read_globals(struct bytes from, struct state *state);
 int record_read_member(struct bytes from, struct state *state);

@@ -15,6 +15,7 @@ struct tail {
     uint64_t xattrs_hash, acl_hash, data_hash;
     struct data *data; /* borrowed … */
     bool has_data;     /* … and taken instead of bytes that follow */
+    bool absent;       /* with has_data: a placeholder is made instead */
 };
 
 static void get_attr(struct reader *in, struct node_attr *attr, struct tail *tail)
@@ -92,13 +93,17 @@ static void get_tail(struct reader *in, struct node *node, const struct tail *ta
     struct bytes xattrs = get_bytes(in, tail->xattrs_len), acl = get_bytes(in, tail->acl_len);
     struct bytes data = get_bytes(in, tail->has_data ? 0 : tail->data_len);
     in->bad |= data.len > LIMIT_DATA_BYTES || !xattr_valid(xattrs) || acl_check(acl) != ERR_OK || access_is_open(acl);
+    in->bad |= tail->absent && (node->attr.kind != KIND_FILE || tail->data_len <= LIMIT_BLOCK_BYTES ||
+                                tail->data_len > LIMIT_DATA_BYTES);
     if (in->bad)
         return;
     if (xattrs.len > 0)
         node->more->attr.xattrs = get_blob(in, xattrs, tail->xattrs_hash);
     if (acl.len > 0)
         node->more->attr.acl = get_blob(in, acl, tail->acl_hash);
-    if (tail->has_data)
+    if (tail->absent)
+        node->attr.data = data_absent(tail->data_len, tail->data_hash);
+    else if (tail->has_data)
         node->attr.data = data_ref(tail->data);
     else if (data.len > 0)
         node->attr.data = data_new(data.at, data.len);
@@ -212,6 +217,11 @@ static int read_record_of_node(struct bytes from, const struct tail *tail, struc
 int record_read_node_with(struct bytes from, struct data *data, struct node **node, uint64_t *parent)
 {
     return read_record_of_node(from, &(struct tail){.data = data, .has_data = true}, node, parent);
+}
+
+int record_read_node_absent(struct bytes from, struct node **node, uint64_t *parent)
+{
+    return read_record_of_node(from, &(struct tail){.has_data = true, .absent = true}, node, parent);
 }
 
 int record_read_node(struct bytes from, struct node **node, uint64_t *parent, size_t *head_len)

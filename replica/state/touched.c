@@ -8,6 +8,8 @@
 void state_watch(struct state *state, struct touches *touches)
 {
     state->touches = touches;
+    if (touches != NULL)
+        touches->after_zxid = state->zxid;
 }
 
 void touches_clear(struct touches *touches)
@@ -76,6 +78,9 @@ static void note_touched(struct state *state, const struct node *node, const str
                       before->attr.gid != node->attr.gid;
     if (touched->session == 0 && before->more != NULL)
         touched->session = owner_of(&image->more.more.attr);
+    touched->born = before->more != NULL && image->more.more.attr.unborn_of != 0 && !node_is_unborn(node);
+    if (node_is_directory(before))
+        directory_place_of(before, &touched->place);
     touched->written = before->attr.data != node->attr.data;
     if (touched->written)
         touched->before = data_ref(before->attr.data);
@@ -133,6 +138,11 @@ uint64_t node_own_id(const struct node *node)
     return node->id;
 }
 
+const struct node *node_znode(const struct node *name)
+{
+    return node_target(name);
+}
+
 bool node_is_further(const struct node *node)
 {
     return node_is_link(node);
@@ -141,4 +151,25 @@ bool node_is_further(const struct node *node)
 bool node_has_names(const struct node *node)
 {
     return node_is_directory(node);
+}
+
+/* --- what is large --- */
+
+bool node_is_large_file(const struct node *node)
+{
+    const struct node *file = node_target(node);
+    return file->attr.kind == KIND_FILE && data_size(file->attr.data) > LIMIT_BLOCK_BYTES;
+}
+
+/* Each name counts, so the loop ends after a bounded number of names. A hard link to a file of the same directory adds
+ * no content. */
+bool node_is_large_directory(const struct node *directory)
+{
+    size_t bytes = 0;
+    const struct node *name = node_first_child(directory);
+    for (; name != NULL && bytes <= LIMIT_WHOLE_DIRECTORY_BYTES; name = name->next) {
+        const struct node *znode = node_target(name);
+        bytes += VIEW_NODE_BYTES + (znode == name || znode->parent != directory ? data_size(znode->attr.data) : 0);
+    }
+    return bytes > LIMIT_WHOLE_DIRECTORY_BYTES;
 }

@@ -8,6 +8,11 @@
  * it has some names only; of any other all. Records come in steps, each ended by VIEW_POSITION, and each step leads
  * from what the tree was at one zxid to what it was at a later one. What belongs together stands in one step.
  *
+ * A view may have a large file without its content: the file's data is then a placeholder (data_is_absent).
+ *
+ * A file's first name may lie outside a principal's grants while another name lies inside. The principal's view then
+ * has the file in the *shelf*, under the file's id as its name. The shelf is a directory that no name leads to.
+ *
  * A record is u32 length of its payload, u8 kind, payload; numbers are little-endian. */
 #ifndef PACT_VIEW_H
 #define PACT_VIEW_H
@@ -31,16 +36,22 @@ enum view_record {
     VIEW_ANSWER = 13,   /* u64 number: what was asked for under it is here */
     VIEW_ENDED = 14,    /* u64 session: it is closed */
     VIEW_POSITION = 15, /* u32 state version, u64 zxid, i64 stamp, u64 session and number of the request: ends a step */
-    VIEW_PRINCIPAL = 16 /* whose view it is, as a snapshot has it but without keys; only to who says that he knows it */
+    VIEW_PRINCIPAL =
+        16,           /* whose view it is, as a snapshot has it but without keys; only to who says that he knows it */
+    VIEW_MISSED = 17, /* an entry that the client missed: u64 zxid, session and number, then its VIEW_CHANGE records */
+    VIEW_MISSED_END = 18, /* u64 zxid: all entries after this one have been sent as VIEW_MISSED */
 };
+
+#define VIEW_SHELF_ID LIMIT_NODE_ID
 
 enum { VIEW_POSITION_BYTES = 36 }; /* its payload */
 
 /* What VIEW_NODE has of the znode's data. */
 enum view_content {
-    VIEW_WHOLE = 0,  /* all, at the end of the record */
-    VIEW_KEPT = 1,   /* nothing: it is what the view has */
-    VIEW_PATCHED = 2 /* u32 size, u32 count, (u64 offset, u32 length, bytes) …, before the record */
+    VIEW_WHOLE = 0,   /* all, at the end of the record */
+    VIEW_KEPT = 1,    /* nothing: it is what the view has */
+    VIEW_PATCHED = 2, /* u32 size, u32 count, (u64 offset, u32 length, bytes) …, before the record */
+    VIEW_ABSENT = 3   /* nothing: the view gets a placeholder */
 };
 
 /* Records in the making; begins as {0}. */
@@ -56,14 +67,16 @@ void view_append(struct view_bytes *to, struct bytes records);
 /* A node of the tree that an entry touched: a znode, or a further name of one, by its own id. */
 struct touched {
     uint64_t id, znode;
-    uint64_t from, to;   /* its directory before and after; 0: the root, or it was or is not there */
-    bool was, is;        /* there */
-    bool placed;         /* it has another name, or directory */
-    bool access;         /* another mode, owner or group */
-    bool itself;         /* more than the times and the number of its children changed */
-    uint64_t session;    /* that it went or goes with; 0: none */
-    bool written;        /* its data changed … */
-    struct data *before; /* … from this; counted, NULL: empty */
+    uint64_t from, to;            /* its directory before and after; 0: the root, or it was or is not there */
+    bool was, is;                 /* there */
+    bool placed;                  /* it has another name, or directory */
+    bool access;                  /* another mode, owner or group */
+    bool born;                    /* it was an unborn file, and is none now */
+    bool itself;                  /* more than the times and the number of its children changed */
+    uint64_t session;             /* that it went or goes with; 0: none */
+    bool written;                 /* its data changed … */
+    struct data *before;          /* … from this; counted, NULL: empty */
+    struct directory_place place; /* of a directory that was there: as it was before; otherwise place.id is 0 */
 };
 
 struct touched_lock {
@@ -73,6 +86,7 @@ struct touched_lock {
 
 /* What one entry has done, in order of id; the locks in the order of events. Begins as {0}. */
 struct touches {
+    uint64_t after_zxid; /* the state's zxid when state_watch was called */
     struct touched *list;
     size_t count, capacity;
     struct touched_lock *locks;
@@ -90,8 +104,13 @@ const struct touched *touches_find(const struct touches *touches, uint64_t id); 
 /* A znode, or a further name, by its own id; NULL: there is none. */
 const struct node *state_entry(const struct state *state, uint64_t id);
 uint64_t node_own_id(const struct node *node);
+const struct node *node_znode(const struct node *name); /* the file under its first name; any other node itself */
 bool node_is_further(const struct node *node);
 bool node_has_names(const struct node *node); /* it is a directory */
+/* Returns whether the node is a file with more than one block of content, under any of its names. */
+bool node_is_large_file(const struct node *node);
+/* Returns whether a directory's names and their content take more than LIMIT_WHOLE_DIRECTORY_BYTES in a view. */
+bool node_is_large_directory(const struct node *directory);
 
 void view_write_globals(struct view_bytes *to, const struct state *state);
 void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id);
@@ -99,8 +118,15 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
 /* `content`: VIEW_PATCHED needs `before`, and is VIEW_WHOLE where that is shorter. */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before);
-/* A file whose holder may not read it: without content and extended attributes, and with a word of that if `say`. */
-void view_write_withheld(struct view_bytes *to, const struct node *file, bool say);
+/* Says how a file or symlink is shown to a view. */
+struct view_form {
+    enum view_content content;
+    const struct data *before; /* for VIEW_PATCHED */
+    bool withheld;             /* it may not be read, so content and extended attributes are left out … */
+    bool says_withheld;        /* … and the record says so */
+    bool shelved;              /* it is placed in the shelf, whose record comes first */
+};
+void view_write_file(struct view_bytes *to, const struct node *file, const struct view_form *form);
 /* A directory of which its holder may know the name alone, as it is on the way to what he may read. */
 void view_write_passage(struct view_bytes *to, const struct node *directory);
 void view_write_id(struct view_bytes *to, enum view_record kind, uint64_t id); /* of those that have nothing else */
@@ -108,6 +134,8 @@ void view_write_left(struct view_bytes *to, uint64_t id, const uint64_t *kept, s
 void view_write_sums(struct view_bytes *to, const struct node *directory);
 void view_write_locks(struct view_bytes *to, const struct state *state, uint64_t id); /* all of a znode */
 void view_write_change(struct view_bytes *to, const struct change *change);
+/* Writes the changes of one entry as a VIEW_MISSED record. */
+void view_write_missed(struct view_bytes *to, const struct changes *changes);
 void view_write_result(struct view_bytes *to, uint64_t number, const struct result *result);
 void view_write_position(struct view_bytes *to, const struct state *state, uint64_t session, uint64_t number);
 
@@ -123,6 +151,8 @@ struct view_step {
     struct result result;
     uint64_t *answers; /* of VIEW_ANSWER */
     size_t answer_count, answer_capacity;
+    struct view_bytes missed; /* the step's VIEW_MISSED records, checked */
+    bool missed_end;          /* the step has VIEW_MISSED_END */
     uint64_t *lifted;
     size_t lifted_count, lifted_capacity;
 };
@@ -134,6 +164,10 @@ int view_step_len(struct bytes records, size_t *len);
  * but to state_free. */
 int view_install(struct state *view, struct bytes step_records, struct view_step *step);
 
+/* Takes the first of a sequence of VIEW_MISSED records off, into *changes (cleared first). Returns false at the end or
+ * if the record is malformed. */
+bool view_next_missed(struct bytes *records, struct changes *changes);
+
 bool state_is_view(const struct state *state);
 /* How many names a state has, and about how much memory a view takes for them. */
 uint64_t state_names_here(const struct state *state);
@@ -141,5 +175,7 @@ uint64_t state_view_bytes(const struct state *state);
 bool node_is_partial(const struct node *node); /* false of what is no directory, and outside of views */
 /* From now on it is: what it has is what was told lately. */
 void view_leave(struct state *view, uint64_t id);
+/* Replaces the content of a large file by a placeholder. */
+void view_drop_content(struct state *view, uint64_t id);
 
 #endif

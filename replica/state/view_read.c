@@ -22,6 +22,7 @@ void view_step_free(struct view_step *step)
     changes_free(&step->changes);
     free(step->answers);
     free(step->lifted);
+    view_bytes_free(&step->missed);
     *step = (struct view_step){0};
 }
 
@@ -54,16 +55,29 @@ void view_leave(struct state *view, uint64_t id)
 
 /* --- znodes --- */
 
-/* What a node takes: state.h says how large one is. */
+/* A placeholder takes one pointer for each block. */
 static uint64_t weight_of(const struct node *node)
 {
-    enum { NODE_BYTES = 280 };
-    return NODE_BYTES + data_size(node->attr.data);
+    const size_t size = data_size(node->attr.data);
+    return VIEW_NODE_BYTES + (data_is_absent(node->attr.data) ? size / LIMIT_BLOCK_BYTES * sizeof(void *) : size);
 }
 
+void view_drop_content(struct state *view, uint64_t id)
+{
+    struct node *node = tree_node(view, id);
+    if (node == NULL || !node_is_large_file(node))
+        return;
+    struct data *content = node->attr.data;
+    view->view_bytes -= weight_of(node);
+    node->attr.data = data_absent(data_size(content), data_hash(content));
+    view->view_bytes += weight_of(node);
+    data_unref(content);
+}
+
+/* The shelf has the root as its parent, but is not among the root's names. */
 static void take_away(struct state *view, struct node *node)
 {
-    if (node->parent != NULL)
+    if (node->parent != NULL && node->id != VIEW_SHELF_ID)
         tree_leave(view, node);
     node->parent = NULL;
 }
@@ -180,8 +194,25 @@ static bool add_node(struct state *view, struct node *node, struct node *parent)
     return true;
 }
 
+static int add_shelf(struct state *view, struct node *fresh)
+{
+    const bool is_directory = node_is_directory(fresh);
+    if (!is_directory || tree_entry(view, VIEW_SHELF_ID) != NULL) {
+        node_free(fresh);
+        return is_directory ? ERR_OK : ERR_CORRUPT;
+    }
+    view->view_bytes += weight_of(fresh);
+    tree_know(view, fresh);
+    fresh->parent = view->root;
+    lifetime_index(view, fresh);
+    node_directory(fresh)->partial = true;
+    return ERR_OK;
+}
+
 static int install_node(struct state *view, struct node *fresh, uint64_t parent_id)
 {
+    if (fresh->id == VIEW_SHELF_ID)
+        return add_shelf(view, fresh);
     struct node *node = tree_entry(view, fresh->id), *parent = tree_node(view, parent_id);
     bool fits = node == NULL || node->attr.kind == fresh->attr.kind;
     if (!fits || (node == view->root) != (parent_id == 0) || (parent != NULL && !node_is_directory(parent))) {
@@ -260,6 +291,11 @@ static int take_node(struct state *view, struct reader *in)
     }
     struct reader peek = *in;
     const struct node *there = tree_entry(view, get_u64(&peek));
+    /* The replica may not know yet that this view has dropped the content. */
+    if (content == VIEW_ABSENT || (there != NULL && data_is_absent(there->attr.data))) {
+        code = record_read_node_absent((struct bytes){in->at, in->left}, &fresh, &parent);
+        return code == ERR_OK ? view_put(view, fresh, parent, names) : code;
+    }
     struct data *data = there == NULL ? NULL : data_ref(there->attr.data);
     if (content == VIEW_PATCHED) {
         struct data *from = data;
@@ -354,9 +390,56 @@ static int take_change(struct reader *in, struct changes *changes)
     bool known = change->kind >= CHANGE_CREATE && change->kind <= CHANGE_LOCK;
     if (bits >> 7 && change->kind == CHANGE_LOCK) /* see view_write_change */
         change->kind = CHANGE_CLOSE_WRITE;
+    else if (change->kind == CHANGE_DELETE)
+        change->hidden = bits >> 7;
     else
         change->stays_open = bits >> 7;
     return in->bad || !known ? ERR_CORRUPT : ERR_OK;
+}
+
+static bool next_record(struct reader *in, uint8_t *kind, struct bytes *payload)
+{
+    uint32_t len = get_u32(in);
+    *kind = get_u8(in);
+    *payload = get_bytes(in, len);
+    return !in->bad;
+}
+
+static int read_missed(struct bytes payload, struct changes *changes)
+{
+    struct reader in = {payload.at, payload.len, false};
+    uint8_t kind;
+    int code = ERR_OK;
+    changes_clear(changes);
+    changes->zxid = get_u64(&in);
+    changes->session = get_u64(&in);
+    changes->number = get_u64(&in);
+    while (code == ERR_OK && !in.bad && in.left > 0) {
+        const bool is_change = next_record(&in, &kind, &payload) && kind == VIEW_CHANGE;
+        code = is_change ? take_change(&(struct reader){payload.at, payload.len, false}, changes) : ERR_CORRUPT;
+    }
+    return in.bad ? ERR_CORRUPT : code;
+}
+
+bool view_next_missed(struct bytes *records, struct changes *changes)
+{
+    struct reader in = {records->at, records->len, false};
+    struct bytes payload;
+    uint8_t kind;
+    if (records->len == 0 || !next_record(&in, &kind, &payload) || kind != VIEW_MISSED)
+        return false;
+    *records = (struct bytes){in.at, in.left};
+    return read_missed(payload, changes) == ERR_OK;
+}
+
+static int take_missed(struct bytes payload, struct view_step *step)
+{
+    struct changes changes = {0};
+    const int code = read_missed(payload, &changes);
+    if (code == ERR_OK)
+        view_write_missed(&step->missed, &changes);
+    changes_free(&changes);
+    return code;
 }
 
 static int take_result(struct state *view, struct reader *in, struct view_step *step)
@@ -465,18 +548,15 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
         return take_result(view, &in, step);
     case VIEW_ENDED:
         return view_end_session(view, &in);
+    case VIEW_MISSED:
+        return take_missed(payload, step);
+    case VIEW_MISSED_END:
+        step->missed_end = true;
+        return ERR_OK;
     case VIEW_POSITION:
         return ERR_OK; /* read_position has it */
     }
     return ERR_BAD_FORMAT;
-}
-
-static bool next_record(struct reader *in, uint8_t *kind, struct bytes *payload)
-{
-    uint32_t len = get_u32(in);
-    *kind = get_u8(in);
-    *payload = get_bytes(in, len);
-    return !in->bad;
 }
 
 int view_step_len(struct bytes records, size_t *len)
@@ -534,6 +614,8 @@ int view_install(struct state *view, struct bytes records, struct view_step *ste
     changes_clear(&step->changes);
     step->answered = false;
     step->answer_count = 0;
+    step->missed_end = false;
+    view_bytes_free(&step->missed);
     if (!read_position(view, records, step))
         return ERR_CORRUPT;
     while (code == ERR_OK && in.left > 0)

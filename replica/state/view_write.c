@@ -1,4 +1,5 @@
 /* view_write.c - the records that views are made of: see view.h. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/memory.h"
@@ -127,18 +128,38 @@ void view_write_node(struct view_bytes *to, const struct node *node, enum view_c
     end_record(to, &out);
 }
 
-void view_write_withheld(struct view_bytes *to, const struct node *file, bool say)
+/* A view of an earlier release takes the shelf for a directory in the root. No mount can look its name up, because the
+ * control directory has the same name. */
+static void write_shelf(struct view_bytes *to)
 {
-    struct node shown = *file;
+    static const char name[] = ".pact";
+    struct node root = {.id = ROOT_ID};
+    struct directory bare = {0};
+    struct node shown = {.id = VIEW_SHELF_ID, .parent = &root, .more = &bare.more};
+    shown.attr = (struct node_attr){.kind = KIND_DIRECTORY, .name_len = sizeof name - 1};
+    memcpy(shown.name.near, name, sizeof name);
+    view_write_node(to, &shown, VIEW_WHOLE, NULL);
+}
+
+void view_write_file(struct view_bytes *to, const struct node *file, const struct view_form *form)
+{
+    struct node shown = *file, shelf = {.id = VIEW_SHELF_ID};
     struct more more;
-    shown.attr.data = NULL;
-    shown.attr.flags |= say ? NODE_WITHHELD : 0;
-    if (file->more != NULL) {
+    if (form->withheld) {
+        shown.attr.data = NULL;
+        shown.attr.flags |= form->says_withheld ? NODE_WITHHELD : 0;
+    }
+    if (form->withheld && file->more != NULL) {
         more = *file->more;
         more.attr.xattrs = NULL;
         shown.more = &more;
     }
-    view_write_node(to, &shown, VIEW_WHOLE, NULL);
+    if (form->shelved) { /* An id has at most 14 hexadecimal digits, so the name fits. */
+        write_shelf(to);
+        shown.parent = &shelf;
+        shown.attr.name_len = (uint8_t)snprintf(shown.name.near, NAME_NEAR_BYTES, "%llx", file->id & LIMIT_NODE_ID);
+    }
+    view_write_node(to, &shown, form->withheld ? VIEW_WHOLE : form->content, form->before);
 }
 
 void view_write_passage(struct view_bytes *to, const struct node *directory)
@@ -227,13 +248,15 @@ static void put_name(struct writer *out, const char *name)
 }
 
 /* Older mounts refuse a kind that they do not know, but ignore the last flag and a CHANGE_LOCK without a lock. So
- * CHANGE_CLOSE_WRITE is written as a CHANGE_LOCK with that flag, which otherwise stands for `stays_open`. */
+ * CHANGE_CLOSE_WRITE is written as a CHANGE_LOCK with that flag, which otherwise stands for `hidden` of a
+ * CHANGE_DELETE, and for `stays_open` of the rest. */
 void view_write_change(struct view_bytes *to, const struct change *change)
 {
     struct writer out = begin_record(to, VIEW_CHANGE, 128 + 2 * LIMIT_NAME_BYTES);
     const bool closes = change->kind == CHANGE_CLOSE_WRITE;
-    const bool flags[] = {change->replaced, change->exchange, change->linked,          change->unborn,
-                          change->birth,    change->reshaped, change->to_name != NULL, change->stays_open || closes};
+    const bool flags[] = {
+        change->replaced, change->exchange, change->linked,          change->unborn,
+        change->birth,    change->reshaped, change->to_name != NULL, change->stays_open || change->hidden || closes};
     uint8_t bits = 0;
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
         bits |= (uint8_t)(flags[i] << i);
@@ -251,6 +274,19 @@ void view_write_change(struct view_bytes *to, const struct change *change)
     put_name(&out, change->name);
     put_name(&out, change->to_name);
     end_record(to, &out);
+}
+
+void view_write_missed(struct view_bytes *to, const struct changes *changes)
+{
+    const size_t from = to->len;
+    struct writer out = begin_record(to, VIEW_MISSED, 3 * sizeof(uint64_t));
+    put_u64(&out, changes->zxid);
+    put_u64(&out, changes->session);
+    put_u64(&out, changes->number);
+    end_record(to, &out);
+    for (size_t i = 0; i < changes->count; i++)
+        view_write_change(to, &changes->list[i]);
+    put_u32(&(struct writer){to->at + from}, (uint32_t)(to->len - from - RECORD_FRAME_BYTES));
 }
 
 void view_write_result(struct view_bytes *to, uint64_t number, const struct result *result)

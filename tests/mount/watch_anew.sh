@@ -1,6 +1,7 @@
 #!/bin/bash
-# pactctl watch with a key for one directory, whose replica is away for a while: what is another since is told, in order,
-# and it says so if there was more. One with a key for everything is told each change.
+# pactctl watch with a key for one directory, whose replica is away for a while: it is told each change that it has
+# missed, as one with a key for everything is. If the replica no longer knows the changes, it is told the difference, and says
+# so if there was more.
 . "$(dirname "$0")/lib.sh"
 
 KEYS=$WORK/keys
@@ -46,7 +47,7 @@ is_told() { # NAME LINES
     local text
     told "$1" >"$WORK/told"
     text=$(<"$WORK/told")
-    check "$1 is told of each difference, in order" test "$text" == "$2" || sed 's/^/#   got: /' "$WORK/told"
+    check "$1 is told what it has missed, in order" test "$text" == "$2" || sed 's/^/#   got: /' "$WORK/told"
 }
 says_more() { grep -c 'names have come and gone' "$WORK/$1.said"; }
 
@@ -57,13 +58,15 @@ is_told team "renamed /team/old -> /team/new
 deleted /team/gone
 created /team/made
 created /team/made/file
-created /team/one
-changed /team/file"
+changed /team/file
+changed /team/file
+created /team/one"
 is_told names "renamed /team/old -> /team/new
 deleted /team/gone
 created /team/made
-created /team/one
-changed /team/file"
+changed /team/file
+changed /team/file
+created /team/one"
 is_told all "renamed /team/old -> /team/new
 deleted /team/gone
 created /team/made
@@ -75,16 +78,29 @@ check "there was no more" test "$(says_more team) $(says_more names) $(says_more
 
 # shellcheck disable=SC2016
 while_away 'mkdir "$t/in/comes" && rmdir "$t/in/comes"' two
-is_told team "created /team/two"
-is_told all "created /team/in/comes
+for name in team all; do
+    is_told $name "created /team/in/comes
 deleted /team/in/comes
 created /team/two"
-check "who watches all of it hears that there was more" eventually says_more team
-check "but not who watches other names" test "$(says_more names) $(says_more all)" = '0 0'
+done
+check "a name that came and went is no reason to say more" test "$(says_more team) $(says_more names) $(says_more all)" = '0 0 0'
+
+# So many changes elsewhere that the replica forgets those before them. Each transaction has 1,024.
+forget() {
+    local i
+    for i in {1..512}; do printf 'create /other/%s\nrm /other/%s\n' "$i" "$i"; done >"$WORK/many"
+    for i in {1..65}; do ctl txn "$WORK/many" || return; done
+}
+mkdir "$WORK/m/other"
 # shellcheck disable=SC2016
-while_away 'mkdir "$t/comes" && rmdir "$t/comes"' three
-check "they do if it concerns them" eventually says_more names
-check "one line each time" test "$(says_more team) $(says_more names) $(says_more all)" = '2 1 0'
+while_away 'mkdir "$t/in/comes" && rmdir "$t/in/comes" && forget' three
+is_told team "created /team/three"
+check "a watcher of the whole directory hears that there was more" eventually says_more team
+check "a watcher of other names does not" test "$(says_more names) $(says_more all)" = '0 0'
+# shellcheck disable=SC2016
+while_away 'mkdir "$t/comes" && rmdir "$t/comes" && forget' four
+check "a watcher of these names hears that there was more" eventually says_more names
+check "each watcher says so once for each gap" test "$(says_more team) $(says_more names) $(says_more all)" = '2 1 0'
 
 kill "${PIDS[@]}"
 for pid in "${PIDS[@]}"; do ended "$pid" "a watcher"; done

@@ -26,7 +26,7 @@ WRAP(attach_request);
 WRAP(attach_stream);
 WRAP(view_write_change);
 WRAP(view_write_passage);
-WRAP(view_write_withheld);
+WRAP(view_write_file);
 WRAP(view_write_node);
 
 /* --- the numbers of requests --- */
@@ -159,12 +159,11 @@ void __wrap_view_write_passage(struct view_bytes *to, const struct node *directo
         __real_view_write_change(to, &(struct change){.kind = CHANGE_LOCK, .name = (char *)node_name(neighbour).at});
 }
 
-void __wrap_view_write_withheld(struct view_bytes *to, const struct node *file, bool say)
+void __wrap_view_write_file(struct view_bytes *to, const struct node *file, const struct view_form *form)
 {
-    if (PLANTED(CONTENT_NOT_WITHHELD))
-        __real_view_write_node(to, file, VIEW_WHOLE, NULL);
-    else
-        __real_view_write_withheld(to, file, say);
+    struct view_form shown = *form;
+    shown.withheld &= !PLANTED(CONTENT_NOT_WITHHELD);
+    __real_view_write_file(to, file, &shown);
 }
 
 void __wrap_view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,

@@ -356,6 +356,7 @@ static void sample_attach(struct sample *sample, struct message_attach *to)
     to->view = coin(sample);
     to->knows_withheld = coin(sample);
     to->knows_principal = coin(sample);
+    to->knows_content = coin(sample);
     to->reads = coin(sample);
     to->state_version_min = small(sample);
     to->state_version_max = small(sample);
@@ -386,6 +387,7 @@ static void sample_attached(struct sample *sample, struct message_attached *to)
     to->replica = small(sample);
     to->leader = small(sample);
     to->judged = coin(sample);
+    to->knows_content = coin(sample);
 }
 
 static void sample_entries(struct sample *sample, struct message_entries *to)
@@ -435,13 +437,14 @@ static void sample_hold(struct sample *sample, struct message_hold *to)
 {
     *to = (struct message_hold){sample->holds, below(sample, SAMPLE_HOLDS + 1)};
     for (size_t i = 0; i < to->count; i++)
-        sample->holds[i] = (struct hold_ask){HOLD_NODE + (enum hold_kind)below(sample, HOLD_SUMS), number(sample),
+        sample->holds[i] = (struct hold_ask){HOLD_NODE + (enum hold_kind)below(sample, HOLD_LAST), number(sample),
                                              sample_bytes(sample, LIMIT_PATH_BYTES), number(sample)};
 }
 
 static void sample_let_go(struct sample *sample, struct message_let_go *to)
 {
-    *to = (struct message_let_go){sample->ids, below(sample, SAMPLE_HOLDS + 1)};
+    *to = (struct message_let_go){sample->ids, below(sample, SAMPLE_HOLDS + 1), 0};
+    to->content_at = number(sample);
     for (size_t i = 0; i < to->count; i++)
         sample->ids[i] = number(sample);
 }

@@ -286,6 +286,7 @@ static void print_attach(FILE *to, const struct message_attach *from)
     PRINT(view);
     PRINT(knows_withheld);
     PRINT(knows_principal);
+    PRINT(knows_content);
     PRINT(reads);
     PRINT(state_version_min);
     PRINT(state_version_max);
@@ -316,6 +317,7 @@ static void print_attached(FILE *to, const struct message_attached *from)
     PRINT(replica);
     PRINT(leader);
     PRINT(judged);
+    PRINT(knows_content);
 }
 
 static void print_status(FILE *to, const struct message_status *from)
@@ -402,6 +404,7 @@ void sample_print_message(FILE *to, const struct message *from)
     case MESSAGE_LET_GO:
         for (size_t i = 0; i < from->let_go.count; i++)
             PRINT(let_go.ids[i]);
+        PRINT(let_go.content_at);
         break;
     case MESSAGE_RECORDS:
     case MESSAGE_SNAPSHOT_CHUNK:

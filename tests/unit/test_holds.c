@@ -1,6 +1,7 @@
 /* Views: several mounts hold random parts of a tree that random entries change, and let go of them. Whenever one has
  * taken all that it is owed, each znode that it has is what the replica has, each directory that is not partial has all
- * names, and the locks are the same. Each test prints what it went through. */
+ * names, and the locks are the same. Some mounts take large content only when they ask for it, and drop it again: such
+ * a mount never loses content that it has not dropped. Each test prints what it went through. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -24,6 +25,7 @@ struct mount {
     struct state *view;
     struct view_step step;
     uint64_t asked, answered;
+    uint64_t installed; /* bytes of records */
 };
 
 struct run {
@@ -32,7 +34,7 @@ struct run {
     struct holds *holds;
     struct mount mounts[MOUNTS];
     struct changes changed; /* by the last entry */
-    uint64_t steps, bytes, nodes, whole, changes;
+    uint64_t steps, bytes, nodes, whole, changes, absent;
 };
 
 /* --- what a view has, beside what there is --- */
@@ -69,6 +71,7 @@ static void assert_same_node(struct run *run, const struct state *view, const st
     assert_int_equal(real->parent == NULL ? 0 : real->parent->id, seen->parent == NULL ? 0 : seen->parent->id);
     assert_true(bytes_equal(node_name(real), node_name(seen)));
     run->nodes++;
+    run->absent += data_is_absent(node_data(seen));
     if (node_is_partial(seen))
         return; /* its times and the number of its children are not told */
     assert_true(digest_node(real) == digest_node(seen));
@@ -100,9 +103,22 @@ static void apply_next(struct run *run)
 
 /* --- the mounts --- */
 
+/* Returns the id of a file whose content the view has, or 0. */
+static uint64_t random_content(struct run *run, const struct state *view)
+{
+    const struct node *node = state_node(view, 1 + workload_random(&run->workload, run->state->next_id));
+    return node != NULL && node->attr.data != NULL && !data_is_absent(node->attr.data) ? node->id : 0;
+}
+
 static void take_step(struct run *run, struct mount *mount, struct bytes step)
 {
+    uint64_t had[8];
+    for (size_t i = 0; i < sizeof had / sizeof *had; i++)
+        had[i] = random_content(run, mount->view);
     assert_int_equal(view_install(mount->view, step, &mount->step), ERR_OK);
+    for (size_t i = 0; i < sizeof had / sizeof *had; i++)
+        assert_false(state_node(mount->view, had[i]) && data_is_absent(node_data(state_node(mount->view, had[i]))));
+    mount->installed += step.len;
     run->steps++;
     run->bytes += step.len;
     run->changes += mount->step.changes.count;
@@ -149,6 +165,28 @@ static void ask(struct run *run, struct mount *mount, enum hold_kind kind)
     assert_int_equal(holder_ask(mount->holder, kind, random_node(run), ++mount->asked), ERR_OK);
 }
 
+/* Records may be on their way to the mount meanwhile. */
+static void drop_content(struct run *run, struct mount *mount)
+{
+    const uint64_t id = random_content(run, mount->view);
+    view_drop_content(mount->view, id);
+    holder_let_go_content(run->holds, mount->holder, run->state, id, mount->installed);
+}
+
+static void fetch_content(struct run *run, struct mount *mount)
+{
+    const uint64_t id = random_node(run);
+    assert_int_equal(holder_ask(mount->holder, HOLD_CONTENT, id, ++mount->asked), ERR_OK);
+    const bool had_file = state_node(mount->view, id) != NULL;
+    deliver(run, mount);
+    assert_false(had_file && state_node(mount->view, id) && data_is_absent(node_data(state_node(mount->view, id))));
+}
+
+static bool takes_content_at_open(size_t index)
+{
+    return index % 2 == 1;
+}
+
 /* The first holds everything, the last nothing but what moves from under its hands. */
 static void play(struct run *run, struct mount *mount, size_t index)
 {
@@ -160,9 +198,15 @@ static void play(struct run *run, struct mount *mount, size_t index)
     else if (dice < 6)
         ask(run, mount, HOLD_NODE);
     else if (dice == 6 && index == 1)
-        ask(run, mount, HOLD_ALL);
+        ask(run, mount, workload_random(&run->workload, 2) == 0 ? HOLD_ALL : HOLD_KEEP);
     else if (dice < 10)
         holder_let_go(run->holds, mount->holder, run->state, random_node(run));
+    else if (dice < 20 && index == 1)
+        ask(run, mount, HOLD_UNKEEP);
+    else if (dice > 90 && takes_content_at_open(index))
+        fetch_content(run, mount);
+    else if (dice > 50 && takes_content_at_open(index))
+        drop_content(run, mount);
 }
 
 static void open_mount(struct run *run, size_t index)
@@ -170,6 +214,8 @@ static void open_mount(struct run *run, size_t index)
     struct mount *mount = &run->mounts[index];
     *mount = (struct mount){.view = view_new()};
     mount->holder = holder_new(run->holds, run->state, index == 2 ? 1 : 0, NULL, NULL);
+    if (takes_content_at_open(index))
+        holder_allow_absent(mount->holder);
     assert_int_equal(holder_ask(mount->holder, index == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID, ++mount->asked), ERR_OK);
 }
 
@@ -225,10 +271,10 @@ static void test_views_are_what_there_is(void **unused)
         state_free(run.state);
     }
     print_message("%d seeds, %d entries each, %d mounts: %d steps, %d KiB, %d changes; %d znodes looked at, %d whole "
-                  "directories\n",
+                  "directories, %d files without content\n",
                   seeds, ENTRIES, MOUNTS, (int)run.steps, (int)(run.bytes / 1024), (int)run.changes, (int)run.nodes,
-                  (int)run.whole);
-    assert_true(run.whole > 1000 && run.changes > 1000);
+                  (int)run.whole, (int)run.absent);
+    assert_true(run.whole > 1000 && run.changes > 1000 && run.absent > 1000);
 }
 
 #ifndef PACT_PLANT

@@ -1,6 +1,7 @@
 /* Views of who may not read all, while random entries change the tree and what he was granted, and he lets go of what
  * he has: at every position that he is told, his view has what he may read, as it is, the names on the way to that, and
- * nothing else; and of a directory whose names he was told, he has all that he may see. */
+ * nothing else; and of a directory whose names he was told, he has all that he may see. No change names a directory
+ * that he could not look into. A move across the border of a grant does not make him start over. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@
 #include "tests/support/effort.h"
 #include "tests/support/state_workload.h"
 
-enum { SEEDS = TIMES(36), ENTRIES = 2000 };
+enum { SEEDS = TIMES(36), ENTRIES = 2000, IDS = 8192 };
 
 struct run {
     struct workload workload;
@@ -27,19 +28,33 @@ struct run {
     uint64_t principal;     /* 0: not made yet */
     bool fixed;             /* it acts as a user, who may not read all that it was granted */
     uint64_t number;
-    uint64_t readable, passages, withheld, begun;
+    uint64_t readable, passages, withheld, begun, shelved, changes_told;
+    uint8_t could_search[IDS]; /* by id: the directory has been in reach at some time */
 };
 
 /* --- what it has --- */
 
+static bool is_in_reach(const struct run *run, const struct node *directory)
+{
+    return principal_grant(run->state, run->principal, directory, false) != NULL;
+}
+
 static void assert_may_have(struct run *run, const struct node *seen)
 {
     const struct node *real = tree_entry(run->state, seen->id);
+    const bool shelved = node_parent_id(seen) == VIEW_SHELF_ID;
+    uint32_t index = 0;
+    if (seen->id == VIEW_SHELF_ID)
+        return;
     assert_non_null(real);
-    assert_true(bytes_equal(node_name(real), node_name(seen)));
+    run->shelved += shelved;
+    assert_true(shelved || bytes_equal(node_name(real), node_name(seen)));
+    assert_true(shelved || real->parent == NULL || is_in_reach(run, real->parent) ||
+                principal_next_grant(run->state, run->principal, real, &index));
     if (principal_may_read(run->state, run->principal, real)) {
         run->readable++;
-        assert_true(node_is_partial(seen) || digest_node(real) == digest_node(seen));
+        assert_true(shelved || node_is_partial(seen) || digest_node(real) == digest_node(seen));
+        assert_true(data_hash(node_data(real)) == data_hash(node_data(seen)));
         return;
     }
     struct node_stat stat;
@@ -70,11 +85,31 @@ static void assert_has_all(const struct run *run, const struct node *seen)
     }
 }
 
+static void note_reach(struct run *run)
+{
+    const struct node *node;
+    assert_true(run->state->next_id <= IDS);
+    for (uint64_t cursor = 0; (node = state_each_node(run->state, &cursor)) != NULL;)
+        run->could_search[node->id] |= node_has_names(node) && is_in_reach(run, node);
+}
+
+/* A directory on the way to a grant is named in a directory that is out of reach. */
+static void assert_may_hear(struct run *run, const struct change *change)
+{
+    run->changes_told++;
+    if (!change_is_of_tree(change) || change->node_kind == KIND_DIRECTORY)
+        return;
+    assert_true(run->could_search[change->parent]);
+    assert_true(change->to_name == NULL || run->could_search[change->to_parent]);
+}
+
 static void take_steps(struct run *run, struct bytes owed)
 {
     for (size_t len; owed.len > 0; owed = (struct bytes){(const uint8_t *)owed.at + len, owed.len - len}) {
         assert_int_equal(view_step_len(owed, &len), ERR_OK);
         assert_int_equal(view_install(run->view, (struct bytes){owed.at, len}, &run->step), ERR_OK);
+        for (size_t i = 0; i < run->step.changes.count; i++)
+            assert_may_hear(run, &run->step.changes.list[i]);
     }
 }
 
@@ -129,8 +164,9 @@ static struct result apply(struct run *run, const struct entry *entry)
     struct result result;
     state_watch(run->state, holds_touches(run->holds));
     state_apply(run->state, entry, &result, &run->changes);
+    holds_applied(run->holds, run->state, entry, &result, &run->changes);
     if (run->principal != 0)
-        holds_applied(run->holds, run->state, entry, &result, &run->changes);
+        note_reach(run);
     return result;
 }
 
@@ -166,8 +202,7 @@ static int change_grants(struct run *run, bool more)
     return apply_as_admin(run, &request);
 }
 
-/* As a replica does it: who may do something else than before, or across whose border something has moved, is sent no
- * more of what he was owed. */
+/* As a replica does it: who may do something else than before, or whose grant has moved, starts over. */
 static void go_on(struct run *run)
 {
     bool anew;
@@ -177,7 +212,7 @@ static void go_on(struct run *run)
         struct work *work = workload_next(&run->workload, run->state);
         apply(run, &work->entry);
         free(work);
-        anew = holder_is_crossed(run->holds, run->holder, run->state, &run->changes);
+        anew = holder_must_restart(run->holder);
     }
     if (!anew)
         return;
@@ -197,6 +232,8 @@ static void play_seed(struct run *run)
     assert_int_equal(change_grants(run, true), ERR_OK);
     assert_true(state_next_principal(run->state, &index, &info));
     run->principal = info.id;
+    memset(run->could_search, 0, sizeof run->could_search);
+    note_reach(run);
     begin(run);
     for (int i = 0; i < ENTRIES / weight; i++) {
         go_on(run);
@@ -229,10 +266,11 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
         holds_free(run.holds);
         state_free(run.state);
     }
-    print_message(
-        "%d seeds, %d entries each: %d times a znode that may be read, %d on the way, %d withheld; begun %d times\n",
-        soaked(SEEDS), ENTRIES, (int)run.readable, (int)run.passages, (int)run.withheld, (int)run.begun);
-    assert_true(run.readable > 10000 && run.passages > 1000 && run.withheld > 1000);
+    print_message("%d seeds, %d entries each: %d times a znode that may be read, %d on the way, %d withheld, %d in the "
+                  "shelf; %d changes; begun %d times\n",
+                  soaked(SEEDS), ENTRIES, (int)run.readable, (int)run.passages, (int)run.withheld, (int)run.shelved,
+                  (int)run.changes_told, (int)run.begun);
+    assert_true(run.readable > 10000 && run.passages > 1000 && run.withheld > 1000 && run.shelved > 100);
 }
 
 int main(void)

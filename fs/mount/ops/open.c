@@ -3,6 +3,7 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/ops/access.h"
@@ -37,7 +38,9 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
         *data = written;
         code = inode_stat(mount, znode_of(mount, ino), &stat);
     }
-    if (*removed && open_writes(flags) && !opening->current)
+    /* Content that was not fetched in time is lost with a removed file, which can then only be written. */
+    const bool reads = (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC);
+    if ((*removed && open_writes(flags) && !opening->current) || (data_is_absent(*data) && (reads || !*removed)))
         code = ERR_NO_NODE;
     else if (code == ERR_OK && !opening->made)
         code = access_check(req, &stat, access_of_flags(flags));
@@ -141,10 +144,12 @@ int open_handle(fuse_req_t req, struct opening *opening)
     int code = writes && !opening->made ? mount_may_change(req) : ERR_OK;
     if (code == ERR_OK && writes && control_is(opening->ino))
         code = control_writable(control_kind(opening->ino)) ? ERR_OK : ERR_ACCESS;
+    content_pin(mount, opening->ino);
     if (code == ERR_OK)
         code = data_to_open(req, opening, &data, &removed);
     if (code == ERR_OK)
         code = make_handle(req, opening, data, removed);
+    content_unpin(mount, opening->ino);
     if (code == ERR_NO_NODE && writes && !opening->current)
         retry_expect(req, znode_of(mount, opening->ino));
     origin_free(mount, opening->origin);

@@ -3,12 +3,14 @@
  * The steps, each of which is left out where it is not needed:
  *  1. A reader waits for the writes of other processes on this host (open_wait.h).
  *  2. A round trip brings the view up to date, or asks whether the key may write the file.
- *  3. The view gets what it lacks: the sums for a quota.
+ *  3. The view gets what it lacks: the sums for a quota, and the file's content (content.h).
  *  4. The handle is made. With commit=0 its truncation is committed. */
 #include <errno.h>
 
 #include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/commit.h"
@@ -66,15 +68,42 @@ static void open_now(fuse_req_t req, struct opening *opening)
 
 /* --- what the view lacks --- */
 
-static void finish_sums(struct call *call, const struct result *result)
+/* Ends the open if what it waited for has not come. */
+static bool has_come(struct call *call, const struct result *result)
 {
-    struct opening *opening = call->copy;
-    if (result->code == ERR_OK) {
-        open_now(call->req, opening);
-        return;
-    }
+    const struct opening *opening = call->copy;
+    if (result->code == ERR_OK)
+        return true;
     origin_free(call->mount, opening->origin);
     reply_code(call->req, result->code);
+    return false;
+}
+
+static void finish_content(struct call *call, const struct result *result)
+{
+    struct opening *opening = call->copy;
+    if (!has_come(call, result))
+        return;
+    inode_follow(call->mount, opening->ino);
+    open_now(call->req, opening);
+}
+
+static void open_with_content(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    const fuse_ino_t ino = opening->ino;
+    content_pin(mount, ino);
+    if (content_is_absent(mount, ino))
+        call_hold(carry(call_new(req, finish_content), opening), HOLD_CONTENT, ino);
+    else
+        open_now(req, opening);
+    content_unpin(mount, ino);
+}
+
+static void finish_sums(struct call *call, const struct result *result)
+{
+    if (has_come(call, result))
+        open_with_content(call->req, call->copy);
 }
 
 /* Fetches current subtree sums first if quotas apply to the open, or if the file reports usage. */
@@ -89,7 +118,7 @@ static void open_with_sums(fuse_req_t req, struct opening *opening)
     if ((sums || room) && hold_lacks(mount, id, sums ? NEED_SUMS : NEED_ROOM))
         hold_submit(carry(call_new(req, finish_sums), opening), id, NEED_SUMS);
     else
-        open_now(req, opening);
+        open_with_content(req, opening);
 }
 
 /* --- opens for writing --- */

@@ -64,6 +64,12 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
     bool pages = !fi->lock_owner;
     struct data *data = pages ? page_version(handle, fuse_req_ctx(req)->pid)
                               : read_version(handle, (uint64_t)offset, size, fuse_req_ctx(req)->pid);
+    if (data_is_absent(data)) { /* A handle that has moved to another file may find it without its content. */
+        data_unref(data);
+        handle_unlock(handle);
+        reply_code(req, ERR_IO);
+        return;
+    }
     size_t left = data_size(data) > (uint64_t)offset ? data_size(data) - (size_t)offset : 0;
     size_t len = left < size ? left : size;
     char *at = mem_alloc(len + 1);

@@ -38,7 +38,7 @@ static void tell_end(struct mount *mount, uint64_t id)
     char last;
     struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last);
     bytes.buf[0].mem = &last;
-    if (inode_data(mount, id, &stat, &data, &removed) == ERR_OK && data_size(data) &&
+    if (inode_data(mount, id, &stat, &data, &removed) == ERR_OK && data_size(data) && !data_is_absent(data) &&
         !files_in_flux(mount->files, inode_of(mount, id))) {
         data_read(data, data_size(data) - 1, &last, sizeof last);
         fuse_lowlevel_notify_store(mount->session, inode_of(mount, id), (off_t)data_size(data) - 1, &bytes, 0);

@@ -23,6 +23,7 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/origin.h"
@@ -212,11 +213,27 @@ static uint64_t *find_known(const struct mount *mount, size_t *count)
     return known;
 }
 
+/* Returns the inodes that are open through the previous worker's handles. The caller frees the array. */
+static uint64_t *find_open(struct handover *handover, size_t *count)
+{
+    size_t capacity = 0;
+    uint64_t *open = NULL;
+    *count = 0;
+    for (size_t i = 0; i < LIMIT_HANDLES && handover_left(handover); i++) {
+        if (!atomic_load(&handover->handles[i].fh))
+            continue;
+        open = mem_reserve(open, &capacity, *count + 1, sizeof *open);
+        open[(*count)++] = handover->handles[i].ino;
+    }
+    return open;
+}
+
 static int open_client(struct serving *serving, char *text, size_t text_len)
 {
     const struct mount_options *options = serving->options;
-    size_t known_count;
+    size_t known_count, open_count;
     uint64_t *known = find_known(&serving->mount, &known_count);
+    uint64_t *open = find_open(options->handover, &open_count);
     struct client_options client = {
         .servers = options->servers,
         .keys = options->keys,
@@ -225,15 +242,20 @@ static int open_client(struct serving *serving, char *text, size_t text_len)
         .op_timeout_ms = options->op_timeout_ms,
         .previous = atomic_load(&options->handover->client.session) ? NULL : record_previous(serving->mount.record),
         .view = options->root,
+        .view_id = handover_left(options->handover) ? options->handover->root : 0,
         .keep = options->keep,
         .known = known,
         .known_count = known_count,
+        .open = open,
+        .open_count = open_count,
+        .content_at_open = true,
         .unknown_hosts = true,
         .handover = &options->handover->client,
         .events = told_events(serving),
     };
     int code = client_open(&client, &serving->mount.client, text, text_len);
     free(known);
+    free(open);
     return code != ERR_OK ? code : wait_for_tree(serving, text, text_len);
 }
 
@@ -358,6 +380,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .files = files_new(),
         .routes = routes_new(),
         .origins = origins_new(),
+        .contents = contents_new(),
         .fdtables = fdtables_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commit_due, options->commit_ms),
@@ -457,6 +480,7 @@ void mount_stop(struct mount *mount)
     files_free(mount->files);
     origins_free(mount->origins);
     routes_free(mount->routes);
+    contents_free(mount->contents);
     fdtables_free(mount->fdtables);
     templates_free(mount->templates);
     free(mount->resumed);

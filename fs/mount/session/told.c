@@ -6,6 +6,7 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock.h"
@@ -97,8 +98,19 @@ static void on_idle(void *arg)
 {
     struct mount *mount = arg;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
-    if (ghosts && ghosts_caught_up(ghosts))
-        unused_let_go(mount);
+    if (!ghosts || !ghosts_caught_up(ghosts))
+        return;
+    contents_let_go(mount);
+    unused_let_go(mount);
+}
+
+static void on_missed(void *arg, const struct changes *changes)
+{
+    struct mount *mount = arg;
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    owners_changed(mount, changes);
+    if (ghosts)
+        ghosts_announce(ghosts, changes);
 }
 
 static void on_resync(void *arg, const struct state *before)
@@ -112,6 +124,7 @@ static void on_resync(void *arg, const struct state *before)
     client_unlock(mount->client);
     cache_resynced(mount->cache, &changes);
     drop_changed_pages(mount, &changes);
+    client_tell_missed(mount->client, &changes, on_missed, mount);
     owners_changed(mount, &changes);
     locks_resynced(mount->locks);
     if (ghosts)

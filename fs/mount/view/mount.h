@@ -33,6 +33,7 @@ struct mount {
     _Atomic uint64_t ended_session; /* the last of its own whose end the tree has shown; 0: none */
     struct inodes *inodes;          /* what the kernel knows: inode.h */
     struct files *files;            /* open files: file.h */
+    struct contents *contents;      /* of large files: content.h */
     struct handles *handles;        /* open descriptions of files and directories: handle.h */
     struct routes *routes;          /* what others have just moved, and which symlinks threads have read: route.h */
     struct origins *origins;        /* opens whose path is not confirmed yet: origin.h */

@@ -1,0 +1,151 @@
+/* client_load.c - on each new link a client loads a new view beside the old one: see client_view.h.
+ *
+ * The client asks for all that the old view has, and for the changes that it has missed. When the last answer has come,
+ * the new view may show that more is needed: a kept path leads elsewhere, or a file has come without its content. The
+ * client then asks again. When nothing more is needed, the new view takes the old one's place. */
+#include <stdlib.h>
+
+#include "fs/client/client_internal.h"
+#include "proto/memory.h"
+#include "proto/number.h"
+
+/* A tree that changes faster than it is loaded must not keep the new view back for ever. */
+enum { LOAD_ROUNDS = 256 };
+
+/* --- the first asks --- */
+
+/* A directory of which all names are here; and what is here by itself, not for the sake of what is below it. */
+static void ask_for_node(struct asks *asks, const struct state *state, const struct node *node)
+{
+    const struct node *above = node_parent(state, node);
+    bool directory = node_has_names(node), partial = node_is_partial(node);
+    if (directory && !partial)
+        asks_add(asks, HOLD_NAMES, node_own_id(node), "");
+    else if (above != NULL && node_is_partial(above) && node_first_child(node) == NULL && !node_is_further(node))
+        asks_add(asks, HOLD_NODE, node_own_id(node), "");
+}
+
+static void find_asks(struct client *client, struct asks *asks)
+{
+    struct client_view *view = &client->view;
+    const struct state *state = client->tree.state;
+    const struct node *node;
+    struct asks kept = {0};
+    keeps_begin(view->keeps, state, &kept);
+    for (size_t i = 0; i < view->known_count && state_zxid(state) == 0; i++)
+        asks_add(asks, HOLD_NAMES, view->known[i], "");
+    for (uint64_t cursor = 0; state_is_view(state) && (node = state_each_name(state, &cursor)) != NULL;)
+        if (node_parent_id(node) == VIEW_SHELF_ID || !keeps_cover(view->keeps, state, node))
+            ask_for_node(asks, state, node);
+    view->all = (state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_HOLDS / 2;
+    if (view->all) {
+        asks->count = 0;
+        asks_add(asks, HOLD_ALL, ROOT_ID, "");
+    }
+    for (size_t i = 0; i < kept.count; i++) {
+        asks_add(asks, kept.list[i].kind, kept.list[i].id, "");
+        asks->list[asks->count - 1].path = kept.list[i].path;
+    }
+    free(kept.list);
+}
+
+/* Ends a round with an ask whose answer follows all others. The caller holds the mutex. */
+static void send_round(struct client *client, struct asks *asks, enum hold_kind kind, uint64_t id)
+{
+    struct client_view *view = &client->view;
+    asks_add(asks, kind, id, "");
+    asks->list[asks->count - 1].number = view->last_number = ++view->asked;
+    client_view_send(client, asks->list, asks->count);
+}
+
+void client_view_begin(struct client *client, bool knows_content)
+{
+    struct client_view *view = &client->view;
+    const uint64_t shown = state_zxid(client->tree.state), since = shown != 0 ? shown : view->missed_since;
+    struct asks asks = {0};
+    client_view_stop(client);
+    view->loading = view_new();
+    view->rounds = 0;
+    view->installed = 0;
+    find_asks(client, &asks);
+    pthread_mutex_lock(&client->mutex);
+    for (const struct hold_wait *wait = view->waits; wait != NULL; wait = wait->next) {
+        if (wait->next != NULL && wait->next->ask.number == wait->ask.number)
+            continue;
+        asks_add(&asks, wait->ask.kind, wait->ask.id, "");
+        asks.list[asks.count - 1].number = wait->ask.number;
+    }
+    view->attached = true;
+    view->knows_content = knows_content;
+    asks_add(&asks, HOLD_NODE, ROOT_ID, "");
+    send_round(client, &asks, since != 0 ? HOLD_MISSED : HOLD_NODE, since != 0 ? since : ROOT_ID);
+    pthread_mutex_unlock(&client->mutex);
+    free(asks.list);
+}
+
+/* --- further rounds --- */
+
+/* Any file whose content the old view has may be open. */
+static bool had_content(const struct client *client, uint64_t id)
+{
+    const struct client_view *view = &client->view;
+    const struct node *old = state_node(client->tree.state, id);
+    if (state_zxid(client->tree.state) > 0)
+        return old != NULL && !data_is_absent(node_data(old));
+    return view->open_count > 0 && bsearch(&id, view->open, view->open_count, sizeof id, number_compare) != NULL;
+}
+
+/* What the old view had below a kept path was not asked for by itself. It may have moved out of that path since. */
+static void ask_for_lost(const struct client *client, struct asks *asks)
+{
+    const struct state *old = client->tree.state;
+    const struct node *node;
+    for (uint64_t cursor = 0; asks->count < LIMIT_HOLDS / 4 && (node = state_each_name(old, &cursor)) != NULL;) {
+        const struct node *now = state_entry(client->view.loading, node_own_id(node));
+        if ((now == NULL || node_is_partial(now)) && keeps_cover(client->view.keeps, old, node))
+            ask_for_node(asks, old, node);
+    }
+}
+
+/* Returns whether the new view needs more, which has then been asked for. */
+static bool ask_for_more(struct client *client)
+{
+    struct client_view *view = &client->view;
+    const struct node *node;
+    struct asks asks = {0};
+    if (++view->rounds > LOAD_ROUNDS)
+        return false;
+    if (view->rounds == 1 && state_is_view(client->tree.state))
+        ask_for_lost(client, &asks);
+    keeps_follow(view->keeps, view->loading, &asks);
+    for (uint64_t cursor = 0; asks.count < LIMIT_HOLDS / 2 && (node = state_each_node(view->loading, &cursor)) != NULL;)
+        if (data_is_absent(node_data(node)) && had_content(client, node_own_id(node)))
+            asks_add(&asks, HOLD_CONTENT, node_own_id(node), "");
+    const bool more = asks.count > 0;
+    pthread_mutex_lock(&client->mutex);
+    if (more)
+        send_round(client, &asks, HOLD_NODE, ROOT_ID);
+    pthread_mutex_unlock(&client->mutex);
+    free(asks.list);
+    return more;
+}
+
+int client_view_load(struct client *client, struct bytes records)
+{
+    struct client_view *view = &client->view;
+    const struct view_step *step = &view->step;
+    const int code = view_install(view->loading, records, &view->step);
+    if (code != ERR_OK)
+        return code;
+    client_note_progress(client, state_names_here(view->loading), 0);
+    missed_note(&view->missed, step);
+    const uint64_t answered = step->answer_count == 0 ? 0 : step->answers[step->answer_count - 1];
+    if (answered < view->last_number || ask_for_more(client))
+        return ERR_OK;
+    struct state *loaded = view->loading;
+    view->loading = NULL;
+    client_show(client, loaded);
+    missed_free(&view->missed);
+    client_view_answered(client, answered);
+    return ERR_OK;
+}

@@ -1,0 +1,165 @@
+#include "fs/client/keep.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/memory.h"
+
+struct keep {
+    char *path;
+    uint64_t id;   /* the znode at the path, for which HOLD_KEEP was asked; 0: there is none */
+    uint64_t *way; /* the directories on the path, whose names the view has or was asked for */
+    size_t way_count, way_capacity;
+    uint64_t content; /* of a file: the zxid of the last change for which its content was asked */
+};
+
+struct keeps {
+    char *root;
+    uint64_t root_id;   /* 0: not known yet */
+    bool asked_by_path; /* HOLD_KEEP of the root was asked for before its id was known */
+    size_t count;
+    struct keep list[];
+};
+
+static struct bytes trimmed(const char *path)
+{
+    path += strspn(path, "/");
+    size_t len = strlen(path);
+    while (len > 0 && path[len - 1] == '/')
+        len--;
+    return (struct bytes){path, len};
+}
+
+void asks_add(struct asks *asks, enum hold_kind kind, uint64_t id, const char *path)
+{
+    asks->list = mem_reserve(asks->list, &asks->capacity, asks->count + 1, sizeof *asks->list);
+    asks->list[asks->count++] = (struct hold_ask){.kind = kind, .id = id, .path = trimmed(path)};
+}
+
+struct keeps *keeps_new(const char *root, uint64_t root_id, const char *const *paths)
+{
+    size_t count = 0;
+    while (paths != NULL && paths[count] != NULL)
+        count++;
+    struct keeps *keeps = mem_new(sizeof *keeps + count * sizeof *keeps->list);
+    keeps->root = mem_text(root);
+    keeps->root_id = trimmed(root).len == 0 ? ROOT_ID : root_id;
+    for (; keeps->count < count; keeps->count++)
+        keeps->list[keeps->count].path = mem_text(paths[keeps->count]);
+    return keeps;
+}
+
+void keeps_free(struct keeps *keeps)
+{
+    if (keeps == NULL)
+        return;
+    for (size_t i = 0; i < keeps->count; i++) {
+        free(keeps->list[i].path);
+        free(keeps->list[i].way);
+    }
+    free(keeps->root);
+    free(keeps);
+}
+
+/* --- resolving --- */
+
+static bool is_kept(const struct keeps *keeps, uint64_t id)
+{
+    for (size_t i = 0; i < keeps->count; i++)
+        if (keeps->list[i].id == id)
+            return true;
+    return false;
+}
+
+static void pass_directory(struct keep *keep, size_t depth, const struct state *view, const struct node *directory,
+                           struct asks *asks)
+{
+    if (depth < keep->way_count && keep->way[depth] == node_own_id(directory))
+        return;
+    keep->way = mem_reserve(keep->way, &keep->way_capacity, depth + 1, sizeof *keep->way);
+    keep->way[depth] = node_own_id(directory);
+    keep->way_count = depth + 1;
+    if (node_is_partial(directory) || !state_is_view(view))
+        asks_add(asks, HOLD_NAMES, node_own_id(directory), "");
+}
+
+/* Returns the znode at the path, or NULL if the view has none there. */
+static const struct node *resolve(struct keep *keep, const struct state *view, const struct node *node,
+                                  struct asks *asks)
+{
+    const char *rest = keep->path + strspn(keep->path, "/");
+    size_t depth = 0;
+    while (node != NULL && *rest != '\0' && node_has_names(node)) {
+        const size_t len = strcspn(rest, "/");
+        pass_directory(keep, depth++, view, node, asks);
+        node = node_child(view, node, rest, len);
+        rest += len + strspn(rest + len, "/");
+    }
+    keep->way_count = depth;
+    return node == NULL || *rest != '\0' ? NULL : node_znode(node);
+}
+
+static void follow(struct keeps *keeps, struct keep *keep, const struct state *view, struct asks *asks)
+{
+    const struct node *node = resolve(keep, view, state_node(view, keeps->root_id), asks);
+    const uint64_t was = keep->id, id = node == NULL ? 0 : node_own_id(node);
+    const bool is_asked = keeps->asked_by_path && id == keeps->root_id && !node_is_partial(node);
+    struct node_stat stat;
+    if (id != 0 && node_has_names(node) && !is_kept(keeps, id) && !is_asked)
+        asks_add(asks, HOLD_KEEP, id, "");
+    keep->id = id;
+    if (was != 0 && !is_kept(keeps, was))
+        asks_add(asks, HOLD_UNKEEP, was, "");
+    if (node == NULL || !data_is_absent(node_data(node)))
+        return;
+    node_stat(node, &stat);
+    if (was != id || keep->content != stat.change_zxid)
+        asks_add(asks, HOLD_CONTENT, id, "");
+    keep->content = stat.change_zxid;
+}
+
+void keeps_follow(struct keeps *keeps, const struct state *view, struct asks *asks)
+{
+    int code;
+    if (keeps->root_id == 0) {
+        const struct node *root = state_find(view, (struct where){ROOT_ID, trimmed(keeps->root)}, &code);
+        keeps->root_id = root == NULL ? 0 : node_own_id(root);
+    }
+    for (size_t i = 0; i < keeps->count && keeps->root_id != 0; i++)
+        follow(keeps, &keeps->list[i], view, asks);
+    keeps->asked_by_path = false;
+}
+
+/* Asking for the root by its path saves listing it twice, first to learn its id. */
+void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *asks)
+{
+    bool keeps_root = false;
+    for (size_t i = 0; i < keeps->count; i++) {
+        struct keep *keep = &keeps->list[i];
+        keep->id = keep->way_count = keep->content = 0;
+        keeps_root |= trimmed(keep->path).len == 0;
+    }
+    keeps_follow(keeps, view, asks);
+    if (state_zxid(view) > 0 || *keeps->root == '\0' || (keeps_root && keeps->root_id != 0))
+        return;
+    keeps->asked_by_path = keeps_root;
+    asks_add(asks, keeps->asked_by_path ? HOLD_KEEP : HOLD_NAMES, ROOT_ID, keeps->root);
+}
+
+/* --- what must not be let go --- */
+
+bool keeps_cover(const struct keeps *keeps, const struct state *view, const struct node *node)
+{
+    while (keeps->count > 0 && node != NULL && !is_kept(keeps, node_own_id(node)))
+        node = node_parent(view, node);
+    return keeps->count > 0 && node != NULL;
+}
+
+bool keeps_pass(const struct keeps *keeps, uint64_t id)
+{
+    for (size_t i = 0; i < keeps->count; i++)
+        for (size_t depth = 0; depth < keeps->list[i].way_count; depth++)
+            if (keeps->list[i].way[depth] == id)
+                return true;
+    return false;
+}
