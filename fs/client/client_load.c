@@ -25,6 +25,13 @@ static void ask_for_node(struct asks *asks, const struct state *state, const str
         asks_add(asks, HOLD_NODE, node_own_id(node), "");
 }
 
+/* A user's view can have a znode below a kept path in a directory that it may not list. */
+static bool is_listed_by_keep(const struct client_view *view, const struct state *state, const struct node *node)
+{
+    const struct node *above = node_parent(state, node);
+    return keeps_cover(view->keeps, state, node) && (above == NULL || !node_is_partial(above));
+}
+
 static void find_asks(struct client *client, struct asks *asks)
 {
     struct client_view *view = &client->view;
@@ -35,7 +42,7 @@ static void find_asks(struct client *client, struct asks *asks)
     for (size_t i = 0; i < view->known_count && state_zxid(state) == 0; i++)
         asks_add(asks, HOLD_NAMES, view->known[i], "");
     for (uint64_t cursor = 0; state_is_view(state) && (node = state_each_name(state, &cursor)) != NULL;)
-        if (node_parent_id(node) == VIEW_SHELF_ID || !keeps_cover(view->keeps, state, node))
+        if (!is_listed_by_keep(view, state, node))
             ask_for_node(asks, state, node);
     view->all = (state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_HOLDS / 2;
     if (view->all) {

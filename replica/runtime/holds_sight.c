@@ -103,6 +103,20 @@ static unsigned rights_of(const struct look *look, uint64_t directory, bool leav
     return rights;
 }
 
+/* Returns whether a directory was at or above a grant, before the entry or after it. */
+static bool was_on_way(const struct look *look, uint64_t id, bool before)
+{
+    const struct moments *moments = look->moments;
+    struct principal_info info;
+    for (uint32_t i = 0; state_principal(look->state, look->holder->principal, &info) && i < info.grant_count; i++) {
+        struct directory_place place = {.parent = info.grants[i].id};
+        while (moments->find(before ? moments->before : moments->after, place.parent, &place))
+            if (place.id == id)
+                return true;
+    }
+    return false;
+}
+
 static bool sees_name(const struct look *look, const struct change *change, uint64_t directory, bool leaves)
 {
     const struct node *node = state_node(look->state, change->id);
@@ -112,7 +126,7 @@ static bool sees_name(const struct look *look, const struct change *change, uint
     if ((rights & DIRECTORY_SEARCH) != 0 && change->name_id == change->id && hold_find(look->holder, change->id))
         return true;
     const bool stays = change->kind != CHANGE_RENAME || change->parent == change->to_parent;
-    return node && stays && node_parent_id(node) == directory && holder_is_on_way(look->holder, look->state, node);
+    return node && stays && node_parent_id(node) == directory && was_on_way(look, change->id, leaves);
 }
 
 static void drop_second_name(struct change *change)
