@@ -110,10 +110,16 @@ static uint64_t due_bytes(const struct replica *replica)
     return number_min(number_max(bytes, LEAST_BYTES), LOG_SNAPSHOT_EVERY_BYTES);
 }
 
+/* The log may be long while none of it is applied, as on a follower that has not learnt yet how much is committed. */
+static bool has_news(const struct replica *replica)
+{
+    return replica_is_committed(replica) && state_zxid(replica->state) > store_snapshot_zxid(replica->store);
+}
+
 static bool wanted(const struct replica *replica, uint64_t now_ms)
 {
     const struct checkpoint *checkpoint = &replica->checkpoint;
-    return !checkpoint->cursor && replica_is_committed(replica) && !replica->install.writer &&
+    return !checkpoint->cursor && has_news(replica) && !replica->install.writer &&
            now_ms >= checkpoint->not_before_ms &&
            (store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
             store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
@@ -182,7 +188,7 @@ out:
 void checkpoint_last(struct replica *replica)
 {
     const uint64_t begun_ms = clock_ms();
-    if (replica->checkpoint.none_at_end || !replica_is_committed(replica) || !worthwhile(replica))
+    if (replica->checkpoint.none_at_end || !has_news(replica) || !worthwhile(replica))
         return;
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */
