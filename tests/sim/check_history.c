@@ -68,6 +68,8 @@ void check_returned(struct cluster *cluster, struct op *op, bool definite, const
         if (op->applied > 0)
             violated(cluster, "NotDone", "#%llu of mount %u was done at %llx, and told not to be: %s", LLU(op->uid),
                      op->mount, LLU(op->applied_zxid), error_name(op->code));
+    } else if (op->type == DO_LOCK && op->applied == 0 && (op->code == ERR_ACCESS || op->code == ERR_BAD_VERSION)) {
+        counts->refused++; /* see is_rewritten */
     } else {
         counts->written++;
         if (op->applied != 1 || op->applied_zxid != op->zxid || op->applied_code != op->code)
@@ -87,17 +89,11 @@ static struct op *find_op(struct cluster *cluster, uint64_t hash)
     return op;
 }
 
-/* A replica turns a lock that the key does not allow into one of the root. The command has the number of the call. */
-static struct op *op_of_request(struct cluster *cluster, const struct request *request)
+/* A replica replaces a lock that the key does not allow by a write to the root that must fail. The leader puts its
+ * answer into a change of the members. */
+static bool is_rewritten(const struct request *request)
 {
-    char command[LIMIT_COMMAND_BYTES + 1] = "";
-    if (request->kind == OP_LOCK && request->lock.id == ROOT_ID) {
-        memcpy(command, request->lock.command.at, request->lock.command.len);
-        return cluster->check->all[strtoull(command + 1, NULL, 10) - 1];
-    }
-    int code = encode_request(request, &cluster->encoded);
-    assert(code == ERR_OK);
-    return find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
+    return request->kind == OP_SET_MEMBERS || (request->kind == OP_WRITE && request->write.version == INT64_MAX);
 }
 
 bool check_has_request(struct cluster *cluster, struct bytes encoded)
@@ -155,9 +151,11 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
                  LLU(entry->zxid), LLU(entry->number), LLU(entry->session));
     if (result->none || result->code == ERR_NO_SESSION)
         return;
-    struct op *op = op_of_request(cluster, &entry->request);
+    int code = encode_request(&entry->request, &cluster->encoded);
+    assert(code == ERR_OK);
+    struct op *op = find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
     if (!op) {
-        if (entry->request.kind != OP_NOOP && entry->request.kind != OP_SET_MEMBERS) /* The leader rewrites those. */
+        if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request))
             violated(cluster, "Integrity", "entry %llx was asked for by nobody", LLU(entry->zxid));
         return;
     }

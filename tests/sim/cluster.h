@@ -37,15 +37,16 @@ enum {
 
 struct cluster_options {
     uint64_t seed;
-    unsigned servers;    /* 0: 3, 5 or 7, as the seed says */
-    bool liveness;       /* with the second phase */
-    bool calm;           /* without faults */
-    bool members;        /* who votes changes, whatever the seed says */
-    bool grants;         /* what most mounts may do changes while they do it */
-    bool trace;          /* print what happens */
-    bool large_files;    /* one directory has many megabytes, whatever the seed says */
-    uint32_t faults;     /* only these (1 << enum fault), in quick succession; 0: as the seed says */
-    uint32_t session_ms; /* the timeout of all mounts' sessions; 0: as the seed says */
+    unsigned servers;        /* 0: 3, 5 or 7, as the seed says */
+    bool liveness;           /* with the second phase */
+    bool calm;               /* without faults */
+    bool members;            /* who votes changes, whatever the seed says */
+    bool grants;             /* what most mounts may do changes while they do it */
+    bool trace;              /* print what happens */
+    bool large_files;        /* one directory has many megabytes, whatever the seed says */
+    uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
+    uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
+    uint32_t snapshot_every; /* entries; 0: as the seed says */
     uint64_t duration_ms;
 };
 

@@ -309,6 +309,8 @@ static void trouble_mount(struct cluster *cluster, enum fault fault)
     unsigned index = (unsigned)pick(cluster, cluster->mount_count), server = index_of(victim(cluster));
     if (fault == MOUNT_PAUSE)
         pause_mount(cluster, index);
+    else if (fault == MOUNT_END && cluster->mounts[index]->handover && chance(cluster, 600))
+        mount_replace_worker(cluster->mounts[index]);
     else if (fault == MOUNT_END && chance(cluster, 600))
         mount_dies(cluster->mounts[index]);
     else if (fault == MOUNT_END)

@@ -9,16 +9,23 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "tests/sim/cluster.h"
+#include "tests/sim/faults.h"
 
 static const char usage[] =
-    "sim --seed N | --seeds FROM:COUNT | --fresh COUNT  [--replicas 3|5|7] [--liveness] [--calm] [--duration MS]\n"
-    "    [--members] [--grants] [--large] [--jobs N] [--trace]\n"
-    "Runs whole clusters in simulated time, each from one seed. Without --replicas the seed chooses their number, "
-    "without\n"
-    "--liveness every fifth seed of a range has the second phase, and only with --members does who votes\n"
-    "change in every run. With --grants what mounts may do changes, and with --large one directory has many\n"
-    "megabytes. Ends with 1, and the seed, at a violation.\n";
+    "sim --seed N | --seeds FROM:COUNT | --fresh COUNT  [OPTION]...\n"
+    "Runs whole clusters in simulated time, each from one seed. Ends with 1, and the seed, at a violation.\n"
+    "The seed chooses what no option sets.\n"
+    "  --replicas 3|5|7\n"
+    "  --liveness      the faults end halfway, and then all must go on; every fifth seed of a range has this\n"
+    "  --calm          no faults\n"
+    "  --faults MASK   only these faults, in quick succession: a bit for each enum fault of faults.h\n"
+    "  --members       the members change\n"
+    "  --grants        most mounts have a key that may write or only read, in turns\n"
+    "  --large         one directory has many megabytes\n"
+    "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
+    "  --duration MS\n"
+    "  --jobs N\n"
+    "  --trace         prints all that happens\n";
 
 struct run {
     struct cluster_options options;
@@ -153,6 +160,12 @@ static bool parse_option(struct run *run, int option)
     case 'g':
         run->options.grants = true;
         return true;
+    case 'F':
+        run->options.faults = (uint32_t)strtoul(optarg, NULL, 0);
+        return run->options.faults != 0 && run->options.faults < 1u << FAULTS;
+    case 'T':
+        run->options.session_ms = (uint32_t)strtoul(optarg, NULL, 10);
+        return run->options.session_ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && run->options.session_ms <= 8000;
     case 'L':
         run->options.large_files = true;
         return true;
@@ -182,6 +195,8 @@ int main(int argc, char **argv)
                                             {"jobs", required_argument, NULL, 'j'},
                                             {"members", no_argument, NULL, 'm'},
                                             {"grants", no_argument, NULL, 'g'},
+                                            {"faults", required_argument, NULL, 'F'},
+                                            {"session", required_argument, NULL, 'T'},
                                             {"large", no_argument, NULL, 'L'},
                                             {"trace", no_argument, NULL, 't'},
                                             {NULL, 0, NULL, 0}};

@@ -4,8 +4,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "fs/client/client_turn.h"
+#include "fs/client/learner_handover.h"
 #include "proto/memory.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
@@ -88,20 +90,40 @@ static void on_changed(void *arg, const struct changes *changes)
         view_compare_changed(mount->view, changes);
 }
 
-static void on_replaced(void *arg)
-{
-    struct mount *mount = arg;
-    trace(mount->cluster, "mount %u has a new tree at %" PRIx64, mount->index, state_zxid(mount_tree(mount)));
-    see_tree(mount, true);
-    mount->reloaded = true;
-}
-
 static void on_changes(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
     if (mount->view)
         told_changes(mount->view, changes);
     programs_see(mount, changes);
+}
+
+static void tell_missed(struct mount *mount, struct changes *difference)
+{
+    if (client_tell_missed(mount->client, difference, on_changes, mount))
+        told_rest(mount->view, difference);
+    changes_free(difference);
+}
+
+static void on_replaced(void *arg)
+{
+    struct mount *mount = arg;
+    trace(mount->cluster, "mount %u has a new tree at %" PRIx64, mount->index, state_zxid(mount_tree(mount)));
+    see_tree(mount, true);
+    if (mount->resumes)
+        tell_missed(mount, &(struct changes){0});
+    mount->resumes = false;
+    mount->reloaded = true;
+}
+
+static void on_resync(void *arg, const struct state *before)
+{
+    struct mount *mount = arg;
+    struct changes difference = {0};
+    if (!mount->view)
+        return;
+    state_diff(before, mount_tree(mount), &difference);
+    tell_missed(mount, &difference);
 }
 
 static void on_idle(void *arg)
@@ -133,22 +155,32 @@ static const char *const *choose_keep(const struct mount *mount)
 {
     static const char *const keeps[][3] = {
         {TREE_TOP}, {TREE_TOP "/" TREE_CONF}, {TREE_TOP "/" TREE_CONF "/" TREE_CONF, TREE_TOP "/" TREE_SITE}};
-    if (mount->replays || (view_tolerates("kept") && !mount->has_programs))
+    if (mount->replays)
         return NULL;
     return chance(mount->cluster, 400) ? keeps[pick(mount->cluster, 3)] : NULL;
 }
 
-static void begin(struct mount *mount)
+/* Starts a client. The view's checks say what one before it has left. */
+static void start_client(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
     struct process *before = process_enter(&mount->process);
     char servers[SERVERS_MAX * 24], text[256];
+    uint64_t known[VIEW_ASKS], open[VIEW_ASKS];
     size_t len = 0;
     for (unsigned id = 1; id <= cluster->server_count; id++)
         len += (size_t)snprintf(servers + len, sizeof servers - len, "," SERVER_HOST ":%u", CLIENT_PORTS + id);
-    struct client_options options = {.servers = servers + 1, .keys.name = mount->key_name};
+    struct client_options options = {.servers = servers + 1,
+                                     .keys.name = mount->key_name,
+                                     .keep = mount->keep,
+                                     .content_at_open = mount->content_at_open,
+                                     .handover = mount->handover,
+                                     .known = known,
+                                     .open = open,
+                                     .missed_since = mount->position};
     options.view = mount->replays ? NULL : mount->has_programs ? "/" : "";
-    options.keep = mount->keep = choose_keep(mount);
+    options.known_count = mount->view ? view_held(mount->view, HOLD_NODE, known) : 0;
+    options.open_count = mount->view ? view_held(mount->view, HOLD_CONTENT, open) : 0;
     options.session_timeout_ms = cluster->options.session_ms;
     if (options.session_timeout_ms == 0)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
@@ -157,23 +189,24 @@ static void begin(struct mount *mount)
                                             .changed = on_changed,
                                             .replaced = on_replaced,
                                             .changes = on_changes,
+                                            .resync = on_resync,
                                             .idle = on_idle,
                                             .state = on_state};
     int code = client_new(&options, &mount->client, text, sizeof text);
     assert(code == ERR_OK);
-    mount->view = mount->replays ? NULL : view_check_new(mount);
-    mount->position = mount->made_count = 0;
     mount->dead = mount->leaving = mount->reloaded = false;
-    trace(cluster, "mount %u begins with key %" PRIu64 ", %s, keep %s", mount->index, mount->key_name,
-          mount->replays ? "no view" : "a view", mount->keep ? mount->keep[0] : "nothing");
-    programs_begin(mount);
+    mount->resumes = mount->position != 0;
     process_wake(&mount->process, pick(cluster, 300 * MS));
     process_leave(before);
 }
 
-/* The client closes without a link, on a clock of its own, so that its memory is freed. */
-static void end(struct mount *mount, bool closed)
+/* The client closes without a link, on a clock of its own, so that its memory is freed. What it leaves to the next one
+ * stays as it was when the process was killed. */
+static void stop_client(struct mount *mount, bool closed)
 {
+    const size_t head_bytes = offsetof(struct client_handover, bytes);
+    void *head = mount->handover ? mem_copy(mount->handover, head_bytes) : NULL;
+    const uint64_t boot_ms = mount->process.boot_ms;
     struct process *before = process_enter(&mount->process);
     mount->dead = true;
     if (!closed)
@@ -181,9 +214,32 @@ static void end(struct mount *mount, bool closed)
     for (uint32_t wait_ms; !closed && client_turn(mount->client, &wait_ms);)
         mount->process.boot_ms += wait_ms + 1;
     client_free(mount->client);
-    view_check_free(mount->view);
+    if (head)
+        memcpy(mount->handover, head, head_bytes);
+    free(head);
+    mount->process.boot_ms = boot_ms;
     mount->process.wake_us = 0;
     process_leave(before);
+}
+
+static void begin(struct mount *mount)
+{
+    mount->keep = choose_keep(mount);
+    mount->content_at_open = chance(mount->cluster, 850);
+    mount->view = mount->replays ? NULL : view_check_new(mount);
+    mount->handover = mount->has_programs ? NULL : mem_new(sizeof *mount->handover);
+    mount->position = mount->made_count = 0;
+    trace(mount->cluster, "mount %u begins with key %" PRIu64 ", %s, keep %s", mount->index, mount->key_name,
+          mount->replays ? "no view" : "a view", mount->keep ? mount->keep[0] : "nothing");
+    programs_begin(mount);
+    start_client(mount);
+}
+
+static void end(struct mount *mount, bool closed)
+{
+    stop_client(mount, closed);
+    view_check_free(mount->view);
+    free(mount->handover);
 }
 
 static void run(struct process *process)
@@ -207,7 +263,7 @@ static void choose_kind(struct mount *mount)
     mount->replays = mount->has_programs && chance(cluster, 300);
     if (cluster->options.grants && mount->index > 0)
         mount->key_name = KEY_TEAM;
-    else if (!mount->has_programs)
+    else if (!mount->has_programs && chance(cluster, 800))
         mount->key_name = chance(cluster, 500) ? KEY_CREW : KEY_USER;
 }
 
@@ -240,6 +296,16 @@ void mount_dies(struct mount *mount)
     work_forget(mount);
     end(mount, false);
     begin(mount);
+}
+
+void mount_replace_worker(struct mount *mount)
+{
+    if (mount->leaving)
+        return;
+    trace(mount->cluster, "mount %u gets a new worker", mount->index);
+    work_forget(mount);
+    stop_client(mount, false);
+    start_client(mount);
 }
 
 void mount_leaves(struct mount *mount)

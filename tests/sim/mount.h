@@ -15,19 +15,22 @@ struct mount {
     struct process process; /* first, so that the running process leads here */
     struct cluster *cluster;
     unsigned index;
-    uint64_t key_name; /* KEY_OF_MOUNT, or an enum tree_key */
-    bool has_programs; /* It uses the registers and locks in the root; else only the tree of tree.c. */
-    bool replays;      /* It has no view. */
+    uint64_t key_name;    /* KEY_OF_MOUNT, or an enum tree_key */
+    bool has_programs;    /* It uses the registers and locks in the root; else only the tree of tree.c. */
+    bool content_at_open; /* as in client_options */
+    bool replays;         /* It has no view. */
 
     struct client *client;
-    struct dial *dial;       /* NULL: none now */
-    struct view_check *view; /* NULL if it replays */
-    const char *const *keep; /* as in client_options */
-    uint64_t position;       /* the zxid of its tree, as last seen */
-    bool dead;               /* Its process is being killed: nothing that the client still does has an effect. */
-    bool reloaded;           /* The programs have yet to look at a tree that replaced the old one. */
-    bool lets_go;            /* It is to let go of something when the client is idle. */
-    uint64_t look_us;        /* about so long between two asks for a part of the tree */
+    struct client_handover *handover; /* NULL if it has programs, whose locks a new worker would have to find */
+    bool resumes;                     /* Its client has taken over from another, and has no tree yet. */
+    struct dial *dial;                /* NULL: none now */
+    struct view_check *view;          /* NULL if it replays */
+    const char *const *keep;          /* as in client_options */
+    uint64_t position;                /* the zxid of its tree, as last seen */
+    bool dead;        /* Its process is being killed: nothing that the client still does has an effect. */
+    bool reloaded;    /* The programs have yet to look at a tree that replaced the old one. */
+    bool lets_go;     /* It is to let go of something when the client is idle. */
+    uint64_t look_us; /* about so long between two asks for a part of the tree */
 
     struct op *ops[MOUNT_OPS]; /* not yet returned */
     uint64_t think_us;
@@ -43,9 +46,10 @@ struct mount *mount_new(struct cluster *cluster, unsigned index);
 void mount_free(struct mount *mount);
 uint64_t mount_stalled_until(const struct mount *mount);
 void mount_stall(struct mount *mount, uint64_t for_us);
-void mount_goes_on(struct mount *mount); /* it stalls no more */
-void mount_dies(struct mount *mount);    /* and begins anew, with another session */
-void mount_leaves(struct mount *mount);  /* the same, but it closes its session first */
+void mount_goes_on(struct mount *mount);        /* it stalls no more */
+void mount_dies(struct mount *mount);           /* and begins anew, with another session */
+void mount_replace_worker(struct mount *mount); /* Its client is killed, and the next one takes the session over. */
+void mount_leaves(struct mount *mount);         /* as mount_dies, but it closes its session first */
 /* All has been well since since_us, when `committed` was: the mount has got that far, and its writes succeed. */
 void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed);
 

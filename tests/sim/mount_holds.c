@@ -5,14 +5,15 @@
 
 enum { PROBE_US = 300 * MS };
 
-/* Returns a name that the view has, each with about the same chance. */
+/* Returns any directory or any other name that the view has of the tree of tree.c, or else the root. */
 static const struct node *any_name(struct mount *mount, bool directory)
 {
     const struct state *tree = mount_tree(mount);
     const struct node *node, *chosen = state_node(tree, ROOT_ID);
     uint64_t count = 0;
     for (uint64_t cursor = 0; (node = state_each_name(tree, &cursor)) != NULL;)
-        if ((node_has_names(node) || !directory) && tree_has(tree, node_own_id(node)) &&
+        if (node_has_names(node) == directory &&
+            (tree_has(tree, node_own_id(node)) || node_parent_id(node) == VIEW_SHELF_ID) &&
             pick(mount->cluster, ++count) == 0)
             chosen = node;
     return chosen;
@@ -57,11 +58,13 @@ static void look(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
     const uint64_t kind = pick(cluster, 100);
-    if (kind < 40) {
+    if (kind < 15) {
+        hold(mount, HOLD_CONTENT, znode_of(any_name(mount, false)), false);
+    } else if (kind < 45) {
         hold(mount, HOLD_NAMES, znode_of(any_name(mount, true)), false);
-    } else if (kind < 55) {
+    } else if (kind < 58) {
         hold(mount, HOLD_NAMES, tree_any_id(cluster, true), false);
-    } else if (kind < 65) {
+    } else if (kind < 66) {
         hold(mount, HOLD_NODE, tree_any_id(cluster, false), false);
     } else if (kind < 70) {
         hold(mount, HOLD_SUMS, znode_of(any_name(mount, true)), false);
@@ -74,7 +77,7 @@ static void look(struct mount *mount)
 static void run_look(struct cluster *cluster, struct event *event)
 {
     struct mount *mount = cluster->mounts[event->end - SERVERS_MAX];
-    for (unsigned left = chance(cluster, 150) ? 4 : 1; left > 0 && mount->position != 0; left--)
+    for (unsigned left = chance(cluster, 150) ? 4 : 1; left > 0 && state_zxid(mount_tree(mount)) != 0; left--)
         look(mount);
     event_add(cluster, *event, spread(cluster, mount->look_us) + MS);
 }
@@ -100,18 +103,34 @@ static bool is_unused(void *arg, uint64_t id)
     return true;
 }
 
-/* The programs need the names in the root, so that stays. */
-void holds_idle(struct mount *mount)
+static bool is_closed(void *arg, uint64_t id)
 {
+    view_drops_content(arg, id);
+    return true;
+}
+
+/* The programs need the names in the root, so that stays. */
+static void let_go(struct mount *mount)
+{
+    const bool content = chance(mount->cluster, 250);
     uint64_t ids[3];
     size_t count = 0;
-    told_all(mount->view);
-    if (!mount->lets_go || (view_tolerates("letgo") && view_is_listing(mount->view)))
-        return;
-    mount->lets_go = false;
     for (uint64_t left = pick_between(mount->cluster, 1, 3); left > 0; left--) {
-        ids[count] = znode_of(any_name(mount, chance(mount->cluster, 800)));
+        ids[count] = znode_of(any_name(mount, !content && chance(mount->cluster, 800)));
         count += ids[count] != ROOT_ID;
     }
-    client_let_go(mount->client, ids, count, is_unused, mount->view);
+    if (!content)
+        client_let_go(mount->client, ids, count, is_unused, mount->view);
+    else if (mount->content_at_open)
+        client_let_go_content(mount->client, ids, count, is_closed, mount->view);
+}
+
+void holds_idle(struct mount *mount)
+{
+    told_all(mount->view);
+    if (mount->lets_go)
+        let_go(mount);
+    mount->lets_go = false;
+    if (view_needs_round(mount->view))
+        hold(mount, HOLD_NODE, ROOT_ID, false);
 }

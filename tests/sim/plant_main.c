@@ -1,6 +1,4 @@
 /* sim_planted - tries the simulator: with each planted bug, does it find a violation, at which seed, by which checker?
- *
- * With --control the runs that have faults of their own go without their bug, and must find nothing.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -17,7 +15,6 @@
 #include "replica/zab/plant.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/plant.h"
-#include "tests/sim/view.h"
 
 enum { FROM = 1, RUN_S = 20 /* of a processor: fifty times what a seed takes */ };
 
@@ -91,6 +88,9 @@ static const struct bug bugs[] = {
     {HOLDS(NO_LEAVE)},
     {HOLDS(LET_GO)},
     {HOLDS(OTHER_NAME)},
+    {HOLDS(CONTENT_AGAIN), .checker = "Cost"},
+    {HOLDS(NO_BORDER), .checker = "Secret"},
+    {HOLDS(NOTHING_MISSED), .checker = "Told"},
     {SIM(ATTACHED_BEHIND), .checker = "Position", .run.faults = F(CLOG) | F(ISOLATE) | F(LOSSY) | F(MOUNT_CUT)},
     {SIM(CHANGE_TOLD_TWICE), .checker = "Told"},
     {SIM(CHANGE_NOT_TOLD), .checker = "Told"},
@@ -147,35 +147,41 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
     _exit(0);
 }
 
-/* Whether it was found. */
-static bool try_bug(const struct bug *bug, uint64_t from, uint64_t count)
+/* Runs the seeds in a child, which a bug may crash. Returns whether one of them failed. */
+static bool find_violation(const struct bug *bug, uint64_t from, uint64_t count, struct report *found)
 {
-    int ends[2], status, quiet;
-    struct report found = {0};
+    int ends[2];
     if (pipe(ends) != 0)
         abort();
     pid_t child = fork();
     if (child == 0) {
         report_to = ends[1];
-        quiet = dup(STDERR_FILENO);
-        if (quiet < 0 || !freopen("/dev/null", "w", stderr))
+        if (!freopen("/dev/null", "w", stderr))
             _exit(1);
         run_seeds(bug, from, count);
     }
     close(ends[1]);
-    bool caught = read(ends[0], &found, sizeof found) == (ssize_t)sizeof found;
+    const bool failed = read(ends[0], found, sizeof *found) == (ssize_t)sizeof *found;
     close(ends[0]);
-    waitpid(child, &status, 0);
-    if (!caught && status != 0) { /* a sanitizer ended it */
-        printf("%-28s caught: the run ends\n", bug->name);
-        return true;
-    }
-    if (caught)
-        printf("%-28s caught at the %" PRIu64 ". seed (%" PRIu64 ") by %s\n", bug->name, found.seed - from + 1,
-               found.seed, found.checker);
-    else
+    waitpid(child, NULL, 0);
+    return failed;
+}
+
+/* Returns whether the bug was found. A seed that also fails without the bug proves nothing. */
+static bool try_bug(const struct bug *bug, uint64_t from, uint64_t count)
+{
+    struct report found, without;
+    if (!find_violation(bug, from, count, &found)) {
         printf("%-28s NOT CAUGHT in %" PRIu64 " seeds\n", bug->name, count);
-    return caught;
+        return false;
+    }
+    if (find_violation(&(struct bug){.run = bug->run}, found.seed, 1, &without)) {
+        printf("%-28s seed %" PRIu64 " FAILS WITHOUT THE BUG (faults %#x): %s\n", bug->name, found.seed,
+               bug->run.faults, without.checker);
+        return false;
+    }
+    printf("%-28s caught at seed %" PRIu64 " by %s\n", bug->name, found.seed, found.checker);
+    return true;
 }
 
 int main(int argc, char **argv)
@@ -183,12 +189,10 @@ int main(int argc, char **argv)
     static const struct option options[] = {{"plant", required_argument, NULL, 'p'},
                                             {"from", required_argument, NULL, 'f'},
                                             {"seeds", required_argument, NULL, 's'},
-                                            {"control", no_argument, NULL, 'c'},
                                             {NULL, 0, NULL, 0}};
     const char *only = NULL;
     uint64_t from = FROM, count = 1000;
     unsigned missed = 0, tried = 0;
-    bool control = false;
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
         if (option == 'p')
@@ -197,8 +201,6 @@ int main(int argc, char **argv)
             from = strtoull(optarg, NULL, 10);
         else if (option == 's')
             count = strtoull(optarg, NULL, 10);
-        else if (option == 'c')
-            control = true;
         else
             return 2;
     }
@@ -206,15 +208,9 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < BUGS; i++) {
         if (only && strcmp(only, bugs[i].name) != 0)
             continue;
-        if (bugs[i].checker && ((strcmp(bugs[i].checker, "Secret") == 0 && view_tolerates("secret")) ||
-                                (strcmp(bugs[i].checker, "Cost") == 0 && view_tolerates("cost"))))
-            continue;
         tried++;
-        if (!control)
-            missed += !try_bug(&bugs[i], from, count);
-        else if (bugs[i].run.faults)
-            missed += try_bug(&(struct bug){.name = bugs[i].name, .run = bugs[i].run}, from, count);
+        missed += !try_bug(&bugs[i], from, count);
     }
-    printf("%u planted bugs, %u %s\n", tried, missed, control ? "found though not planted" : "not caught");
+    printf("%u planted bugs, %u not caught\n", tried, missed);
     return tried == 0 || missed > 0;
 }

@@ -79,6 +79,8 @@ struct server *server_new(struct cluster *cluster, unsigned index)
     server->disk = simdisk_new();
     server->sync_us = pick_between(cluster, 50, 2000);
     server->snapshot_every = cluster->large_files ? pick_between(cluster, 300, 600) : pick_between(cluster, 10, 200);
+    if (cluster->options.snapshot_every)
+        server->snapshot_every = cluster->options.snapshot_every;
     return server;
 }
 

@@ -89,6 +89,19 @@ static void views_are_used(void **state)
     assert_true(sum.steps > 1000 && sum.told > 500 && sum.holds > 50 && sum.let_go > 5);
 }
 
+/* A replica with an empty disk gets the leader's log before it learns how much of it is committed. A snapshot is due by
+ * then, but the replica has nothing to put into one. */
+static void no_snapshot_before_the_first_entry_is_applied(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        const struct cluster_options options = {.seed = seed, .duration_ms = 1500, .snapshot_every = 1};
+        struct outcome outcome;
+        cluster_run(&options, &outcome);
+        assert_false(outcome.failed);
+    }
+}
+
 /* What was asked for before a revocation, and logged after it, is not done. */
 static void grants_change_while_requests_are_under_way(void **state)
 {
@@ -106,11 +119,15 @@ static void grants_change_while_requests_are_under_way(void **state)
     assert_true(denied > 50);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(same_seed_same_trace), cmocka_unit_test(without_faults_all_is_done),
-        cmocka_unit_test(what_waits_moves_with_the_stop), cmocka_unit_test(views_are_used),
-        cmocka_unit_test(grants_change_while_requests_are_under_way)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(same_seed_same_trace),
+                                       cmocka_unit_test(without_faults_all_is_done),
+                                       cmocka_unit_test(what_waits_moves_with_the_stop),
+                                       cmocka_unit_test(views_are_used),
+                                       cmocka_unit_test(no_snapshot_before_the_first_entry_is_applied),
+                                       cmocka_unit_test(grants_change_while_requests_are_under_way)};
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -265,7 +265,7 @@ static void write_file(struct plan *plan)
     const struct node *file = any(plan, ANY_FILE);
     const uint64_t size = stat_of(file).size;
     struct edit *edit = plan->edits[plan->count];
-    if (chance(plan->cluster, 250) && size < 64 * KIB) {
+    if (chance(plan->cluster, 250) && size < 64 * KIB && !is_top(file)) {
         add_content(plan, by_id(file), any_size(plan));
         return;
     }

@@ -14,13 +14,13 @@
 #include "fs/client/client.h"
 #include "tests/sim/item.h"
 
+enum { VIEW_ASKS = 48 }; /* holds that are under way or relied on */
+
 struct mount;
 struct view_ask;
 
 struct view_check *view_check_new(struct mount *mount);
 void view_check_free(struct view_check *view); /* NULL is allowed */
-bool view_is_listing(const struct view_check *view);
-bool view_tolerates(const char *fault);
 
 /* --- what the mount does --- */
 
@@ -29,6 +29,13 @@ bool view_tolerates(const char *fault);
 struct view_ask *view_asks(struct view_check *view, enum hold_kind kind, uint64_t id, bool probe);
 void view_answered(void *arg, const struct result *result);
 void view_lets_go(struct view_check *view, uint64_t id);
+void view_drops_content(struct view_check *view, uint64_t id);
+/* The client follows a kept path in several round trips. Returns whether the mount is to ask for the root now, so that
+ * the answer shows that one more round trip is over. */
+bool view_needs_round(const struct view_check *view);
+/* Fills `ids` with what the mount relies on of this kind (HOLD_NODE: of any), for the client that takes over. Returns
+ * how many there are. */
+size_t view_held(const struct view_check *view, enum hold_kind kind, uint64_t ids[VIEW_ASKS]);
 
 /* --- what comes --- */
 
@@ -36,6 +43,8 @@ void view_receives(struct view_check *view, struct bytes encoded); /* a message,
 void view_moved(struct view_check *view, bool replaced);           /* after a step, or when a new tree is in place */
 void view_compare_changed(struct view_check *view, const struct changes *changes); /* after view_moved */
 void told_changes(struct view_check *view, const struct changes *changes);         /* from client_events.changes */
+/* From `resync`, with what is left of state_diff after the missed changes were told. */
+void told_rest(struct view_check *view, const struct changes *difference);
 void told_all(struct view_check *view); /* The client is idle, so it has told all up to its position. */
 
 /* --- which marks (tree.h) each key may see, by the reference --- */

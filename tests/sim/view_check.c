@@ -9,22 +9,10 @@
 #include "proto/memory.h"
 #include "tests/sim/server.h"
 
-enum { COMPARE_EVERY = 8 }; /* steps; in between only the changed znodes are compared */
-
-bool view_tolerates(const char *fault)
-{
-    static const char *list;
-    if (!list)
-        list = getenv("SIM_TOLERATE");
-    if (!list)
-        list = "closing,letgo,gaps,passing,kept,cost,secret";
-    return strstr(list, fault);
-}
-
-bool view_is_listing(const struct view_check *view)
-{
-    return view->now.listings + view->before.listings > 0;
-}
+enum {
+    COMPARE_EVERY = 8, /* steps; in between only the changed znodes are compared */
+    KEEP_ROUNDS = 5,   /* one for each name of a kept path, one for the tree below, and one to spare */
+};
 
 struct view_check *view_check_new(struct mount *mount)
 {
@@ -73,9 +61,9 @@ struct view_ask *view_asks(struct view_check *view, enum hold_kind kind, uint64_
         ask++;
     if (ask->waiting)
         return NULL;
-    *ask = (struct view_ask){view, kind, id, state_zxid(view->mirror), probe, .waiting = true};
-    ask->valid = !probe && kind != HOLD_SUMS && view_may_read(view, state_node(view->mirror, id));
-    if (!probe) {
+    *ask = (struct view_ask){view, kind, id, state_zxid(view->mirror), view->rounds, probe, .waiting = true};
+    ask->valid = id != ROOT_ID && kind != HOLD_SUMS && view_may_read(view, state_node(view->mirror, id));
+    if (!probe && (id != ROOT_ID || kind != HOLD_NODE)) {
         trace(view->cluster, "mount %u asks for hold %d of %" PRIu64, view->mount->index, kind, id);
         cost_asked(view, kind, id);
     }
@@ -93,7 +81,9 @@ void view_answered(void *arg, const struct result *result)
     view->cluster->outcome->counts.holds += !ask->probe;
     if (ask->valid)
         compare_held(view, ask);
-    if (view->reshaped_zxid <= ask->asked_zxid)
+    if (view->reshaped_zxid <= ask->asked_zxid && view->rounds <= ask->rounds)
+        view->rounds = ask->rounds + 1;
+    if (view->rounds >= KEEP_ROUNDS)
         compare_kept(view);
     if (ask->probe)
         cost_settle(view);
@@ -114,14 +104,40 @@ void view_lets_go(struct view_check *view, uint64_t id)
     view_forget_nodes(view);
 }
 
+void view_drops_content(struct view_check *view, uint64_t id)
+{
+    trace(view->cluster, "mount %u lets go of the content of %" PRIu64, view->mount->index, id);
+    view->dropped = true;
+    for (struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
+        ask->valid &= ask->id != id || ask->kind != HOLD_CONTENT;
+}
+
+bool view_needs_round(const struct view_check *view)
+{
+    for (const struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
+        if (ask->waiting)
+            return false;
+    return view->mount->keep && view->rounds < KEEP_ROUNDS;
+}
+
+size_t view_held(const struct view_check *view, enum hold_kind kind, uint64_t ids[VIEW_ASKS])
+{
+    size_t count = 0;
+    for (const struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
+        if (ask->valid && !ask->waiting && (ask->kind == kind || kind == HOLD_NODE))
+            ids[count++] = ask->id;
+    return count;
+}
+
 /* --- the mirror --- */
 
-static bool reshapes(const struct changes *changes)
+static bool reshapes(const struct view_check *view)
 {
+    const struct changes *changes = &view->changes;
     for (size_t i = 0; i < changes->count; i++)
         if (changes->list[i].node_kind == KIND_DIRECTORY &&
             (changes->list[i].kind == CHANGE_RENAME || changes->list[i].kind == CHANGE_ATTR ||
-             (changes->list[i].kind == CHANGE_CREATE && changes->list[i].parent != ROOT_ID)))
+             (changes->list[i].kind == CHANGE_CREATE && tree_has(view->mirror, changes->list[i].id))))
             return true;
     return false;
 }
@@ -138,8 +154,10 @@ static void apply(struct view_check *view, const struct item *item)
         view->principal = tree_principal(view->mirror, view->mount->key_name);
         view->granted_zxid = view->reshaped_zxid = entry.zxid;
     }
-    if (reshapes(&view->changes))
+    if (reshapes(view))
         view->reshaped_zxid = entry.zxid;
+    if (view->reshaped_zxid == entry.zxid)
+        view->rounds = 0;
     for (struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
         ask->valid = ask->valid && view_may_read(view, state_node(view->mirror, ask->id));
     told_applied(view);
@@ -180,6 +198,8 @@ void view_receives(struct view_check *view, struct bytes encoded)
         server_view(view->cluster->servers[message.attached.replica - 1], &server);
         view->attached_loaded = server.loaded;
     }
+    if (message.kind == MESSAGE_RECORDS)
+        trace(view->cluster, "mount %u receives %zu bytes of records", view->mount->index, message.chunk.len);
     if (view->limited)
         secrets_scan(view, message.kind == MESSAGE_RECORDS ? message.chunk : encoded);
     cost_receives(view, &message);

@@ -34,10 +34,12 @@ static uint64_t content_at(const struct state *state, const struct node *name, c
 
 static bool has_content(const struct view_check *view, const struct node *name)
 {
-    return state_entry(mount_tree(view->mount), node_own_id(name));
+    const struct node *seen = state_entry(mount_tree(view->mount), node_own_id(node_znode(name)));
+    return !view->mount->content_at_open || (seen && !data_is_absent(node_data(seen)));
 }
 
-/* Of a large directory only small files come with their content, and those that the view has already. */
+/* Of a large directory only small files come with their content, and those that the view has already or may get by
+ * another name. */
 static uint64_t weight_below(const struct view_check *view, const struct node *directory, const struct node *top)
 {
     uint64_t names = 0, content = 0, needed = 0;
@@ -45,7 +47,7 @@ static uint64_t weight_below(const struct view_check *view, const struct node *d
         const uint64_t size = content_at(view->mirror, child, top);
         names += (node_is_further(child) ? (uint64_t)WAY_BYTES : 0) + NAME_BYTES + weight_below(view, child, top);
         content += size;
-        needed += size <= LIMIT_BLOCK_BYTES || has_content(view, child) ? size : 0;
+        needed += size <= LIMIT_BLOCK_BYTES || node_next_name(node_znode(child)) || has_content(view, child) ? size : 0;
     }
     return names + (view->mount->keep || content < LARGE_BYTES ? content : needed);
 }
@@ -89,6 +91,23 @@ static void allow_new_link(struct view_check *view)
     view->now.listings++;
 }
 
+/* Returns whether the change may move the border of the key's rights itself, after which a mount attaches again. */
+static bool moves_border(const struct view_check *view, const struct change *change)
+{
+    const struct node *node = state_node(view->mirror, change->id);
+    struct principal_info info;
+    uint32_t index = 0;
+    if (!view->limited || change->node_kind != KIND_DIRECTORY || !state_principal(view->mirror, view->principal, &info))
+        return false;
+    if (change->kind == CHANGE_ATTR || change->kind == CHANGE_RENAME)
+        return info.fixed ||
+               (change->kind == CHANGE_RENAME && node && principal_next_grant(view->mirror, info.id, node, &index));
+    for (; change->kind == CHANGE_DELETE && index < info.grant_count; index++)
+        if (info.grants[index].id == change->id)
+            return true;
+    return false;
+}
+
 void cost_applied(struct view_check *view, const struct entry *entry)
 {
     struct allowance *now = &view->now;
@@ -103,6 +122,8 @@ void cost_applied(struct view_check *view, const struct entry *entry)
         const uint64_t whole = !is_first_of_znode(&view->changes, i) ? WAY_BYTES
                                : reveals                             ? weight_with_all(view, node)
                                                                      : weight_alone(node);
+        if (moves_border(view, change))
+            allow_new_link(view);
         now->heavy += whole;
         now->light += reveals || (written && !is_small_write(entry)) ? whole
                       : written                                      ? WAY_BYTES + 2 * LIMIT_BLOCK_BYTES
@@ -146,7 +167,7 @@ void cost_settle(struct view_check *view)
     const uint64_t listings = view->now.listings + view->before.listings;
     const uint64_t allowed = SLACK_BYTES + allowed_bytes(&view->now, listings) +
                              (view->before.listings > 0 ? allowed_bytes(&view->before, listings) : 0);
-    if (view->received > 2 * allowed && !view_tolerates("cost"))
+    if (view->received > 2 * allowed)
         violated(view->cluster, "Cost",
                  "mount %u at %" PRIx64 " was sent %" PRIu64 " bytes for changes and asks of %" PRIu64 "%s",
                  view->mount->index, view->mount->position, view->received, allowed,

@@ -12,14 +12,13 @@
 #include "tests/sim/tree.h"
 #include "tests/sim/view.h"
 
-enum { VIEW_ASKS = 48 };
-
 /* A hold that the mount has asked for. It is in force from its answer on, while `valid` is set. */
 struct view_ask {
     struct view_check *view;
     enum hold_kind kind;
     uint64_t id;
     uint64_t asked_zxid; /* the view's position then */
+    unsigned rounds;     /* view_check.rounds then */
     bool probe, waiting;
     bool valid; /* The znode has been there and readable ever since, and the mount has not let go of it. */
 };
@@ -28,8 +27,11 @@ struct view_ask {
 struct due_change {
     struct change change; /* without names */
     uint64_t zxid;
-    uint64_t name, to_name; /* fingerprints */
-    bool owed;              /* It concerns a hold. Others may be told or not. */
+    uint64_t name, to_name;  /* fingerprints */
+    bool owed, owed_arrival; /* It concerns a hold: at its place, at a rename's target. Others may be told or not. */
+    bool told, told_arrival;
+    bool indirect; /* Its own directory is not held, so the name that it has in the log may be hidden. */
+    bool second;   /* It is the second of two that belong together. */
 };
 
 /* The bytes that a replica may send in one window, which is the time between the answers to two probes. */
@@ -52,6 +54,8 @@ struct view_check {
     uint64_t principal;     /* of the key, in the mirror */
     uint64_t granted_zxid;  /* of the last entry that changed a principal */
     uint64_t reshaped_zxid; /* of the last entry that may have brought a directory under a kept path, or into sight */
+    unsigned rounds;        /* round trips to a replica, one after the other, since that entry */
+    bool dropped;           /* The mount has let go of content. */
     uint64_t steps;
     struct view_ask asks[VIEW_ASKS];
 
@@ -79,9 +83,9 @@ void compare_all(struct view_check *view);
 void compare_held(struct view_check *view, const struct view_ask *ask);
 void compare_kept(struct view_check *view);
 
-/* view_told.c: the mirror has applied an entry; a new tree has taken the place of the one at `from`. */
-void told_applied(struct view_check *view);
-void told_replaced(struct view_check *view, uint64_t from);
+/* view_told.c */
+void told_applied(struct view_check *view);                 /* The mirror has applied an entry. */
+void told_replaced(struct view_check *view, uint64_t from); /* A new tree has taken the place of the one at `from`. */
 
 /* view_secret.c */
 bool may_know_name(const struct state *state, uint64_t principal, const struct node *name);

@@ -22,6 +22,7 @@ struct secrets {
     uint64_t *zxids; /* by sweep: of the entry that it followed */
     size_t room;
     uint32_t sweeps;
+    uint64_t granted_zxid; /* of the last grant */
 };
 
 struct secrets *secrets_new(void)
@@ -80,7 +81,7 @@ static void sweep_below(struct sight *sight, uint32_t sweep, const struct state 
         return;
     show(sight, mark_read(node_name(node).at, node_name(node).len), sweep);
     node_stat(node, &stat);
-    if (stat.kind == KIND_SYMLINK || (stat.kind == KIND_FILE && principal_may_read(state, principal, node)))
+    if (stat.kind == KIND_SYMLINK || principal_may_read(state, principal, node))
         show(sight, mark_read(content, data_read(node_data(node), 0, content, sizeof content)), sweep);
     for (const struct node *child = node_first_child(node); child; child = node_next_sibling(child))
         sweep_below(sight, sweep, state, principal, child);
@@ -131,6 +132,8 @@ void secrets_applied(struct secrets *secrets, const struct state *state, const s
         return;
     secrets->zxids = mem_reserve(secrets->zxids, &secrets->room, ++secrets->sweeps + 1, sizeof *secrets->zxids);
     secrets->zxids[secrets->sweeps] = entry->zxid;
+    if (entry->request.kind == OP_GRANT)
+        secrets->granted_zxid = entry->zxid;
     for (enum tree_key key = KEY_CREW; key <= KEY_USER; key++) {
         sweep(secrets, state, key, changes);
         if (state_session(state, entry->session, &info) && info.principal != PRINCIPAL_MOUNT &&
@@ -161,11 +164,13 @@ static void scan(struct view_check *view, const uint8_t *at, size_t len)
     }
 }
 
+/* A directory is granted with its past, so a mount that missed a grant may be told of names that are long gone. */
 void secrets_scan(struct view_check *view, struct bytes records)
 {
     enum { TAIL = sizeof view->tail };
     uint8_t seam[2 * TAIL];
-    if (records.len < TAIL || view_tolerates("secret"))
+    if (records.len < TAIL ||
+        (view->mount->position != 0 && check_secrets(view->cluster)->granted_zxid > view->mount->position))
         return;
     memcpy(seam, view->tail, TAIL);
     memcpy(seam + TAIL, records.at, TAIL);

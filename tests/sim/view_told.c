@@ -13,11 +13,6 @@ static const char *kind_name(enum change_kind kind)
     return kind <= CHANGE_ATTR ? names[kind] : "change";
 }
 
-static bool is_of_tree(const struct change *change)
-{
-    return change->kind >= CHANGE_CREATE && change->kind <= CHANGE_ATTR;
-}
-
 static uint64_t name_print(const char *name)
 {
     return name ? fingerprint(name, strlen(name), 0) : 0;
@@ -25,68 +20,91 @@ static uint64_t name_print(const char *name)
 
 /* --- what is due --- */
 
+static bool places(const struct change *change)
+{
+    return change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
+}
+
 static bool is_owed(const struct view_check *view, const struct change *change)
 {
-    if (change->kind == CHANGE_RENAME && view_holds(view, HOLD_NAMES, change->to_parent))
-        return true;
-    if (change->kind != CHANGE_DATA && change->kind != CHANGE_ATTR)
-        return view_holds(view, HOLD_NAMES, change->parent);
+    return view_holds(view, HOLD_NAMES, change->parent) ||
+           (!places(change) && (view_holds(view, HOLD_NODE, change->id) || view_holds(view, HOLD_NAMES, change->id)));
+}
+
+/* A name that the same entry gives to the file brings the file as it is afterwards. */
+static bool is_owed_by_other_name(const struct view_check *view, const struct change *change)
+{
+    for (size_t i = 0; i < view->changes.count; i++)
+        if (view->changes.list[i].id == change->id && places(&view->changes.list[i]))
+            return false;
     for (const struct node *name = state_node(view->mirror, change->id); name; name = node_next_name(name))
         if (view_holds(view, HOLD_NAMES, node_parent_id(name)))
             return true;
-    return view_holds(view, HOLD_NODE, change->id) || view_holds(view, HOLD_NAMES, change->id);
+    return false;
 }
 
 void told_applied(struct view_check *view)
 {
+    bool second = false;
     for (size_t i = 0; i < view->changes.count; i++) {
         const struct change *change = &view->changes.list[i];
-        if (!is_of_tree(change))
+        if (!change_is_of_tree(change))
             continue;
         view->due = mem_reserve(view->due, &view->due_room, view->due_count + 1, sizeof *view->due);
         view->due[view->due_count++] = (struct due_change){
-            *change, state_zxid(view->mirror), name_print(change->name), name_print(change->to_name),
-            is_owed(view, change) && !(view->changes.count > 1 && view_tolerates("passing"))};
+            .change = *change,
+            .zxid = state_zxid(view->mirror),
+            .name = name_print(change->name),
+            .to_name = name_print(change->to_name),
+            .owed = is_owed(view, change) || is_owed_by_other_name(view, change),
+            .indirect = !view_holds(view, HOLD_NAMES, change->parent),
+            .owed_arrival = change->kind == CHANGE_RENAME && view_holds(view, HOLD_NAMES, change->to_parent),
+            .second = second};
+        second = !second && (change->exchange || change->replaced);
     }
 }
 
-/* The mount gets only the difference if it had no tree before, if its rights have changed, or if the replica's history
- * of changes begins after the mount's position. */
+/* Nothing is owed if the mount had no tree, if its rights have changed, or if the replica has loaded a later state than
+ * the mount's, where its history of changes may begin. The history has only the name by which a znode was changed, so a
+ * key that may not see that name can miss the change. */
 void told_replaced(struct view_check *view, uint64_t from)
 {
-    if (from == 0 || from < view->attached_loaded ||
-        (view->mount->key_name != KEY_OF_MOUNT && from <= view->granted_zxid) || view_tolerates("gaps")) {
-        view->due_from = view->due_count = 0;
-        view_forget_nodes(view);
+    const bool has_history = from != 0 && from >= view->attached_loaded &&
+                             (view->mount->key_name == KEY_OF_MOUNT || from > view->granted_zxid);
+    for (struct due_change *due = view->due; due < view->due + view->due_count; due++) {
+        due->owed &= has_history && !(due->indirect && view->limited);
+        due->owed_arrival &= has_history;
     }
+    if (!has_history || view->mount->key_name == KEY_USER) /* The znode may be in a directory that it cannot list. */
+        view_forget_nodes(view);
 }
 
 /* --- what is told --- */
 
-/* A move across the border of a grant shows only the end that may be seen. */
-static bool matches(const struct view_check *view, const struct due_change *due, const struct change *told)
+/* Returns whether `told` is this change, or its next part, and notes that. A key with grants may be told a rename as a
+ * removal, a creation or both, and a write under another name of the file. */
+static bool take(const struct view_check *view, struct due_change *due, const struct change *told)
 {
     const struct change *real = &due->change;
-    if (real->id != told->id)
+    const bool at_source = told->parent == real->parent && name_print(told->name) == due->name;
+    const bool halved = view->limited && real->kind == CHANGE_RENAME;
+    if (real->id != told->id || due->told_arrival)
         return false;
-    if (view->limited && real->kind == CHANGE_RENAME && told->kind == CHANGE_CREATE)
-        return told->parent == real->to_parent && name_print(told->name) == due->to_name;
-    if (view->limited && real->kind == CHANGE_RENAME && told->kind == CHANGE_DELETE)
-        return told->parent == real->parent && name_print(told->name) == due->name;
-    if (real->kind != told->kind)
+    if (halved && told->kind == CHANGE_CREATE)
+        return due->told_arrival = told->parent == real->to_parent && name_print(told->name) == due->to_name;
+    if (due->told || (told->kind != real->kind && !(halved && told->kind == CHANGE_DELETE)))
         return false;
-    if (view->limited && (real->kind == CHANGE_DATA || real->kind == CHANGE_ATTR))
-        return true; /* It may be told under another name of the file. */
-    return told->parent == real->parent && name_print(told->name) == due->name &&
-           (real->kind != CHANGE_RENAME ||
-            (told->to_parent == real->to_parent && name_print(told->to_name) == due->to_name));
+    if (told->kind != CHANGE_RENAME)
+        return due->told = at_source || (view->limited && !places(real));
+    return due->told = due->told_arrival =
+               at_source && told->to_parent == real->to_parent && name_print(told->to_name) == due->to_name;
 }
 
 static void pass_over(struct view_check *view, size_t until)
 {
     for (; view->due_from < until; view->due_from++) {
         const struct due_change *due = &view->due[view->due_from];
-        if (due->owed && !(view->mount->leaving && view_tolerates("closing")))
+        if ((due->owed && !due->told) || (due->owed_arrival && !due->told_arrival))
             violated(view->cluster, "Told",
                      "mount %u at %" PRIx64 " was not told the %s of znode %" PRIu64 " in %" PRIu64 " at %" PRIx64,
                      view->mount->index, view->mount->position, kind_name(due->change.kind), due->change.id,
@@ -94,27 +112,37 @@ static void pass_over(struct view_check *view, size_t until)
     }
 }
 
+static void told_wrongly(struct view_check *view, const struct change *told, const char *how)
+{
+    violated(view->cluster, "Told",
+             "mount %u at %" PRIx64 " is told the %s of znode %" PRIu64 " (\"%s\" in %" PRIu64 ") %s",
+             view->mount->index, view->mount->position, kind_name(told->kind), told->id, told->name, told->parent, how);
+}
+
+/* What is in a directory that goes out of sight is told as removed, which the log has no change for. */
 void told_changes(struct view_check *view, const struct changes *changes)
 {
-    for (size_t i = 0; i < changes->count; i++) {
-        const struct change *told = &changes->list[i];
+    for (const struct change *told = changes->list; told < changes->list + changes->count; told++) {
         size_t at = view->due_from;
-        if (!is_of_tree(told))
+        if (!change_is_of_tree(told))
             continue;
         view->cluster->outcome->counts.told++;
-        while (at < view->due_count && !matches(view, &view->due[at], told))
+        while (at < view->due_count && (view->due[at].zxid != changes->zxid || !take(view, &view->due[at], told)))
             at++;
-        if (at == view->due_count) {
-            violated(view->cluster, "Told",
-                     "mount %u at %" PRIx64 " is told the %s of znode %" PRIu64 " (\"%s\" in %" PRIu64
-                     ") twice, out of order, or without cause",
-                     view->mount->index, view->mount->position, kind_name(told->kind), told->id, told->name,
-                     told->parent);
-            return;
-        }
-        pass_over(view, at);
-        view->due_from++;
+        if (at < view->due_count)
+            pass_over(view, at - (view->due[at].second && at > view->due_from));
+        else if (!view->limited || !told->hidden)
+            told_wrongly(view, told, "twice, out of order, or without cause");
     }
+}
+
+void told_rest(struct view_check *view, const struct changes *difference)
+{
+    for (size_t i = 0; i < difference->count; i++)
+        for (const struct due_change *due = view->due; due < view->due + view->due_count; due++)
+            if (due->told && due->change.kind == difference->list[i].kind && due->change.id == difference->list[i].id &&
+                due->change.name_id == difference->list[i].name_id)
+                told_wrongly(view, &difference->list[i], "as a missed change, and again as a difference");
 }
 
 void told_all(struct view_check *view)

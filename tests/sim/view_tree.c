@@ -13,8 +13,7 @@ static void differs(struct view_check *view, const char *checker, const struct n
 /* The last step of a link can stand at the entry that changed the key's rights. The mount then attaches again. */
 static bool is_comparable(const struct view_check *view)
 {
-    return !view->cluster->outcome->failed && !(view->mount->leaving && view_tolerates("closing")) &&
-           (!view->limited || view->granted_zxid != view->mount->position);
+    return !view->cluster->outcome->failed && (!view->limited || view->granted_zxid != view->mount->position);
 }
 
 /* --- one name --- */
@@ -60,26 +59,38 @@ static void compare_content(struct view_check *view, const struct node *seen, co
         differs(view, "View", real, "has other versions, times or sizes");
     if (data_hash(node_data(seen)) != data_hash(node_data(real)) || !bytes_equal(node_xattrs(seen), node_xattrs(real)))
         differs(view, "View", real, "has another content or other extended attributes");
+    if (data_is_absent(node_data(seen)) &&
+        !(view->mount->content_at_open && (view->cluster->large_files || view->dropped)))
+        differs(view, "View", real, "has come without its content for no reason");
     if (!same_locks(mount_tree(view->mount), view->mirror, stat.id))
         differs(view, "View", real, "has other locks");
+}
+
+static void compare_readable(struct view_check *view, const struct node *seen, const struct node *real)
+{
+    struct node_stat stat;
+    node_stat(seen, &stat);
+    if (view_may_read(view, real))
+        compare_content(view, seen, real);
+    else if (stat.kind == KIND_FILE && node_data(seen))
+        differs(view, "View", real, "has content that may not be read");
 }
 
 static void compare_name(struct view_check *view, const struct node *seen)
 {
     const struct node *real = state_entry(view->mirror, node_own_id(seen));
-    struct node_stat stat;
+    if (node_own_id(seen) == VIEW_SHELF_ID)
+        return;
     if (!real) {
         differs(view, "View", seen, "is gone from the tree");
+    } else if (node_parent_id(seen) == VIEW_SHELF_ID) { /* Its first name may be hidden, so it has no place. */
+        compare_readable(view, seen, real);
     } else if (node_parent_id(seen) != node_parent_id(real) || !bytes_equal(node_name(seen), node_name(real))) {
         differs(view, "View", seen, "has another place in the tree");
-    } else if (view->limited && !view_tolerates("secret") && !may_know_name(view->mirror, view->principal, real)) {
+    } else if (view->limited && !may_know_name(view->mirror, view->principal, real)) {
         differs(view, "View", real, "is outside the grants");
-    } else if (view_may_read(view, real)) {
-        compare_content(view, seen, real);
     } else {
-        node_stat(seen, &stat);
-        if (stat.kind == KIND_FILE && node_data(seen))
-            differs(view, "View", real, "has content that may not be read");
+        compare_readable(view, seen, real);
     }
 }
 
@@ -88,8 +99,12 @@ static void compare_name(struct view_check *view, const struct node *seen)
 void compare_held(struct view_check *view, const struct view_ask *ask)
 {
     const struct node *seen = state_node(mount_tree(view->mount), ask->id);
+    if (!seen && ask->kind == HOLD_CONTENT) /* Content is held only with the file. */
+        return;
     if (is_comparable(view) && (!seen || (ask->kind == HOLD_NAMES && node_is_partial(seen))))
         differs(view, "View", state_node(view->mirror, ask->id), seen ? "is held but partial" : "is held but missing");
+    else if (is_comparable(view) && ask->kind == HOLD_CONTENT && data_is_absent(node_data(seen)))
+        differs(view, "View", seen, "is held but has no content");
 }
 
 void compare_all(struct view_check *view)
@@ -124,6 +139,8 @@ static void compare_below(struct view_check *view, const struct node *real)
     if (view_may_read(view, real)) {
         if (!seen || node_is_partial(seen))
             differs(view, "Kept", real, seen ? "is kept but partial" : "is kept but missing");
+        else if (data_is_absent(node_data(seen)))
+            differs(view, "Kept", real, "is kept but has no content");
         for (const struct node *child = node_first_child(real); child; child = node_next_sibling(child))
             compare_below(view, child);
         return;
@@ -133,12 +150,22 @@ static void compare_below(struct view_check *view, const struct node *real)
             compare_below(view, granted);
 }
 
+/* A mount finds no name in a directory that it may not list, unless the name leads to a grant. */
+static bool can_be_found(const struct view_check *view, const struct node *node)
+{
+    const struct node *parent = node_parent(view->mirror, node);
+    uint32_t index = 0;
+    return !parent ||
+           ((view_may_read(view, parent) || principal_next_grant(view->mirror, view->principal, node, &index)) &&
+            can_be_found(view, parent));
+}
+
 void compare_kept(struct view_check *view)
 {
     int code;
     for (const char *const *path = view->mount->keep; path && *path && is_comparable(view); path++) {
         const struct node *real = state_find(view->mirror, (struct where){ROOT_ID, bytes_of_text(*path)}, &code);
-        if (real && node_has_names(real) && !view_tolerates("kept"))
+        if (real && can_be_found(view, real))
             compare_below(view, real);
     }
 }
