@@ -123,7 +123,12 @@ def by_descriptor(change):
 def linked():
     for change in replace, rotate:
         mine, theirs = fresh()
-        behind(lambda: change(theirs), lambda: os.link(mine, mine + ".link"))
+        try:
+            behind(lambda: change(theirs), lambda: os.link(mine, mine + ".link"))
+        except FileNotFoundError:
+            # The kernel itself refuses to link a file if it learns during the call that the file has no name left.
+            assert change is replace and not os.path.exists(theirs + ".link")
+            continue
         assert text_of(theirs + ".link") == "new", f"the old file was linked after {change.__name__}"
 
 

@@ -80,16 +80,20 @@ static void drop_if_idle(struct execs *execs, struct program *program)
     free(program);
 }
 
-/* Only OPENs that failed can fill the table, as a mount has no more files open. The oldest entry makes room then. */
+/* Only OPENs that failed can fill the table, as a mount has no more files open. The oldest entry goes then. */
+static void limit_programs(struct execs *execs)
+{
+    if (HASH_COUNT(execs->programs) <= LIMIT_HANDLES)
+        return;
+    execs->programs->opens = 0;
+    drop_if_idle(execs, execs->programs);
+}
+
 static struct program *add_program(struct execs *execs, fuse_ino_t ino)
 {
     struct program *program = find_program(execs, ino);
     if (program)
         return program;
-    if (HASH_COUNT(execs->programs) > LIMIT_HANDLES) {
-        execs->programs->opens = 0;
-        drop_if_idle(execs, execs->programs);
-    }
     program = mem_new(sizeof *program);
     program->ino = ino;
     HASH_ADD(hh, execs->programs, ino, sizeof program->ino, program);
@@ -198,6 +202,7 @@ void execs_open(struct execs *execs, fuse_req_t req, fuse_ino_t ino, struct fuse
             .req = req, .unique = request_unique(), .until_ms = program->opened_ms + PARKED_MS, .ino = ino, .fi = *fi};
         DL_APPEND(execs->parked, parked);
     }
+    limit_programs(execs);
     if (waits && !execs->minded)
         mind_parked(execs, open);
     pthread_mutex_unlock(&execs->lock);
