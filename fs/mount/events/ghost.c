@@ -101,6 +101,18 @@ static bool set_root(const struct mount *mount, struct ghost_change *to)
     return to->kind == GHOST_DATA || to->kind == GHOST_ATTR;
 }
 
+/* A directory that has only left the key's grant may come back. If the kernel saw it removed while it is in use, it
+ * would refuse for good to create anything in it. So the kernel sees it move to the hidden directory. */
+static void set_hidden(const struct ghosts *ghosts, const struct change *change, struct ghost_change *to,
+                       char name[GHOST_HIDDEN_NAME_BYTES])
+{
+    if (to->kind != GHOST_DELETE || !change->hidden || change->node_kind != KIND_DIRECTORY)
+        return;
+    to->kind = GHOST_RENAME;
+    to->to_parent = ghost_hidden(ghosts, to->id, name);
+    to->to_name = name;
+}
+
 /* A directory's own data, policy and quota are files in its .pact. */
 static void push_control(struct ghosts *ghosts, const struct change *change)
 {
@@ -144,6 +156,8 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     ghost.own = changes->session && changes->session == ghosts->mount->own_session;
     if (!set_kind(replaced ? next : change, &ghost) || !set_root(ghosts->mount, &ghost))
         return 1;
+    char hidden_name[GHOST_HIDDEN_NAME_BYTES];
+    set_hidden(ghosts, change, &ghost, hidden_name);
     if (replaced) {
         ghost.other = change->id;
         ghost.other_name_id = further_name(change);

@@ -4,6 +4,7 @@
 #include <utlist.h>
 
 #include "fs/mount/events/ghost_queue_internal.h"
+#include "proto/limits.h"
 #include "proto/memory.h"
 
 enum {
@@ -261,7 +262,8 @@ static void stand_in_lanes(struct ghost_queue *queue, struct waiting *job)
         stand_in(queue, job, MOVES);
     if (change->kind == GHOST_RENAME && change->other && change->other_kind == KIND_DIRECTORY)
         stand_in(queue, job, change->other);
-    if ((change->kind == GHOST_CREATE || change->kind == GHOST_DELETE) && change->node_kind == KIND_DIRECTORY)
+    const bool hides = change->to_parent > LIMIT_NODE_ID; /* to the hidden directory; a CREATE may bring it back */
+    if ((change->kind == GHOST_CREATE || change->kind == GHOST_DELETE || hides) && change->node_kind == KIND_DIRECTORY)
         stand_in(queue, job, change->id);
     if (ghost_structural(change->kind))
         for (unsigned i = 0; i < job->lanes; i++)
