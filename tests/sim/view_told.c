@@ -119,7 +119,19 @@ static void told_wrongly(struct view_check *view, const struct change *told, con
              view->mount->index, view->mount->position, kind_name(told->kind), told->id, told->name, told->parent, how);
 }
 
-/* What is in a directory that goes out of sight is told as removed, which the log has no change for. */
+/* The names below a directory that crosses the border of a grant are told as removed or as created, although the log
+ * has no change for them. */
+static bool is_carried_along(const struct view_check *view, const struct change *told)
+{
+    if (!view->limited || told->kind != CHANGE_CREATE)
+        return view->limited && told->hidden;
+    for (const struct node *up = state_node(view->mirror, told->parent); up; up = node_parent(view->mirror, up))
+        for (size_t i = 0; i < view->changes.count; i++)
+            if (view->changes.list[i].kind == CHANGE_RENAME && view->changes.list[i].id == node_own_id(up))
+                return true;
+    return false;
+}
+
 void told_changes(struct view_check *view, const struct changes *changes)
 {
     for (const struct change *told = changes->list; told < changes->list + changes->count; told++) {
@@ -131,7 +143,7 @@ void told_changes(struct view_check *view, const struct changes *changes)
             at++;
         if (at < view->due_count)
             pass_over(view, at - (view->due[at].second && at > view->due_from));
-        else if (!view->limited || !told->hidden)
+        else if (!is_carried_along(view, told))
             told_wrongly(view, told, "twice, out of order, or without cause");
     }
 }
