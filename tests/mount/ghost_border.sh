@@ -15,7 +15,7 @@ start_pactd --key "$KEYS/replica.key"
 start_mount "$A"
 mkdir -p "$A"/{team/{job/below,done},away}
 ctl grant --key-out "$KEYS/team.key" team /team rw >/dev/null || fail "there is no grant"
-KEYS='' start_mount "$B" -o "key=$KEYS/team.key"
+KEYS='' start_mount "$B" -o "key=$WORK/keys/team.key"
 
 exec {inside}<"$B/team/job/below"
 watch "$B/team" "$B/team/job" "$B/team/job/below"
