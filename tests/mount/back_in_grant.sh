@@ -28,6 +28,7 @@ written_after_return() {
     [[ $(<"$all/team/d/f") == new ]]
 }
 check "a file that has come back" written_after_return d/f
+check "a file whose directory has come back" written_after_return d
 
 exec 3<&-
 stop_mount "$team"

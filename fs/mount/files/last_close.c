@@ -200,7 +200,7 @@ bool closing_leaves_heir(pid_t opener, pid_t flusher, struct pid_range started, 
 static bool is_being_killed(pid_t pid)
 {
     char text[4096];
-    if (!process_file(pid, "statm", text, sizeof text) || strncmp(text, "0 ", 2))
+    if (!process_file(pid, "statm", text, sizeof text) || strncmp(text, "0 ", 2) != 0)
         return false;
     if (!process_file(pid, "stat", text, sizeof text))
         return false;
