@@ -39,7 +39,7 @@ void removed_free(struct replica *replica)
 
 /* Returns the removed znode's directory, or its nearest ancestor that still exists. Returns NULL if that is not
  * known. */
-static const struct node *find_place(const struct replica *replica, uint64_t id)
+static const struct node *find_former_place(const struct replica *replica, uint64_t id)
 {
     const struct node *node = NULL;
     for (size_t i = 0; i < LIMIT_DEPTH && !node && replica->removed; i++) {
@@ -57,7 +57,7 @@ static bool may_lock(const struct replica *replica, uint64_t principal, const st
     const struct node *node = state_node(replica->state, op->id);
     if (principal_grant(replica->state, principal, state_node(replica->state, ROOT_ID), op->exclusive))
         return true;
-    node = node ? node : find_place(replica, op->id);
+    node = node ? node : find_former_place(replica, op->id);
     return node && principal_grant(replica->state, principal, node, op->exclusive);
 }
 
@@ -69,7 +69,9 @@ struct bytes removed_judge(const struct replica *replica, const struct attachmen
     if (!attachment->judged || decode_request(encoded, replica->request_arena, &request) != ERR_OK ||
         request.kind != OP_LOCK || may_lock(replica, attachment->principal, &request.lock))
         return encoded;
-    request.lock.id = ROOT_ID; /* which it may not lock either */
+    /* The key may not write to the root either. A grant may change that before this is applied, so the write also names
+     * a version that no znode has. */
+    request = (struct request){.kind = OP_WRITE, .write = {.at = {.id = ROOT_ID}, .version = INT64_MAX}};
     int code = encode_request(&request, instead);
     assert(code == ERR_OK);
     return (struct bytes){instead->at, instead->len};
