@@ -294,6 +294,18 @@ static void write_arrival(struct holds *holds, const struct state *state, const 
         tell_new_names(holds, holder, node, covered, session && holder->session == session);
 }
 
+/* Corrects `after` and `before` where they come from a user's HOLD_ALL that does not reach the node. */
+static void check_reach(const struct holds *holds, const struct state *state, struct told *told,
+                        const struct touched *touched)
+{
+    const struct holder *holder = told->holder;
+    if (!holds->all || !touched->to || !holder_is_user(holder, state) || hold_find(holder, touched->id) ||
+        holder_told_below(holds, state, holder, state_node(state, touched->to)))
+        return;
+    told->after = false;
+    told->before &= touched->placed;
+}
+
 static void write_arrivals(struct holds *holds, const struct state *state, uint64_t session)
 {
     holds->ordered = 0;
@@ -307,6 +319,7 @@ static void write_arrivals(struct holds *holds, const struct state *state, uint6
             struct told told = holds->told[holds->spans[index].from + j];
             /* A mount has the files open that it creates or writes. */
             told.needs_content |= (!touched->was || touched->written) && session && told.holder->session == session;
+            check_reach(holds, state, &told, touched);
             write_arrival(holds, state, &told, touched, session);
         }
     }

@@ -241,11 +241,15 @@ void holder_tell_principal(struct holds *holds, struct holder *holder, const str
 
 /* --- what a mount knows --- */
 
+/* A listing for a user does not go on below a directory that the user may not list. */
 bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,
                    const struct node *directory)
 {
-    for (; holds->all && directory; directory = node_parent(state, directory)) {
-        const struct hold *hold = hold_find(holder, node_own_id(directory));
+    const bool user = holds->all && holder_is_user(holder, state);
+    for (const struct node *at = directory; holds->all && at; at = node_parent(state, at)) {
+        const struct hold *hold = hold_find(holder, node_own_id(at));
+        if (user && at != directory && holder_may_not_read(holder, state, at))
+            return false;
         if (hold && hold->kind == HOLD_ALL)
             return true;
     }

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/holds.h"
+#include "replica/runtime/holds_internal.h"
 #include "replica/state/internal.h"
 #include "replica/state/principal.h"
 #include "tests/support/effort.h"
@@ -126,6 +126,10 @@ static void deliver(struct run *run)
         assert_may_have(run, node);
     for (uint64_t cursor = 0; (node = state_each_name(run->view, &cursor)) != NULL;)
         assert_has_all(run, node);
+    /* The replica sends no record of what it takes the view to have. */
+    for (uint64_t cursor = 0; (node = state_each_node(run->state, &cursor)) != NULL;)
+        if (holder_has_file(run->holder, node->id) || hold_find(run->holder, node->id))
+            assert_non_null(state_node(run->view, node->id));
 }
 
 /* --- its life --- */
