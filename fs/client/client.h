@@ -145,6 +145,9 @@ int client_call(struct client *client, const struct request *request, struct res
  * op_timeout. */
 void client_sync(struct client *client, client_done done, void *arg);
 
+/* Has the client thread take a turn, so that client_events.idle is called soon. */
+void client_wake_idle(struct client *client);
+
 /* --- reading --- */
 
 /* A shared lock on the tree: short, no blocking calls inside, and not taken twice by one thread (the client thread goes
@@ -171,9 +174,10 @@ void client_let_go_content(struct client *client, const uint64_t *ids, size_t co
 /* Returns whether one of a file's names is at or below a kept path. In the client thread, under client_lock. */
 bool client_keeps(const struct client *client, const struct node *file);
 
-/* From `resync`: calls `tell` for each entry that lies between the old view and the new one, in order, and removes from
- * `difference` (state_diff) what these entries account for. Returns false and does nothing if the entries are not
- * known. That is so after more than LIMIT_MISSED_CHANGES changes, and for a tree that is no view. */
+/* From `resync`, or from `replaced` for the first view: calls `tell` for each entry that lies between the old view and
+ * the new one, in order, and removes from `difference` (state_diff) what these entries account for. Returns false and
+ * does nothing if the entries are not known. That is so after more than LIMIT_MISSED_CHANGES changes, and for a tree
+ * that is no view. */
 bool client_tell_missed(struct client *client, struct changes *difference,
                         void (*tell)(void *arg, const struct changes *changes), void *arg);
 

@@ -117,6 +117,12 @@ void client_wake(struct client *client)
     assert(code == 0);
 }
 
+void client_wake_idle(struct client *client)
+{
+    const int code = eventfd_write(client->wake_fd, 1);
+    assert(code == 0);
+}
+
 /* Tells what was put off, without a lock; what the callbacks cause is told as well. */
 static void deliver(struct client *client)
 {

@@ -143,7 +143,10 @@ void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *ask
     if (state_zxid(view) > 0 || *keeps->root == '\0' || (keeps_root && keeps->root_id != 0))
         return;
     keeps->asked_by_path = keeps_root;
-    asks_add(asks, keeps->asked_by_path ? HOLD_KEEP : HOLD_NAMES, ROOT_ID, keeps->root);
+    if (keeps->root_id != 0)
+        asks_add(asks, HOLD_NAMES, keeps->root_id, "");
+    else
+        asks_add(asks, keeps_root ? HOLD_KEEP : HOLD_NAMES, ROOT_ID, keeps->root);
 }
 
 /* --- what must not be let go --- */

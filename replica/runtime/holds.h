@@ -61,7 +61,7 @@ void holder_free(struct holds *holds, struct holder *holder);
 /* Asks for anything but HOLD_MISSED. The answer carries `number`; 0 asks for no answer.
  * Returns ERR_TOO_MANY if the holder has LIMIT_HOLDS holds, or that many pending listings. */
 int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number);
-/* Asks for the changes after `zxid` that concern these asks, of which only kind and id are read. They are sent after
+/* Asks for the changes after `zxid` that concern these asks; those by path do not count. They are sent after
  * the answers to all earlier asks. Returns ERR_TOO_MANY if the holder has asked before. */
 int holder_ask_missed(struct holder *holder, uint64_t zxid, const struct hold_ask *asks, size_t count, uint64_t number);
 void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);

@@ -218,7 +218,7 @@ int holder_ask_missed(struct holder *holder, uint64_t zxid, const struct hold_as
         return ERR_TOO_MANY;
     holder->asked_missed = true;
     for (size_t i = 0; i < count; i++)
-        if (asks[i].kind <= HOLD_ALL || asks[i].kind == HOLD_KEEP)
+        if (!asks[i].path.len && (asks[i].kind <= HOLD_ALL || asks[i].kind == HOLD_KEEP))
             add_interest(holder, asks[i].id, asks[i].kind == HOLD_KEEP ? HOLD_ALL : asks[i].kind, false);
     holder_add_job(holder, &(struct job){.kind = HOLD_MISSED, .id = zxid, .number = number}, false);
     return ERR_OK;

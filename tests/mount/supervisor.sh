@@ -140,8 +140,7 @@ eventually replaced
 for event in 'DELETE gone' 'MOVED_TO new' 'MODIFY file' 'CREATE,ISDIR made' 'MODIFY unseen'; do
     check "$event" eventually grep -qx "$event" "$WORK/events"
 done
-# If its making was announced late, the kernel does know it.
-check "a directory whose removed name nobody here knew is to be looked at" eventually grep -qE 'ATTRIB,ISDIR|DELETE never' "$WORK/names"
+check "the removal of a name that nobody here knew is announced" eventually grep -q 'DELETE never' "$WORK/names"
 kill $names
 touch "$b/kept/after"
 eventually grep -qx 'CREATE after' "$WORK/events"

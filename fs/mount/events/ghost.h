@@ -20,8 +20,8 @@ struct execs;
 
 /* Starts the ghost threads; call it once the mount answers and its device is known. Returns ERR_OK or ERR_IO. The mount
  * must offer FUSE_CAP_EXPORT_SUPPORT, so that LOOKUP of "." and ".." finds a directory that the kernel dropped from its
- * cache. */
-int ghosts_start(struct mount *mount, struct ghosts **ghosts);
+ * cache. With `catch_up` the ghosts first find out what has changed since the previous worker (ghost_catch_up.c). */
+int ghosts_start(struct mount *mount, bool catch_up, struct ghosts **ghosts);
 /* Drops pending changes and ends the threads; call it while the mount still answers. A thread that is blocked in the
  * kernel for longer than GHOSTS_STOP_MS (by a directory lock or a permission listener) is left behind. It then touches
  * nothing except through the handlers below, which recognise it until ghosts_free. */

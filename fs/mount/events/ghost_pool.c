@@ -304,7 +304,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
 }
 
 /* Locked. */
-static bool start_threads(struct ghosts *ghosts)
+static bool start_threads(struct ghosts *ghosts, bool catch_up)
 {
     bool started = start_detached(ghosts, keeper_main, ghosts);
     ghosts->place = started ? ghost_place_open(ghosts->mountpoint, ghosts->device) : -1;
@@ -316,18 +316,18 @@ static bool start_threads(struct ghosts *ghosts)
         ghost_place_make_read_only(ghosts->mountpoint);
     for (int i = 0; i < GHOST_THREADS && started; i++)
         started = start_thread(ghosts);
-    ghosts->catching_up = started && ghosts->mount->resumed;
+    ghosts->catching_up = started && catch_up;
     if (ghosts->catching_up && !start_detached(ghosts, ghosts_catch_up, ghosts))
         started = false;
     return started;
 }
 
-int ghosts_start(struct mount *mount, struct ghosts **out)
+int ghosts_start(struct mount *mount, bool catch_up, struct ghosts **out)
 {
     struct ghosts *ghosts = ghosts_new(mount);
     pthread_mutex_lock(&ghosts->lock);
     ghosts->device = mount->device;
-    bool started = ghosts->stop >= 0 && start_threads(ghosts);
+    bool started = ghosts->stop >= 0 && start_threads(ghosts, catch_up);
     pthread_mutex_unlock(&ghosts->lock);
     if (!started) {
         ghosts_stop(ghosts);

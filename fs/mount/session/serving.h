@@ -2,6 +2,7 @@
 #ifndef PACT_SERVING_H
 #define PACT_SERVING_H
 
+#include "fs/mount/session/backlog.h"
 #include "fs/mount/session/readers.h"
 #include "fs/mount/session/start.h"
 #include "fs/mount/view/mount.h"
@@ -11,6 +12,7 @@ struct serving {
     const struct mount_options *options;
     pthread_t loop;
     struct readers readers;
+    struct backlog backlog;
     int device; /* the descriptor of /dev/fuse; -1: nothing is mounted */
     bool looping;
     bool early; /* mounted before the tree was there */

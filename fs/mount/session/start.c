@@ -248,6 +248,7 @@ static int open_client(struct serving *serving, char *text, size_t text_len)
         .known_count = known_count,
         .open = open,
         .open_count = open_count,
+        .missed_since = backlog_open(&serving->backlog, &serving->mount),
         .content_at_open = true,
         .unknown_hosts = true,
         .handover = &options->handover->client,
@@ -341,11 +342,12 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         return code;
     if (!mount->resumed)
         cache_start(mount->cache);
-    code = ghosts_start(mount, &ghosts);
+    code = ghosts_start(mount, mount->resumed && !atomic_load(&serving->backlog.active), &ghosts);
     if (code != ERR_OK)
         snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
     else
         atomic_store(&mount->ghosts, ghosts);
+    client_wake_idle(mount->client); /* for the backlog */
     return code;
 }
 
@@ -481,6 +483,7 @@ void mount_stop(struct mount *mount)
     origins_free(mount->origins);
     routes_free(mount->routes);
     contents_free(mount->contents);
+    backlog_close(&serving->backlog);
     fdtables_free(mount->fdtables);
     templates_free(mount->templates);
     free(mount->resumed);

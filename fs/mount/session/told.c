@@ -45,6 +45,11 @@ static void fence_if_lost(struct serving *serving)
     holders_lose(mount);
 }
 
+static struct backlog *backlog_of(struct serving *serving)
+{
+    return &serving->backlog;
+}
+
 static void on_changing(void *arg)
 {
     struct mount *mount = arg;
@@ -67,12 +72,12 @@ static void on_replaced(void *arg)
     inodes_follow_all(mount);
     routes_changed(mount, NULL);
     cache_replaced(mount->cache);
+    backlog_replaced(backlog_of(arg));
 }
 
 static void on_tree_changes(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
-    struct ghosts *ghosts = atomic_load(&mount->ghosts);
     if (changes_have(changes, CHANGE_SESSION_CLOSE))
         fence_if_lost(arg);
     files_changed(mount, changes);
@@ -80,8 +85,7 @@ static void on_tree_changes(void *arg, const struct changes *changes)
     owners_changed(mount, changes);
     locks_changed(mount->locks, changes);
     unused_changed(mount, changes);
-    if (ghosts)
-        ghosts_announce(ghosts, changes);
+    backlog_announce(backlog_of(arg), changes, false);
 }
 
 static void on_told(void *arg)
@@ -98,6 +102,7 @@ static void on_idle(void *arg)
 {
     struct mount *mount = arg;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    backlog_idle(backlog_of(arg));
     if (!ghosts || !ghosts_caught_up(ghosts))
         return;
     contents_let_go(mount);
@@ -107,16 +112,13 @@ static void on_idle(void *arg)
 static void on_missed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
-    struct ghosts *ghosts = atomic_load(&mount->ghosts);
     owners_changed(mount, changes);
-    if (ghosts)
-        ghosts_announce(ghosts, changes);
+    backlog_announce(backlog_of(arg), changes, false);
 }
 
 static void on_resync(void *arg, const struct state *before)
 {
     struct mount *mount = arg;
-    struct ghosts *ghosts = atomic_load(&mount->ghosts);
     struct changes changes = {0};
     fence_if_lost(arg);
     files_changed(mount, NULL);
@@ -127,8 +129,7 @@ static void on_resync(void *arg, const struct state *before)
     client_tell_missed(mount->client, &changes, on_missed, mount);
     owners_changed(mount, &changes);
     locks_resynced(mount->locks);
-    if (ghosts)
-        ghosts_announce_difference(ghosts, &changes);
+    backlog_announce(backlog_of(arg), &changes, true);
     changes_free(&changes);
 }
 
