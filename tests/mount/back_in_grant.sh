@@ -29,6 +29,7 @@ written_after_return() {
 }
 check "a file that has come back" written_after_return d/f
 check "a file whose directory has come back" written_after_return d
+check "a file whose directory has come back" written_after_return d
 
 exec 3<&-
 stop_mount "$team"
