@@ -14,14 +14,15 @@ enum { LOAD_ROUNDS = 256 };
 
 /* --- the first asks --- */
 
-/* A directory of which all names are here; and what is here by itself, not for the sake of what is below it. */
+/* Asks for a directory of which all names are here, and for a znode that no listing brings. A directory above such a
+ * znode is asked for too, because what is below it may be gone by now. */
 static void ask_for_node(struct asks *asks, const struct state *state, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
     bool directory = node_has_names(node), partial = node_is_partial(node);
     if (directory && !partial)
         asks_add(asks, HOLD_NAMES, node_own_id(node), "");
-    else if (above != NULL && node_is_partial(above) && node_first_child(node) == NULL && !node_is_further(node))
+    else if (above != NULL && node_is_partial(above) && !node_is_further(node))
         asks_add(asks, HOLD_NODE, node_own_id(node), "");
 }
 

@@ -279,6 +279,17 @@ static void write_entry(struct holds *holds, struct holder *holder, struct old_t
         view_write_missed(holder_step(holds, holder), shown);
 }
 
+/* The hold begins now, and not with its listing, so that no change falls between the missed ones and the later ones. */
+static void hold_moved_tree(struct holds *holds, struct holder *holder, const struct state *state,
+                            const struct node *top)
+{
+    if (holder_covers(holds, state, holder, top) || holder_may_not_read(holder, state, top))
+        return;
+    holder_hold_node(holds, holder, state, top);
+    hold_add(holds, holder, node_own_id(top), HOLD_ALL);
+    holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(top)}, false);
+}
+
 /* A file that has moved away may still be open or watched on the mount. */
 static void hold_followed(struct holds *holds, struct holder *holder, const struct state *state)
 {
@@ -289,6 +300,8 @@ static void hold_followed(struct holds *holds, struct holder *holder, const stru
         if (node && !hold_find(holder, interest->id) &&
             !holder_told_below(holds, state, holder, node_parent(state, node)))
             holder_hold_node(holds, holder, state, node);
+        if (node && interest->kind == HOLD_ALL)
+            hold_moved_tree(holds, holder, state, node);
     }
 }
 
