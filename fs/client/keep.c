@@ -105,11 +105,13 @@ static void follow(struct keeps *keeps, struct keep *keep, const struct state *v
     const uint64_t was = keep->id, id = node == NULL ? 0 : node_own_id(node);
     const bool is_asked = keeps->asked_by_path && id == keeps->root_id && !node_is_partial(node);
     struct node_stat stat;
-    if (id != 0 && node_has_names(node) && !is_kept(keeps, id) && !is_asked)
-        asks_add(asks, HOLD_KEEP, id, "");
+    const bool is_new = id != 0 && node_has_names(node) && !is_kept(keeps, id) && !is_asked;
     keep->id = id;
+    /* The old directory may be a grant below the new one. Its keep must end first, or that would undo the new keep. */
     if (was != 0 && !is_kept(keeps, was))
         asks_add(asks, HOLD_UNKEEP, was, "");
+    if (is_new)
+        asks_add(asks, HOLD_KEEP, id, "");
     if (node == NULL || !data_is_absent(node_data(node)))
         return;
     node_stat(node, &stat);
