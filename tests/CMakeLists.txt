@@ -92,11 +92,14 @@ foreach(source ${helper_sources})
   target_link_libraries(${name} PRIVATE Threads::Threads)
 endforeach()
 
-# Those of several files: the cases of mount/posix.sh, the model and the calls of mount/fsx.sh.
-foreach(name posix fsx)
+# Those of several files: the cases of mount/posix.sh, the models and the calls of mount/fsx.sh and mount/fsx_tree.sh.
+add_library(pact_journal STATIC mount/fsx/journal.c)
+target_include_directories(pact_journal PUBLIC ${PROJECT_SOURCE_DIR})
+foreach(name posix fsx fsx_tree)
   file(GLOB parts CONFIGURE_DEPENDS mount/${name}/*.c)
+  list(FILTER parts EXCLUDE REGEX "/journal[.]c$")
   add_executable(${name} ${parts})
-  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(${name} PRIVATE pact_journal)
 endforeach()
 # The cases ignore the results of their preparations, since the calls that follow show them and are compared with tmpfs.
 target_compile_options(posix PRIVATE -Wno-unused-result)
@@ -125,7 +128,7 @@ set(alone catchup crash failover netns storm)
 set(counts_kept mounting)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
-set(essential at backup export fsx holds links locks members metrics posix restore session zookeeper)
+set(essential at backup export fsx fsx_tree holds links locks members metrics posix restore session zookeeper)
 # Label soak: only with --soak.
 set(soak ghost_overflow upgrade_released container debian_13 fetched zookeeper_patroni zookeeper_clickhouse zookeeper_curator)
 if(PACT_SANITIZE)

@@ -1,5 +1,6 @@
 /* fsx SEED OPERATIONS FILE [FILE-ON-ANOTHER-MOUNT] - random calls on one file of up to 256 KiB against a model in
- * memory (model.h, whose head says what is expected). For fsx.sh.
+ * memory (model.h, whose head says what is expected). For fsx.sh and fsx_tree.sh. FILE may have a lifetime token, and
+ * the second path may be another name for it in a neighbouring directory.
  *
  * Up to six handles at once, of all kinds, in one process, on one mount or two: read, pread, write, pwrite, append,
  * ftruncate, truncate, fallocate, mmap, fsync, fstat, dup, open and close. After each commit user.pact.version must
@@ -14,7 +15,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,46 +25,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "tests/mount/fsx/journal.h"
 #include "tests/mount/fsx/model.h"
 
-enum { LINES = 40, LINE_BYTES = 160, COMMIT_MS = 60000, PAGE = 4096 };
+enum { COMMIT_MS = 60000, PAGE = 4096 };
 
 static struct model model;
-static uint64_t seed, dice;
-static long operation;
 static const char *paths[MOUNTS];
 static int mounts, directories[MOUNTS];
-static char lines[LINES][LINE_BYTES];
-static unsigned line_count;
+static bool linked; /* the two paths are different names of the file */
 static uint8_t buffer[FILE_BYTES], seen[FILE_BYTES + 1];
-
-/* --- telling --- */
-
-static void tell(const char *format, ...)
-{
-    va_list arguments;
-    char *line = lines[line_count++ % LINES];
-    int len = snprintf(line, LINE_BYTES, "%ld: ", operation);
-    va_start(arguments, format);
-    vsnprintf(line + len, LINE_BYTES - (size_t)len, format, arguments);
-    va_end(arguments);
-}
-
-static void fault(const char *what, long expected, long got)
-{
-    for (unsigned i = line_count > LINES ? line_count - LINES : 0; i < line_count; i++)
-        printf("%s\n", lines[i % LINES]);
-    printf("seed %" PRIu64 ", operation %ld: %s: expected %ld, got %ld\n", seed, operation, what, expected, got);
-    exit(1);
-}
-
-static void expect(const char *what, long expected, long got)
-{
-    if (got < 0 && expected != got)
-        what = strerrorname_np(errno);
-    if (expected != got)
-        fault(what, expected, got);
-}
 
 /* In a copy from a mapping: no stdio of this program is under way. */
 static void on_bus_error(int number)
@@ -73,15 +43,6 @@ static void on_bus_error(int number)
 }
 
 /* --- chance --- */
-
-static size_t chance(size_t below)
-{
-    dice += 0x9e3779b97f4a7c15u;
-    uint64_t z = dice;
-    z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ z >> 27) * 0x94d049bb133111ebu;
-    return (size_t)((z ^ z >> 31) % below);
-}
 
 /* From 1 up to 64 KiB, short ones as often as long ones. */
 static size_t some_len(void)
@@ -266,6 +227,9 @@ static void cut(struct handle *handle)
 static void cut_by_name(struct handle *handle)
 {
     size_t size = some_offset();
+    /* By one of several names the kernel may repeat the call, which then also commits what it has cut to nothing. */
+    if (!size && linked && model_any_staged(&model, handle->mount))
+        return;
     tell("truncate(%zu) on mount %d", size, handle->mount);
     expect("truncate", 0, truncate(paths[handle->mount], (off_t)size));
     model_truncate(&model, handle->mount, size);
@@ -422,6 +386,28 @@ static void see_all(void)
     }
 }
 
+/* Removes a token in braces from the path, as the mount does when it creates the file. */
+static void drop_token(char *path)
+{
+    char *from = strchr(path, '{'), *to = strchr(path, '}');
+    if (from && to)
+        memmove(from, to + 1, strlen(to));
+}
+
+/* If the second path names another file, it becomes a hard link. It is made through the second mount, which has the
+ * first path's directory beside its own. */
+static void link_second_name(void)
+{
+    char first[PATH_MAX];
+    linked = mounts > 1 && access(paths[1], F_OK) != 0;
+    if (!linked)
+        return;
+    const char *name = strrchr(paths[0], '/'), *directory = memrchr(paths[0], '/', (size_t)(name - paths[0]));
+    snprintf(first, sizeof first, "..%s", directory);
+    expect("link", 0, linkat(directories[1], first, AT_FDCWD, paths[1], 0));
+    catch_up();
+}
+
 static void begin(char **files)
 {
     for (int i = 0; i < mounts; i++) {
@@ -437,20 +423,22 @@ static void begin(char **files)
     expect("create", 1, fd >= 0);
     expect("write", 1, write(fd, "", 1));
     expect("close", 0, close(fd));
+    drop_token(files[0]);
+    catch_up();
+    link_second_name();
     model.committed.size = 1;
     model.version = version_on(0);
-    catch_up();
 }
 
 int main(int argc, char **argv)
 {
     if (argc < 4 || argc > 3 + MOUNTS)
         return 2;
-    seed = dice = strtoull(argv[1], NULL, 10);
+    journal_seed(strtoull(argv[1], NULL, 10));
     mounts = argc - 3;
     signal(SIGBUS, on_bus_error);
     begin(argv + 3);
-    for (long count = strtol(argv[2], NULL, 10); operation < count; operation++)
+    for (long count = strtol(argv[2], NULL, 10); journal_next() < count;)
         step();
     see_all();
     for (size_t i = 0; i < CALLS; i++)
