@@ -130,7 +130,7 @@ set(counts_kept mounting)
 # with --soak.
 set(essential at backup export fsx fsx_tree holds links locks members metrics posix restore session zookeeper)
 # Label soak: only with --soak.
-set(soak ghost_overflow upgrade_released container debian_13 fetched zookeeper_patroni zookeeper_clickhouse zookeeper_curator)
+set(soak ghost_overflow upgrade_released upgrade_views container debian_13 fetched zookeeper_patroni zookeeper_clickhouse zookeeper_curator)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without

@@ -1,12 +1,12 @@
 #!/bin/bash
 # From the first released programs to these, one host after the other, while mounts write: the ensemble's replicas first, then
-# the hosts that mount.
+# the hosts that mount. upgrade_views.sh runs the same from a later release, whose mounts have views.
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/mount/released.common
 . "$(dirname "$0")/released.common"
 
 new=$PACT_BIN newest=$(newest_version)
-find_released || skip "$RELEASED"
+find_released "${FROM_REVISION:-}" || skip "$RELEASED"
 
 use() { PACT_BIN=$1; }
 in_service() { leads "$1" || follows "$1"; }
@@ -59,7 +59,12 @@ done
 
 echo "# all replicas are new, the hosts that mount are not"
 held() { ctl status | grep -q "knows no later state version than $old"; }
-check "status says what keeps the ensemble at version $old" eventually held
+if [[ ${FROM_REVISION:-} ]]; then
+    check "mounts with views do not keep the ensemble at version $old" eventually versions_are "$newest"
+    old=$newest
+else
+    check "status says what keeps the ensemble at version $old" eventually held
+fi
 check "a mount of these programs works beside them" start_mount "$WORK/c"
 end_writing "$WORK/a" a
 stop_mount "$WORK/a"
