@@ -411,6 +411,7 @@ static void hang_up(struct replica *replica)
     stop_polling(replica);
     http_close(replica);
     zk_close(replica);
+    views_take_leave(replica);
     port_close(replica->port);
     replica->port = NULL;
     peers_close(replica);

@@ -173,6 +173,21 @@ bool views_may_rest(const struct attachment *attachment)
     return holder && !attachment->due_zxid && holder_rests(holder) && !peer_queued_bytes(attachment->peer);
 }
 
+void views_take_leave(struct replica *replica)
+{
+    struct attachment *attachment, *next;
+    if (replica->failure != ERR_OK)
+        return;
+    attachment_wake_all(replica);
+    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    {
+        if (!attachment->holder)
+            continue;
+        views_await(replica, attachment, pipeline_applied(replica));
+        views_pump(replica, attachment);
+    }
+}
+
 void views_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     removed_note(replica, &replica->changes);

@@ -42,6 +42,14 @@ for key in "$KEYS/mount.key" "$WORK/team.key"; do
     start_replica 3
     expect "$who: a mount hears what it missed while its replica was down" "$(worked "$who-same")"
 
+    begin_watch
+    head -c 600000 /dev/urandom >"$A/other/ballast" # After so much log a replica makes a snapshot when it stops.
+    "$PACT_BIN/pactctl" -s "127.0.0.1:${CLIENT_PORTS[3]}" -k "$KEYS/mount.key" stat /other/ballast >/dev/null || fail "stat"
+    stop_replica 3
+    work "$who-snapshot"
+    start_replica 3
+    expect "$who: a replica that starts from its last snapshot sends the changes after it" "$(worked "$who-snapshot")"
+
     if needs resent_calls; then
         begin_watch
         kill -STOP "$(mount_pid "$B")"

@@ -32,9 +32,14 @@ void view_sample(uint64_t seed, struct view_bytes *records)
     for (int i = 0; i < ENTRIES_BEFORE; i++)
         apply_next(&workload, state, holds, &changes);
     struct holder *holder = holder_new(holds, state, 1, NULL, NULL);
-    holder_ask(holder, HOLD_ALL, ROOT_ID, 1);
+    const struct hold_ask all = {.kind = HOLD_ALL, .id = ROOT_ID};
+    holder_allow_absent(holder);
+    holder_ask(holder, all.kind, all.id, 1);
+    holder_ask_missed(holder, 0, &all, 1, 2);
     while (holder_work(holds, holder, state))
         take_owed(holds, holder, records);
+    for (uint64_t id = 1; id < ENTRIES_BEFORE; id += 2) /* Their later records come without content. */
+        holder_let_go_content(holds, holder, state, id, UINT64_MAX);
     for (int i = 0; i < ENTRIES_AFTER; i++)
         apply_next(&workload, state, holds, &changes);
     take_owed(holds, holder, records);
