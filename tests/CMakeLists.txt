@@ -128,7 +128,7 @@ set(alone catchup crash failover netns storm)
 set(counts_kept mounting)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
-set(essential at backup export fsx fsx_tree holds links locks members metrics posix restore session zookeeper)
+set(essential at backup borders missed export fsx fsx_tree holds links locks members metrics posix restore session zookeeper)
 # Label soak: only with --soak.
 set(soak ghost_overflow upgrade_released upgrade_views container debian_13 fetched zookeeper_patroni zookeeper_clickhouse zookeeper_curator)
 if(PACT_SANITIZE)
