@@ -144,8 +144,11 @@ void cost_asked(struct view_check *view, enum hold_kind kind, uint64_t id)
 /* A new link may cost all that the view can hold, but not if the replica itself has ended the last one. */
 void cost_receives(struct view_check *view, const struct message *message)
 {
-    if (message->kind == MESSAGE_RECORDS)
+    if (message->kind == MESSAGE_RECORDS) {
         view->received += message->chunk.len;
+        view->latest = message->chunk.len + (view->latest_us == view->cluster->now_us ? view->latest : 0);
+        view->latest_us = view->cluster->now_us;
+    }
     if (message->kind == MESSAGE_REFUSED && message->refused.code == ERR_UNREACHABLE)
         view->sent_away = true;
     if (message->kind != MESSAGE_ATTACHED)
@@ -161,19 +164,21 @@ static uint64_t allowed_bytes(const struct allowance *allowance, uint64_t listin
     return allowance->asked + (listings > 0 ? (1 + listings) * allowance->heavy : allowance->light);
 }
 
-/* A listing that began in one window may end in the next. */
+/* A listing that began in one window may end in the next. What came together with the answer may follow it in the
+ * stream, so an excess of that size counts for the next window. */
 void cost_settle(struct view_check *view)
 {
     const uint64_t listings = view->now.listings + view->before.listings;
     const uint64_t allowed = SLACK_BYTES + allowed_bytes(&view->now, listings) +
                              (view->before.listings > 0 ? allowed_bytes(&view->before, listings) : 0);
-    if (view->received > 2 * allowed)
+    const uint64_t excess = view->received > 2 * allowed ? view->received - 2 * allowed : 0;
+    if (excess > view->latest)
         violated(view->cluster, "Cost",
                  "mount %u at %" PRIx64 " was sent %" PRIu64 " bytes for changes and asks of %" PRIu64 "%s",
                  view->mount->index, view->mount->position, view->received, allowed,
                  view->reloaded ? ", after its replica made it attach again" : "");
     view->before = view->now;
     view->now = (struct allowance){0};
-    view->received = 0;
+    view->received = excess;
     view->reloaded = false;
 }

@@ -66,9 +66,10 @@ struct view_check {
     uint8_t tail[MARK_BYTES - 1]; /* the end of the last message: a mark may go on in the next one */
 
     struct allowance now, before;
-    uint64_t received; /* bytes of records in this window */
-    bool sent_away;    /* The last link was ended by a replica that had nothing wrong with it. */
-    bool reloaded;     /* The mount was sent away in this window. */
+    uint64_t received;          /* bytes of records in this window */
+    uint64_t latest, latest_us; /* those of them that came in the client's last turn, and when that was */
+    bool sent_away;             /* The last link was ended by a replica that had nothing wrong with it. */
+    bool reloaded;              /* The mount was sent away in this window. */
 };
 
 /* view_check.c */

@@ -121,14 +121,13 @@ static void told_wrongly(struct view_check *view, const struct change *told, con
 
 /* The names below a directory that crosses the border of a grant are told as removed or as created, although the log
  * has no change for them. */
-static bool is_carried_along(const struct view_check *view, const struct change *told)
+static bool is_carried_along(const struct view_check *view, const struct change *told, uint64_t zxid)
 {
     if (!view->limited || told->kind != CHANGE_CREATE)
         return view->limited && told->hidden;
-    for (const struct node *up = state_node(view->mirror, told->parent); up; up = node_parent(view->mirror, up))
-        for (size_t i = 0; i < view->changes.count; i++)
-            if (view->changes.list[i].kind == CHANGE_RENAME && view->changes.list[i].id == node_own_id(up))
-                return true;
+    for (const struct due_change *due = view->due; due < view->due + view->due_count; due++)
+        if (due->zxid == zxid && due->told_arrival && due->change.node_kind == KIND_DIRECTORY)
+            return true;
     return false;
 }
 
@@ -143,7 +142,7 @@ void told_changes(struct view_check *view, const struct changes *changes)
             at++;
         if (at < view->due_count)
             pass_over(view, at - (view->due[at].second && at > view->due_from));
-        else if (!is_carried_along(view, told))
+        else if (!is_carried_along(view, told, changes->zxid))
             told_wrongly(view, told, "twice, out of order, or without cause");
     }
 }
