@@ -26,11 +26,15 @@ static void ask_for_node(struct asks *asks, const struct state *state, const str
         asks_add(asks, HOLD_NODE, node_own_id(node), "");
 }
 
-/* A user's view can have a znode below a kept path in a directory that it may not list. */
+/* A user's view can have a znode below a kept path, but also below a directory that it may not list. */
 static bool is_listed_by_keep(const struct client_view *view, const struct state *state, const struct node *node)
 {
+    if (!keeps_cover(view->keeps, state, node))
+        return false;
     const struct node *above = node_parent(state, node);
-    return keeps_cover(view->keeps, state, node) && (above == NULL || !node_is_partial(above));
+    while (above != NULL && !node_is_partial(above))
+        above = node_parent(state, above);
+    return above == NULL || !keeps_cover(view->keeps, state, above);
 }
 
 static void find_asks(struct client *client, struct asks *asks)

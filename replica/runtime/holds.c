@@ -306,8 +306,25 @@ static void check_reach(const struct holds *holds, const struct state *state, st
     told->before &= touched->placed;
 }
 
+/* A tree that comes under a HOLD_ALL is listed later, and the same entry may put a file somewhere into it. An empty job
+ * marks that listing as under way already, so the file's record comes with the directories above it. */
+static void expect_listings(struct holds *holds, const struct state *state)
+{
+    for (size_t i = 0; holds->all && i < holds->touches.count; i++) {
+        const struct touched *touched = &holds->touches.list[i];
+        const struct node *node =
+            touched->was && touched->is && touched->placed ? state_entry(state, touched->id) : NULL;
+        for (size_t j = 0; node && node_has_names(node) && j < holds->spans[i].count; j++) {
+            const struct told *told = &holds->told[holds->spans[i].from + j];
+            if (!told->all && !told->holder->jobs && holder_covers(holds, state, told->holder, node))
+                holder_add_job(told->holder, &(struct job){0}, false);
+        }
+    }
+}
+
 static void write_arrivals(struct holds *holds, const struct state *state, uint64_t session)
 {
+    expect_listings(holds, state);
     holds->ordered = 0;
     for (size_t i = 0; i < holds->touches.count; i++)
         put_in_order(holds, &holds->touches.list[i]);
