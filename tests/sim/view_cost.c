@@ -80,9 +80,13 @@ static bool may_reveal(const struct view_check *view, const struct change *chang
            (change->kind == CHANGE_ATTR && view->mount->key_name == KEY_USER);
 }
 
-static bool is_small_write(const struct entry *entry)
+/* A mount that writes to a file has it open, and is sent all content that it lacks. */
+static bool is_small_write(const struct view_check *view, const struct entry *entry)
 {
-    return entry->request.kind == OP_WRITE && entry->request.write.count == 1;
+    struct session_info info;
+    const bool own = state_session(view->mirror, entry->session, &info) && info.pid == view->mount->process.end + 1;
+    return entry->request.kind == OP_WRITE && entry->request.write.count == 1 &&
+           !(own && (view->dropped || view->cluster->large_files));
 }
 
 static void allow_new_link(struct view_check *view)
@@ -125,9 +129,9 @@ void cost_applied(struct view_check *view, const struct entry *entry)
         if (moves_border(view, change))
             allow_new_link(view);
         now->heavy += whole;
-        now->light += reveals || (written && !is_small_write(entry)) ? whole
-                      : written                                      ? WAY_BYTES + 2 * LIMIT_BLOCK_BYTES
-                                                                     : WAY_BYTES;
+        now->light += reveals || (written && !is_small_write(view, entry)) ? whole
+                      : written                                            ? WAY_BYTES + 2 * LIMIT_BLOCK_BYTES
+                                                                           : WAY_BYTES;
         now->listings += reveals && change->node_kind == KIND_DIRECTORY && change->kind != CHANGE_CREATE &&
                          (view->mount->keep || view->limited);
     }

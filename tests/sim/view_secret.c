@@ -118,7 +118,8 @@ static void sweep(struct secrets *secrets, const struct state *state, enum tree_
 static bool changes_sight(const struct state *state, const struct entry *entry, const struct changes *changes)
 {
     for (const struct change *change = changes->list; change < changes->list + changes->count; change++)
-        if (change->parent != 0 && (!state_node(state, change->parent) || tree_has(state, change->parent)))
+        if (change->parent != 0 &&
+            (!state_node(state, change->parent) || tree_has(state, change->name_id) || tree_has(state, change->parent)))
             return true;
     return entry->request.kind == OP_GRANT || entry->request.kind == OP_REVOKE;
 }

@@ -25,8 +25,11 @@ static bool places(const struct change *change)
     return change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
+/* A user can hold a file by a name that it cannot list, and is then not told what is done under other such names. */
 static bool is_owed(const struct view_check *view, const struct change *change)
 {
+    if (view->mount->key_name == KEY_USER && change->node_kind != KIND_DIRECTORY)
+        return view_holds(view, HOLD_NAMES, change->parent);
     return view_holds(view, HOLD_NAMES, change->parent) ||
            (!places(change) && (view_holds(view, HOLD_NODE, change->id) || view_holds(view, HOLD_NAMES, change->id)));
 }

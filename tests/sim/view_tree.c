@@ -53,8 +53,10 @@ static void compare_content(struct view_check *view, const struct node *seen, co
         differs(view, "View", real, "has another mode or owner");
     if (node_is_partial(seen))
         return;
-    if (its.children != stat.children)
-        differs(view, "View", real, "is listed with another number of names");
+    for (const struct node *name = node_first_child(real); name && its.children != stat.children;
+         name = node_next_sibling(name))
+        if (!state_entry(mount_tree(view->mount), node_own_id(name)))
+            differs(view, "View", name, "is missing from a listed directory");
     if (!same_history(&its, &stat))
         differs(view, "View", real, "has other versions, times or sizes");
     if (data_hash(node_data(seen)) != data_hash(node_data(real)) || !bytes_equal(node_xattrs(seen), node_xattrs(real)))
