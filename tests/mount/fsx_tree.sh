@@ -43,6 +43,13 @@ mount_team() {
     WITHIN=()
 }
 
+# A worker that reads a process's descriptors in /proc holds each file for a moment, even if the process ends meanwhile.
+stop_idle() { # MNT
+    PATIENCE=10 eventually umount "$1" || fail "cannot unmount $1"
+    ended "$(mount_pid "$1")" "the mount at $1"
+    unset "MOUNT_PIDS[$1]"
+}
+
 play() { # SEED
     local as=() owner=0:0 without who=root
     read -ra without <<<"${WITHOUT:-}"
@@ -61,8 +68,8 @@ play() { # SEED
         fail "seed $1, one file under two names: $(<"$WORK/out")"
     pass "seed $1, one file under two names: $(<"$WORK/out")"
 
-    stop_mount "$team"
-    stop_mount "$full"
+    stop_idle "$team"
+    stop_idle "$full"
     kill_hard "$relay"
     stop_ensemble
     rm -r "$WORK/data-1" "$home/team.key"
