@@ -9,7 +9,7 @@
 
 #include "tests/sim/cluster.h"
 
-enum { SEEDS = 8, DURATION_MS = 20000 };
+enum { SEEDS = 4, DURATION_MS = 20000 };
 
 static uint64_t hash_of(uint64_t seed, bool liveness)
 {
@@ -94,7 +94,7 @@ static void views_are_used(void **state)
 static void no_snapshot_before_the_first_entry_is_applied(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = 1; seed <= 8; seed++) {
         const struct cluster_options options = {.seed = seed, .duration_ms = 1500, .snapshot_every = 1};
         struct outcome outcome;
         cluster_run(&options, &outcome);

@@ -87,6 +87,15 @@ static void sweep_below(struct sight *sight, uint32_t sweep, const struct state 
         sweep_below(sight, sweep, state, principal, child);
 }
 
+/* Returns the directory, or the one that it was in if the entry has removed it. */
+static uint64_t surviving_directory(const struct changes *changes, uint64_t id)
+{
+    for (const struct change *change = changes->list; change < changes->list + changes->count; change++)
+        if (change->kind == CHANGE_DELETE && change->id == id)
+            id = change->parent;
+    return id;
+}
+
 /* A name that came and went within one entry is in its changes alone. */
 static void show_passing(struct sight *sight, uint32_t sweep, const struct state *state, uint64_t principal,
                          uint64_t directory, const char *name)
@@ -110,8 +119,10 @@ static void sweep(struct secrets *secrets, const struct state *state, enum tree_
     sweep_below(sight, secrets->sweeps, state, principal,
                 state_find(state, (struct where){ROOT_ID, bytes_of_text(TREE_TOP)}, &code));
     for (const struct change *change = changes->list; change < changes->list + changes->count; change++) {
-        show_passing(sight, secrets->sweeps - 1, state, principal, change->parent, change->name);
-        show_passing(sight, secrets->sweeps - 1, state, principal, change->to_parent, change->to_name);
+        show_passing(sight, secrets->sweeps - 1, state, principal, surviving_directory(changes, change->parent),
+                     change->name);
+        show_passing(sight, secrets->sweeps - 1, state, principal, surviving_directory(changes, change->to_parent),
+                     change->to_name);
     }
 }
 
