@@ -249,7 +249,7 @@ static bool follow_change(struct holder *holder, const struct old_tree *before, 
     const bool is_tree = change->node_kind == KIND_DIRECTORY && from == HOLD_ALL;
     if (from && (!to || (is_tree && to != HOLD_ALL)))
         add_interest(holder, change->id, is_tree ? HOLD_ALL : HOLD_NODE, true);
-    else if (from && change->kind == CHANGE_CREATE && change->linked)
+    else if (from && change->linked) /* The file has a name that may lie elsewhere. */
         add_interest(holder, change->id, HOLD_NODE, true);
     return from || to || find_interest(holder, change->id) || holder_has_file(holder, change->id);
 }

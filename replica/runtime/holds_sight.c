@@ -83,6 +83,7 @@ struct look {
     const struct state *state;
     const struct moments *moments;
     struct changes *shown;
+    const struct changes *entry;
 };
 
 /* A name that an entry gives counts by the rights after the entry. A name that it takes away needs the rights before
@@ -117,6 +118,17 @@ static bool was_on_way(const struct look *look, uint64_t id, bool before)
     return false;
 }
 
+/* Returns whether the entry both gives and takes the name that a change leaves or arrives at. */
+static bool is_passing_name(const struct look *look, const struct change *change, bool leaves)
+{
+    bool earlier = false, later = false;
+    for (const struct change *other = look->entry->list; other < look->entry->list + look->entry->count; other++) {
+        earlier |= other->kind == CHANGE_RENAME && other->id == change->id && other < change;
+        later |= other->kind == CHANGE_RENAME && other->id == change->id && other > change;
+    }
+    return change->kind == CHANGE_RENAME ? (leaves ? earlier : later) : earlier && later;
+}
+
 static bool sees_name(const struct look *look, const struct change *change, uint64_t directory, bool leaves)
 {
     const struct node *node = state_node(look->state, change->id);
@@ -126,7 +138,8 @@ static bool sees_name(const struct look *look, const struct change *change, uint
     if ((rights & DIRECTORY_SEARCH) != 0 && change->name_id == change->id && hold_find(look->holder, change->id))
         return true;
     const bool stays = change->kind != CHANGE_RENAME || change->parent == change->to_parent;
-    return node && stays && node_parent_id(node) == directory && was_on_way(look, change->id, leaves);
+    return node && stays && node_parent_id(node) == directory && was_on_way(look, change->id, leaves) &&
+           !is_passing_name(look, change, leaves);
 }
 
 static void drop_second_name(struct change *change)
@@ -223,7 +236,7 @@ static void show_renames(const struct look *look, const struct change *list, siz
 void holder_show_change(const struct holder *holder, const struct state *state, const struct moments *moments,
                         const struct changes *changes, size_t index, struct changes *shown)
 {
-    const struct look look = {holder, state, moments, shown};
+    const struct look look = {holder, state, moments, shown, changes};
     const struct change *change = &changes->list[index];
     const size_t count = changes_together(changes, index);
     if (!holder->limited)
