@@ -122,6 +122,14 @@ static void on_abort(int number)
     tell();
 }
 
+/* A bug of the ensemble changes the whole run, so an invariant of views that fails then may have another cause. */
+static bool is_found_by(const struct bug *bug, const char *checker)
+{
+    if (bug->checker)
+        return strcmp(checker, bug->checker) == 0;
+    return !bug->name || bug->holds != HOLDS_BUG_NONE || !strstr("View Kept Told Secret Cost", checker);
+}
+
 static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
 {
     struct outcome outcome;
@@ -139,7 +147,7 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
         options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
         setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = RUN_S}, NULL);
         cluster_run(&options, &outcome);
-        if (!outcome.failed || (bug->checker && strcmp(outcome.checker, bug->checker) != 0))
+        if (!outcome.failed || !is_found_by(bug, outcome.checker))
             continue;
         memcpy(report.checker, outcome.checker, sizeof report.checker);
         tell();
