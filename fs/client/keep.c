@@ -8,6 +8,7 @@
 struct keep {
     char *path;
     uint64_t id;   /* the znode at the path, for which HOLD_KEEP was asked; 0: there is none */
+    uint64_t was;  /* the same, before the path was resolved last */
     uint64_t *way; /* the directories on the path, whose names the view has or was asked for */
     size_t way_count, way_capacity;
     uint64_t content; /* of a file: the zxid of the last change for which its content was asked */
@@ -99,25 +100,42 @@ static const struct node *resolve(struct keep *keep, const struct state *view, c
     return node == NULL || *rest != '\0' ? NULL : node_znode(node);
 }
 
+/* Resolves a path anew, and asks for the content of a file there. */
 static void follow(struct keeps *keeps, struct keep *keep, const struct state *view, struct asks *asks)
 {
     const struct node *node = resolve(keep, view, state_node(view, keeps->root_id), asks);
-    const uint64_t was = keep->id, id = node == NULL ? 0 : node_own_id(node);
-    const bool is_asked = keeps->asked_by_path && id == keeps->root_id && !node_is_partial(node);
     struct node_stat stat;
-    const bool is_new = id != 0 && node_has_names(node) && !is_kept(keeps, id) && !is_asked;
-    keep->id = id;
-    /* The old directory may be a grant below the new one. Its keep must end first, or that would undo the new keep. */
-    if (was != 0 && !is_kept(keeps, was))
-        asks_add(asks, HOLD_UNKEEP, was, "");
-    if (is_new)
-        asks_add(asks, HOLD_KEEP, id, "");
+    keep->was = keep->id;
+    keep->id = node == NULL ? 0 : node_own_id(node);
     if (node == NULL || !data_is_absent(node_data(node)))
         return;
     node_stat(node, &stat);
-    if (was != id || keep->content != stat.change_zxid)
-        asks_add(asks, HOLD_CONTENT, id, "");
+    if (keep->was != keep->id || keep->content != stat.change_zxid)
+        asks_add(asks, HOLD_CONTENT, keep->id, "");
     keep->content = stat.change_zxid;
+}
+
+static bool is_within(const struct state *view, const struct node *node, const struct node *top)
+{
+    while (node != NULL && node != top)
+        node = node_parent(view, node);
+    return node != NULL;
+}
+
+/* A replica keeps a directory that the key may not read by keeping the grants below it. So a path is asked for again if
+ * another keep has ended below it. */
+static bool must_ask(const struct keeps *keeps, const struct keep *keep, const struct state *view)
+{
+    const struct node *node = state_node(view, keep->id);
+    if (node == NULL || !node_has_names(node))
+        return false;
+    bool is_asked = keeps->asked_by_path && keep->id == keeps->root_id && !node_is_partial(node), is_undone = false;
+    for (const struct keep *other = keeps->list; other < keeps->list + keeps->count; other++) {
+        is_asked |= other->was == keep->id;
+        is_undone |=
+            other->was != 0 && !is_kept(keeps, other->was) && is_within(view, state_node(view, other->was), node);
+    }
+    return !is_asked || is_undone;
 }
 
 void keeps_follow(struct keeps *keeps, const struct state *view, struct asks *asks)
@@ -129,6 +147,12 @@ void keeps_follow(struct keeps *keeps, const struct state *view, struct asks *as
     }
     for (size_t i = 0; i < keeps->count && keeps->root_id != 0; i++)
         follow(keeps, &keeps->list[i], view, asks);
+    for (size_t i = 0; i < keeps->count; i++)
+        if (keeps->list[i].was != 0 && !is_kept(keeps, keeps->list[i].was))
+            asks_add(asks, HOLD_UNKEEP, keeps->list[i].was, "");
+    for (size_t i = 0; i < keeps->count; i++)
+        if (must_ask(keeps, &keeps->list[i], view))
+            asks_add(asks, HOLD_KEEP, keeps->list[i].id, "");
     keeps->asked_by_path = false;
 }
 
@@ -138,7 +162,7 @@ void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *ask
     bool keeps_root = false;
     for (size_t i = 0; i < keeps->count; i++) {
         struct keep *keep = &keeps->list[i];
-        keep->id = keep->way_count = keep->content = 0;
+        keep->id = keep->was = keep->way_count = keep->content = 0;
         keeps_root |= trimmed(keep->path).len == 0;
     }
     keeps_follow(keeps, view, asks);
