@@ -73,9 +73,12 @@ static void begin_waiting(struct handle *handle, struct call *calls)
 
 /* Returns whether a failed commit should be retried. Nobody was told of a periodic commit, and it has no appends, so
  * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A
- * probe carries no data at all. */
+ * probe carries no data at all, so the end of the session loses nothing of it. */
 static bool is_put_off(const struct call *call, int code)
 {
+    struct mount *mount = call->mount;
+    if (call->probes && code == ERR_SESSION_EXPIRED)
+        return !atomic_load(&mount->own_session) || client_writable(mount->client) == ERR_SESSION_EXPIRED;
     return (call->stage || call->probes) &&
            (code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN);
 }
