@@ -76,6 +76,10 @@ done
 pass "without a replica: $interrupted calls interrupted and not done, the slowest after $most ms"
 
 echo "# sent"
+# Just after a reconnect a call first waits for a round trip that checks its path, and would not be sent. A new mount does not.
+stop_mount "$a"
+start_mount "$a" -o op_timeout=3s -o session_timeout=60s
+ls "$a"/[0-3] >/dev/null
 kill -STOP "$PACTD_PID"
 begin mkdir "$a/%/sent" 1
 eventually grep -q '^in_flight 4$' "$a/.pact/session" || fail "they are not in flight"
