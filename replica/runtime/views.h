@@ -20,8 +20,8 @@ bool views_may_rest(const struct attachment *attachment); /* it is owed nothing 
 /* Sends what the view is owed, as far as its link takes it. Returns true if there may be more to send. */
 bool views_pump(struct replica *replica, struct attachment *attachment);
 
-/* Sends every view the present position before the replica stops. A replica that starts from a snapshot knows no changes
- * before it, and could not tell a view that lags by a heartbeat that it has missed none of them. */
+/* Sends every view the present position before the replica stops. A replica that starts from a snapshot knows no
+ * changes before it, and could not tell a view that lags by a heartbeat that it has missed none of them. */
 void views_take_leave(struct replica *replica);
 
 /* After each apply. */
