@@ -175,7 +175,8 @@ void report(enum report_level level, const char *format, ...)
     if (!running->cluster->options.trace)
         return;
     va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
+    /* The file is compiled for two programs, and clang-tidy 14 misses va_start in its second pass. */
+    vsnprintf(text, sizeof text, format, args); /* NOLINT(clang-analyzer-valist.Uninitialized) */
     va_end(args);
     trace(running->cluster, "%u logs: %s", running->end + 1, text);
 }

@@ -83,17 +83,16 @@ static void compare_name(struct view_check *view, const struct node *seen)
     const struct node *real = state_entry(view->mirror, node_own_id(seen));
     if (node_own_id(seen) == VIEW_SHELF_ID)
         return;
-    if (!real) {
+    const bool has_place = node_parent_id(seen) != VIEW_SHELF_ID; /* A file's first name may be hidden. */
+    if (!real)
         differs(view, "View", seen, "is gone from the tree");
-    } else if (node_parent_id(seen) == VIEW_SHELF_ID) { /* Its first name may be hidden, so it has no place. */
-        compare_readable(view, seen, real);
-    } else if (node_parent_id(seen) != node_parent_id(real) || !bytes_equal(node_name(seen), node_name(real))) {
+    else if (has_place &&
+             (node_parent_id(seen) != node_parent_id(real) || !bytes_equal(node_name(seen), node_name(real))))
         differs(view, "View", seen, "has another place in the tree");
-    } else if (view->limited && !may_know_name(view->mirror, view->principal, real)) {
+    else if (has_place && view->limited && !may_know_name(view->mirror, view->principal, real))
         differs(view, "View", real, "is outside the grants");
-    } else {
+    else
         compare_readable(view, seen, real);
-    }
 }
 
 /* --- the view --- */
