@@ -355,10 +355,10 @@ static void any_message_at_any_time_hurts_nobody_else(void **state)
             probe_attach(&wild, "wild");
     }
     probe_free(&wild);
-    if (good.down) { /* a machine that stood still for LINK_SILENCE_MS */
-        probe_close(&good);
+    if (good.down) { /* The machine stood still for LINK_SILENCE_MS, or was so slow that the session has expired. */
+        probe_free(&good);
         probe_open(&good, host->address, NULL);
-        probe_attach(&good, "good");
+        probe_attach(&good, "good again");
     }
     struct request request = probe_create("still here", plain);
     assert_int_equal(probe_call(&good, &request), ERR_OK);
