@@ -37,28 +37,36 @@ static bool is_listed_by_keep(const struct client_view *view, const struct state
     return above == NULL || !keeps_cover(view->keeps, state, above);
 }
 
+static void append_asks(struct asks *to, const struct asks *from)
+{
+    to->list = mem_reserve(to->list, &to->capacity, to->count + from->count, sizeof *to->list);
+    for (size_t i = 0; i < from->count; i++)
+        to->list[to->count++] = from->list[i];
+}
+
+/* A directory below a kept path may have left that path, so it is asked for by itself too, if there is room. Those asks
+ * follow the keeps, and the replica lists no directory twice for them. */
 static void find_asks(struct client *client, struct asks *asks)
 {
     struct client_view *view = &client->view;
     const struct state *state = client->tree.state;
     const struct node *node;
-    struct asks kept = {0};
+    struct asks kept = {0}, below = {0};
     keeps_begin(view->keeps, state, &kept);
     for (size_t i = 0; i < view->known_count && state_zxid(state) == 0; i++)
         asks_add(asks, HOLD_NAMES, view->known[i], "");
     for (uint64_t cursor = 0; state_is_view(state) && (node = state_each_name(state, &cursor)) != NULL;)
-        if (!is_listed_by_keep(view, state, node))
-            ask_for_node(asks, state, node);
+        ask_for_node(is_listed_by_keep(view, state, node) ? &below : asks, state, node);
     view->all = (state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_HOLDS / 2;
     if (view->all) {
         asks->count = 0;
         asks_add(asks, HOLD_ALL, ROOT_ID, "");
     }
-    for (size_t i = 0; i < kept.count; i++) {
-        asks_add(asks, kept.list[i].kind, kept.list[i].id, "");
-        asks->list[asks->count - 1].path = kept.list[i].path;
-    }
+    append_asks(asks, &kept);
+    if (!view->all && asks->count + below.count <= LIMIT_HOLDS / 2)
+        append_asks(asks, &below);
     free(kept.list);
+    free(below.list);
 }
 
 /* Ends a round with an ask whose answer follows all others. The caller holds the mutex. */
@@ -107,7 +115,7 @@ static bool had_content(const struct client *client, uint64_t id)
     return view->open_count > 0 && bsearch(&id, view->open, view->open_count, sizeof id, number_compare) != NULL;
 }
 
-/* What the old view had below a kept path was not asked for by itself. It may have moved out of that path since. */
+/* What the old view had below a kept path may have been too much to ask for by itself, and may have left that path. */
 static void ask_for_lost(const struct client *client, struct asks *asks)
 {
     const struct state *old = client->tree.state;

@@ -251,6 +251,9 @@ static bool list_names(struct holds *holds, struct holder *holder, const struct 
             list_passages(holds, holder, state, node, job);
         return true;
     }
+    /* A view that is being loaded after a reconnect has got these names with an earlier ask. */
+    if (holder->interests && job->kind == HOLD_NAMES && !job->begun && holder_covers(holds, state, holder, node))
+        return true;
     if (!job->begun)
         begin_listing(holds, holder, state, node, job);
     bool done = list_children(holds, holder, state, node, job);
