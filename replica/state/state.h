@@ -32,9 +32,11 @@
  *   9  a session can have both a principal and the ids of one of ZooKeeper's clients
  *  10  a znode that is renamed into another's place has a higher version than that one
  *  11  a write says whether its writer keeps the file open (op_write.end); a check can ask where a path leads
- *      (op_check.expect_id). In version 10 both are INVALID */
+ *      (op_check.expect_id). In version 10 both are INVALID
+ *  12  each rule whose constant below is 12
+ */
 enum {
-    STATE_VERSION = 11,
+    STATE_VERSION = 12,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -49,7 +51,7 @@ enum {
     STATE_VERSION_CLIENT_PRINCIPALS = 9,
     STATE_VERSION_SUCCESSORS = 10,
     STATE_VERSION_CLOSES = 11,
-    STATE_VERSION_PATH_CHECKS = 11
+    STATE_VERSION_PATH_CHECKS = 11,
 };
 
 struct state;
