@@ -131,14 +131,23 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
 
 static void on_timer(uv_timer_t *timer);
 
-/* Serves the requests that have arrived. The timer takes care of remaining work and of idle connections. */
+static unsigned count_connections(struct http *http)
+{
+    return MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
+}
+
+/* Serves the requests that have arrived. The timer takes care of remaining work and of idle connections.
+ *
+ * At its limit of connections the library stops watching the port. It watches the port again only in the run after
+ * the one that closed a connection, and does not ask for that run. */
 static void run_http(struct http *http)
 {
     unsigned long long wait_ms = 0;
     bool waits = true;
     for (unsigned i = 0; i < ROUNDS && waits && wait_ms == 0; i++) {
+        const unsigned before = count_connections(http);
         MHD_run(http->daemon);
-        waits = MHD_get_timeout(http->daemon, &wait_ms) == MHD_YES;
+        waits = count_connections(http) < before || MHD_get_timeout(http->daemon, &wait_ms) == MHD_YES;
     }
     if (waits)
         uv_timer_start(&http->timer, on_timer, wait_ms, 0);

@@ -38,6 +38,18 @@ many() {
 check "200 connections that say nothing hold up no write" eval '(many)'
 check "and are forgotten" eventually eval '[[ $(status /health) == 200 ]]'
 
+# The replica is stopped while they close, so that it finds all of them closed in one turn of its loop.
+accepted() { [[ $(ss -Htnp state established "sport = :$http" | grep -c "pid=$PACTD_PID,") == 64 ]]; }
+# shellcheck disable=SC2034
+fill_and_stop() {
+    local i fd
+    for ((i = 0; i < 64; i++)); do exec {fd}<>"/dev/tcp/127.0.0.1/$http"; done
+    eventually accepted && kill -STOP "$PACTD_PID"
+}
+check "64 connections take all the room" eval '(fill_and_stop)'
+kill -CONT "$PACTD_PID"
+check "when all of them end at once, the port answers again" test "$(status /health)" == 200
+
 echo "# one member of three"
 stop_mount "$WORK/m"
 stop_pactd
