@@ -145,7 +145,8 @@ void cost_asked(struct view_check *view, enum hold_kind kind, uint64_t id)
     view->now.listings++;
 }
 
-/* A new link may cost all that the view can hold, but not if the replica itself has ended the last one. */
+/* A new link may cost all that the view can hold, but not if the replica itself has ended the last one. The entry that
+ * was the reason then pays, unless the next replica has not applied that entry. */
 void cost_receives(struct view_check *view, const struct message *message)
 {
     if (message->kind == MESSAGE_RECORDS) {
@@ -154,13 +155,13 @@ void cost_receives(struct view_check *view, const struct message *message)
         view->latest_us = view->cluster->now_us;
     }
     if (message->kind == MESSAGE_REFUSED && message->refused.code == ERR_UNREACHABLE)
-        view->sent_away = true;
+        view->sent_away_zxid = check_committed(view->cluster);
     if (message->kind != MESSAGE_ATTACHED)
         return;
-    if (!view->sent_away)
+    if (view->sent_away_zxid == 0 || message->attached.commit < view->sent_away_zxid)
         allow_new_link(view);
-    view->reloaded |= view->sent_away;
-    view->sent_away = false;
+    view->reloaded |= view->sent_away_zxid != 0;
+    view->sent_away_zxid = 0;
 }
 
 static uint64_t allowed_bytes(const struct allowance *allowance, uint64_t listings)

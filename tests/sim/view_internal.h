@@ -68,7 +68,7 @@ struct view_check {
     struct allowance now, before;
     uint64_t received;          /* bytes of records in this window */
     uint64_t latest, latest_us; /* those of them that came in the client's last turn, and when that was */
-    bool sent_away;             /* The last link was ended by a replica that had nothing wrong with it. */
+    uint64_t sent_away_zxid;    /* when a healthy replica ended the last link; 0: the link ended in another way */
     bool reloaded;              /* The mount was sent away in this window. */
 };
 
