@@ -12,7 +12,7 @@ struct sent_file {
     bool has_content;
     bool used;           /* the mount has asked for the content, or for that of the file which this one replaced */
     bool owed;           /* the mount has asked for the content, and no record has brought it since */
-    uint64_t content_at; /* how many bytes of records precede the last one that brought content */
+    uint64_t content_at; /* how many bytes of records precede the last one that brought all content */
     UT_hash_handle hh;
 };
 
@@ -93,11 +93,15 @@ void holder_let_go_content(const struct holds *holds, struct holder *holder, con
 {
     struct sent_file *sent = find_file(holder, id);
     const struct node *file = state_node(state, id);
-    if (!sent || !file || !holder->knows_content || !node_is_large_file(file) || sent->content_at >= installed ||
-        holder_keeps(holds, state, holder, file))
+    if (!sent || !file || !holder->knows_content || !node_is_large_file(file) || sent->content_at >= installed)
         return;
     set_has_content(holder, sent, false);
     sent->used = sent->owed;
+    /* One of the names may have come under a kept path while the request was on its way. */
+    while (file && !holder_keeps(holds, state, holder, file))
+        file = node_next_name(file);
+    if (file)
+        holder_ask(holder, HOLD_CONTENT, id, 0);
 }
 
 /* --- records --- */
@@ -162,7 +166,8 @@ static enum view_content choose_content(struct holds *holds, struct holder *hold
     set_has_content(holder, sent, needs);
     sent->used |= news && news->told->needs_content;
     sent->owed = false;
-    if (content == VIEW_WHOLE || content == VIEW_PATCHED)
+    /* A view that has just dropped the content ignores a patch. */
+    if (content == VIEW_WHOLE || (content == VIEW_PATCHED && !view_patch_pays(file, news->touched->before)))
         sent->content_at = holder->owed_from + holder->owed.len;
     return content;
 }

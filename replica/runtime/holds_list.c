@@ -235,6 +235,9 @@ void holder_hold_node(struct holds *holds, struct holder *holder, const struct s
     holder_hold_place(holds, holder, state, node);
     holder_write_whole(holds, holder, state, node);
     hold_add(holds, holder, node_own_id(node), HOLD_NODE);
+    /* The holder may know a directory above its grants only while a grant is below, so it must hear when that ends. */
+    if (node_parent_id(node) && holder_may_not_read(holder, state, node))
+        holder_make_known(holds, holder, state, principal_next_grant(state, holder->principal, node, &(uint32_t){0}));
 }
 
 /* Returns true when the job is done. */

@@ -22,8 +22,8 @@ struct past_entry {
 /* A znode whose changes the mount has missed. */
 struct interest {
     uint64_t id;
-    enum hold_kind kind;
-    bool followed; /* the mount did not ask for it: it has moved out of what the mount asked for */
+    enum hold_kind kind; /* 0: a file that had a name in a held directory, and whose other names do not count */
+    bool followed;       /* the mount did not ask for it: it has moved out of what the mount asked for */
     UT_hash_handle hh;
 };
 
@@ -198,6 +198,7 @@ static void add_interest(struct holder *holder, uint64_t id, enum hold_kind kind
         *interest = (struct interest){.id = id, .kind = kind, .followed = followed};
         HASH_ADD(hh, holder->interests, id, sizeof interest->id, interest);
     }
+    interest->followed |= followed && !interest->kind;
     interest->kind = kind > interest->kind ? kind : interest->kind;
 }
 
@@ -237,6 +238,26 @@ static enum hold_kind held_names(const struct holder *holder, const struct old_t
     return own && own->kind == HOLD_NAMES ? HOLD_NAMES : 0;
 }
 
+static bool takes_name(const struct change *change)
+{
+    return change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
+}
+
+/* A file can be changed under a name that is not held while another of its names is held. holder_has_file knows the
+ * files for which that is still so. This finds the files that have lost one of the two names since. */
+static void note_former_names(struct holder *holder, struct old_tree tree, const struct past_entry *entry)
+{
+    for (; entry; tree.zxid = entry->zxid, entry = entry->next) {
+        for (const struct change *change = entry->changes; change < entry->changes + entry->change_count; change++) {
+            if (!takes_name(change) || change->node_kind == KIND_DIRECTORY)
+                continue;
+            const struct node *rest = change->linked ? state_node(tree.state, change->id) : NULL;
+            if (held_names(holder, &tree, change->parent) || (rest && held_names(holder, &tree, node_parent_id(rest))))
+                add_interest(holder, change->id, 0, false);
+        }
+    }
+}
+
 /* Returns whether the mount would have been sent a change. As on a live link, what moves out of a held directory is
  * held by itself from then on. */
 static bool follow_change(struct holder *holder, const struct old_tree *before, const struct old_tree *after,
@@ -251,7 +272,9 @@ static bool follow_change(struct holder *holder, const struct old_tree *before, 
         add_interest(holder, change->id, is_tree ? HOLD_ALL : HOLD_NODE, true);
     else if (from && change->linked) /* The file has a name that may lie elsewhere. */
         add_interest(holder, change->id, HOLD_NODE, true);
-    return from || to || find_interest(holder, change->id) || holder_has_file(holder, change->id);
+    const struct interest *interest = find_interest(holder, change->id);
+    const bool of_name = change->kind == CHANGE_CREATE || takes_name(change);
+    return from || to || (interest && (interest->kind || !of_name)) || holder_has_file(holder, change->id);
 }
 
 /* --- sending --- */
@@ -323,6 +346,7 @@ void holder_write_missed(struct holds *holds, struct holder *holder, const struc
         struct past_entry *entry = first_after(holds, zxid);
         struct old_tree tree = index_places(state, entry);
         tree.zxid = zxid;
+        note_former_names(holder, tree, entry);
         for (; entry && !HOLDS_BUG(NOTHING_MISSED); entry = entry->next)
             write_entry(holds, holder, &tree, entry);
         free(tree.places);

@@ -300,7 +300,8 @@ static void drop_node(struct holds *holds, struct holder *holder, uint64_t id)
     holder_note_unheld(holder, id);
 }
 
-/* A file of which one name goes out of sight stays in the view only if the view has another of its names. */
+/* A file of which one name goes out of sight stays in the view if the holder may use another of its names, since
+ * the file may be open. */
 static void hide_file_name(struct holds *holds, struct holder *holder, const struct state *state,
                            const struct node *name)
 {
@@ -309,7 +310,7 @@ static void hide_file_name(struct holds *holds, struct holder *holder, const str
     const enum sight sight = holder_sight(holder, state, file, hold_find(holder, id));
     if (name != file && sight != SIGHT_NONE)
         return;
-    if (sight == SIGHT_SHELF && (hold_find(holder, id) || holder_sees_elsewhere(holds, state, holder, file))) {
+    if (sight == SIGHT_SHELF) {
         hold_add(holds, holder, id, HOLD_NODE);
         holder_write_file(holds, holder, state, file, NULL);
         return;

@@ -118,6 +118,8 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
 /* `content`: VIEW_PATCHED needs `before`, and is VIEW_WHOLE where that is shorter. */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before);
+/* Returns whether a patch is smaller than the file. If not, VIEW_PATCHED is written as VIEW_WHOLE. */
+bool view_patch_pays(const struct node *file, const struct data *before);
 /* Says how a file or symlink is shown to a view. */
 struct view_form {
     enum view_content content;

@@ -104,6 +104,11 @@ static void put_patch(struct writer *out, const struct data *before, const struc
     put_u32(&count_at, count);
 }
 
+bool view_patch_pays(const struct node *file, const struct data *before)
+{
+    return patch_bytes(before, file->attr.data) < data_size(file->attr.data);
+}
+
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before)
 {

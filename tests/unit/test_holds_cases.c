@@ -1,0 +1,234 @@
+/* Rare meetings of views with hard links, grants and reconnects, which random runs reach only once in thousands. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "proto/memory.h"
+#include "replica/runtime/holds.h"
+#include "tests/support/state_story.h"
+
+enum { LARGE_BYTES = 16 * LIMIT_BLOCK_BYTES };
+
+struct rig {
+    struct story *story;
+    struct holds *holds;
+    struct holder *holder;
+    struct state *view;
+    uint64_t installed;   /* bytes of records */
+    size_t missed_writes; /* among the changes that were sent as missed */
+};
+
+static int set_up(void **state)
+{
+    struct rig *rig = *state = mem_new(sizeof *rig);
+    rig->story = story_new();
+    story_version(rig->story, STATE_VERSION);
+    story_session(rig->story, 1);
+    static const char *const directories[] = {"out", "out/way", "out/way/team", "out/way/team/a", "out/way/team/b"};
+    for (size_t i = 0; i < sizeof directories / sizeof *directories; i++)
+        assert_int_equal(story_make(rig->story, directories[i], KIND_DIRECTORY), ERR_OK);
+    assert_int_equal(story_make(rig->story, "out/way/team/a/file", KIND_FILE), ERR_OK);
+    rig->holds = holds_new();
+    rig->view = view_new();
+    rig->holder = holder_new(rig->holds, rig->story->state, 0, NULL, NULL);
+    holder_allow_absent(rig->holder);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct rig *rig = *state;
+    holder_free(rig->holds, rig->holder);
+    state_free(rig->view);
+    story_free(rig->story);
+    holds_free(rig->holds);
+    free(rig);
+    return 0;
+}
+
+/* --- entries --- */
+
+static void apply(struct rig *rig, struct request request)
+{
+    struct story *story = rig->story;
+    state_watch(story->state, holds_touches(rig->holds));
+    assert_int_equal(story_apply(story, request), ERR_OK);
+    holds_applied(rig->holds, story->state, &(struct entry){0}, &story->result, &story->changes);
+}
+
+static void move(struct rig *rig, const char *from, const char *to)
+{
+    apply(rig, (struct request){.kind = OP_RENAME, .rename = {.from = story_at(from), .to = story_at(to)}});
+}
+
+static void remove_name(struct rig *rig, const char *path)
+{
+    apply(rig, (struct request){.kind = OP_DELETE, .delete = {.at = story_at(path), .version = NO_VERSION_CHECK}});
+}
+
+static void write_start(struct rig *rig, const char *path, size_t len)
+{
+    static uint8_t bytes[LARGE_BYTES];
+    const struct edit edit = {.kind = EDIT_PUT, .data = {bytes, len}};
+    bytes[0]++;
+    apply(rig,
+          (struct request){.kind = OP_WRITE,
+                           .write = {.at = story_at(path), .version = NO_VERSION_CHECK, .edits = &edit, .count = 1}});
+}
+
+static void limit_to(struct rig *rig, const char *path)
+{
+    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
+    const struct op_grant grant = {.name = {"team", 4}, .at = story_at(path), .key = {key, sizeof key}};
+    apply(rig, (struct request){.kind = OP_GRANT, .grant = grant});
+    holder_limit(rig->holder, state_zxid(rig->story->state), true);
+}
+
+/* --- the mount --- */
+
+static uint64_t id_of(const struct rig *rig, const char *path)
+{
+    return story_stat(rig->story, path).id;
+}
+
+static void count_missed(struct rig *rig, const struct view_step *step)
+{
+    struct bytes records = {step->missed.at, step->missed.len};
+    struct changes changes = {0};
+    while (view_next_missed(&records, &changes))
+        for (size_t i = 0; i < changes.count; i++)
+            rig->missed_writes += changes.list[i].kind == CHANGE_DATA;
+    changes_free(&changes);
+}
+
+static void deliver(struct rig *rig)
+{
+    struct view_step step = {0};
+    while (!holder_rests(rig->holder)) {
+        size_t len;
+        holder_work(rig->holds, rig->holder, rig->story->state);
+        const struct bytes owed = holder_owed(rig->holder);
+        if (owed.len == 0)
+            continue;
+        assert_int_equal(view_step_len(owed, &len), ERR_OK);
+        assert_int_equal(view_install(rig->view, (struct bytes){owed.at, len}, &step), ERR_OK);
+        count_missed(rig, &step);
+        holder_sent(rig->holds, rig->holder, len);
+        rig->installed += len;
+    }
+    view_step_free(&step);
+}
+
+static void hold(struct rig *rig, enum hold_kind kind, const char *path)
+{
+    assert_int_equal(holder_ask(rig->holder, kind, id_of(rig, path), 0), ERR_OK);
+    deliver(rig);
+}
+
+static bool has_content(const struct rig *rig, uint64_t id)
+{
+    const struct node *file = state_node(rig->view, id);
+    assert_non_null(file);
+    return !data_is_absent(node_data(file));
+}
+
+/* --- content that is dropped --- */
+
+static uint64_t hold_and_drop_large_file(struct rig *rig)
+{
+    const uint64_t id = id_of(rig, "out/way/team/a/file");
+    write_start(rig, "out/way/team/a/file", LARGE_BYTES);
+    hold(rig, HOLD_NAMES, "out/way/team/a");
+    hold(rig, HOLD_KEEP, "out/way/team/b");
+    assert_true(has_content(rig, id));
+    view_drop_content(rig->view, id);
+    return id;
+}
+
+static void a_patch_on_its_way_brings_no_content(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t id = hold_and_drop_large_file(rig);
+    write_start(rig, "out/way/team/a/file", 1);
+    holder_let_go_content(rig->holds, rig->holder, rig->story->state, id, rig->installed);
+    move(rig, "out/way/team/a/file", "out/way/team/b/file");
+    deliver(rig);
+    assert_true(has_content(rig, id));
+}
+
+static void content_comes_back_if_the_file_is_kept_by_now(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t id = hold_and_drop_large_file(rig);
+    move(rig, "out/way/team/a/file", "out/way/team/b/file");
+    holder_let_go_content(rig->holds, rig->holder, rig->story->state, id, rig->installed);
+    deliver(rig);
+    assert_true(has_content(rig, id));
+}
+
+/* --- grants --- */
+
+static void a_file_that_stays_readable_outlasts_its_directory(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t id = id_of(rig, "out/way/team/a/file");
+    assert_int_equal(story_link(rig->story, "out/way/team/a/file", "out/way/team/b/link"), ERR_OK);
+    limit_to(rig, "out/way/team");
+    hold(rig, HOLD_NAMES, "out/way/team/a");
+    move(rig, "out/way/team/a", "out/a");
+    deliver(rig);
+    assert_null(state_node(rig->view, id_of(rig, "out/a")));
+    assert_true(has_content(rig, id));
+}
+
+static void a_directory_above_a_grant_is_not_known_beyond_the_grant(void **state)
+{
+    struct rig *rig = *state;
+    limit_to(rig, "out/way/team/b");
+    hold(rig, HOLD_NODE, "out/way");
+    assert_false(holder_must_restart(rig->holder));
+    remove_name(rig, "out/way/team/b");
+    assert_true(holder_must_restart(rig->holder));
+}
+
+/* --- reconnects --- */
+
+/* While the mount is away, a file is written by a name that is not held. Then one of its two names goes. */
+static void miss_write_by_other_name(struct rig *rig, const char *removed)
+{
+    const struct hold_ask ask = {.kind = HOLD_NAMES, .id = id_of(rig, "out/way/team/a")};
+    move(rig, "out/way/team/a/file", "out/first");
+    assert_int_equal(story_link(rig->story, "out/first", "out/way/team/a/file"), ERR_OK);
+    const uint64_t since = state_zxid(rig->story->state);
+    write_start(rig, "out/first", 1);
+    remove_name(rig, removed);
+    assert_int_equal(holder_ask(rig->holder, ask.kind, ask.id, 0), ERR_OK);
+    assert_int_equal(holder_ask_missed(rig->holder, since, &ask, 1, 1), ERR_OK);
+    deliver(rig);
+    assert_int_equal(rig->missed_writes, 1);
+}
+
+static void a_write_is_told_although_the_held_name_has_gone(void **state)
+{
+    miss_write_by_other_name(*state, "out/way/team/a/file");
+}
+
+static void a_write_is_told_although_the_other_name_has_gone(void **state)
+{
+    miss_write_by_other_name(*state, "out/first");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_patch_on_its_way_brings_no_content, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(content_comes_back_if_the_file_is_kept_by_now, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_file_that_stays_readable_outlasts_its_directory, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_directory_above_a_grant_is_not_known_beyond_the_grant, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_write_is_told_although_the_held_name_has_gone, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_write_is_told_although_the_other_name_has_gone, set_up, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
