@@ -1,6 +1,6 @@
 #include "proto/text.h"
 
-#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { KEEP_BITS = 6, MOST_BYTES = 4 }; /* of a character in UTF-8 */
@@ -91,4 +91,47 @@ int text_hex_digit(char letter)
 {
     const char *digits = "0123456789ABCDEF", *digit = letter == '\0' ? NULL : strchr(digits, letter);
     return digit == NULL ? -1 : (int)(digit - digits);
+}
+
+bool text_is_control(uint32_t character)
+{
+    return character < ' ' || (character >= 0x7f && character <= 0x9f) || character == 0x2028 || character == 0x2029;
+}
+
+/* Returns the length of the character that begins a text. A byte that is not UTF-8 counts as Latin-1, as it does for a
+ * terminal with eight-bit controls. */
+static size_t next_character(const char *text, uint32_t *character)
+{
+    const size_t len = text_character((const uint8_t *)text, strnlen(text, MOST_BYTES), character);
+    if (len == 0)
+        *character = (uint8_t)*text;
+    return len == 0 ? 1 : len;
+}
+
+bool text_has_control(const char *text)
+{
+    for (uint32_t character; *text != '\0';) {
+        text += next_character(text, &character);
+        if (text_is_control(character))
+            return true;
+    }
+    return false;
+}
+
+size_t text_escape(const char *text, const char *also, char *to, size_t cap)
+{
+    size_t len = 0;
+    for (uint32_t character; *text != '\0';) {
+        const size_t bytes = next_character(text, &character);
+        const bool escapes = text_is_control(character) || *text == '\\' || strchr(also, *text) != NULL;
+        if (len + bytes * (escapes ? TEXT_ESCAPED_BYTES : 1) >= cap)
+            break;
+        for (const char *end = text + bytes; text < end; text++)
+            if (escapes)
+                len += (size_t)snprintf(to + len, cap - len, "\\%03o", (uint8_t)*text);
+            else
+                to[len++] = *text;
+    }
+    to[len] = '\0';
+    return len;
 }

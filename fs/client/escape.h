@@ -1,11 +1,12 @@
 /* escape.h - other people's text where it is printed: names, hosts and commands could say anything to a terminal, or
- * break a line in two. Pure. */
+ * break a line in two. Messages and log lines are escaped as a whole where they are written, and need none of this.
+ * Pure. */
 #ifndef PACT_ESCAPE_H
 #define PACT_ESCAPE_H
 
-#include <stddef.h>
+#include "proto/text.h"
 
-enum { ESCAPED = 4 }; /* bytes that one of a text takes at most */
+enum { ESCAPED = TEXT_ESCAPED_BYTES }; /* bytes that one of a text takes at most */
 
 /* Text, NUL-terminated, as part of a line: control characters and the backslash as \ooo, like /proc/mounts. What does
  * not fit into `cap` bytes is left out. */

@@ -9,6 +9,7 @@
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/runner.h"
 #include "proto/memory.h"
+#include "replica/net/stderr_line.h"
 
 struct text {
     char *at;
@@ -144,14 +145,14 @@ static int take_back(const struct editing *editing, int code)
     if (code != EXIT_DONE)
         fail("%s: the editor failed, and nothing was written", editing->path);
     else if (same)
-        fprintf(stderr, "pactctl: %s: not changed\n", editing->path);
+        stderr_line("pactctl", "%s: not changed", editing->path);
     else
         code = write_back(editing, &text);
     free(text.at);
     if (code == EXIT_DONE || same)
         remove_copy(editing);
     else
-        fprintf(stderr, "pactctl: what you have written is in %s\n", editing->copy);
+        stderr_line("pactctl", "what you have written is in %s", editing->copy);
     return code;
 }
 

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/hold.h"
 #include "proto/memory.h"
+#include "replica/net/stderr_line.h"
 
 struct election {
     struct hold hold;
@@ -102,11 +102,8 @@ static void tell_leader(struct election *election)
     if (!isatty(STDERR_FILENO) || look_at_election(election) != ERR_LOCK_WAITS)
         return;
     const struct node *leader = find_leader(client_lock(client), election->directory);
-    if (leader != NULL) {
-        char name[ESCAPED * LIMIT_NAME_BYTES + 1];
-        escape_line(node_name(leader).at, name, sizeof name);
-        fprintf(stderr, "pactctl: stands as %s, while %s leads\n", election->name, name);
-    }
+    if (leader != NULL)
+        stderr_line("pactctl", "stands as %s, while %s leads", election->name, (const char *)node_name(leader).at);
     client_unlock(client);
 }
 

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/client/lock_words.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/hold.h"
 #include "replica/net/clock.h"
+#include "replica/net/stderr_line.h"
 
 struct lock_call {
     struct hold hold;
@@ -128,16 +128,14 @@ static void tell_holder(const struct lock_call *call)
 {
     struct lock_walk walk = {.id = call->id};
     struct lock_info info;
-    struct lock_words words;
     struct session_info session = {0};
     if (!isatty(STDERR_FILENO))
         return;
     const struct state *state = client_lock(call->hold.tool->client);
     if (state_lock_next(state, &walk, &info)) {
         state_session(state, info.session, &session);
-        lock_describe(&info, session.host, &words);
-        fprintf(stderr, "pactctl: waits for %s, which %s has locked (%s, pid %u)\n", call->hold.path, words.host,
-                words.command, info.pid);
+        stderr_line("pactctl", "waits for %s, which %s has locked (%s, pid %u)", call->hold.path, session.host,
+                    info.command, info.pid);
     }
     client_unlock(call->hold.tool->client);
 }

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/import_tar.h"
 #include "fs/pactctl/zk_files.h"
@@ -36,19 +35,9 @@ struct batch {
     size_t count, bytes;
 };
 
-/* Other people's text goes into a message. */
-static int fail_escaped(const char *text)
-{
-    char escaped[ESCAPED * TEXT_BYTES + 1];
-    escape_line(text, escaped, sizeof escaped);
-    return fail("%s", escaped);
-}
-
 static int fail_at(const struct import *import, const struct zk_znode *znode, const char *wrong)
 {
-    char text[TEXT_BYTES];
-    snprintf(text, sizeof text, "%s%s: %s", import->below, znode->path_len == 0 ? "/" : znode->path, wrong);
-    return fail_escaped(text);
+    return fail("%s%s: %s", import->below, znode->path_len == 0 ? "/" : znode->path, wrong);
 }
 
 /* --- reading --- */
@@ -77,7 +66,7 @@ static int read_source(struct import *import)
     const char *auth = import->auth_file == NULL ? NULL : import->auth;
     const bool read = import->is_live ? zk_live_read(import->source, auth, &import->tree, text, sizeof text)
                                       : zk_files_read(import->source, &import->files, &import->tree, text, sizeof text);
-    return read ? EXIT_DONE : fail_escaped(text);
+    return read ? EXIT_DONE : fail("%s", text);
 }
 
 /* --- requests --- */
@@ -135,11 +124,8 @@ static int batch_send(struct import *import, struct batch *batch)
                 &result);
     int code = EXIT_DONE;
     if (result.code != ERR_OK) {
-        char text[TEXT_BYTES];
         const char *path = batch->paths[result.failed < batch->count ? result.failed : 0];
-        snprintf(text, sizeof text, "%s: %s; %" PRIu64 " znodes were made before", path, error_text(result.code),
-                 import->sent);
-        code = fail_escaped(text);
+        code = fail("%s: %s; %" PRIu64 " znodes were made before", path, error_text(result.code), import->sent);
     }
     import->sent += batch->count;
     batch_clear(batch);

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/tar.h"
 #include "proto/memory.h"
@@ -30,10 +29,7 @@ struct tar_job {
 
 static int fail_at(const char *path, const char *wrong)
 {
-    char escaped[ESCAPED * LIMIT_PATH_BYTES + 1], why[ESCAPED * TEXT_BYTES + 1];
-    escape_line(path, escaped, sizeof escaped);
-    escape_line(wrong, why, sizeof why);
-    return fail("%s: %s", escaped, why);
+    return fail("%s: %s", path, wrong);
 }
 
 /* --- sending --- */

@@ -1,11 +1,13 @@
 /* JSON holds text, and names, data and hosts may be any bytes. Those that are no UTF-8 are given twice: as text for
  * people, and beside it, by a key with the suffix _base64, as they are. */
+#include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "fs/pactctl/pactctl.h"
 #include "proto/memory.h"
+#include "proto/text.h"
 
 json_t *json_text(const void *at, size_t len)
 {
@@ -98,11 +100,31 @@ static json_t *printable(json_t *value)
     return is_exact(value) ? json_incref(value) : escaped(value);
 }
 
+/* Jansson writes DEL and the controls above ASCII as they are. As \uXXXX they have the same value for a parser. */
+static void print_without_controls(const char *text)
+{
+    const char *plain = text;
+    for (size_t left = strlen(text); left > 0;) {
+        uint32_t character = 0;
+        const size_t len = text_character((const uint8_t *)text, left, &character);
+        assert(len > 0); /* printable() has left only UTF-8. */
+        if (text_is_control(character)) {
+            fwrite(plain, 1, (size_t)(text - plain), stdout);
+            printf("\\u%04X", (unsigned)character);
+            plain = text + len;
+        }
+        text += len;
+        left -= len;
+    }
+    puts(plain);
+}
+
 void json_print(json_t *object)
 {
     json_t *shown = printable(object);
-    json_dumpf(shown, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
-    putchar('\n');
+    char *text = json_dumps(shown, JSON_COMPACT | JSON_PRESERVE_ORDER);
+    print_without_controls(text != NULL ? text : "");
+    free(text);
     fflush(stdout);
     json_decref(shown);
     json_decref(object);

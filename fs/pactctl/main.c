@@ -9,6 +9,7 @@
 #include "fs/pactctl/pactctl.h"
 #include "replica/net/descriptors.h"
 #include "replica/net/signals.h"
+#include "replica/net/stderr_line.h"
 
 struct command {
     const char *name;
@@ -83,13 +84,12 @@ void list_commands(const char *argument, char *to, size_t cap)
             len += (size_t)snprintf(to + len, cap - len, " %s", commands[i].name);
 }
 
-static void complain(size_t line, const char *format, va_list arguments)
+__attribute__((format(printf, 2, 0))) static void complain(size_t line, const char *format, va_list arguments)
 {
-    fputs("pactctl: ", stderr);
+    char prefix[48] = "pactctl";
     if (line != 0)
-        fprintf(stderr, "line %zu: ", line);
-    vfprintf(stderr, format, arguments);
-    fputc('\n', stderr);
+        snprintf(prefix, sizeof prefix, "pactctl: line %zu", line);
+    stderr_vline(prefix, format, arguments);
 }
 
 int fail(const char *format, ...)

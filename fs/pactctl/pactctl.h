@@ -26,7 +26,7 @@ struct tool {
     struct client *client;      /* set by tool_open */
 };
 
-/* Prints "pactctl: …" to stderr and returns EXIT_FAILED or EXIT_USAGE. */
+/* Prints "pactctl: …" to stderr as one escaped line, and returns EXIT_FAILED or EXIT_USAGE. */
 int fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* The line of a file whose words are being looked at, which usage() names; 0: they are the call's own. */

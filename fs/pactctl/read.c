@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 
 const char *kind_name(enum node_kind kind)
@@ -147,9 +148,10 @@ void time_text(int64_t ns, char text[TIME_TEXT_BYTES])
 
 static void print_session_text(const struct session_info *info)
 {
-    char opened[TIME_TEXT_BYTES];
+    char opened[TIME_TEXT_BYTES], host[ESCAPED * LIMIT_HOST_BYTES + 1];
+    escape_line(info->host, host, sizeof host);
     time_text(info->opened_ns, opened);
-    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu\n", (unsigned long long)info->id, info->host, info->pid,
+    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu\n", (unsigned long long)info->id, host, info->pid,
            info->timeout_ms / 1000.0, opened, (unsigned long long)info->last_number,
            (unsigned long long)info->ephemerals, (unsigned long long)info->locks);
 }

@@ -10,6 +10,7 @@
 #define uthash_fatal(message) abort() /* no memory */
 #include <uthash.h>
 
+#include "fs/client/escape.h"
 #include "fs/pactctl/watch_gap.h"
 #include "fs/pactctl/watch_run.h"
 #include "proto/memory.h"
@@ -250,6 +251,13 @@ static int begin_watch(struct watch *watch)
     return top == NULL ? EXIT_FAILED : EXIT_DONE;
 }
 
+static void say_watching(const char *path)
+{
+    char escaped[ESCAPED * LIMIT_PATH_BYTES + 1];
+    escape_line(path, escaped, sizeof escaped);
+    fprintf(stderr, "watching %s\n", escaped);
+}
+
 /* Tells changes until a signal comes or the watched znode is gone. */
 static int keep_watch(struct watch *watch)
 {
@@ -257,7 +265,7 @@ static int keep_watch(struct watch *watch)
     if (code != EXIT_DONE)
         return code;
     if (!watch->tool->json)
-        fprintf(stderr, "watching %s\n", watch->path);
+        say_watching(watch->path);
     if (watch->run != NULL)
         return watch_run_loop(watch->run);
     wait_for_signal();

@@ -7,6 +7,7 @@
 
 #include "fs/pactctl/watch_run.h"
 #include "proto/memory.h"
+#include "replica/net/stderr_line.h"
 
 struct watch_run {
     struct runner runner;
@@ -106,7 +107,7 @@ int watch_run_loop(struct watch_run *run)
             return code;
         code = runner_finish(&run->runner);
         if (code != EXIT_DONE && !run->runner.told_to_end)
-            fprintf(stderr, "pactctl: %s ended with status %d\n", run->command[0], code);
+            stderr_line("pactctl", "%s ended with status %d", run->command[0], code);
     }
     return EXIT_DONE;
 }

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "fs/pactctl/pactctl.h"
+#include "proto/text.h"
+#include "replica/net/stderr_line.h"
 
 char *read_input(FILE *file, size_t most, size_t *len)
 {
@@ -63,8 +65,10 @@ static void print_created(const struct tool *tool, struct where at, const struct
     if (tool->json)
         json_print(json_pack("{s:o,s:I,s:I}", "path", json_text(path, strlen(path)), "id", (json_int_t)result->id,
                              "zxid", (json_int_t)result->zxid));
+    else if (text_has_control(path))
+        print_path(path, NULL);
     else
-        puts(path);
+        puts(path); /* Scripts use this path as it is, also with a backslash. */
     fflush(stdout);
     free(path);
 }
@@ -121,7 +125,7 @@ int command_create(struct tool *tool, int count, char **words)
         return code;
     const char *path = words[optind], *value = words[optind + 1];
     if (value != NULL && value[0] == '-' && strlen(value) == 2 && strchr("dsectp", value[1]) != NULL)
-        fprintf(stderr, "pactctl: %s is the value here; options of create stand before the path\n", value);
+        stderr_line("pactctl", "%s is the value here; options of create stand before the path", value);
     code = take_input(value, &request.create.data, &input); /* behind the last word is NULL */
     if (code == EXIT_DONE)
         code = create(tool, &request, path, parents);

@@ -15,10 +15,11 @@
 #include "fs/pactfs/supervisor.h"
 #include "replica/net/descriptors.h"
 #include "replica/net/privileges.h"
+#include "replica/net/stderr_line.h"
 
 static int complain(const char *text)
 {
-    fprintf(stderr, "pactfs: %s\n", text);
+    stderr_line("pactfs", "%s", text);
     return 1;
 }
 
@@ -32,11 +33,11 @@ static const char *find_mountpoint(const char *given)
     struct stat stat_of;
     bool dead = mount_is_dead(given);
     if (!realpath(given, path) || (!dead && stat(path, &stat_of))) {
-        fprintf(stderr, "pactfs: %s: %s\n", given, strerror(errno));
+        stderr_line("pactfs", "%s: %s", given, strerror(errno));
         return NULL;
     }
     if (!dead && !S_ISDIR(stat_of.st_mode)) {
-        fprintf(stderr, "pactfs: %s: %s\n", given, strerror(ENOTDIR));
+        stderr_line("pactfs", "%s: %s", given, strerror(ENOTDIR));
         return NULL;
     }
     return path;

@@ -14,6 +14,7 @@
 #include "proto/quantity.h"
 #include "proto/text.h"
 #include "replica/net/port.h"
+#include "replica/net/stderr_line.h"
 
 /* What the options point into lives as long as the process, however many -o there are. */
 static void keep(char *list)
@@ -58,11 +59,9 @@ static const char help[] =
 __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const char *format, ...)
 {
     va_list args;
-    fputs("pactfs: ", stderr);
     va_start(args, format);
-    vfprintf(stderr, format, args);
+    stderr_vline("pactfs", format, args);
     va_end(args);
-    fputc('\n', stderr);
     exit(2);
 }
 
@@ -298,7 +297,7 @@ static void check_servers(const char *servers, bool patient)
     if (code != ERR_OK && !(code == ERR_UNREACHABLE && patient))
         usage_error("%s", text);
     if (*text)
-        fprintf(stderr, "pactfs: %s\n", text);
+        stderr_line("pactfs", "%s", text);
 }
 
 /* Where the command line stands, for options_set_title. */

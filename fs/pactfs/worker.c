@@ -14,6 +14,7 @@
 #include "fs/mount/view/log.h"
 #include "fs/pactfs/signals.h"
 #include "replica/net/descriptors.h"
+#include "replica/net/stderr_line.h"
 #include "replica/runtime/embedded.h"
 
 enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };
@@ -24,7 +25,7 @@ static bool waits;          /* the mount is there, and replicas are waited for i
 
 static int complain_of_worker(const char *text)
 {
-    fprintf(stderr, "pactfs: %s\n", text);
+    stderr_line("pactfs", "%s", text);
     return 1;
 }
 

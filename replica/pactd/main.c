@@ -7,6 +7,7 @@
 #include "replica/net/descriptors.h"
 #include "replica/net/privileges.h"
 #include "replica/net/signals.h"
+#include "replica/net/stderr_line.h"
 #include "replica/pactd/listen.h"
 #include "replica/runtime/replica.h"
 #include "replica/runtime/report.h"
@@ -121,7 +122,7 @@ int main(int argc, char **argv)
         .log_level = options.log_level};
     int code = replica_open(&opening, &replica, text, sizeof text);
     if (code != ERR_OK) {
-        fprintf(stderr, "pactd: %s\n", *text ? text : error_text(code));
+        stderr_line("pactd", "%s", *text ? text : error_text(code));
         port_tls_close(options.tls);
         return 1;
     }

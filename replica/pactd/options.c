@@ -8,9 +8,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "proto/memory.h"
 #include "proto/quantity.h"
 #include "proto/text.h"
 #include "replica/net/port.h"
+#include "replica/net/stderr_line.h"
 #include "replica/pactd/config.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/options_internal.h"
@@ -102,21 +104,13 @@ static const struct setting {
                 {"restore", offsetof(struct raw, restore)}};
 enum { SETTINGS = sizeof settings / sizeof *settings };
 
-__attribute__((noreturn)) static void end_refused(void)
-{
-    fputc('\n', stderr);
-    exit(2);
-}
-
 __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const char *format, ...)
 {
     va_list args;
-    fputs("pactd: ", stderr);
     va_start(args, format);
-    /* clang-tidy 14 takes this list for that of another call. */
-    vfprintf(stderr, format, args); /* NOLINT(clang-analyzer-valist.Uninitialized) */
+    stderr_vline("pactd", format, args);
     va_end(args);
-    end_refused();
+    exit(2);
 }
 
 /* Where the settings that hold stand in the configuration file. */
@@ -132,14 +126,13 @@ void value_error(const char *name, const char *format, ...)
     for (size_t i = 0; i < SETTINGS; i++)
         if (strcmp(name, settings[i].name) == 0)
             line = configured.lines[i];
-    if (line > 0)
-        fprintf(stderr, "pactd: %s, line %u: %s: ", configured.path, line, name);
-    else
-        fprintf(stderr, "pactd: --%s: ", name);
+    char *prefix =
+        line > 0 ? mem_format("pactd: %s, line %u: %s", configured.path, line, name) : mem_format("pactd: --%s", name);
     va_start(args, format);
-    vfprintf(stderr, format, args);
+    stderr_vline(prefix, format, args);
+    free(prefix);
     va_end(args);
-    end_refused();
+    exit(2);
 }
 
 static char **field_of(struct raw *raw, const struct setting *setting)

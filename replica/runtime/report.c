@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/text.h"
 #include "replica/net/clock.h"
 
 static const char *const names[] = {"error", "warn", "info", "debug"};
@@ -28,15 +29,8 @@ void report_set_level(enum report_level level)
     atomic_store(&shown, (int)level);
 }
 
-/* Replaces control characters, so that text from a client (such as a host name) cannot forge log lines. */
-static void flatten(char *text, size_t len)
-{
-    for (size_t i = 0; i < len; i++)
-        if ((unsigned char)text[i] < ' ' || text[i] == 0x7f)
-            text[i] = '?';
-}
-
-/* Writes the line with one call, so that lines of several threads do not mix. */
+/* Writes the line with one call, so that lines of several threads do not mix. The text is escaped, so that a name
+ * from a client cannot forge log lines. */
 void report(enum report_level level, const char *format, ...)
 {
     if ((int)level > atomic_load(&shown))
@@ -44,17 +38,14 @@ void report(enum report_level level, const char *format, ...)
     const struct timespec now = clock_wall();
     struct tm utc;
     gmtime_r(&now.tv_sec, &utc);
-    char line[1024];
+    char text[1024], line[TEXT_ESCAPED_BYTES * sizeof text];
     size_t len = strftime(line, sizeof line, "%Y-%m-%dT%H:%M:%S", &utc);
     len += (size_t)snprintf(line + len, sizeof line - len, ".%03ldZ %s ", now.tv_nsec / 1000000, names[level]);
     va_list args;
     va_start(args, format);
-    int text = vsnprintf(line + len, sizeof line - len - 1, format, args);
+    vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    len += text < 0 ? 0 : (size_t)text;
-    if (len > sizeof line - 2)
-        len = sizeof line - 2;
-    flatten(line, len);
+    len += text_escape(text, "", line + len, sizeof line - len);
     line[len++] = '\n';
     ssize_t written = write(STDERR_FILENO, line, len);
     (void)written; /* nowhere else to say it */

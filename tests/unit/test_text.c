@@ -76,12 +76,40 @@ static void lists_lose_the_blanks_around_their_parts(void **state)
     expect_tight("a,,b ,", "a,,b,");
 }
 
+static void expect_escaped(const char *text, size_t cap, const char *expected)
+{
+    char room[64];
+    assert_int_equal(text_escape(text, "", room, cap), strlen(expected));
+    assert_string_equal(room, expected);
+}
+
+static void controls_are_escaped_and_letters_stay(void **state)
+{
+    (void)state;
+    expect_escaped("a b\n\033\177\\", 64, "a b\\012\\033\\177\\134");
+    expect_escaped("\xc2\x9b \x9b \xe2\x80\xa8", 64, "\\302\\233 \\233 \\342\\200\\250");
+    expect_escaped("\xc3\x9f \xe2\x82\xac \xe9", 64, "\xc3\x9f \xe2\x82\xac \xe9");
+    assert_true(text_has_control("a\xc2\x85"));
+    assert_false(text_has_control("a\\\xc3\x85"));
+}
+
+static void an_escaped_text_is_cut_between_characters(void **state)
+{
+    (void)state;
+    expect_escaped("a\n", 6, "a\\012");
+    expect_escaped("a\n", 5, "a");
+    expect_escaped("a\xe2\x82\xac", 4, "a");
+    expect_escaped("a", 1, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(line_ends_and_marks_go),
         cmocka_unit_test(other_encodings_are_named),
         cmocka_unit_test(lists_lose_the_blanks_around_their_parts),
+        cmocka_unit_test(controls_are_escaped_and_letters_stay),
+        cmocka_unit_test(an_escaped_text_is_cut_between_characters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/client/escape.h"
 #include "fs/client/moment.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/handover.h"
@@ -126,14 +125,12 @@ static const char *reason_of(int code)
 
 static void say_why(struct pasts *pasts, const char *name, int code)
 {
-    char text[ESCAPED * HANDOVER_PAST_NAME];
     pthread_mutex_lock(&pasts->mutex);
     const bool says = may_say(pasts);
     pthread_mutex_unlock(&pasts->mutex);
     if (!says)
         return;
-    escape_line(name, text, sizeof text);
-    log_line(".pact/at/%s: %s", text, reason_of(code));
+    log_line(".pact/at/%s: %s", name, reason_of(code));
 }
 
 /* --- the table, with the mutex held --- */

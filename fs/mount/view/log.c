@@ -7,6 +7,8 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "proto/text.h"
+
 static _Atomic bool syslogging;
 
 void log_to_syslog(const char *name)
@@ -27,11 +29,12 @@ bool log_leave_standard(void)
 
 void log_line(const char *format, ...)
 {
-    char line[512];
+    char text[512], line[TEXT_ESCAPED_BYTES * sizeof text];
     va_list args;
     va_start(args, format);
-    vsnprintf(line, sizeof line, format, args);
+    vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    text_escape(text, "", line, sizeof line);
     if (syslogging)
         syslog(LOG_WARNING, "%s", line);
     else
