@@ -148,6 +148,22 @@ uint16_t address_port(const struct address *address)
     return ntohs(((const struct sockaddr_in *)(const void *)&address->at)->sin_port);
 }
 
+int address_hold_port(struct address *address, int *hold)
+{
+    const int reuse = 1;
+    const int fd = socket(address->at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return ERR_IO;
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse) == 0 &&
+        bind(fd, (struct sockaddr *)&address->at, address->len) == 0 &&
+        getsockname(fd, (struct sockaddr *)&address->at, &address->len) == 0 && write_url(address) == ERR_OK) {
+        *hold = fd;
+        return ERR_OK;
+    }
+    close(fd);
+    return ERR_IO;
+}
+
 int address_listen(const char *name, int (*listen_at)(void *arg, struct address *at, char *text, size_t text_len),
                    void *arg, uint16_t *number, char *text, size_t text_len)
 {

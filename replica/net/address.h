@@ -38,5 +38,8 @@ uint16_t address_port(const struct address *address);    /* 0 of inproc */
  * each that this host has. *number, if it is 0: the port, of TCP. */
 int address_listen(const char *address, int (*listen_at)(void *arg, struct address *at, char *text, size_t text_len),
                    void *arg, uint16_t *number, char *text, size_t text_len);
+/* Replaces port 0 by a free one. The kernel gives it to nobody else until the caller closes *hold; to listen there
+ * meanwhile takes SO_REUSEADDR, which nanomsg sets. ERR_OK or ERR_IO. */
+int address_hold_port(struct address *address, int *hold);
 
 #endif

@@ -57,12 +57,11 @@ int mesh_open(const struct mesh_options *options, const struct mesh_events *even
     mesh->id = options->id;
     mesh->events = *events;
     mesh->keys = options->keys;
-    int err = sp_open(SP_PULL, &mesh->sp, text, text_len);
+    int err = mailbox_open(options->address, &mesh->mailbox, text, text_len);
     if (err != ERR_OK) {
         free(mesh);
         return err;
     }
-    err = sp_listen(mesh->sp, options->address, &mesh->number, text, text_len);
     for (size_t i = 0; err == ERR_OK && i < options->peer_count; i++)
         err = mesh_add(mesh, &options->peers[i], text, text_len);
     if (err != ERR_OK) {
@@ -79,7 +78,7 @@ void mesh_close(struct mesh *mesh)
         return;
     while (mesh->count > 0)
         mesh_remove(mesh, mesh->members[0]->id);
-    sp_close(mesh->sp);
+    mailbox_close(mesh->mailbox);
     sodium_memzero(&mesh->keys, sizeof mesh->keys);
     free(mesh);
 }
@@ -94,12 +93,12 @@ void mesh_set_keys(struct mesh *mesh, const struct link_keys *keys, uint64_t now
 
 uint16_t mesh_number(const struct mesh *mesh)
 {
-    return mesh->number;
+    return mailbox_number(mesh->mailbox);
 }
 
 int mesh_fd(const struct mesh *mesh)
 {
-    return sp_fd(mesh->sp);
+    return mailbox_fd(mesh->mailbox);
 }
 
 /* --- running --- */
@@ -136,14 +135,11 @@ static void receive_frames(struct mesh *mesh, const uint8_t *at, size_t len)
 static bool drain(struct mesh *mesh, size_t budget)
 {
     for (size_t i = 0; budget == 0 || i < budget; i++) {
-        struct route route;
         const uint8_t *frame;
         size_t len;
-        const enum sp_event event = sp_next(mesh->sp, &route, &frame, &len);
-        if (event == SP_NOTHING)
+        if (!mailbox_next(mesh->mailbox, &frame, &len))
             return false;
-        if (event == SP_FRAME)
-            receive_frames(mesh, frame, len);
+        receive_frames(mesh, frame, len);
     }
     return true;
 }
@@ -158,7 +154,7 @@ uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more)
     const uint64_t passed_ms = now_ms - mesh->tended_ms;
     mesh->passed_ms = passed_ms < 2 * MESH_LOOK_MS ? passed_ms : 2 * MESH_LOOK_MS;
     mesh->tended_ms = now_ms;
-    mesh->next_ms = now_ms + MESH_LOOK_MS;
+    mesh->next_ms = now_ms + (mailbox_tend(mesh->mailbox) ? 1 : MESH_LOOK_MS);
     for (size_t i = 0; i < mesh->count; i++) {
         const uint64_t next_ms = member_tend(mesh->members[i]);
         if (next_ms < mesh->next_ms)

@@ -1,6 +1,6 @@
 /* mesh.h - links between the replicas of an ensemble, over one-way nanomsg mailboxes.
  *
- * Each replica listens as one PULL (sp.h) and connects one of nanomsg's PUSH sockets to each peer; a frame carries its
+ * Each replica binds one NN_PULL socket (mailbox.h) and connects one NN_PUSH socket to each peer; a frame carries its
  * sender's id in front. On each pair runs one link of link.h; the replica with the lower id opens it. Peers prove that
  * they hold replica.key, and who they are in the ensemble's list: a mount's key opens nothing here. The end of a peer's
  * process is noticed within some 10 ms; of its host by the link's silence (LINK_SILENCE_MS) if the caller does not drop
@@ -41,8 +41,8 @@ struct mesh_options {
     struct link_keys keys; /* of replica.key, or none */
 };
 
-/* On error text says what and which; else it is empty, or names a peer whose host has no address: as if it were down.
- * All is copied. */
+/* On error text says what and which; else it is empty, or has a warning: that of mailbox_open, or that a peer's host
+ * has no address, which is as if the peer were down. All is copied. */
 int mesh_open(const struct mesh_options *options, const struct mesh_events *events, struct mesh **mesh, char *text,
               size_t text_len);
 void mesh_close(struct mesh *mesh); /* says goodbye to all; no callback */

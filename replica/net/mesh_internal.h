@@ -4,9 +4,9 @@
 #define PACT_MESH_INTERNAL_H
 
 #include "replica/net/endpoint.h"
+#include "replica/net/mailbox.h"
 #include "replica/net/mesh.h"
 #include "replica/net/socket.h"
-#include "replica/net/sp.h"
 
 enum {
     MESH_LOOK_MS = 10,   /* connections made and lost are looked for this often: nanomsg reports neither */
@@ -41,8 +41,7 @@ struct member { /* another replica */
 struct mesh {
     uint32_t id;
     struct mesh_events events;
-    struct sp *sp; /* a PULL */
-    uint16_t number;
+    struct mailbox *mailbox;
     struct link_keys keys;
     struct member *members[MESH_PEERS_MAX]; /* owned */
     size_t count;

@@ -3,12 +3,16 @@
 #include <nanomsg/nn.h>
 #include <nanomsg/pipeline.h>
 #include <nanomsg/tcp.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
 
 enum {
     BUFFER_BYTES = 1024 * 1024, /* far more than the credit of a link */
     RECONNECT_MS = 10,
+    IDLE_S = 30, /* so long without a sign of life, and the kernel asks for one */
+    PROBES = 3,
 };
 
 int socket_failure(const char *what, int number, char *text, size_t text_len)
@@ -35,17 +39,26 @@ int socket_failure(const char *what, int number, char *text, size_t text_len)
     }
 }
 
+void socket_keep_alive(int fd)
+{
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){IDLE_S}, sizeof(int));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){IDLE_S / PROBES}, sizeof(int));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &(int){PROBES}, sizeof(int));
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
+}
+
 static bool set(int socket, int level, int option, int value)
 {
     return nn_setsockopt(socket, level, option, &value, sizeof value) == 0;
 }
 
-int socket_open(int *to, char *text, size_t text_len)
+static int open_as(int protocol, int message_bytes_max, int *to, char *text, size_t text_len)
 {
-    const int socket = nn_socket(AF_SP, NN_PUSH);
+    const int socket = nn_socket(AF_SP, protocol);
     if (socket < 0)
         return socket_failure("cannot open a socket", nn_errno(), text, text_len);
-    if (!set(socket, NN_SOL_SOCKET, NN_SNDBUF, BUFFER_BYTES) ||
+    if (!set(socket, NN_SOL_SOCKET, protocol == NN_PUSH ? NN_SNDBUF : NN_RCVBUF, BUFFER_BYTES) ||
+        !set(socket, NN_SOL_SOCKET, NN_RCVMAXSIZE, message_bytes_max) ||
         !set(socket, NN_SOL_SOCKET, NN_RECONNECT_IVL, RECONNECT_MS) || !set(socket, NN_TCP, NN_TCP_NODELAY, 1)) {
         const int err = socket_failure("cannot set up a socket", nn_errno(), text, text_len);
         nn_close(socket);
@@ -53,6 +66,16 @@ int socket_open(int *to, char *text, size_t text_len)
     }
     *to = socket;
     return ERR_OK;
+}
+
+int socket_open(int *to, char *text, size_t text_len)
+{
+    return open_as(NN_PUSH, 0, to, text, text_len);
+}
+
+int socket_open_pull(int message_bytes_max, int *to, char *text, size_t text_len)
+{
+    return open_as(NN_PULL, message_bytes_max, to, text, text_len);
 }
 
 void socket_close(int socket)
@@ -64,6 +87,12 @@ void socket_close(int socket)
 static void choose_family(int socket, const struct address *address)
 {
     set(socket, NN_SOL_SOCKET, NN_IPV4ONLY, address->at.ss_family != AF_INET6);
+}
+
+int socket_bind(int socket, const struct address *address, char *text, size_t text_len)
+{
+    choose_family(socket, address);
+    return nn_bind(socket, address->url) >= 0 ? ERR_OK : socket_failure(address->url, nn_errno(), text, text_len);
 }
 
 int socket_connect(int socket, const struct address *address, int *endpoint, char *text, size_t text_len)

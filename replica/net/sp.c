@@ -40,7 +40,7 @@ int sp_open(enum sp_role role, struct sp **to, char *text, size_t text_len)
     }
     sp->role = role;
     sp->epoll = epoll_create1(EPOLL_CLOEXEC);
-    sp->spare = role != SP_REQ ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;
+    sp->spare = role == SP_REP ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;
     if (sp->epoll < 0) {
         const int err = socket_failure("cannot open a socket", errno, text, text_len);
         sp_close(sp);
@@ -108,7 +108,7 @@ void connection_watch(const struct sp *sp, const struct connection *connection, 
     watch_fd(sp, EPOLL_CTL_MOD, connection->fd, connection->id, EPOLLIN | (to_send ? EPOLLOUT : 0u));
 }
 
-/* --- listening and accepting --- */
+/* --- a REP: listening and accepting --- */
 
 static int listen_at(const struct sp *sp, int fd, struct address *at)
 {
@@ -185,10 +185,7 @@ static void greet(const struct sp *sp, struct connection *connection)
     const uint8_t greeting[SP_GREETING_BYTES] = {0, 'S', 'P', 0, 0, (uint8_t)sp->role};
     /* These have no meaning for a connection within the process. */
     set_option(connection->fd, IPPROTO_TCP, TCP_NODELAY, 1);
-    set_option(connection->fd, SOL_SOCKET, SO_KEEPALIVE, 1); /* a host that is gone leaves its descriptor otherwise */
-    set_option(connection->fd, IPPROTO_TCP, TCP_KEEPIDLE, SP_GONE_S);
-    set_option(connection->fd, IPPROTO_TCP, TCP_KEEPINTVL, SP_GONE_S / 3);
-    set_option(connection->fd, IPPROTO_TCP, TCP_KEEPCNT, 3);
+    socket_keep_alive(connection->fd);
     connection->state = CONNECTION_GREETING;
     if (send(connection->fd, greeting, sizeof greeting, MSG_DONTWAIT | MSG_NOSIGNAL) != sizeof greeting)
         shutdown(connection->fd, SHUT_RDWR);

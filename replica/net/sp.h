@@ -1,9 +1,8 @@
-/* sp.h - nanomsg's protocol (SP over TCP), spoken by the thread that wants the frames: requests and replies of mounts,
- * as raw REQ and REP, and what replicas tell each other, as PULL. nanomsg's own sockets receive in a thread of the
- * library: another wake-up and eight system calls for each message. Either end understands nanomsg's.
+/* sp.h - the connections of mounts: nanomsg's protocol for requests and replies (SP over TCP, raw REQ and REP), spoken
+ * by the thread that wants the frames. nanomsg's own sockets receive in a thread of the library: another wake-up and
+ * eight system calls for each message. Either end understands nanomsg's.
  *
- * A REP and a PULL have listeners and many connections; a REQ has one, and makes it again when it ends. Within a
- * process
+ * A REP has listeners and many connections; a REQ has one, and makes it again when it ends. Within a process
  * ("inproc:NAME") it is a socket of the kernel as well, to which only this process can connect.
  *
  * One thread at a time for each; another may poll the descriptor. */
@@ -14,11 +13,10 @@
 
 struct sp;
 
-enum sp_role { SP_REQ = 48, SP_REP = 49, SP_PUSH = 80, SP_PULL = 81 }; /* as the protocol numbers them */
+enum sp_role { SP_REQ = 48, SP_REP = 49 }; /* as the protocol numbers them */
 
 /* The protocol's header of a frame: for a REQ the request id, for a REP first its connection (and any device on the
- * way). What a REP received leads back to the sender, any number of times. A PULL has its connection alone, and cannot
- * send. */
+ * way). What a REP received leads back to the sender, any number of times. */
 enum { ROUTE_BYTES = 32 };
 struct route {
     uint8_t at[ROUTE_BYTES];
@@ -27,12 +25,12 @@ struct route {
 
 extern const struct route route_request; /* what a REQ sends with */
 
-/* ERR_OK, or an error with a text. Not for SP_PUSH: nanomsg sends without another thread (socket.h). */
+/* ERR_OK, or an error with a text. */
 int sp_open(enum sp_role role, struct sp **to, char *text, size_t text_len);
 void sp_close(struct sp *sp);
 int sp_fd(const struct sp *sp); /* readable when sp_next has something to do; never to be read */
 
-/* A REP or a PULL: listens at an address as port.h has it; port 0 takes a free one. Of a name with several addresses:
+/* A REP: listens at an address as port.h has it; port 0 takes a free one. Of a name with several addresses:
  * at each that this host has. *number, if it is 0: the port, of TCP. */
 int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, size_t text_len);
 

@@ -58,15 +58,10 @@ static bool keep_rest(struct sp *sp)
     return true;
 }
 
-static enum sp_role other_role(enum sp_role role)
-{
-    return role == SP_PULL ? SP_PUSH : role == SP_REP ? SP_REQ : SP_REP;
-}
-
 static bool take_greeting(struct sp *sp)
 {
     const uint8_t *at = sp->buffer + sp->at;
-    const uint8_t expected[SP_GREETING_BYTES] = {0, 'S', 'P', 0, 0, (uint8_t)other_role(sp->role)};
+    const uint8_t expected[SP_GREETING_BYTES] = {0, 'S', 'P', 0, 0, (uint8_t)(sp->role == SP_REP ? SP_REQ : SP_REP)};
     sp->at += SP_GREETING_BYTES;
     sp->reading->state = CONNECTION_UP;
     return memcmp(at, expected, sizeof expected) == 0;
@@ -92,7 +87,7 @@ static enum sp_event take_message(struct sp *sp, struct route *route, const uint
     if (connection->state != CONNECTION_UP || left < SP_LENGTH_BYTES || left - SP_LENGTH_BYTES < length)
         return keep_rest(sp) ? SP_NOTHING : lose(sp, connection, route);
     sp->at += SP_LENGTH_BYTES + length;
-    const size_t header = sp->role == SP_PULL ? 0 : header_bytes(at + SP_LENGTH_BYTES, length);
+    const size_t header = header_bytes(at + SP_LENGTH_BYTES, length);
     name_connection(connection, route);
     memcpy(route->at + route->len, at + SP_LENGTH_BYTES, header);
     route->len += header;

@@ -13,9 +13,8 @@ enum {
     SP_ID_BYTES = 4,                                    /* of a connection, at the start of a route */
     SP_MESSAGE_BYTES = LIMIT_FRAME_BYTES + ROUTE_BYTES, /* a longer one ends its connection */
     SP_READ_BYTES = 64 * 1024,                          /* taken from one connection before others have their turn */
-    SP_GONE_S = 30,                /* so long without a sign of life, and the kernel asks for one */
-    SP_READY = 64,                 /* descriptors asked for at once */
-    SP_UNSENT_BYTES = 1024 * 1024, /* far more than the credit of a link */
+    SP_READY = 64,                                      /* descriptors asked for at once */
+    SP_UNSENT_BYTES = 1024 * 1024,                      /* far more than the credit of a link */
 };
 
 enum connection_state {

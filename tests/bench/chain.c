@@ -11,7 +11,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "replica/net/sp.h"
+#include "replica/net/mailbox.h"
 #include "tests/bench/bench.h"
 
 /* The nodes are the replicas from 0, of which the last one leads and the first is the client's, and the client. */
@@ -26,23 +26,21 @@ struct message {
 
 struct chain_node {
     unsigned id, replicas;
-    struct sp *in;
+    struct mailbox *in;
     int out[CHAIN_REPLICAS_MAX + 1];
     struct bench_log log;
     struct message message; /* the last one, in and out */
     unsigned number, acks;  /* of the write that is under way: the leader's */
 };
 
-static struct sp *listen_at(unsigned port)
+static struct mailbox *listen_at(unsigned port)
 {
     char address[64], text[256];
-    struct sp *sp;
-    uint16_t number = (uint16_t)port;
+    struct mailbox *mailbox;
     snprintf(address, sizeof address, "127.0.0.1:%u", port);
-    if (sp_open(SP_PULL, &sp, text, sizeof text) != ERR_OK ||
-        sp_listen(sp, address, &number, text, sizeof text) != ERR_OK)
+    if (mailbox_open(address, &mailbox, text, sizeof text) != ERR_OK)
         bench_fail("chain: %s", text);
-    return sp;
+    return mailbox;
 }
 
 static int connect_to(unsigned port)
@@ -85,13 +83,10 @@ static void tell_followers(struct chain_node *node, enum kind kind)
 
 static void await_message(struct chain_node *node)
 {
-    struct route route;
     const uint8_t *frame;
     size_t len;
-    enum sp_event event;
-    while ((event = sp_next(node->in, &route, &frame, &len)) != SP_FRAME)
-        if (event == SP_NOTHING)
-            poll(&(struct pollfd){.fd = sp_fd(node->in), .events = POLLIN}, 1, -1);
+    while (!mailbox_next(node->in, &frame, &len))
+        poll(&(struct pollfd){.fd = mailbox_fd(node->in), .events = POLLIN}, 1, -1);
     if (len != sizeof node->message)
         bench_fail("chain: a message of %zu bytes", len);
     memcpy(&node->message, frame, len);

@@ -148,7 +148,7 @@ static void a_replica_that_hangs_is_dropped_and_comes_back(void **state)
 struct forger { /* stands at the address of a replica that does not run */
     uint8_t head[MESH_HEAD_BYTES];
     int push;
-    struct sp *pull;
+    struct mailbox *pull;
     struct link *link;
     unsigned ups, downs, knocks;
     int code;
@@ -189,13 +189,11 @@ static void forger_link(struct forger *forger, enum link_side side, const struct
 
 static void forger_open(struct forger *forger, uint32_t as, uint32_t to)
 {
-    uint16_t number = 0;
     char text[256];
     struct address address;
     int connection;
     *forger = (struct forger){.head = {(uint8_t)as, 0, 0, 0, (uint8_t)to}};
-    assert_int_equal(sp_open(SP_PULL, &forger->pull, text, sizeof text), ERR_OK);
-    assert_int_equal(sp_listen(forger->pull, meshes[as].address, &number, text, sizeof text), ERR_OK);
+    assert_int_equal(mailbox_open(meshes[as].address, &forger->pull, text, sizeof text), ERR_OK);
     assert_int_equal(socket_open(&forger->push, text, sizeof text), ERR_OK);
     assert_int_equal(address_resolve(meshes[to].address, &address), ERR_OK);
     assert_int_equal(socket_connect(forger->push, &address, &connection, text, sizeof text), ERR_OK);
@@ -203,15 +201,13 @@ static void forger_open(struct forger *forger, uint32_t as, uint32_t to)
 
 static void forger_turn(struct forger *forger)
 {
-    struct route route;
     const uint8_t *frame;
     size_t len;
-    enum sp_event event;
     meshes_turn();
-    while ((event = sp_next(forger->pull, &route, &frame, &len)) != SP_NOTHING) {
-        if (event == SP_FRAME && len == MESH_HEAD_BYTES)
+    while (mailbox_next(forger->pull, &frame, &len)) {
+        if (len == MESH_HEAD_BYTES)
             forger->knocks++;
-        else if (event == SP_FRAME)
+        else
             link_receive(forger->link, frame + MESH_HEAD_BYTES, len - MESH_HEAD_BYTES, loop_now_ms());
     }
     link_tick(forger->link, loop_now_ms());
@@ -226,7 +222,7 @@ static void forger_close(struct forger *forger)
 {
     link_free(forger->link);
     socket_close(forger->push);
-    sp_close(forger->pull);
+    mailbox_close(forger->pull);
 }
 
 #define UNTIL_FORGED(forger, condition)                                                                                \

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <nanomsg/nn.h>
-#include <nanomsg/pipeline.h>
 #include <nanomsg/reqrep.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -44,19 +43,14 @@ static void expect(struct sp *sp, enum sp_event expected)
     assert_int_equal(wait_for(sp, &route, &frame, &len), expected);
 }
 
-static struct sp *serve_as(enum sp_role role, const char *address, uint16_t *number)
+static struct sp *serve(const char *address, uint16_t *number)
 {
     char text[256];
     struct sp *sp;
     *number = 0;
-    assert_int_equal(sp_open(role, &sp, text, sizeof text), ERR_OK);
+    assert_int_equal(sp_open(SP_REP, &sp, text, sizeof text), ERR_OK);
     assert_int_equal(sp_listen(sp, address, number, text, sizeof text), ERR_OK);
     return sp;
-}
-
-static struct sp *serve(const char *address, uint16_t *number)
-{
-    return serve_as(SP_REP, address, number);
 }
 
 static struct sp *request(const char *address)
@@ -83,18 +77,13 @@ static void bring_up(struct sp *client, struct sp *server)
 }
 
 /* The answer to a question that went the other way. */
-static void expect_frame_of(struct sp *sp, struct route *route, const char *bytes, size_t expected)
+static void expect_frame(struct sp *sp, struct route *route, const char *text)
 {
     const uint8_t *frame;
     size_t len;
     assert_int_equal(wait_for(sp, route, &frame, &len), SP_FRAME);
-    assert_int_equal(len, expected);
-    assert_memory_equal(frame, bytes, len);
-}
-
-static void expect_frame(struct sp *sp, struct route *route, const char *text)
-{
-    expect_frame_of(sp, route, text, strlen(text));
+    assert_int_equal(len, strlen(text));
+    assert_memory_equal(frame, text, len);
 }
 
 /* A server and a client of it that are connected. */
@@ -168,30 +157,6 @@ static void nanomsg_answers_a_request(void **state)
     expect_frame(sp, &route, "answer");
     nn_close(rep);
     expect(sp, SP_DOWN);
-    sp_close(sp);
-}
-
-/* As replicas send, those of the first release as well. */
-static void what_nanomsg_pushes_arrives(void **state)
-{
-    (void)state;
-    uint16_t number;
-    char url[64];
-    struct route route;
-    struct sp *sp = serve_as(SP_PULL, "127.0.0.1:0", &number);
-    const int push = nn_socket(AF_SP, NN_PUSH), req = nn_socket(AF_SP, NN_REQ);
-    snprintf(url, sizeof url, "tcp://127.0.0.1:%u", number);
-    static const char bytes[] = "\x80\0\0\1 is no header here";
-    assert_true(nn_connect(req, url) >= 0); /* another protocol: never up */
-    assert_true(nn_connect(push, url) >= 0);
-    expect(sp, SP_UP);
-    for (int i = 0; i < 3; i++) {
-        assert_int_equal(nn_send(push, bytes, sizeof bytes, 0), sizeof bytes);
-        expect_frame_of(sp, &route, bytes, sizeof bytes);
-    }
-    nn_close(push);
-    expect(sp, SP_DOWN);
-    nn_close(req);
     sp_close(sp);
 }
 
@@ -370,10 +335,10 @@ static void what_cannot_go_waits_up_to_a_limit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_request_of_nanomsg_is_answered), cmocka_unit_test(nanomsg_answers_a_request),
-        cmocka_unit_test(what_nanomsg_pushes_arrives),      cmocka_unit_test(what_does_not_speak_it_is_cut_off),
-        cmocka_unit_test(messages_come_in_any_pieces),      cmocka_unit_test(another_process_is_not_let_in),
-        cmocka_unit_test(the_most_silent_makes_room),       cmocka_unit_test(what_cannot_go_waits_up_to_a_limit),
+        cmocka_unit_test(a_request_of_nanomsg_is_answered),   cmocka_unit_test(nanomsg_answers_a_request),
+        cmocka_unit_test(what_does_not_speak_it_is_cut_off),  cmocka_unit_test(messages_come_in_any_pieces),
+        cmocka_unit_test(another_process_is_not_let_in),      cmocka_unit_test(the_most_silent_makes_room),
+        cmocka_unit_test(what_cannot_go_waits_up_to_a_limit),
     };
     char text[256];
     descriptors_allow(text, sizeof text); /* A shell's usual 1,024 do not hold LIMIT_CONNECTIONS. */

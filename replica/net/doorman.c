@@ -1,0 +1,199 @@
+#include "replica/net/doorman.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/tcp.h> /* The C library's tcp_info lacks tcpi_bytes_received. */
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "proto/memory.h"
+#include "proto/number.h"
+#include "replica/net/socket.h"
+
+enum {
+    STEP_DESCRIPTORS = 1024, /* are looked at in one call, since ZooKeeper's clients may hold very many */
+    GREETING_BYTES = 8,      /* of nanomsg's protocol, before the first message */
+    STATE_ESTABLISHED = 1,   /* These two are values of tcpi_state. */
+    STATE_LISTEN = 10,
+};
+
+struct guest { /* a connection that nanomsg has accepted */
+    int fd;
+    uint32_t silent_ms;
+};
+
+/* A sweep is one pass over the process's descriptors. */
+struct doorman {
+    const struct addresses *bound;
+    DIR *descriptors; /* stays open, because a sweep is most needed when no descriptor is free */
+    int spare;        /* -1: given up */
+    size_t most;      /* connections */
+    bool sweeping;
+    bool first;        /* The first sweep has not ended. */
+    bool starved;      /* nanomsg lacked a descriptor before this sweep. */
+    uint64_t accepted; /* nanomsg's count when the last sweep began */
+    size_t count;      /* of guests that this sweep has found, or that the last one has left */
+    struct guest guests[LIMIT_CONNECTIONS + 1];
+};
+
+static int open_spare(void)
+{
+    return open("/dev/null", O_RDONLY | O_CLOEXEC);
+}
+
+struct doorman *doorman_new(const struct addresses *bound)
+{
+    struct rlimit limit = {.rlim_cur = RLIM_INFINITY};
+    DIR *descriptors = opendir("/proc/self/fd");
+    if (descriptors == NULL)
+        return NULL;
+    getrlimit(RLIMIT_NOFILE, &limit);
+    struct doorman *doorman = mem_new(sizeof *doorman);
+    doorman->bound = bound;
+    doorman->descriptors = descriptors;
+    doorman->spare = open_spare();
+    doorman->most = (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 4);
+    doorman->sweeping = doorman->first = true;
+    return doorman;
+}
+
+void doorman_free(struct doorman *doorman)
+{
+    if (doorman == NULL)
+        return;
+    closedir(doorman->descriptors);
+    if (doorman->spare >= 0)
+        close(doorman->spare);
+    free(doorman);
+}
+
+/* --- which sockets are nanomsg's --- */
+
+union local_address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+static bool is_within(const union local_address *local, const struct address *bound)
+{
+    union local_address at;
+    memcpy(&at, &bound->at, sizeof at);
+    if (local->any.sa_family != at.any.sa_family)
+        return false;
+    if (at.any.sa_family == AF_INET)
+        return local->v4.sin_port == at.v4.sin_port &&
+               (at.v4.sin_addr.s_addr == htonl(INADDR_ANY) || local->v4.sin_addr.s_addr == at.v4.sin_addr.s_addr);
+    return at.any.sa_family == AF_INET6 && local->v6.sin6_port == at.v6.sin6_port &&
+           (IN6_IS_ADDR_UNSPECIFIED(&at.v6.sin6_addr) || IN6_ARE_ADDR_EQUAL(&local->v6.sin6_addr, &at.v6.sin6_addr));
+}
+
+/* Only a listener and the connections that it has accepted have the listener's address. */
+static bool is_at_door(const struct doorman *doorman, int fd)
+{
+    union local_address local = {0};
+    socklen_t len = sizeof local;
+    if (getsockname(fd, &local.any, &len) != 0)
+        return false;
+    for (size_t i = 0; i < doorman->bound->count; i++)
+        if (is_within(&local, &doorman->bound->list[i]))
+            return true;
+    return false;
+}
+
+/* --- a sweep --- */
+
+static int by_silence(const void *one, const void *other)
+{
+    const uint32_t a_ms = ((const struct guest *)one)->silent_ms, b_ms = ((const struct guest *)other)->silent_ms;
+    return (a_ms > b_ms) - (a_ms < b_ms);
+}
+
+/* nanomsg may have closed a descriptor since it was found, so each is checked again. */
+static void make_room(struct doorman *doorman)
+{
+    const size_t keep = doorman->most - doorman->most / 8;
+    if (doorman->count <= keep)
+        return;
+    qsort(doorman->guests, doorman->count, sizeof doorman->guests[0], by_silence);
+    while (doorman->count > keep) {
+        const int fd = doorman->guests[--doorman->count].fd;
+        if (is_at_door(doorman, fd))
+            shutdown(fd, SHUT_RDWR);
+    }
+}
+
+static void visit(struct doorman *doorman, int fd)
+{
+    struct tcp_info info = {0};
+    socklen_t len = sizeof info;
+    if (!is_at_door(doorman, fd) || getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
+        return;
+    if (doorman->first && (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_ESTABLISHED))
+        socket_keep_alive(fd); /* Later connections inherit this from their listener. */
+    if (info.tcpi_state != STATE_ESTABLISHED)
+        return;
+    const bool unused = info.tcpi_bytes_received <= GREETING_BYTES || info.tcpi_last_data_recv >= LINK_SILENCE_MS;
+    if (doorman->starved && unused) {
+        shutdown(fd, SHUT_RDWR);
+        return;
+    }
+    doorman->guests[doorman->count++] = (struct guest){fd, info.tcpi_last_data_recv};
+    if (doorman->count > doorman->most)
+        make_room(doorman);
+}
+
+/* Returns whether the sweep goes on. */
+static bool sweep(struct doorman *doorman)
+{
+    for (unsigned i = 0; i < STEP_DESCRIPTORS; i++) {
+        const struct dirent *entry = readdir(doorman->descriptors);
+        if (entry == NULL) {
+            make_room(doorman); /* The next sweep is then many connections away. */
+            doorman->first = false;
+            return false;
+        }
+        if (entry->d_name[0] != '.')
+            visit(doorman, (int)strtol(entry->d_name, NULL, 10));
+    }
+    return true;
+}
+
+static bool lacks_descriptors(void)
+{
+    const int fd = open_spare();
+    if (fd >= 0)
+        close(fd);
+    return fd < 0 && (errno == EMFILE || errno == ENFILE);
+}
+
+static void begin_sweep_if_due(struct doorman *doorman, uint64_t accepted, bool failed)
+{
+    doorman->starved = failed && lacks_descriptors(); /* The failure may be long past. */
+    if (doorman->starved && doorman->spare >= 0) {
+        close(doorman->spare);
+        doorman->spare = -1;
+    } else if (!doorman->starved && doorman->spare < 0) {
+        doorman->spare = open_spare();
+    }
+    /* Connections that have ended since the last sweep still count here. The sweep finds out which are left. */
+    if (!doorman->starved && doorman->count + (accepted - doorman->accepted) <= doorman->most)
+        return;
+    doorman->accepted = accepted;
+    doorman->count = 0;
+    doorman->sweeping = true;
+    rewinddir(doorman->descriptors);
+}
+
+bool doorman_tend(struct doorman *doorman, uint64_t accepted, bool failed)
+{
+    if (!doorman->sweeping)
+        begin_sweep_if_due(doorman, accepted, failed);
+    if (doorman->sweeping)
+        doorman->sweeping = sweep(doorman);
+    return doorman->sweeping;
+}
