@@ -6,13 +6,15 @@
 #include "proto/request.h"
 
 enum query_kind {
-    QUERY_NODES = 1,    /* the znode at a path, and what is below it */
-    QUERY_SESSIONS = 2, /* all, in order of id */
-    QUERY_LOCKS = 3,    /* of all znodes, in order of id */
-    QUERY_STATE = 4,    /* the state as a whole: its zxid and digest */
-    QUERY_ACCESS = 5,   /* who asks, and what he may do at a path */
-    QUERY_PAST = 6,     /* as NODES, of what stood at the path at a moment of the past */
-    QUERY_LAST = QUERY_PAST
+    QUERY_NODES = 1,      /* the znode at a path, and what is below it */
+    QUERY_SESSIONS = 2,   /* all, in order of id */
+    QUERY_LOCKS = 3,      /* of all znodes, in order of id */
+    QUERY_STATE = 4,      /* the state as a whole: its zxid and digest */
+    QUERY_ACCESS = 5,     /* who asks, and what he may do at a path */
+    QUERY_PAST = 6,       /* as NODES, of what stood at the path at a moment of the past */
+    QUERY_PRINCIPALS = 7, /* all, in order of id, each followed by its grants */
+    QUERY_MEMBERS = 8,    /* the list of members that was logged last */
+    QUERY_LAST = QUERY_MEMBERS
 };
 
 /* How much is told of each znode. */

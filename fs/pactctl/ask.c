@@ -73,15 +73,37 @@ static int ask_copy(struct tool *tool, const struct query *query, struct reply *
 
 /* --- of whom there is --- */
 
-int ask(struct tool *tool, const struct query *query, struct reply *reply)
+static bool has_whole_tree(struct tool *tool)
 {
     struct client_info info;
-    int code = ask_replica(tool, query, reply);
     client_info(tool->client, &info);
-    if (code != ERR_NOT_SUPPORTED || info.state == CLIENT_CONNECTING) /* the latter has no tree */
+    const bool is_view = state_is_view(client_lock(tool->client));
+    client_unlock(tool->client);
+    return info.state != CLIENT_CONNECTING && !is_view;
+}
+
+int ask(struct tool *tool, const struct query *query, struct reply *reply)
+{
+    int code = ask_replica(tool, query, reply);
+    if (code != ERR_NOT_SUPPORTED || !has_whole_tree(tool))
         return code;
     reply_free(reply);
     return ask_copy(tool, query, reply);
+}
+
+int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct reply *reply)
+{
+    const struct query query = {.kind = kind};
+    int code = ask(tool, &query, reply);
+    if (code == ERR_NOT_SUPPORTED) {
+        reply_free(reply);
+        tool_close(tool);
+        const int exit_code = tool_open(tool, observer);
+        if (exit_code != EXIT_DONE)
+            return exit_code;
+        code = ask(tool, &query, reply);
+    }
+    return code == ERR_OK ? EXIT_DONE : fail_to_ask(tool, NULL, code);
 }
 
 int ask_stat(struct tool *tool, struct where at, struct node_stat *stat)
@@ -139,11 +161,8 @@ int ask_access(struct tool *tool, const char *path, struct reply *reply, struct 
 
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply)
 {
-    int exit_code = tool_reach(tool);
-    if (exit_code != EXIT_DONE)
-        return exit_code;
-    int code = ask(tool, &(struct query){.kind = kind}, reply);
-    return code == ERR_OK ? EXIT_DONE : fail_to_ask(tool, NULL, code);
+    int code = tool_reach(tool);
+    return code == EXIT_DONE ? ask_or_copy(tool, kind, true, reply) : code;
 }
 
 int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state)

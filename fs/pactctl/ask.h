@@ -19,6 +19,9 @@ void reply_free(struct reply *reply);
 int tool_reach(struct tool *tool);
 /* With a client of any kind. ERR_OK, or why there is no answer. */
 int ask(struct tool *tool, const struct query *query, struct reply *reply);
+/* Runs a query that takes no path. If the replica is too old for that kind, the client is replaced by one of tool_open,
+ * which copies the whole tree. EXIT_DONE, or the exit code after a message. */
+int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct reply *reply);
 /* What is at a place. As ask. */
 int ask_stat(struct tool *tool, struct where at, struct node_stat *stat);
 /* The same of a znode by its path, which is *told; depth as in struct query. EXIT_DONE or, after a message,

@@ -1,10 +1,10 @@
 /* member: changes who the replicas of an ensemble are, and waits until the change has taken effect: a new replica has
  * to be fed before it can take its place. */
+#include <semaphore.h>
 #include <string.h>
 #include <time.h>
 
-#include "fs/pactctl/pactctl.h"
-#include "proto/codec.h"
+#include "fs/pactctl/ask.h"
 #include "replica/net/clock.h"
 #include "replica/state/membership.h"
 
@@ -12,13 +12,13 @@ enum {
     AGAIN_MS = 200,
     SETTLING_MS = 5,
     BUSY_MS = 10000,   /* another change is under way */
-    ABSENT_MS = 30000, /* the new replica has not been there for so long */
+    ABSENT_MS = 30000, /* the new replica has made no progress for so long */
 };
 
 struct wish {
     struct op_set_members op;
     const char *spec; /* as it was given */
-    char place[MEMBER_PLACE_BYTES];
+    struct member_place place;
 };
 
 static void pause_ms(unsigned ms)
@@ -30,16 +30,14 @@ static void pause_ms(unsigned ms)
 
 static int read_place(struct wish *wish, const char *place)
 {
-    struct member_place parts;
     char copy[MEMBER_PLACE_BYTES];
     size_t len = strlen(place);
     if (len >= sizeof copy)
         return usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", wish->spec);
     memcpy(copy, place, len + 1);
-    memcpy(wish->place, place, len + 1);
-    if (!member_place_read(copy, &parts) || parts.peer_port == 0 || parts.client_port == 0)
+    if (!member_place_read(copy, &wish->place) || wish->place.peer_port == 0 || wish->place.client_port == 0)
         return usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", wish->spec);
-    wish->op.place = (struct bytes){wish->place, len};
+    wish->op.place = (struct bytes){place, len};
     return EXIT_DONE;
 }
 
@@ -111,10 +109,10 @@ static const char *reason(const struct wish *wish, int code)
     }
 }
 
-/* Waits for a change that is under way; the code. */
-static int ask_for_change(struct tool *tool, const struct wish *wish, unsigned again_ms)
+/* Retries while another change is pending. Returns the code of the last answer. */
+static int ask_for_change(struct tool *tool, const struct op_set_members *op, unsigned again_ms)
 {
-    const struct request request = {.kind = OP_SET_MEMBERS, .set_members = wish->op};
+    const struct request request = {.kind = OP_SET_MEMBERS, .set_members = *op};
     const uint64_t until_ms = clock_boot_ms() + BUSY_MS;
     struct result result;
     client_call(tool->client, &request, &result);
@@ -127,71 +125,124 @@ static int ask_for_change(struct tool *tool, const struct wish *wish, unsigned a
 
 static int submit(struct tool *tool, const struct wish *wish)
 {
-    int code = ask_for_change(tool, wish, AGAIN_MS);
+    int code = ask_for_change(tool, &wish->op, AGAIN_MS);
+    if (code == ERR_NOT_PERMITTED)
+        return fail("member %s: this needs a key with full access", wish->spec);
     return code == ERR_OK ? EXIT_DONE : fail("member %s: %s", wish->spec, reason(wish, code));
 }
 
-/* The change is made; but a replica that begins anew may need those of before, too, until all know that it is
- * committed. Only then another change is taken: the same once more, which changes nothing. */
+/* A replica that restarts may need the former members until all know that the change is committed. The leader answers
+ * BUSY to every other change until then. The change that asks for this answer is invalid, since its two ports are the
+ * same: repeating our own change could undo another operator's. */
 static int await_settled(struct tool *tool, const struct wish *wish)
 {
-    int code = ask_for_change(tool, wish, SETTLING_MS);
-    bool done = code == ERR_OK || code == ERR_BUSY || (code == ERR_NO_NODE && wish->op.change == MEMBER_REMOVE);
-    return done ? EXIT_DONE
-                : fail("member %s: it is changed, but not known to all yet: %s", wish->spec, error_text(code));
+    const struct op_set_members probe = {.change = MEMBER_ADD, .id = wish->op.id, .place = bytes_of_text("none:1:1")};
+    int code = ask_for_change(tool, &probe, SETTLING_MS);
+    if (code == ERR_INVALID || code == ERR_BUSY)
+        return EXIT_DONE;
+    return fail("member %s: it is changed, but not known to all yet: %s", wish->spec, error_text(code));
 }
 
 /* --- its effect --- */
 
-static const struct message_member *told_member(const struct message *message, uint32_t id)
+/* What the replica of our session reports of the new member. */
+struct sighting {
+    const struct wish *wish;
+    sem_t answered;
+    bool takes_part; /* at its new place, and in the role that it is to have */
+    bool catches_up;
+    char role[16]; /* as last reported */
+};
+
+static bool is_at_place(const struct message_member *member, const struct member_place *place)
 {
-    for (size_t i = 0; message->kind == MESSAGE_STATUS_REPLY && i < message->status.member_count; i++)
-        if (message->status.members[i].id == id)
-            return &message->status.members[i];
-    return NULL;
+    char address[MEMBER_PLACE_BYTES];
+    snprintf(address, sizeof address, "%s:%u", place->host, place->client_port);
+    return bytes_are(member->address, address);
 }
 
-/* At its new place, and in the role that it is to have. */
-static bool is_there(const struct wish *wish, const struct message_member *member)
+static bool has_role(const struct wish *wish, struct bytes role)
 {
-    char place[MEMBER_PLACE_BYTES], address[MEMBER_PLACE_BYTES];
-    struct member_place parts;
-    memcpy(place, wish->place, sizeof place);
-    if (!member_place_read(place, &parts))
-        return false;
-    int len = snprintf(address, sizeof address, "%s:%u", parts.host, parts.client_port);
-    if (member->address.len != (size_t)len || memcmp(member->address.at, address, member->address.len) != 0)
-        return false;
-    if (wish->op.change == MEMBER_ADD && wish->op.observes)
-        return bytes_are(member->role, "observer");
-    return bytes_are(member->role, "follower") || bytes_are(member->role, "leader") ||
-           (wish->op.change == MEMBER_REPLACE && bytes_are(member->role, "observer"));
+    if (wish->op.observes)
+        return bytes_are(role, "observer");
+    return bytes_are(role, "follower") || bytes_are(role, "leader") ||
+           (wish->op.change == MEMBER_REPLACE && bytes_are(role, "observer"));
+}
+
+static void take_status(void *arg, const struct message_status *status)
+{
+    struct sighting *seen = arg;
+    seen->takes_part = seen->catches_up = false;
+    for (size_t i = 0; status != NULL && status->leader != 0 && i < status->member_count; i++) {
+        const struct message_member *member = &status->members[i];
+        if (member->id != seen->wish->op.id || !is_at_place(member, &seen->wish->place))
+            continue;
+        seen->takes_part = has_role(seen->wish, member->role);
+        seen->catches_up =
+            bytes_are(member->role, "synchronising") || (bytes_are(member->role, "learner") && member->lag > 0);
+        snprintf(seen->role, sizeof seen->role, "%.*s", (int)member->role.len, (const char *)member->role.at);
+    }
+    sem_post(&seen->answered);
+}
+
+static void look_at_status(struct tool *tool, struct sighting *seen)
+{
+    sem_init(&seen->answered, 0, 0);
+    client_ask(tool->client, take_status, seen);
+    while (sem_wait(&seen->answered) != 0)
+        continue; /* a signal */
+    sem_destroy(&seen->answered);
+}
+
+/* Fails if another change has overtaken ours. Sets *is_named once the list has the member's data directory and has
+ * given the member its vote, if it is to have one. */
+static int check_listed(const struct wish *wish, const struct listed *listed, bool *is_named)
+{
+    if (listed == NULL)
+        return fail("member %s: another command has removed replica %u meanwhile", wish->spec, wish->op.id);
+    if (!member_is_same_place(&listed->place, &wish->place))
+        return fail("member %s: another command has put replica %u at %s:%u:%u meanwhile", wish->spec, wish->op.id,
+                    listed->place.host, listed->place.peer_port, listed->place.client_port);
+    if (wish->op.observes && listed->vote != MEMBER_OBSERVES)
+        return fail("member %s: another command has made replica %u a voter meanwhile", wish->spec, wish->op.id);
+    *is_named = !listed->none && listed->vote != MEMBER_JOINS;
+    return EXIT_DONE;
+}
+
+static int look_at_list(struct tool *tool, const struct wish *wish, bool *is_named)
+{
+    struct membership members;
+    struct reply reply = {0};
+    struct told told;
+    int code = ask_or_copy(tool, QUERY_MEMBERS, false, &reply);
+    *is_named = true; /* No list is logged if our change left the founding members as they were. */
+    if (code == EXIT_DONE && reply_next(&reply, &told) && told.kind == TOLD_MEMBERS &&
+        membership_read(told.members, &members) == ERR_OK)
+        code = check_listed(wish, membership_find(&members, wish->op.id), is_named);
+    reply_free(&reply);
+    return code;
 }
 
 static int await(struct tool *tool, const struct wish *wish)
 {
-    struct message message;
-    char text[256] = "";
-    uint64_t seen_ms = clock_boot_ms();
-    int code = EXIT_DONE;
-    struct arena *arena = arena_new();
-    for (;;) {
-        code = status_ask(tool, arena, &message, text, sizeof text);
-        const struct message_member *member = told_member(&message, wish->op.id);
-        if (code != EXIT_DONE || (member && is_there(wish, member)))
-            break;
-        if (member && !bytes_are(member->role, "unreachable"))
-            seen_ms = clock_boot_ms();
-        if (clock_boot_ms() - seen_ms > ABSENT_MS) {
-            code = fail("member %s: it is in the list, and takes its part once its pactd is there: it was not in the "
-                        "last %d seconds",
-                        wish->spec, ABSENT_MS / 1000);
-            break;
-        }
-        pause_ms(AGAIN_MS);
+    struct sighting seen = {.wish = wish, .role = "unreachable"};
+    for (uint64_t moved_ms = clock_boot_ms(); clock_boot_ms() - moved_ms <= ABSENT_MS; pause_ms(AGAIN_MS)) {
+        bool is_named;
+        const int code = look_at_list(tool, wish, &is_named);
+        if (code != EXIT_DONE)
+            return code;
+        look_at_status(tool, &seen);
+        if (is_named && seen.takes_part)
+            return EXIT_DONE;
+        if (seen.catches_up)
+            moved_ms = clock_boot_ms();
     }
-    arena_free(arena);
-    return code;
+    if (strcmp(seen.role, "unreachable") != 0)
+        return fail("member %s: it is in the list, but has not caught up in the last %d seconds: its role is \"%s\"",
+                    wish->spec, ABSENT_MS / 1000, seen.role);
+    return fail("member %s: it is in the list, and takes its part once its pactd is there: it was not in the "
+                "last %d seconds",
+                wish->spec, ABSENT_MS / 1000);
 }
 
 int command_member(struct tool *tool, int count, char **words)
@@ -199,7 +250,7 @@ int command_member(struct tool *tool, int count, char **words)
     struct wish wish;
     int code = read_words(count, words, &wish);
     if (code == EXIT_DONE)
-        code = tool_open(tool, false);
+        code = tool_write(tool, NULL);
     if (code == EXIT_DONE)
         code = submit(tool, &wish);
     if (code == EXIT_DONE && wish.op.change != MEMBER_REMOVE)

@@ -7,77 +7,75 @@
 
 #include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
-#include "replica/state/principal.h"
 
 /* --- the table --- */
 
-static void print_grants_text(const struct state *state, const struct principal_info *info)
+/* Takes the next record off the reply if it is a grant. */
+static bool next_grant(struct reply *reply, struct told *grant)
 {
+    struct bytes rest = reply->left;
+    if (!told_next(&rest, grant) || grant->kind != TOLD_GRANT)
+        return false;
+    reply->left = rest;
+    return true;
+}
+
+static void print_grants_text(const struct told *principal, struct reply *reply)
+{
+    const struct told_principal *is = &principal->principal.is;
+    const char *name = principal->principal.name.at;
+    const uint32_t keys = is->granted_keys + is->has_mount_key;
     char user[32] = "-";
-    if (info->fixed)
-        snprintf(user, sizeof user, "%u:%u", info->uid, info->gid);
-    uint32_t keys = info->key_count + (info->id == PRINCIPAL_MOUNT && !info->ended);
-    if (info->whole || info->grant_count == 0)
-        printf("%-24s %4u %-12s %-4s %s\n", info->name, keys, user, info->whole ? "rw" : "-", info->whole ? "/" : "");
-    for (uint32_t i = 0; i < info->grant_count; i++) {
-        const struct node *node = state_node(state, info->grants[i].id);
-        char *path = node != NULL ? path_of(state, node) : NULL;
-        printf("%-24s %4u %-12s %-4s ", info->name, keys, user, info->grants[i].write ? "rw" : "r");
-        print_path(path != NULL ? path : "(removed)", NULL);
-        free(path);
+    struct told told;
+    if (is->fixed)
+        snprintf(user, sizeof user, "%u:%u", is->uid, is->gid);
+    bool has_grant = next_grant(reply, &told);
+    if (is->whole || !has_grant)
+        printf("%-24s %4u %-12s %-4s %s\n", name, keys, user, is->whole ? "rw" : "-", is->whole ? "/" : "");
+    for (; has_grant; has_grant = next_grant(reply, &told)) {
+        printf("%-24s %4u %-12s %-4s ", name, keys, user, told.grant.write ? "rw" : "r");
+        print_path(told.grant.path.len > 0 ? told.grant.path.at : "(removed)", NULL);
     }
 }
 
-static json_t *grant_json(const char *path, bool write)
+static json_t *grant_json(struct bytes path, bool write)
 {
-    return json_pack("{s:o,s:b}", "path", path != NULL ? json_text(path, strlen(path)) : json_null(), "write",
+    return json_pack("{s:o,s:b}", "path", path.len > 0 ? json_text(path.at, path.len) : json_null(), "write",
                      (int)write);
 }
 
-static void print_grants_json(const struct state *state, const struct principal_info *info)
+static void print_grants_json(const struct told *principal, struct reply *reply)
 {
+    const struct told_principal *is = &principal->principal.is;
+    const struct bytes name = principal->principal.name;
     json_t *grants = json_array();
-    if (info->whole)
-        json_array_append_new(grants, grant_json("/", true));
-    for (uint32_t i = 0; i < info->grant_count; i++) {
-        const struct node *node = state_node(state, info->grants[i].id);
-        char *path = node != NULL ? path_of(state, node) : NULL;
-        json_array_append_new(grants, grant_json(path, info->grants[i].write));
-        free(path);
-    }
-    json_print(json_pack("{s:s,s:I,s:o,s:o,s:o}", "name", info->name, "keys",
-                         (json_int_t)info->key_count + (info->id == PRINCIPAL_MOUNT && !info->ended), "uid",
-                         info->fixed ? json_integer(info->uid) : json_null(), "gid",
-                         info->fixed ? json_integer(info->gid) : json_null(), "grants", grants));
-}
-
-static void print_principal(const struct tool *tool, const struct state *state, const struct principal_info *info)
-{
-    if (tool->json)
-        print_grants_json(state, info);
-    else
-        print_grants_text(state, info);
+    if (is->whole)
+        json_array_append_new(grants, grant_json(bytes_of_text("/"), true));
+    for (struct told told; next_grant(reply, &told);)
+        json_array_append_new(grants, grant_json(told.grant.path, told.grant.write));
+    json_print(json_pack("{s:o,s:I,s:o,s:o,s:o}", "name", json_text(name.at, name.len), "keys",
+                         (json_int_t)is->granted_keys + is->has_mount_key, "uid",
+                         is->fixed ? json_integer(is->uid) : json_null(), "gid",
+                         is->fixed ? json_integer(is->gid) : json_null(), "grants", grants));
 }
 
 int command_principals(struct tool *tool, int count, char **words)
 {
-    struct principal_info info;
-    size_t index = 0;
+    struct reply reply = {0};
+    struct told told;
     if (count != 1)
         return usage("%s takes nothing", words[0]);
-    int code = tool_open(tool, true);
-    if (code != EXIT_DONE)
-        return code;
-    if (!tool->json)
+    int code = ask_all(tool, QUERY_PRINCIPALS, &reply);
+    if (code == EXIT_DONE && !tool->json)
         printf("%-24s %4s %-12s %-4s %s\n", "NAME", "KEYS", "USER", "MAY", "PATH");
-    const struct state *state = client_lock(tool->client);
-    if (state_principal(state, PRINCIPAL_MOUNT, &info))
-        print_principal(tool, state, &info);
-    while (state_next_principal(state, &index, &info))
-        if (info.id != PRINCIPAL_MOUNT)
-            print_principal(tool, state, &info);
-    client_unlock(tool->client);
-    return EXIT_DONE;
+    while (code == EXIT_DONE && reply_next(&reply, &told) && told.kind == TOLD_PRINCIPAL) {
+        if (tool->json)
+            print_grants_json(&told, &reply);
+        else
+            print_grants_text(&told, &reply);
+    }
+    reply_free(&reply);
+    return code;
 }
 
 /* --- oneself --- */
@@ -134,27 +132,30 @@ int command_whoami(struct tool *tool, int count, char **words)
 
 /* --- changing it --- */
 
-static bool find_principal(const struct state *state, const char *name, struct principal_info *info)
+static bool find_principal(struct reply *reply, const char *name, struct told_principal *info)
 {
-    size_t index = 0;
-    if (state_principal(state, PRINCIPAL_MOUNT, info) && strcmp(info->name, name) == 0)
-        return true;
-    while (state_next_principal(state, &index, info))
-        if (strcmp(info->name, name) == 0)
+    for (struct told told; reply_next(reply, &told);) {
+        if (told.kind == TOLD_PRINCIPAL && bytes_are(told.principal.name, name)) {
+            *info = told.principal.is;
             return true;
+        }
+    }
     return false;
 }
 
-/* Attaches. `known`: whether the principal is there. */
-static int open_for(struct tool *tool, const char *name, bool *known, struct principal_info *info)
+/* Opens a session. `known`: whether the principal is there. */
+static int open_for(struct tool *tool, const char *name, bool *known, struct told_principal *info)
 {
-    int code = tool_open(tool, false);
-    if (code != EXIT_DONE)
-        return code;
-    const struct state *state = client_lock(tool->client);
-    code = need_version(state, STATE_VERSION_PRINCIPALS);
-    *known = find_principal(state, name, info);
-    client_unlock(tool->client);
+    struct reply reply = {0};
+    int code = tool_write(tool, NULL);
+    if (code == EXIT_DONE)
+        code = ask_or_copy(tool, QUERY_PRINCIPALS, false, &reply);
+    if (code == EXIT_DONE) {
+        *known = find_principal(&reply, name, info);
+        code = need_version(client_lock(tool->client), STATE_VERSION_PRINCIPALS);
+        client_unlock(tool->client);
+    }
+    reply_free(&reply);
     return code;
 }
 
@@ -213,16 +214,12 @@ static bool parse_user(const char *text, struct op_grant *op)
     return true;
 }
 
-static int check_directory(const struct tool *tool, const char *path)
+static int check_directory(struct tool *tool, const char *path)
 {
-    const struct state *state = client_lock(tool->client);
-    const struct node *node = find_or_fail(state, path);
-    struct node_stat stat = {0};
-    if (node != NULL)
-        node_stat(node, &stat);
-    client_unlock(tool->client);
-    if (node == NULL)
-        return EXIT_FAILED;
+    struct node_stat stat;
+    const int code = ask_stat(tool, where_of(path), &stat);
+    if (code != ERR_OK)
+        return fail_to_ask(tool, path, code);
     return stat.kind == KIND_DIRECTORY ? EXIT_DONE : fail("%s: only directories can be granted", path);
 }
 
@@ -230,7 +227,7 @@ static int check_directory(const struct tool *tool, const char *path)
 static int run_grant(struct tool *tool, char **words, struct request *request, const char *key_path)
 {
     const char *name = words[0], *path = words[1];
-    struct principal_info info;
+    struct told_principal info;
     bool known;
     int code = open_for(tool, name, &known, &info);
     if (code == EXIT_DONE)
@@ -239,7 +236,7 @@ static int run_grant(struct tool *tool, char **words, struct request *request, c
         return code;
     if (key_path == NULL && !known)
         return usage("%s is new: --key-out FILE makes its key", name);
-    if (key_path != NULL && known && info.key_count > 0)
+    if (key_path != NULL && known && info.granted_keys > 0)
         return usage("%s has a key; pactctl rekey gives it another", name);
     return key_path == NULL ? submit_change(tool, request, name)
                             : submit_with_key(tool, request, &request->grant.key, name, key_path);
@@ -270,7 +267,7 @@ int command_grant(struct tool *tool, int count, char **words)
 
 int command_revoke(struct tool *tool, int count, char **words)
 {
-    struct principal_info info;
+    struct told_principal info;
     bool known;
     if (count != 2 && count != 3)
         return usage("revoke takes a name, and a directory if not all is to be taken away");
@@ -291,7 +288,7 @@ int command_rekey(struct tool *tool, int count, char **words)
 {
     static const struct option options[] = {
         {"key-out", required_argument, NULL, 'k'}, {"end-old", no_argument, NULL, 'e'}, {0}};
-    struct principal_info info;
+    struct told_principal info;
     const char *key_path = NULL;
     bool end = false, known;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
@@ -308,7 +305,7 @@ int command_rekey(struct tool *tool, int count, char **words)
         return code;
     if (!known)
         return fail("%s: no such principal", name);
-    if (end && info.key_count == 0)
+    if (end && info.granted_keys == 0)
         return fail("%s has no newer key: --key-out FILE makes one", name);
     struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
     return end ? submit_change(tool, &request, name)

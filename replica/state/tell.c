@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/memory.h"
+#include "replica/state/internal.h"
 #include "replica/state/principal.h"
 #include "replica/state/tell_record.h"
 #include "replica/state/walk.h"
@@ -22,7 +23,7 @@ struct telling {
     uint64_t told; /* bytes */
     struct query query;
     struct walk walk; /* NODES */
-    uint64_t id;      /* of the session, or of the znode with locks, that was told last */
+    uint64_t id;      /* of the session or the znode with locks that was told last; of the next principal */
     bool done;
     struct record_queue queue;
 };
@@ -134,6 +135,13 @@ static void tell_access(struct telling *telling, struct where at)
         free((void *)(uintptr_t)path.at);
 }
 
+static bool may_ask(const struct telling *telling, enum query_kind kind)
+{
+    if (kind == QUERY_SESSIONS || kind == QUERY_MEMBERS)
+        return principal_may_all(telling->state, telling->principal);
+    return kind != QUERY_PRINCIPALS || principal_may_read_all(telling->state, telling->principal);
+}
+
 static struct telling *begin_answer(const struct telling *telling, const struct query *query, int *code)
 {
     struct telling *kept;
@@ -141,7 +149,7 @@ static struct telling *begin_answer(const struct telling *telling, const struct 
     *code = ERR_OK;
     if (query->kind == QUERY_NODES)
         top = find_top(telling, query, code);
-    else if (query->kind == QUERY_SESSIONS && !principal_may_all(telling->state, telling->principal))
+    else if (!may_ask(telling, query->kind))
         *code = ERR_ACCESS;
     if (*code != ERR_OK)
         return NULL;
@@ -263,6 +271,48 @@ static bool tell_locks(struct telling *telling)
     return true;
 }
 
+/* Goes by id and not by index, because the table may change between two parts of the answer. */
+static bool find_next_principal(const struct telling *telling, struct principal_info *info)
+{
+    const struct state *state = telling->state;
+    size_t index = 0;
+    if (telling->id == PRINCIPAL_MOUNT) /* It is in the table only after a change. */
+        return state_principal(state, PRINCIPAL_MOUNT, info);
+    while (index < state->principal_count && state->principals[index].id < telling->id)
+        index++;
+    return state_next_principal(state, &index, info);
+}
+
+static bool tell_principal(struct telling *telling)
+{
+    struct principal_info info;
+    if (!find_next_principal(telling, &info))
+        return false;
+    telling->id = info.id + 1;
+    const struct told_principal is = {.granted_keys = info.key_count,
+                                      .has_mount_key = info.id == PRINCIPAL_MOUNT && !info.ended,
+                                      .whole = info.whole,
+                                      .fixed = info.fixed,
+                                      .uid = info.uid,
+                                      .gid = info.gid};
+    tell_add_principal(&telling->queue, &is, info.name);
+    for (uint32_t i = 0; i < info.grant_count; i++) {
+        const struct node *node = state_node(telling->state, info.grants[i].id);
+        struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};
+        tell_add_grant(&telling->queue, info.grants[i].write, path);
+        free((void *)(uintptr_t)path.at);
+    }
+    return true;
+}
+
+static bool tell_members(struct telling *telling)
+{
+    uint64_t zxid;
+    if (telling->id++ == 0)
+        tell_add_members(&telling->queue, state_membership(telling->state, &zxid));
+    return telling->id == 1;
+}
+
 /* One more record or several, or none where nothing may be seen. False: there is nothing more to tell. */
 static bool tell_more(struct telling *telling)
 {
@@ -273,6 +323,10 @@ static bool tell_more(struct telling *telling)
         return tell_session(telling);
     case QUERY_LOCKS:
         return tell_locks(telling);
+    case QUERY_PRINCIPALS:
+        return tell_principal(telling);
+    case QUERY_MEMBERS:
+        return tell_members(telling);
     case QUERY_ACCESS: /* told at once */
         return false;
     default:

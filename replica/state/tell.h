@@ -29,13 +29,32 @@ int tell_check_past(struct state *now, uint64_t principal, const struct query *q
 int tell_read(struct telling *telling, void *to, size_t cap, size_t *len, bool *last);
 void tell_end(struct telling *telling);
 
-enum told_kind { TOLD_NODE = 1, TOLD_SESSION = 2, TOLD_LOCKED = 3, TOLD_LOCK = 4, TOLD_STATE = 5, TOLD_ACCESS = 6 };
+enum told_kind {
+    TOLD_NODE = 1,
+    TOLD_SESSION = 2,
+    TOLD_LOCKED = 3,
+    TOLD_LOCK = 4,
+    TOLD_STATE = 5,
+    TOLD_ACCESS = 6,
+    TOLD_PRINCIPAL = 7,
+    TOLD_GRANT = 8,
+    TOLD_MEMBERS = 9
+};
 
 /* What a principal may do with a znode, or in the directory where it would be. */
 struct told_access {
     bool read, write;
     bool all;   /* it may do everything, everywhere */
     bool fixed; /* it acts as this user: */
+    uint32_t uid, gid;
+};
+
+/* What `pactctl principals` shows of a principal. */
+struct told_principal {
+    uint32_t granted_keys; /* those that a grant or a rekey made */
+    bool has_mount_key;    /* mount.key is valid for it as well */
+    bool whole;            /* it has all of the tree without a grant */
+    bool fixed;            /* it acts as this user: */
     uint32_t uid, gid;
 };
 
@@ -66,6 +85,15 @@ struct told {
             struct bytes name;  /* of the principal */
             struct bytes grant; /* the path of the granted directory by which it may; empty: none */
         } access;
+        struct {
+            struct told_principal is;
+            struct bytes name;
+        } principal;
+        struct {
+            bool write;
+            struct bytes path; /* from the root; empty: the directory was removed */
+        } grant;               /* of the principal before it */
+        struct bytes members;  /* the text of membership.h; empty: no list was logged */
     };
 };
 

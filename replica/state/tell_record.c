@@ -78,6 +78,11 @@ static const struct field access_fields[] = {
     FIELD(told_access, fixed), FIELD(told_access, uid),   FIELD(told_access, gid),
 };
 
+static const struct field principal_fields[] = {
+    FIELD(told_principal, granted_keys), FIELD(told_principal, has_mount_key), FIELD(told_principal, whole),
+    FIELD(told_principal, fixed),        FIELD(told_principal, uid),           FIELD(told_principal, gid),
+};
+
 #define COUNT(fields) (sizeof(fields) / sizeof *(fields))
 
 static void put_varint(struct writer *out, uint64_t value)
@@ -175,6 +180,15 @@ static void add_head(struct record_queue *queue, enum told_kind kind, const uint
     record_queue_add(queue, (uint8_t)kind, &(struct payload){.head = {head, (size_t)(end->at - head)}});
 }
 
+/* Adds a record that ends with a text which may be too long for the head. */
+static void add_with_text(struct record_queue *queue, enum told_kind kind, const uint8_t *head, struct writer *end,
+                          struct bytes text)
+{
+    put_varint(end, text.len);
+    record_queue_add(queue, (uint8_t)kind,
+                     &(struct payload){.head = {head, (size_t)(end->at - head)}, .first = text, .second = {"", 1}});
+}
+
 void tell_add_node(struct record_queue *queue, const struct node *name, enum query_detail detail)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
@@ -212,9 +226,7 @@ void tell_add_locked(struct record_queue *queue, uint64_t id, struct bytes path)
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_varint(&out, id);
-    put_varint(&out, path.len);
-    record_queue_add(queue, TOLD_LOCKED,
-                     &(struct payload){.head = {head, (size_t)(out.at - head)}, .first = path, .second = {"", 1}});
+    add_with_text(queue, TOLD_LOCKED, head, &out, path);
 }
 
 void tell_add_lock(struct record_queue *queue, const struct lock_info *info, const char *host)
@@ -233,9 +245,31 @@ void tell_add_access(struct record_queue *queue, const struct told_access *may, 
     struct writer out = {head};
     put_fields(&out, may, access_fields, COUNT(access_fields));
     put_text(&out, bytes_of_text(name));
-    put_varint(&out, grant.len);
-    record_queue_add(queue, TOLD_ACCESS,
-                     &(struct payload){.head = {head, (size_t)(out.at - head)}, .first = grant, .second = {"", 1}});
+    add_with_text(queue, TOLD_ACCESS, head, &out, grant);
+}
+
+void tell_add_principal(struct record_queue *queue, const struct told_principal *is, const char *name)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_fields(&out, is, principal_fields, COUNT(principal_fields));
+    put_text(&out, bytes_of_text(name));
+    add_head(queue, TOLD_PRINCIPAL, head, &out);
+}
+
+void tell_add_grant(struct record_queue *queue, bool write, struct bytes path)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_u8(&out, write);
+    add_with_text(queue, TOLD_GRANT, head, &out, path);
+}
+
+void tell_add_members(struct record_queue *queue, struct bytes list)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES] = {0};
+    struct writer out = {head};
+    add_with_text(queue, TOLD_MEMBERS, head, &out, list);
 }
 
 void tell_add_state(struct record_queue *queue, const struct state *state)
@@ -297,6 +331,17 @@ static void get_told(struct reader *in, struct told *told)
         get_fields(in, &told->access.may, access_fields, COUNT(access_fields));
         told->access.name = get_text(in);
         told->access.grant = get_text(in);
+        break;
+    case TOLD_PRINCIPAL:
+        get_fields(in, &told->principal.is, principal_fields, COUNT(principal_fields));
+        told->principal.name = get_text(in);
+        break;
+    case TOLD_GRANT:
+        told->grant.write = get_u8(in) != 0;
+        told->grant.path = get_text(in);
+        break;
+    case TOLD_MEMBERS:
+        told->members = get_text(in);
         break;
     case TOLD_STATE:
         told->state.zxid = get_u64(in);

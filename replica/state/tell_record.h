@@ -10,6 +10,9 @@ void tell_add_session(struct record_queue *queue, const struct session_info *inf
 void tell_add_locked(struct record_queue *queue, uint64_t id, struct bytes path);
 void tell_add_lock(struct record_queue *queue, const struct lock_info *info, const char *host);
 void tell_add_access(struct record_queue *queue, const struct told_access *may, const char *name, struct bytes grant);
+void tell_add_principal(struct record_queue *queue, const struct told_principal *is, const char *name);
+void tell_add_grant(struct record_queue *queue, bool write, struct bytes path);
+void tell_add_members(struct record_queue *queue, struct bytes list);
 void tell_add_state(struct record_queue *queue, const struct state *state);
 
 #endif

@@ -48,7 +48,7 @@ fill_and_stop() {
 }
 check "64 connections take all the room" eval '(fill_and_stop)'
 kill -CONT "$PACTD_PID"
-check "when all of them end at once, the port answers again" test "$(status /health)" == 200
+timed check "when all of them end at once, the port answers before their timeout" test "$(status /health -m 5)" == 200
 
 echo "# one member of three"
 stop_mount "$WORK/m"
