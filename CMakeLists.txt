@@ -84,6 +84,8 @@ pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
+pkg_check_modules(SNAPPY REQUIRED IMPORTED_TARGET snappy)
+pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp>=2.5.2)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl>=1.1.1)
 if(NANOMSG_VERSION VERSION_EQUAL "1.2.1")
   message(FATAL_ERROR "nanomsg 1.2.1 breaks raw REQ/REP sockets; use another version")
@@ -148,10 +150,10 @@ pact_library(pact_state replica/state pact_errors)
 pact_library(pact_backup replica/backup pact_state)
 pact_library(pact_zab replica/zab pact_errors)
 # The pure half of the port for ZooKeeper's clients; port*.c has the sockets.
-pact_library(pact_zk replica/zk WITHOUT "port[^/]*[.]c" pact_jute pact_state)
+pact_library(pact_zk replica/zk WITHOUT "port[^/]*[.]c" pact_jute pact_state PkgConfig::OPENSSL)
 pact_library(pact_zk_port replica/zk ONLY "port[^/]*[.]c" pact_zk PkgConfig::UV PkgConfig::OPENSSL)
 pact_library(pact_store replica/store pact_proto)
-pact_library(pact_net replica/net pact_proto PkgConfig::NANOMSG PkgConfig::SODIUM Threads::Threads)
+pact_library(pact_net replica/net pact_proto PkgConfig::NANOMSG PkgConfig::SODIUM PkgConfig::SECCOMP Threads::Threads)
 pact_library(pact_replica replica/runtime pact_zab pact_state pact_backup pact_store pact_net pact_zk_port PkgConfig::UV PkgConfig::MICROHTTPD
              Threads::Threads)
 # The pure half of the client: learner.c and its like (a test holds them, and pact_state, to being pure).
@@ -161,7 +163,7 @@ pact_library(pact_mount fs/mount/* pact_client PkgConfig::FUSE Threads::Threads)
 target_compile_definitions(pact_mount PRIVATE PACT_FUSE_EXPIRE_HAS_FLAGS=$<BOOL:${expire_has_flags}>)
 
 # What `pactctl import` reads a ZooKeeper with, and archives; libraries, so that tests have them.
-pact_library(pact_import fs/pactctl ONLY "zk_[^/]*[.]c" pact_jute pact_state pact_net PkgConfig::ZLIB)
+pact_library(pact_import fs/pactctl ONLY "zk_[^/]*[.]c" pact_jute pact_state pact_net PkgConfig::ZLIB PkgConfig::SNAPPY)
 pact_library(pact_tar fs/pactctl ONLY "tar_[^/]*[.]c" pact_state PkgConfig::ARCHIVE)
 
 function(pact_program name directory)

@@ -1,6 +1,7 @@
 #include "fs/pactctl/zk_unpack.h"
 
 #include <errno.h>
+#include <snappy-c.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,84 +19,22 @@ void zk_file_free(struct zk_file *file)
     *file = (struct zk_file){0};
 }
 
-/* --- Snappy: https://github.com/google/snappy/blob/main/format_description.txt --- */
-
-struct snappy {
-    const uint8_t *at, *end;
-    struct zk_file *to;
-    size_t size; /* of the whole, as the block says */
-};
-
-/* `count` bytes, the lowest first. */
-static bool snappy_number(struct snappy *snappy, size_t count, size_t *number)
-{
-    *number = 0;
-    if ((size_t)(snappy->end - snappy->at) < count)
-        return false;
-    for (size_t i = 0; i < count; i++)
-        *number |= (size_t)*snappy->at++ << 8 * i;
-    return true;
-}
-
-static bool snappy_size(struct snappy *snappy)
-{
-    uint8_t byte = 0x80;
-    for (unsigned shift = 0; byte & 0x80; shift += 7) {
-        if (snappy->at == snappy->end || shift > 28)
-            return false;
-        byte = *snappy->at++;
-        snappy->size |= (size_t)(byte & 0x7f) << shift;
-    }
-    return true;
-}
-
-static bool snappy_literal(struct snappy *snappy, uint8_t tag)
-{
-    size_t len = tag >> 2;
-    if (len >= 60 && !snappy_number(snappy, len - 59, &len))
-        return false;
-    len++;
-    if ((size_t)(snappy->end - snappy->at) < len || snappy->size - snappy->to->len < len)
-        return false;
-    memcpy(snappy->to->at + snappy->to->len, snappy->at, len);
-    snappy->to->len += len;
-    snappy->at += len;
-    return true;
-}
-
-/* Repeats what is there already; it may overlap with what it writes. */
-static bool snappy_copy(struct snappy *snappy, uint8_t tag)
-{
-    static const uint8_t offset_bytes[] = {0, 1, 2, 4};
-    const bool is_short = (tag & 3) == 1;
-    size_t offset, len = is_short ? (tag >> 2 & 7) + 4u : (tag >> 2) + 1u;
-    if (!snappy_number(snappy, offset_bytes[tag & 3], &offset))
-        return false;
-    if (is_short)
-        offset |= (size_t)(tag >> 5) << 8;
-    if (offset == 0 || offset > snappy->to->len || snappy->size - snappy->to->len < len)
-        return false;
-    for (; len > 0; len--, snappy->to->len++)
-        snappy->to->at[snappy->to->len] = snappy->to->at[snappy->to->len - offset];
-    return true;
-}
+/* --- Snappy --- */
 
 const char *snappy_unpack(const uint8_t *from, size_t len, struct zk_file *to)
 {
-    struct snappy snappy = {.at = from, .end = from + len, .to = to};
+    size_t size;
     *to = (struct zk_file){0};
-    /* What is packed best takes three bytes for 64. */
-    if (!snappy_size(&snappy) || snappy.size / 64 > len)
+    /* Snappy needs at least three bytes for 64, so a damaged size cannot take much more memory than the file. */
+    if (snappy_uncompressed_length((const char *)from, len, &size) != SNAPPY_OK || size / 64 > len)
         return not_packed_so;
-    to->at = malloc(snappy.size + 1);
+    to->at = malloc(size + 1);
     if (to->at == NULL)
         return "no memory";
-    while (snappy.at < snappy.end) {
-        const uint8_t tag = *snappy.at++;
-        if (!((tag & 3) == 0 ? snappy_literal(&snappy, tag) : snappy_copy(&snappy, tag)))
-            return not_packed_so;
-    }
-    return to->len == snappy.size ? NULL : not_packed_so;
+    if (snappy_uncompress((const char *)from, len, (char *)to->at, &size) != SNAPPY_OK)
+        return not_packed_so;
+    to->len = size;
+    return NULL;
 }
 
 /* A stream of such blocks, as Java's library writes it: a head of 16 bytes, then each with its length. */

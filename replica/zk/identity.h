@@ -5,9 +5,7 @@
 #include "proto/jute.h"
 #include "replica/state/acl.h"
 
-enum { SHA1_BYTES = 20, DIGEST_TEXT_BYTES = 29 /* in base64, with its end */ };
-
-void sha1(const void *at, size_t len, uint8_t hash[SHA1_BYTES]);
+enum { DIGEST_TEXT_BYTES = 29 }; /* a SHA-1 hash in base64, with the final NUL */
 
 /* Adds the ids that the credentials of a scheme prove. "digest": USER:PASSWORD gives digest:USER:HASH, and if that is
  * `super` (USER:HASH, NULL: there is none) everything is allowed. "ip": nothing, as every client has its address.
