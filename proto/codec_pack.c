@@ -98,6 +98,10 @@ static Pact__Rename *pack_rename(struct arena *arena, const struct op_rename *fr
     to->flag = from->flag;
     to->lifetime = pack_lifetime(arena, &from->lifetime);
     to->expect_from_id = from->expect_from_id;
+    to->user_root = from->user.root;
+    to->user_uid = from->user.uid;
+    to->user_gid = from->user.gid;
+    to->user_groups = pack_bytes(from->user.groups);
     return to;
 }
 

@@ -79,6 +79,7 @@ static bool unpack_rename(const Pact__Rename *from, struct op_rename *to)
     to->flag = from->flag;
     to->lifetime = unpack_lifetime(from->lifetime);
     to->expect_from_id = from->expect_from_id;
+    to->user = (struct host_user){from->user_root, from->user_uid, from->user_gid, unpack_bytes(from->user_groups)};
     return unpack_where(from->from, &to->from) && unpack_where(from->to, &to->to);
 }
 

@@ -34,6 +34,7 @@
 #define LIMIT_LARGE_MULTI       16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
 #define LIMIT_LARGE_MULTI_EDITS (2u * LIMIT_LARGE_MULTI) /* of all its writes: one that replaces data has two */
 #define LIMIT_IDS_BYTES         4096u                    /* who a client is */
+#define LIMIT_USER_GROUPS       1024u                    /* supplementary groups of a host_user */
 #define LIMIT_ACL_BYTES         16384u                   /* a znode's ACL list */
 #define LIMIT_SESSIONS          65536u
 #define LIMIT_RESULTS           256u /* results a session may still be waiting for */

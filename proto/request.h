@@ -97,9 +97,16 @@ struct op_create {
     struct bytes acl; /* who may do what with it; empty: no list, its mode decides */
 };
 
-enum delete_type { DELETE_ANY = 0, DELETE_NOT_DIRECTORY = 1 /* unlink */, DELETE_DIRECTORY = 2 /* rmdir */ };
+enum delete_type {
+    DELETE_ANY = 0,
+    DELETE_NOT_DIRECTORY = 1, /* unlink */
+    DELETE_DIRECTORY = 2,     /* rmdir */
+    DELETE_OWNED = 3          /* only what the entry's session owns, else NO_NODE; state version 12 */
+};
 
-/* Takes away a name, and the znode with its last one. An empty path takes away the znode `id` with all its names. */
+/* Takes away a name, and the znode with its last one. An empty path takes away the znode `id` with all its names.
+ * From state version 12 on that needs the right to remove each name, and a session needs no right to remove what it
+ * owns: its ephemerals and its unborn files. */
 struct op_delete {
     struct where at;
     enum delete_type type;
@@ -161,14 +168,28 @@ struct op_set_attr {
 
 enum rename_flag { RENAME_PLAIN = 0, RENAME_NO_REPLACE = 1, RENAME_SWAP = 2 };
 
+/* The user for whom a mount asks. A kernel judges only the names that a call mentions, so the replicas judge the others
+ * by the modes. State version 12. */
+struct host_user {
+    uint64_t root; /* the directory that is mounted; 0: no user is given */
+    uint32_t uid, gid;
+    struct bytes groups; /* supplementary groups, four little-endian bytes each; at most LIMIT_USER_GROUPS */
+};
+
 /* POSIX rename: a file may replace a file, a directory an empty directory. Onto itself, also by another of its names,
  * it does nothing. What comes into the place of another znode has a higher version than that one from then on (state
- * version 10). */
+ * version 10).
+ *
+ * From state version 12 on two more rules hold. A lifetime ends all names of a file, so it needs the right to remove
+ * each of them, else ACCESS. A file without an ACL list and with one name that takes the place of a znode with a list
+ * becomes that znode to ZooKeeper's clients: it gets the list, is of any kind if the other was, and gets the client's
+ * lifetime unless it has its own. */
 struct op_rename {
     struct where from, to;
     enum rename_flag flag;
     struct lifetime lifetime; /* added to what the moved znode has (PLAIN and NO_REPLACE only) */
     uint64_t expect_from_id;  /* as op_delete.expect_id */
+    struct host_user user;    /* who gives the lifetime */
 };
 
 enum xattr_flag { XATTR_ANY = 0, XATTR_MUST_CREATE = 1, XATTR_MUST_REPLACE = 2 };

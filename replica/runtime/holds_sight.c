@@ -173,8 +173,8 @@ static void show_going(const struct look *look, const struct change *change)
     drop_second_name(shown);
     shown->kind = CHANGE_DELETE;
     shown->replaced = false;
-    shown->hidden = change->kind == CHANGE_RENAME;
-    shown->linked = (change->kind == CHANGE_RENAME || change->linked) && lives_on(look, change);
+    shown->hidden = change->kind == CHANGE_RENAME || change->linked;
+    shown->linked = shown->hidden && lives_on(look, change);
 }
 
 /* A move into sight is shown as a creation. */
@@ -223,10 +223,13 @@ static void show_renames(const struct look *look, const struct change *list, siz
         all &= from[i] && (to[i] || !moves);
     }
     for (size_t i = 0; i < count; i++) {
-        if (all)
-            changes_add_copy(look->shown, &list[i])->linked = list[i].linked && lives_on(look, &list[i]);
-        else if (from[i])
+        if (all) {
+            struct change *shown = changes_add_copy(look->shown, &list[i]);
+            shown->hidden = list[i].linked;
+            shown->linked = list[i].linked && lives_on(look, &list[i]);
+        } else if (from[i]) {
             show_going(look, &list[i]);
+        }
     }
     for (size_t i = 0; i < count && !all; i++)
         if (to[i])

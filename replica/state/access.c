@@ -11,6 +11,8 @@ struct lost_access {
     uint8_t acl[];
 };
 
+enum { OTHERS_READ = 04, OTHERS_WRITE = 02, OTHERS_SEARCH = 01, MODE_STICKY = 01000 };
+
 static const struct bytes open_list = {"\037world:anyone", sizeof "\037world:anyone"}; /* the NUL is part of it */
 
 /* --- the lists of znodes --- */
@@ -85,32 +87,59 @@ static bool list_allows(struct bytes acl, struct bytes ids, unsigned perms)
     return false;
 }
 
-/* Others may search every directory from this one up to the root that has no list. */
-static bool others_may_reach(const struct node *directory)
+/* Returns whether lists and modes hold the actor back. */
+static bool is_plain_client(const struct actor *actor)
 {
-    enum { OTHERS_SEARCH = 01 };
-    for (; directory != NULL; directory = directory->parent)
-        if ((directory->attr.mode & OTHERS_SEARCH) == 0 && node_acl(directory).len == 0)
+    return actor->client != NULL && !any_is_super(blob_bytes(actor->client->ids));
+}
+
+/* Others may search every directory from this one up to the root that has no list. The root's list is not a client's
+ * choice, so it does not open what mounts have made. */
+static bool others_may_reach(const struct actor *actor, const struct node *directory)
+{
+    for (; directory != NULL; directory = directory->parent) {
+        const bool by_mode = node_acl(directory).len == 0 || (actor->name_rights && directory->parent == NULL);
+        if ((directory->attr.mode & OTHERS_SEARCH) == 0 && by_mode)
             return false;
+    }
     return true;
+}
+
+static bool others_reach_any_name(const struct actor *actor, const struct node *node)
+{
+    for (const struct node *name = node; name != NULL; name = actor->name_rights ? node_next_name(name) : NULL)
+        if (others_may_reach(actor, name->parent))
+            return true;
+    return false;
 }
 
 static unsigned perms_of_others(uint32_t mode)
 {
-    enum { OTHERS_READ = 04, OTHERS_WRITE = 02 };
     unsigned perms = (mode & OTHERS_READ) != 0 ? ACL_READ : 0;
     return (mode & OTHERS_WRITE) != 0 ? perms | ACL_WRITE | ACL_CREATE | ACL_DELETE : perms;
 }
 
-static bool client_may(const struct session *client, const struct node *name, unsigned perms)
+static bool client_may(const struct actor *actor, const struct node *name, unsigned perms)
 {
-    if (any_is_super(blob_bytes(client->ids)))
-        return true;
     const struct node *node = node_target(name);
     struct bytes acl = node_acl(node);
     if (acl.len > 0)
-        return list_allows(acl, blob_bytes(client->ids), perms);
-    return (perms_of_others(node->attr.mode) & perms) != 0 && others_may_reach(node->parent);
+        return list_allows(acl, blob_bytes(actor->client->ids), perms);
+    return (perms_of_others(node->attr.mode) & perms) != 0 && others_reach_any_name(actor, node);
+}
+
+/* Only mounts make hard links, also to the znodes of clients. */
+static bool is_clients_name(const struct node *name)
+{
+    const struct node *node = node_target(name);
+    return (node_acl(node).len > 0 || (node->attr.flags & NODE_ANY_KIND) != 0) && node_name_id(name) == node->id;
+}
+
+/* A client owns nothing that a mount has made, so the sticky bit always stops it. */
+static bool others_may_take(const struct actor *actor, const struct node *name)
+{
+    const unsigned mode = name->parent->attr.mode & (OTHERS_WRITE | OTHERS_SEARCH | MODE_STICKY);
+    return mode == (OTHERS_WRITE | OTHERS_SEARCH) && others_may_reach(actor, name->parent);
 }
 
 /* NULL: it may do everything. */
@@ -131,14 +160,24 @@ struct actor access_actor(const struct state *state, const struct session *sessi
 {
     const bool client = session != NULL && session->ids != NULL;
     const bool bound = !client || principal != PRINCIPAL_MOUNT;
-    return (struct actor){.client = client ? session : NULL, .limits = bound ? limits_of(state, principal) : NULL};
+    return (struct actor){.client = client ? session : NULL,
+                          .limits = bound ? limits_of(state, principal) : NULL,
+                          .name_rights = state->version >= STATE_VERSION_NAME_RIGHTS};
 }
 
 bool access_judge(const struct actor *actor, const struct node *node, unsigned perms)
 {
     if (actor->limits != NULL && !grant_allows(actor->limits, node, perms))
         return false;
-    return actor->client == NULL || client_may(actor->client, node, perms);
+    return !is_plain_client(actor) || client_may(actor, node, perms);
+}
+
+bool access_judge_name(const struct actor *actor, const struct node *name)
+{
+    if (actor->limits != NULL && !grant_reaches_name(actor->limits, name))
+        return false;
+    return node_target(name)->attr.links == 0 || !is_plain_client(actor) || is_clients_name(name) ||
+           others_may_reach(actor, name->parent);
 }
 
 static struct actor actor_of(const struct state *state, uint64_t id)
@@ -147,16 +186,31 @@ static struct actor actor_of(const struct state *state, uint64_t id)
     return session == NULL ? (struct actor){0} : access_actor(state, session, session->info.principal);
 }
 
-bool access_allows(const struct state *state, const struct node *node, uint64_t session, unsigned perms)
+bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms)
 {
     const struct actor actor = actor_of(state, session);
-    return access_judge(&actor, node, perms);
+    return access_judge(&actor, name, perms) && access_judge_name(&actor, name);
+}
+
+bool access_allows_in(const struct state *state, const struct node *node, const struct node *directory,
+                      uint64_t session, unsigned perms)
+{
+    struct node placed = *node_target(node);
+    placed.parent = tree_entry(state, directory->id);
+    placed.attr.links = 0;
+    return access_allows(state, &placed, session, perms) && access_enters(state, directory, session);
+}
+
+bool access_enters(const struct state *state, const struct node *directory, uint64_t session)
+{
+    const struct actor actor = actor_of(state, session);
+    return !is_plain_client(&actor) || others_may_reach(&actor, directory);
 }
 
 bool access_reaches(const struct state *state, const struct node *node, uint64_t session)
 {
     const struct actor actor = actor_of(state, session);
-    return actor.limits == NULL || grant_reaches(actor.limits, node, false);
+    return actor.limits == NULL || grant_reaches_name(actor.limits, node);
 }
 
 bool principal_may(const struct state *state, uint64_t principal, const struct node *node, unsigned perms)
@@ -168,6 +222,20 @@ bool principal_may(const struct state *state, uint64_t principal, const struct n
 bool principal_may_read(const struct state *state, uint64_t principal, const struct node *node)
 {
     return principal_may(state, principal, node, ACL_READ);
+}
+
+bool principal_reaches_name(const struct state *state, uint64_t principal, const struct node *name)
+{
+    const struct principal_info *limits = limits_of(state, principal);
+    return limits == NULL || grant_reaches_name(limits, name);
+}
+
+const struct node *principal_first_name(const struct state *state, uint64_t principal, const struct node *node)
+{
+    const struct node *name = node_target(node);
+    while (name != NULL && !principal_reaches_name(state, principal, name))
+        name = node_next_name(name);
+    return name;
 }
 
 bool principal_may_read_all(const struct state *state, uint64_t principal)
@@ -237,7 +305,7 @@ bool change_allows(const struct state *state, const struct change *change, uint6
         return client == NULL || access != NULL;
     if (access->len > 0)
         return list_allows((struct bytes){access->acl, access->len}, blob_bytes(client->ids), perms);
-    return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(parent);
+    return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(&actor, parent);
 }
 
 int apply_may(const struct apply *apply, const struct node *node, unsigned perms)
@@ -249,7 +317,21 @@ int apply_may_take(const struct apply *apply, const struct node *name)
 {
     if (apply->actor.limits != NULL && !grant_may_take(apply->actor.limits, name))
         return ERR_ACCESS;
+    if (apply->actor.name_rights && is_plain_client(&apply->actor) && !is_clients_name(name) &&
+        !others_may_take(&apply->actor, name))
+        return ERR_ACCESS;
     return apply_may(apply, name->parent, ACL_DELETE);
+}
+
+int apply_may_take_others(const struct apply *apply, const struct node *name, const struct host_user *user)
+{
+    if (!apply->actor.name_rights)
+        return ERR_OK;
+    for (const struct node *other = node_target(name); other != NULL; other = node_next_name(other))
+        if (other != name &&
+            (apply_may_take(apply, other) != ERR_OK || (user != NULL && !host_user_may_take(user, other))))
+            return ERR_ACCESS;
+    return ERR_OK;
 }
 
 int apply_set_acl(struct apply *apply, const struct op_set_acl *op)

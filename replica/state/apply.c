@@ -66,18 +66,26 @@ void apply_lifetime(struct apply *apply, struct node *node, const struct lifetim
     lifetime_index(apply->state, node);
 }
 
+/* A path must be within reach by itself, or its answer would confirm a guess at another name of a file. */
+static bool is_in_reach(const struct apply *apply, const struct node *node, struct where at)
+{
+    const struct actor *actor = &apply->actor;
+    if (actor->name_rights && at.path.len > 0)
+        return access_judge_name(actor, node);
+    return actor->limits == NULL || grant_reaches(actor->limits, node, false);
+}
+
 /* Of a path that leads nowhere, whether the last znode on it is within reach: else nobody may know that it does. */
 static bool may_know(const struct apply *apply, struct where at)
 {
-    const struct node *node = tree_nearest(apply->state, at);
-    return node == NULL || grant_reaches(apply->actor.limits, node, false);
+    const struct node *node = apply->actor.limits == NULL ? NULL : tree_nearest(apply->state, at);
+    return node == NULL || is_in_reach(apply, node, at);
 }
 
 struct node *apply_find(struct apply *apply, struct where at, int *code)
 {
     struct node *node = tree_find(apply->state, at, code);
-    if (apply->actor.limits != NULL &&
-        !(node != NULL ? grant_reaches(apply->actor.limits, node, false) : may_know(apply, at))) {
+    if (!(node != NULL ? is_in_reach(apply, node, at) : may_know(apply, at))) {
         *code = ERR_ACCESS;
         return NULL;
     }

@@ -19,13 +19,38 @@ static int may_delete(const struct node *name, const struct op_delete *op)
     return node_children(node) > 0 ? ERR_NOT_EMPTY : ERR_OK;
 }
 
-int apply_delete(struct apply *apply, const struct op_delete *op)
+/* Returns the name if the entry's session owns its znode. The end of the session would remove that znode wherever it
+ * is, so the session needs no right to the place. */
+static struct node *find_owned(const struct apply *apply, struct where at)
 {
     int code;
-    struct node *node = apply_find(apply, op->at, &code);
-    if (node == NULL)
+    const uint64_t session = apply->entry->session;
+    const bool may_own = apply->actor.name_rights && session_find(apply->state, session)->info.ephemerals > 0;
+    struct node *name = may_own ? tree_find(apply->state, at, &code) : NULL;
+    const struct more *more = name == NULL ? NULL : node_target(name)->more;
+    return more != NULL && (more->attr.ephemeral_owner == session || more->attr.unborn_of == session) ? name : NULL;
+}
+
+/* Finds the name to remove, and checks the right to do so. */
+static int find_removable(struct apply *apply, const struct op_delete *op, struct node **name)
+{
+    int code;
+    *name = find_owned(apply, op->at);
+    if (*name != NULL)
+        return ERR_OK;
+    if (op->type == DELETE_OWNED)
+        return ERR_NO_NODE;
+    *name = apply_find(apply, op->at, &code);
+    if (*name == NULL)
         return code;
-    code = node->parent == NULL ? ERR_OK : apply_may_take(apply, node);
+    code = (*name)->parent == NULL ? ERR_OK : apply_may_take(apply, *name);
+    return code == ERR_OK && op->at.path.len == 0 ? apply_may_take_others(apply, *name, NULL) : code;
+}
+
+int apply_delete(struct apply *apply, const struct op_delete *op)
+{
+    struct node *node;
+    int code = find_removable(apply, op, &node);
     if (code == ERR_OK)
         code = may_delete(node, op);
     if (code != ERR_OK)

@@ -72,6 +72,11 @@ bool grant_reaches(const struct principal_info *who, const struct node *node, bo
     return grant_above(who, node, write) != NULL;
 }
 
+bool grant_reaches_name(const struct principal_info *who, const struct node *name)
+{
+    return find_grant(who, name, false) != NULL;
+}
+
 bool grant_allows(const struct principal_info *who, const struct node *name, unsigned perms)
 {
     const struct node *node = node_target(name);

@@ -359,6 +359,7 @@ bool grant_allows(const struct principal_info *who, const struct node *node, uns
 /* Whether a znode stands in a granted directory, or is one, by any of its names; its own mode is not asked. */
 const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write);
 bool grant_reaches(const struct principal_info *who, const struct node *node, bool write);
+bool grant_reaches_name(const struct principal_info *who, const struct node *name); /* by this name alone */
 bool grant_is_whole(const struct principal_info *who);
 /* Of a name in another state: its modes let it be read, and reached from a granted directory or from the root. */
 bool grant_modes_allow(const struct principal_info *who, const struct node *name);
@@ -373,6 +374,11 @@ bool grant_knows(const struct state *state, uint64_t id);
 bool grant_may_take(const struct principal_info *who, const struct node *name);
 bool grant_may_give(const struct principal_info *who, const struct node *node, const struct op_set_attr *op);
 void grant_own(const struct principal_info *who, struct node *node, const struct node *parent);
+
+/* --- host_user.c --- */
+
+/* Returns whether the user could unlink this name through the mount: by the modes and the sticky bit. */
+bool host_user_may_take(const struct host_user *user, const struct node *name);
 
 /* --- digest.c --- */
 
@@ -395,10 +401,13 @@ bool access_is_open(struct bytes acl); /* the list that NODE_OPEN stands for */
 struct actor {
     const struct session *client;        /* a ZooKeeper client's session; NULL: no ACL list holds him back */
     const struct principal_info *limits; /* his principal's; NULL: it may do everything */
+    bool name_rights;                    /* the state has STATE_VERSION_NAME_RIGHTS */
 };
 struct actor access_actor(const struct state *state, const struct session *session, uint64_t principal);
 /* The one judge: whether he may do any of `perms`. */
 bool access_judge(const struct actor *actor, const struct node *node, unsigned perms);
+/* Returns whether the actor may use this name of a znode, whatever the znode's other names allow. */
+bool access_judge_name(const struct actor *actor, const struct node *name);
 /* What change_allows needs of a znode that goes. */
 struct lost_access *access_lose(const struct node *node);
 
@@ -501,6 +510,8 @@ struct node *apply_find(struct apply *apply, struct where at, int *code);
 int apply_may(const struct apply *apply, const struct node *node, unsigned perms);
 /* The same of taking this name out of its directory. */
 int apply_may_take(const struct apply *apply, const struct node *name);
+/* The same of all other names of its znode, which `user` must be able to remove as well, unless it is NULL. */
+int apply_may_take_others(const struct apply *apply, const struct node *name, const struct host_user *user);
 /* Whether the operation lets a znode change its kind, and the znode may. */
 bool apply_may_reshape(const struct apply *apply, const struct node *node);
 /* Puts a znode of the other kind in its place, which has all of its stat but the id. NULL: the ids are used up. */

@@ -40,7 +40,12 @@ struct principal_info {
 bool principal_may(const struct state *state, uint64_t principal, const struct node *node, unsigned perms);
 /* The same of ACL_READ. */
 bool principal_may_read(const struct state *state, uint64_t principal, const struct node *node);
-/* The same of every znode, whatever the modes say. */
+/* Returns whether this name itself is at or below a grant. The functions above accept any name of a file, so a name
+ * that was found by a path, or that is to be shown, must pass this one too. */
+bool principal_reaches_name(const struct state *state, uint64_t principal, const struct node *name);
+/* Returns the oldest name of a znode that the principal reaches, or NULL. */
+const struct node *principal_first_name(const struct state *state, uint64_t principal, const struct node *node);
+/* Whether it may read every znode, whatever the modes say. */
 bool principal_may_read_all(const struct state *state, uint64_t principal);
 /* Of a znode in a state of the past, in which the grants of now count: whether its modes let the principal read it. */
 bool principal_modes_allow(const struct state *state, uint64_t principal, const struct node *then);

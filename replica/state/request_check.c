@@ -106,7 +106,7 @@ static int restore_check(const struct op_restore *op)
 
 static int delete_check(const struct op_delete *op)
 {
-    return op->type > DELETE_DIRECTORY ? ERR_INVALID : version_check(op->at, op->version);
+    return op->type > DELETE_OWNED ? ERR_INVALID : version_check(op->at, op->version);
 }
 
 static int write_check(const struct op_write *op)
@@ -150,6 +150,8 @@ static bool says_anything(const struct lifetime *lifetime)
 static int rename_check(const struct op_rename *op)
 {
     if (op->flag > RENAME_SWAP || (op->flag == RENAME_SWAP && says_anything(&op->lifetime)))
+        return ERR_INVALID;
+    if (op->user.groups.len % sizeof(uint32_t) != 0 || op->user.groups.len / sizeof(uint32_t) > LIMIT_USER_GROUPS)
         return ERR_INVALID;
     int code = where_check(op->from);
     if (code != ERR_OK)

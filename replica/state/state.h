@@ -34,6 +34,8 @@
  *  11  a write says whether its writer keeps the file open (op_write.end); a check can ask where a path leads
  *      (op_check.expect_id). In version 10 both are INVALID
  *  12  each rule whose constant below is 12
+ *      NAME_RIGHTS: each name of a file is judged where it is; a session may remove what it owns; clients remove what
+ *      mounts made by the modes; a file inherits the ACL list of the znode that it replaces (op_delete, op_rename)
  */
 enum {
     STATE_VERSION = 12,
@@ -52,6 +54,7 @@ enum {
     STATE_VERSION_SUCCESSORS = 10,
     STATE_VERSION_CLOSES = 11,
     STATE_VERSION_PATH_CHECKS = 11,
+    STATE_VERSION_NAME_RIGHTS = 12,
 };
 
 struct state;
@@ -271,10 +274,16 @@ struct bytes node_acl(const struct node *node); /* borrowed until the next apply
  * principal may: its kernel has looked at the modes. 0 may all. A client is judged by the znode's list. Of one without
  * a list, as mounts make them, clients are the others: their mode bits r and w stand for READ and for WRITE, CREATE and
  * DELETE, if all directories above that have no list either let others pass (x). ADMIN, of these, has nobody but
- * `super`. */
-bool access_allows(const struct state *state, const struct node *node, uint64_t session, unsigned perms);
-/* Whether a znode stands in a directory that the session's principal was granted: else it may not know what is there.
- */
+ * `super`. The root has a list only so that clients can begin, so its x counts too (state version 12).
+ *
+ * A file's rights are those of all its names together, but the session must reach the given name itself. */
+bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms);
+/* Works like access_allows, as if the znode had one name, which a mount had made in `directory`. */
+bool access_allows_in(const struct state *state, const struct node *node, const struct node *directory,
+                      uint64_t session, unsigned perms);
+/* Returns whether the modes let a session into a directory. They hold back only ZooKeeper's clients. */
+bool access_enters(const struct state *state, const struct node *directory, uint64_t session);
+/* Whether a name stands in a directory that the session's principal was granted: else it may not know what is there. */
 bool access_reaches(const struct state *state, const struct node *node, uint64_t session);
 /* The same of the znode that a CHANGE_DELETE took away; the changes were made with `for_clients`. */
 bool change_allows(const struct state *state, const struct change *change, uint64_t session, unsigned perms);

@@ -39,6 +39,10 @@ static uint32_t of_any(const struct request *request)
         return STATE_VERSION_PRINCIPALS;
     case OP_CREATE:
         return of_create(&request->create);
+    case OP_DELETE:
+        return request->delete.type == DELETE_OWNED ? STATE_VERSION_NAME_RIGHTS : STATE_VERSION_MIN;
+    case OP_RENAME:
+        return request->rename.user.root != 0 ? STATE_VERSION_NAME_RIGHTS : STATE_VERSION_MIN;
     case OP_WRITE:
         return of_write(&request->write);
     case OP_CHECK:

@@ -2,9 +2,11 @@
 
 #include <string.h>
 
+#include "replica/state/principal.h"
 #include "replica/zk/builtin.h"
 #include "replica/zk/convert_acl.h"
 #include "replica/zk/quota.h"
+#include "replica/zk/sight.h"
 
 /* --- what was read --- */
 
@@ -83,18 +85,6 @@ bool answer_can_read(int32_t op)
            op == ZK_OP_GET_CHILDREN2 || op == ZK_OP_GET_ALL_CHILDREN_NUMBER;
 }
 
-/* A client whose principal may not see the directory that is nearest to a path does not learn that it leads nowhere. */
-static enum zk_error say_missing(const struct asking *asking, struct jute_bytes path)
-{
-    const struct node *node = NULL;
-    while (!node && path.len > 1) {
-        const char *at = path.at, *slash = memrchr(at, '/', (size_t)path.len);
-        path.len = slash && slash > at ? (int32_t)(slash - at) : 1;
-        node = convert_find(asking->state, path);
-    }
-    return !node || access_reaches(asking->state, node, asking->session) ? ZK_NONODE : ZK_NOAUTH;
-}
-
 enum zk_error answer_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
                           struct zk_reply *reply)
 {
@@ -105,7 +95,7 @@ enum zk_error answer_read(const struct asking *asking, const struct zk_request *
         return builtin_read(request, asking->config, scratch, reply);
     const struct node *node = convert_find(asking->state, request->path);
     if (!node)
-        return say_missing(asking, request->path);
+        return sight_of_missing(asking->state, asking->session, request->path) ? ZK_NONODE : ZK_NOAUTH;
     if (!access_allows(asking->state, node, asking->session, needed(request->op)))
         return ZK_NOAUTH;
     node_stat(node, &stat);
@@ -129,18 +119,22 @@ enum zk_error answer_read(const struct asking *asking, const struct zk_request *
 
 struct ephemerals {
     const struct state *state;
+    uint64_t principal;
     struct bytes prefix;
     struct output *scratch;
     struct zk_reply *reply;
 };
 
+/* An ephemeral that has left the principal's grants is not listed, because its path would show names there. */
 static bool add_ephemeral(void *arg, uint64_t id)
 {
     const struct ephemerals *ephemerals = arg;
     const struct bytes prefix = ephemerals->prefix;
     char room[LIMIT_PATH_BYTES];
     struct bytes path;
-    if (convert_path_of(ephemerals->state, state_node(ephemerals->state, id), room, &path) && path.len >= prefix.len &&
+    const struct state *state = ephemerals->state;
+    const struct node *name = principal_first_name(state, ephemerals->principal, state_node(state, id));
+    if (name && convert_path_of(state, name, room, &path) && path.len >= prefix.len &&
         (prefix.len == 0 || memcmp(path.at, prefix.at, prefix.len) == 0))
         answer_add_text(ephemerals->scratch, &ephemerals->reply->texts, convert_bytes(path));
     return true;
@@ -149,7 +143,9 @@ static bool add_ephemeral(void *arg, uint64_t id)
 void answer_ephemerals(const struct asking *asking, const struct zk_request *request, struct output *scratch,
                        struct zk_reply *reply)
 {
-    struct ephemerals ephemerals = {asking->state, convert_jute(request->path), scratch, reply};
+    struct session_info info = {0};
+    state_session(asking->state, asking->session, &info);
+    struct ephemerals ephemerals = {asking->state, info.principal, convert_jute(request->path), scratch, reply};
     scratch->len = 0;
     *reply = (struct zk_reply){.op = request->op};
     state_each_ephemeral(asking->state, asking->session, add_ephemeral, &ephemerals);

@@ -12,6 +12,7 @@
 #include "proto/memory.h"
 #include "replica/zk/events.h"
 #include "replica/zk/port_internal.h"
+#include "replica/zk/sight.h"
 
 enum {
     BACKLOG = 4096,            /* clients of a replica that died come all at once */
@@ -117,10 +118,7 @@ static void send_event(void *arg, struct watcher *watcher, const struct watch_ev
     const struct state *state = arg;
     struct zk_client *client = watcher->owner;
     struct zk_queue *queue = &client->queue;
-    const bool allowed = event->node
-                             ? access_allows(state, event->node, queue->session, ACL_READ)
-                             : !event->deleted || change_allows(state, event->deleted, queue->session, ACL_READ);
-    if (!allowed || queue->ended)
+    if (queue->ended || !sight_of_event(state, queue->session, event))
         return;
     zk_queue_event(queue, event->type, event->path, event->zxid);
     zk_client_attend(client);

@@ -1,6 +1,7 @@
 #include "replica/zk/reply_watches.h"
 
 #include "replica/zk/convert.h"
+#include "replica/zk/sight.h"
 #include "replica/zk/watches.h"
 
 void reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned kind)
@@ -54,7 +55,7 @@ static void set_watches(struct zk_queue *queue, const struct zk_request *request
         while (jute_next_text(&paths, &path)) {
             const int32_t event =
                 list < ZK_LIST_PERSISTENT ? missed(state, path, list, (uint64_t)request->seen_zxid) : 0;
-            if (event)
+            if (event && sight_of_path(state, queue->session, path))
                 zk_queue_event(queue, event, convert_jute(path), state_zxid(state));
             else
                 reply_add_watch(queue, path, kinds[list]);

@@ -118,7 +118,7 @@ static void sample_set_acl(struct sample *sample, struct op_set_acl *to)
 static void sample_delete(struct sample *sample, struct op_delete *to)
 {
     to->at = where(sample);
-    to->type = (enum delete_type)below(sample, 3);
+    to->type = (enum delete_type)below(sample, DELETE_OWNED + 1);
     to->version = signed_number(sample);
     to->expect_id = number(sample);
     to->expect_zxid = number(sample);
@@ -158,6 +158,10 @@ static void sample_rename(struct sample *sample, struct op_rename *to)
     to->flag = (enum rename_flag)below(sample, 3);
     to->lifetime = lifetime(sample);
     to->expect_from_id = number(sample);
+    to->user.root = number(sample);
+    to->user.uid = small(sample);
+    to->user.gid = small(sample);
+    to->user.groups = sample_bytes(sample, LIMIT_USER_GROUPS);
 }
 
 static void sample_xattr(struct sample *sample, struct op_xattr *to)

@@ -106,6 +106,10 @@ static void print_rename(FILE *to, const struct op_rename *from)
     PRINT(flag);
     print_lifetime(to, &from->lifetime);
     PRINT(expect_from_id);
+    PRINT(user.root);
+    PRINT(user.uid);
+    PRINT(user.gid);
+    PRINT_BYTES(user.groups);
 }
 
 static void print_xattr(FILE *to, const struct op_xattr *from)

@@ -52,23 +52,82 @@ static const struct workload_acl *table_of(struct bytes acl)
     return NULL;
 }
 
-static unsigned perms_of_others(struct model *model, const struct model_node *node)
+static bool is_plain_client(const struct model *model)
 {
-    unsigned perms = ((node->s.mode & 4) != 0 ? 1u : 0u) | ((node->s.mode & 2) != 0 ? 14u : 0u);
-    for (uint64_t id = node->s.parent; id != 0;) {
+    return model->ids != 0 && (model->ids & 1u << WORKLOAD_SUPER) == 0;
+}
+
+static bool others_reach(struct model *model, const struct model_node *name)
+{
+    for (uint64_t id = name->s.parent; id != 0;) {
         const struct model_node *above = model_by_id(model, id);
-        if (above->acl.len == 0 && (above->s.mode & 1) == 0)
-            perms = 0;
+        if ((above->acl.len == 0 || (id == ROOT_ID && model->version >= 12)) && (above->s.mode & 1) == 0)
+            return false;
         id = above->s.parent;
     }
-    return perms;
+    return true;
+}
+
+static unsigned perms_of_others(struct model *model, const struct model_node *node)
+{
+    bool reached = others_reach(model, node);
+    for (size_t i = 0; i < model->tree.count && model->version >= 12; i++) {
+        const struct model_node *link = &model->tree.nodes[i];
+        reached |= link->s.id != GONE && link->target == node->s.id && others_reach(model, link);
+    }
+    return !reached ? 0 : ((node->s.mode & 4) != 0 ? 1u : 0u) | ((node->s.mode & 2) != 0 ? 14u : 0u);
+}
+
+static bool is_made_by_client(struct model *model, struct model_node *name)
+{
+    const struct model_node *node = model_znode(model, name);
+    return (node->acl.len > 0 || node->s.any_kind) && name->name_id == node->s.id;
+}
+
+bool model_may_use(struct model *model, struct model_node *name)
+{
+    return model->version < 12 || !is_plain_client(model) || model_links(model, model_znode(model, name)->s.id) == 0 ||
+           is_made_by_client(model, name) || others_reach(model, name);
+}
+
+int model_may_take(struct model *model, struct model_node *name)
+{
+    struct model_node *parent = model_by_id(model, name->s.parent);
+    const bool by_mode = model->version >= 12 && is_plain_client(model) && !is_made_by_client(model, name);
+    if (by_mode && ((parent->s.mode & 01003) != 3 || !others_reach(model, name)))
+        return ERR_ACCESS;
+    return model_may(model, parent, 8);
+}
+
+int model_may_take_all(struct model *model, struct model_node *node)
+{
+    int code = model_may_take(model, node);
+    for (size_t i = 0; i < model->tree.count && code == ERR_OK && model->version >= 12; i++)
+        if (model->tree.nodes[i].s.id != GONE && model->tree.nodes[i].target == node->s.id)
+            code = model_may_take(model, &model->tree.nodes[i]);
+    return code;
+}
+
+void model_inherit(struct model *model, struct model_node *name, const struct model_node *from)
+{
+    if (model->version < 12 || from->acl.len == 0 || name->target != 0 || name->s.kind != KIND_FILE ||
+        name->acl.len > 0 || name->s.unborn_of != 0 || model_links(model, name->s.id) > 0)
+        return;
+    name->acl = from->acl;
+    name->s.any_kind |= from->s.any_kind;
+    if (name->s.ephemeral_owner != 0 || name->s.ttl_ms > 0)
+        return;
+    if (model->sessions[from->s.ephemeral_owner].ids != 0)
+        name->s.ephemeral_owner = from->s.ephemeral_owner;
+    name->s.ttl_ms = from->s.ttl_ms;
+    name->s.ttl_from_ns = from->s.ttl_ms > 0 ? model->now_ns : 0;
 }
 
 int model_may(struct model *model, struct model_node *name, unsigned perm)
 {
     unsigned perms = 0;
     const struct model_node *node = model_znode(model, name);
-    if (model->ids == 0 || (model->ids & 1u << WORKLOAD_SUPER) != 0)
+    if (!is_plain_client(model))
         return ERR_OK;
     for (unsigned i = 0; i < WORKLOAD_SUPER && node->acl.len > 0; i++)
         perms |= (model->ids & 1u << i) != 0 ? table_of(node->acl)->perms[i] : 0;

@@ -97,6 +97,7 @@ bool model_within(struct model *model, uint64_t id, uint64_t top); /* `id` is `t
 /* What is below a znode and itself. */
 void model_weigh(struct model *model, uint64_t id, int64_t *bytes, int64_t *nodes);
 struct model_node *model_find(struct model *model, struct where at, int *code); /* the name */
+struct model_node *model_find_owned(struct model *model, struct where at);      /* NULL: not the session's own */
 struct model_node *model_find_znode(struct model *model, struct where at, int *code);
 struct model_node *model_find_parent(struct model *model, struct where at, struct bytes *last, int *code);
 void model_changed(struct model *model, struct model_node *node);
@@ -113,6 +114,10 @@ int model_take_session(struct model *model, const struct op_take_session *op, st
 int model_add_id(struct model *model, const struct op_add_id *op);
 bool model_permits(const struct model *model, const struct request *request); /* whether a client has such requests */
 int model_may(struct model *model, struct model_node *name, unsigned perm);
+bool model_may_use(struct model *model, struct model_node *name); /* this name, whatever the other names allow */
+int model_may_take(struct model *model, struct model_node *name);
+int model_may_take_all(struct model *model, struct model_node *node);
+void model_inherit(struct model *model, struct model_node *name, const struct model_node *from); /* in its place */
 int model_enter(struct model *model, struct model_node *parent); /* it is to get a child */
 void model_suit_data(struct model *model, struct model_node *node, size_t len);
 int model_set_acl(struct model *model, const struct op_set_acl *op, struct result *result);

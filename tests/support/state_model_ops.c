@@ -116,13 +116,24 @@ static int create(struct model *model, const struct op_create *op, struct result
     return model_create(model, op, file ? KIND_FILE : op->kind, result);
 }
 
+static struct model_node *find_removable(struct model *model, const struct op_delete *op, int *code)
+{
+    struct model_node *name = model_find_owned(model, op->at);
+    *code = ERR_NO_NODE;
+    if (name != NULL || op->type == DELETE_OWNED)
+        return name;
+    name = model_find(model, op->at, code);
+    if (name == NULL || name->s.parent == 0)
+        return name;
+    *code = op->at.path.len == 0 ? model_may_take_all(model, name) : model_may_take(model, name);
+    return *code == ERR_OK ? name : NULL;
+}
+
 static int delete (struct model *model, const struct op_delete *op, struct result *result)
 {
     int code;
-    struct model_node *name = model_find(model, op->at, &code), *node = model_znode(model, name);
+    struct model_node *name = find_removable(model, op, &code), *node = model_znode(model, name);
     if (node == NULL)
-        return code;
-    if (name->s.parent != 0 && (code = model_may(model, model_by_id(model, name->s.parent), 8)) != ERR_OK)
         return code;
     bool directory = node->s.kind == KIND_DIRECTORY;
     uint64_t last_change = node->s.pzxid > node->s.change_zxid ? node->s.pzxid : node->s.change_zxid;
@@ -309,6 +320,9 @@ static int swap(struct model *model, struct model_node *a, struct model_node *b,
     arrive(model, b, parent_a, name_a, NULL, 0);
     raise_above(model, a, version_b);
     raise_above(model, b, version_a);
+    const struct model_node was_a = *model_znode(model, a);
+    model_inherit(model, a, model_znode(model, b));
+    model_inherit(model, b, &was_a);
     return ERR_OK;
 }
 
@@ -337,6 +351,8 @@ static int move(struct model *model, struct model_node *node, const struct op_re
         return code;
     if (!same || life(&op->lifetime))
         model_changed(model, node);
+    const struct model_node replaced =
+        existing != NULL && !same ? *model_znode(model, existing) : (struct model_node){0};
     if (!same) {
         uint64_t from = node->s.parent;
         if (existing != NULL) {
@@ -348,6 +364,7 @@ static int move(struct model *model, struct model_node *node, const struct op_re
         arrive(model, node, parent, name, &op->lifetime, sequence);
     }
     set_lifetime(model, model_znode(model, node), &op->lifetime);
+    model_inherit(model, node, &replaced);
     model_name_result(result, same ? existing : node, true);
     return ERR_OK;
 }

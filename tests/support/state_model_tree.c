@@ -148,10 +148,23 @@ static struct model_node *find(struct model *model, struct where at, int *code)
 struct model_node *model_find(struct model *model, struct where at, int *code)
 {
     struct model_node *node = find(model, at, code);
+    if (node != NULL && at.path.len > 0 && !model_may_use(model, node)) {
+        *code = ERR_ACCESS;
+        return NULL;
+    }
     if (model->ids == 0 || (node != NULL && model_znode(model, node)->s.unborn_of == 0))
         return node;
     *code = ERR_NO_NODE;
     return NULL;
+}
+
+struct model_node *model_find_owned(struct model *model, struct where at)
+{
+    int code;
+    struct model_node *name = model->version >= 12 && model->session != 0 ? find(model, at, &code) : NULL;
+    const struct model_node *node = model_znode(model, name);
+    return node != NULL && (node->s.ephemeral_owner == model->session || node->s.unborn_of == model->session) ? name
+                                                                                                              : NULL;
 }
 
 struct model_node *model_find_znode(struct model *model, struct where at, int *code)

@@ -15,6 +15,7 @@
 #include "fs/mount/ops/retry.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/ops/unnamed.h"
+#include "fs/mount/processes/process.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/token.h"
 #include "fs/mount/view/unnamed.h"
@@ -377,10 +378,24 @@ static int prepare_rename(fuse_req_t req, struct op_rename *rename, const char *
     return owner_find(req, &to->tokens, owning);
 }
 
+/* A lifetime ends all names of a file, and this mount may not have them all. So the replicas judge the caller. */
+static void name_user(fuse_req_t req, struct host_user *user, struct packed_groups *groups)
+{
+    struct mount *mount = mount_of(req);
+    const struct fuse_ctx *ctx = fuse_req_ctx(req);
+    const uint32_t version = state_version(client_lock(mount->client));
+    client_unlock(mount->client);
+    if (version < STATE_VERSION_NAME_RIGHTS)
+        return;
+    process_groups(ctx->pid, groups);
+    *user = (struct host_user){mount->root, ctx->uid, ctx->gid, {groups->at, groups->len}};
+}
+
 static void submit_rename(fuse_req_t req, const struct naming *naming)
 {
     struct mount *mount = mount_of(req);
     struct token_name to;
+    struct packed_groups groups;
     struct owning owning = {0};
     struct request request = {.kind = OP_RENAME,
                               .rename = {.from = {znode_of(mount, naming->parent), bytes_of_text(naming->name)},
@@ -392,6 +407,8 @@ static void submit_rename(fuse_req_t req, const struct naming *naming)
     }
     if (!to.any && replace_directory(req, &request, naming))
         return;
+    if (request.rename.lifetime.ephemeral || request.rename.lifetime.ttl_ms)
+        name_user(req, &request.rename.user, &groups);
     struct call *call = naming_call(req, naming, finish_rename);
     call->owning = owning;
     if (to.any)

@@ -184,11 +184,27 @@ static bool owned_forget(struct mount *mount, uint64_t id)
 
 /* --- removing what the dead owned --- */
 
-static struct request remove_request(uint64_t id)
+/* Returns whether the replicas know DELETE_OWNED. Only then is it safe to remove a node that this mount cannot see,
+ * since another session may have taken it over. */
+static bool removes_only_owned(struct mount *mount)
 {
-    return (struct request){
-        .kind = OP_DELETE,
-        .delete = {.at = {.id = id}, .type = DELETE_ANY, .version = NO_VERSION_CHECK, .expect_id = id}};
+    const uint32_t version = state_version(client_lock(mount->client));
+    client_unlock(mount->client);
+    return version >= STATE_VERSION_NAME_RIGHTS;
+}
+
+/* Returns whether a node that the view lacks may still exist outside the grants, and could be removed there. */
+static bool may_be_hidden(struct mount *mount)
+{
+    struct client_info info;
+    client_info(mount->client, &info);
+    return info.judged && removes_only_owned(mount);
+}
+
+static struct request remove_request(uint64_t id, enum delete_type type)
+{
+    return (struct request){.kind = OP_DELETE,
+                            .delete = {.at = {.id = id}, .type = type, .version = NO_VERSION_CHECK, .expect_id = id}};
 }
 
 /* Schedules the nodes of a refused removal for a retry. With `alone` each is retried by itself, since one of several
@@ -205,15 +221,16 @@ static void put_back(struct owners *owners, const struct removal *removal, bool 
     owners->retry_ms = clock_ms() + (alone ? 0 : RETRY_MS);
 }
 
-/* Only failures need handling here: removed nodes were already forgotten when the tree changed. */
+/* Removed nodes were forgotten when the tree changed, except for those that were out of sight. */
 static void finish_removal(void *arg, const struct result *result)
 {
     struct removal *removal = arg;
     struct mount *mount = removal->mount;
-    if (result->code == ERR_NO_NODE && removal->count == 1) {
-        owned_forget(mount, removal->ids[0]);
-    } else if (result->code != ERR_OK) {
-        bool alone = result->code == ERR_NO_NODE;
+    if (result->code == ERR_OK || (result->code == ERR_NO_NODE && removal->count == 1)) {
+        for (size_t i = 0; i < removal->count; i++)
+            owned_forget(mount, removal->ids[i]);
+    } else {
+        bool alone = removal->count > 1 && (result->code == ERR_NO_NODE || result->code == ERR_ACCESS);
         pthread_mutex_lock(&mount->owners->lock);
         put_back(mount->owners, removal, alone);
         pthread_mutex_unlock(&mount->owners->lock);
@@ -225,8 +242,9 @@ static void finish_removal(void *arg, const struct result *result)
 static void submit_removal(struct mount *mount, struct removal *removal)
 {
     struct request *ops = mem_array(removal->count, sizeof *ops);
+    const enum delete_type type = removes_only_owned(mount) ? DELETE_OWNED : DELETE_ANY;
     for (size_t i = 0; i < removal->count; i++)
-        ops[i] = remove_request(removal->ids[i]);
+        ops[i] = remove_request(removal->ids[i], type);
     struct request multi = {.kind = OP_MULTI, .multi = {ops, removal->count}};
     removal->mount = mount;
     client_submit(mount->client, removal->count == 1 ? &ops[0] : &multi, finish_removal, removal);
@@ -351,12 +369,15 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
     return holders_note_process(mount, &process, pidfd, ASKS, &owning->key);
 }
 
-/* Returns whether the request created or renamed an ephemeral that still exists. */
+/* Returns whether the request created or renamed an ephemeral that may still exist. */
 static bool gave_life(struct mount *mount, const struct owning *owning, const struct result *result)
 {
     struct node_stat stat;
-    return result->code == ERR_OK && result->id && mount_stat(mount, result->id, &stat) == ERR_OK &&
-           stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
+    if (result->code != ERR_OK || !result->id)
+        return false;
+    if (mount_stat(mount, result->id, &stat) != ERR_OK)
+        return !owning->stays && may_be_hidden(mount);
+    return stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
 }
 
 /* If a rename gave the node to another process, that process becomes its only owner. */
@@ -390,8 +411,9 @@ void owner_settle(struct mount *mount, struct owning *owning, const struct resul
 static bool is_ours(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
-    return mount_stat(mount, id, &stat) == ERR_OK && stat.ephemeral_owner &&
-           stat.ephemeral_owner == atomic_load(&mount->own_session);
+    if (mount_stat(mount, id, &stat) != ERR_OK)
+        return may_be_hidden(mount);
+    return stat.ephemeral_owner && stat.ephemeral_owner == atomic_load(&mount->own_session);
 }
 
 /* Notes a node's process as a holder again. Returns its key, or 0 if it has died. */
@@ -441,10 +463,19 @@ void owners_restore(struct mount *mount)
 
 void owners_changed(struct mount *mount, const struct changes *changes)
 {
-    for (size_t i = 0; i < changes->count; i++)
-        if (changes->list[i].kind == CHANGE_DELETE && !changes->list[i].linked &&
-            owned_forget(mount, changes->list[i].id))
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct change *change = &changes->list[i];
+        if (change->kind != CHANGE_DELETE || change->linked || (change->hidden && may_be_hidden(mount)))
+            continue;
+        if (owned_forget(mount, change->id))
             mount->owners->removed_zxid = changes->zxid;
+    }
+}
+
+void owners_resynced(struct mount *mount, const struct changes *difference)
+{
+    if (!may_be_hidden(mount))
+        owners_changed(mount, difference);
 }
 
 bool owners_removed(const struct mount *mount, uint64_t zxid)

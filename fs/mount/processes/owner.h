@@ -4,7 +4,7 @@
  * To the replicas both are ephemerals of the session. This mount holds a pidfd on each owner and removes all that a
  * dead one owned in one transaction. It removes by id, so that a recreated node is never hit. A removal that is refused
  * for lack of a quorum is retried until the session ends. Owners count as holders (holder.h): they are fenced when the
- * session is lost.
+ * session is lost. A node that leaves the mount's grants keeps its owner.
  *
  * The creator of a plain ephemeral is a holder too, while both it and the node exist: a program that registers itself
  * must learn that it is no longer registered. Once the creator has exited, as mkdir(1) does, nobody is fenced for the
@@ -41,6 +41,9 @@ void owner_settle(struct mount *mount, struct owning *owning, const struct resul
 
 /* Forgets deleted nodes. Call it before the changes are announced. */
 void owners_changed(struct mount *mount, const struct changes *changes);
+/* Does the same for the difference between two views. A mount with a granted key forgets nothing then, because a node
+ * that it no longer sees may have left its grants. */
+void owners_resynced(struct mount *mount, const struct changes *difference);
 /* Returns whether the entry applied last removed a dead process's nodes. If so, the kernel does not know of the removal
  * yet, although the entry is from this mount's session. */
 bool owners_removed(const struct mount *mount, uint64_t zxid);

@@ -16,6 +16,7 @@
 
 #include "fs/mount/view/mountinfo.h"
 #include "proto/errors.h"
+#include "proto/little_endian.h"
 #include "replica/net/clock.h"
 
 /* Reads a whole file of /proc/PID, of any size: `status` names up to 65,536 groups. Returns NULL if it cannot be read.
@@ -72,7 +73,8 @@ bool process_read(pid_t tid, struct process *process)
     return known;
 }
 
-bool process_in_group(pid_t tid, gid_t gid)
+/* Calls `visit` for each supplementary group of a thread until it returns true. Returns whether it did. */
+static bool find_group(pid_t tid, bool (*visit)(void *arg, gid_t gid), void *arg)
 {
     char *text = read_proc_file(tid, "status");
     char *at = text ? strstr(text, "\nGroups:") : NULL;
@@ -80,10 +82,35 @@ bool process_in_group(pid_t tid, gid_t gid)
     /* The list ends at the name of the next line, which is no number. */
     for (char *end = at ? at + strlen("\nGroups:") : NULL; end != at && !found;) {
         at = end;
-        found = strtoul(at, &end, 10) == gid && end != at;
+        const gid_t gid = (gid_t)strtoul(at, &end, 10);
+        found = end != at && visit(arg, gid);
     }
     free(text);
     return found;
+}
+
+static bool is_group(void *arg, gid_t gid)
+{
+    return *(gid_t *)arg == gid;
+}
+
+bool process_in_group(pid_t tid, gid_t gid)
+{
+    return find_group(tid, is_group, &gid);
+}
+
+static bool add_group(void *arg, gid_t gid)
+{
+    struct packed_groups *groups = arg;
+    le_put(groups->at + groups->len, gid, sizeof(uint32_t));
+    groups->len += sizeof(uint32_t);
+    return groups->len == sizeof groups->at;
+}
+
+void process_groups(pid_t tid, struct packed_groups *groups)
+{
+    groups->len = 0;
+    find_group(tid, add_group, groups);
 }
 
 mode_t process_umask(pid_t tid)

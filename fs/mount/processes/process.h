@@ -39,6 +39,14 @@ size_t process_command(pid_t pid, char to[LIMIT_COMMAND_BYTES]);
 /* Returns whether gid is one of the thread's supplementary groups. */
 bool process_in_group(pid_t tid, gid_t gid);
 
+/* Supplementary groups as host_user.groups has them. */
+struct packed_groups {
+    size_t len; /* bytes */
+    uint8_t at[LIMIT_USER_GROUPS * sizeof(uint32_t)];
+};
+/* Reads the first LIMIT_USER_GROUPS groups of a thread. A thread that is invisible from here has none. */
+void process_groups(pid_t tid, struct packed_groups *groups);
+
 /* Returns the thread's umask, or 0 if the thread is gone. */
 mode_t process_umask(pid_t tid);
 /* Returns the inode of the thread's working directory if that is on this device, else 0. It sends the mount no request.

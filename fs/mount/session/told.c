@@ -127,7 +127,7 @@ static void on_resync(void *arg, const struct state *before)
     cache_resynced(mount->cache, &changes);
     drop_changed_pages(mount, &changes);
     client_tell_missed(mount->client, &changes, on_missed, mount);
-    owners_changed(mount, &changes);
+    owners_resynced(mount, &changes);
     locks_resynced(mount->locks);
     backlog_announce(backlog_of(arg), &changes, true);
     changes_free(&changes);

@@ -1,0 +1,36 @@
+/* host_user.c - what the modes let a user of a mount do with names that the mount's kernel has not seen. */
+#include <sys/stat.h>
+
+#include "replica/state/internal.h"
+
+static bool is_in_group(const struct host_user *user, uint32_t gid)
+{
+    for (size_t at = 0; at < user->groups.len; at += sizeof gid)
+        if (le_get((const uint8_t *)user->groups.at + at, sizeof gid) == gid)
+            return true;
+    return user->gid == gid;
+}
+
+/* `wanted` has the bits of the others, S_IWOTH and S_IXOTH. */
+static bool mode_allows(const struct host_user *user, const struct node *directory, unsigned wanted)
+{
+    const struct node_attr *attr = &directory->attr;
+    const unsigned shift = attr->uid == user->uid ? 6 : is_in_group(user, attr->gid) ? 3 : 0;
+    return user->uid == 0 || ((unsigned)attr->mode >> shift & wanted) == wanted;
+}
+
+static bool reaches(const struct host_user *user, const struct node *directory)
+{
+    for (; directory != NULL && mode_allows(user, directory, S_IXOTH); directory = directory->parent)
+        if (directory->id == user->root)
+            return true;
+    return false;
+}
+
+bool host_user_may_take(const struct host_user *user, const struct node *name)
+{
+    const struct node *directory = name->parent;
+    const bool owns = user->uid == 0 || user->uid == directory->attr.uid || user->uid == node_target(name)->attr.uid;
+    return reaches(user, directory) && mode_allows(user, directory, S_IWOTH) &&
+           (owns || (directory->attr.mode & S_ISVTX) == 0);
+}
