@@ -73,6 +73,9 @@ int decode_entry(struct bytes from, struct arena *arena, struct entry *entry)
                             .session = in->session,
                             .number = in->number,
                             .awaited = in->awaited};
+    entry->has_base = in->time_base != NULL;
+    if (entry->has_base)
+        entry->base = (struct time_base){in->time_base->offset_ns, in->time_base->boot, in->time_base->boot_stamp_ns};
     return decode_request(unpack_bytes(in->request), arena, &entry->request);
 }
 
@@ -159,5 +162,10 @@ int encode_entry(const struct entry *entry, struct bytes request, struct buffer 
     packed.number = entry->number;
     packed.awaited = entry->awaited;
     packed.request = pack_bytes(request);
+    Pact__TimeBase base = PACT__TIME_BASE__INIT;
+    base.offset_ns = entry->base.offset_ns;
+    base.boot = entry->base.boot;
+    base.boot_stamp_ns = entry->base.boot_stamp_ns;
+    packed.time_base = entry->has_base ? &base : NULL;
     return serialise(&packed.base, LIMIT_ENTRY_BYTES, to);
 }

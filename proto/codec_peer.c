@@ -8,6 +8,7 @@ _Static_assert((int)PEER_SNAPSHOT_CHUNK == PACT__PEER_MESSAGE__MESSAGE_SNAPSHOT_
 _Static_assert((int)PEER_FORWARD == PACT__PEER_MESSAGE__MESSAGE_FORWARD, "peer message kinds");
 _Static_assert((int)PEER_HEARTBEAT_ACKS == PACT__PEER_MESSAGE__MESSAGE_HEARTBEAT_ACKS, "peer message kinds");
 _Static_assert((int)PEER_BARRIER_DONE == PACT__PEER_MESSAGE__MESSAGE_BARRIER_DONE, "peer message kinds");
+_Static_assert((int)PEER_CLOCK == PACT__PEER_MESSAGE__MESSAGE_CLOCK, "peer message kinds");
 
 /* --- form: the same on encoding and on decoding --- */
 
@@ -64,6 +65,7 @@ static int form_check_peer_message(const struct peer_message *message)
     case PEER_SNAPSHOT_END:
     case PEER_BARRIER:
     case PEER_BARRIER_DONE:
+    case PEER_CLOCK:
         return ERR_OK;
     }
     return ERR_CORRUPT;
@@ -155,6 +157,16 @@ static Pact__Barrier *pack_barrier(struct arena *arena, const struct peer_barrie
     return to;
 }
 
+static Pact__PeerClock *pack_clock(struct arena *arena, const struct peer_clock *from)
+{
+    NEW(Pact__PeerClock, peer_clock);
+    to->wall_ns = from->wall_ns;
+    to->stamp_ns = from->stamp_ns;
+    to->sent_ns = from->sent_ns;
+    to->echo_ns = from->echo_ns;
+    return to;
+}
+
 static void pack_case(struct arena *arena, const struct peer_message *from, Pact__PeerMessage *to)
 {
     switch (from->kind) {
@@ -188,6 +200,9 @@ static void pack_case(struct arena *arena, const struct peer_message *from, Pact
     case PEER_BARRIER:
     case PEER_BARRIER_DONE:
         to->barrier = pack_barrier(arena, &from->barrier);
+        break;
+    case PEER_CLOCK:
+        to->clock = pack_clock(arena, &from->clock);
         break;
     }
 }
@@ -297,6 +312,10 @@ static bool unpack_case(struct arena *arena, const Pact__PeerMessage *from, stru
     case PEER_BARRIER:
     case PEER_BARRIER_DONE:
         to->barrier = (struct peer_barrier){from->barrier->tag, from->barrier->zxid};
+        return true;
+    case PEER_CLOCK:
+        to->clock = (struct peer_clock){from->clock->wall_ns, from->clock->stamp_ns, from->clock->sent_ns,
+                                        from->clock->echo_ns};
         return true;
     }
     return false;

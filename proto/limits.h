@@ -109,6 +109,8 @@
 #define ZAB_PATIENCE         4u         /* … times as long where such a silence was found to mean nothing */
 #define ZAB_VOTE_MS          20u   /* an election waits this long for better votes, unless all reachable have voted */
 #define ZAB_PHASE_MS         1000u /* discovery and synchronisation without progress are given up after this */
+#define CLOCK_STEP_MS        500u  /* a clock that moves by more at once has jumped: TTLs do not follow */
+#define CLOCK_AGREE_MS       1000u /* clocks that differ by more disagree */
 
 /* The port for ZooKeeper's clients. */
 #define LIMIT_CLIENT_REQUESTS      1024u      /* of one connection, waiting for their answers … */

@@ -161,7 +161,7 @@ struct message_status {
     uint64_t log_bytes, snapshot_zxid;
     uint64_t uptime_ms;
     struct bytes version; /* of the program */
-    struct bytes notice;  /* why nobody can lead, if that is known; or empty */
+    struct bytes notice;  /* why nobody can lead, or else what is wrong with the clocks; or empty */
     uint32_t queries;     /* the last enum query_kind that this replica answers; 0: none */
     const struct message_member *members;
     size_t member_count;

@@ -26,6 +26,7 @@ enum peer_message_kind {
     PEER_BARRIER = 11,        /* follower → leader: the commit point, as of now? */
     PEER_BARRIER_DONE = 12,   /* leader → follower */
     PEER_STATUS = 13,         /* leader → follower: `chunk`, an encoded MESSAGE_STATUS_REPLY: who is what */
+    PEER_CLOCK = 15,          /* between any two that know state version 12: `clock` */
 };
 
 struct peer_hello {
@@ -68,6 +69,13 @@ struct peer_barrier {
     uint64_t zxid; /* DONE: the commit point */
 };
 
+struct peer_clock {
+    int64_t wall_ns;  /* the sender's clock */
+    int64_t stamp_ns; /* the stamp that the sender would give now; 0: not known */
+    uint64_t sent_ns; /* since the sender's host booted */
+    uint64_t echo_ns; /* the receiver's last sent_ns plus the time since that arrived; 0: none has */
+};
+
 struct peer_message {
     enum peer_message_kind kind;
     int64_t stamp_ns; /* with ZAB_SYNC: of the leader's entry zab.zxid, if it is one (not SNAP); 0: not known */
@@ -80,6 +88,7 @@ struct peer_message {
         struct peer_forward forward;
         struct peer_heartbeats heartbeats;
         struct peer_barrier barrier;
+        struct peer_clock clock;
     };
 };
 

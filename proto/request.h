@@ -430,17 +430,26 @@ struct request {
     };
 };
 
+/* How the stamps of entries relate to clocks. replica/runtime/timekeeper.h has the rules. */
+struct time_base {
+    int64_t offset_ns;     /* an entry's date is its stamp plus this */
+    uint64_t boot;         /* names the boot of the leader's host; 0: not known */
+    int64_t boot_stamp_ns; /* the stamp of the moment at which that host booted */
+};
+
 /* A request in the log. Entries of a session are numbered 1, 2, 3…; those of the replicas themselves (session
  * creation, expiry, TTL, cluster id) have session 0 and number 0: no window. CREATE_SESSION, TAKE_SESSION,
  * SET_STATE_VERSION, SET_CLUSTER and SET_MEMBER are theirs alone; a session may close only itself: else NOT_PERMITTED.
  */
 struct entry {
     uint64_t zxid;    /* epoch << 32 | counter */
-    int64_t stamp_ns; /* the leader's clock, never back */
+    int64_t stamp_ns; /* elapsed time: it never goes back, and equals the date until a clock jumps */
     uint64_t session; /* 0: none */
     uint64_t number;
     uint64_t awaited; /* the lowest number whose result this session still waits for */
     struct request request;
+    bool has_base; /* `base` holds from this entry on; never before state version 12 */
+    struct time_base base;
 };
 
 #endif

@@ -140,8 +140,9 @@ static void converse_until_over(struct fetch *fetch)
 /* A replica that does not know of it sends the tree of now. */
 static int check_moment(const struct moment *moment, struct state **state)
 {
-    const bool is_later = (moment->zxid != 0 && state_zxid(*state) > moment->zxid) ||
-                          (moment->ns != 0 && state_stamp_ns(*state) > moment->ns);
+    const bool is_later =
+        (moment->zxid != 0 && state_zxid(*state) > moment->zxid) ||
+        (moment->ns != 0 && state_version(*state) < STATE_VERSION_TIME_BASE && state_stamp_ns(*state) > moment->ns);
     if (!is_later)
         return ERR_OK;
     state_free(*state);

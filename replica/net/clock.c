@@ -1,5 +1,7 @@
 #include "replica/net/clock.h"
 
+#include <stdio.h>
+
 enum { NS_PER_S = 1000000000, NS_PER_MS = 1000000 };
 
 static struct timespec read_clock(clockid_t clock)
@@ -26,7 +28,31 @@ uint64_t clock_ms(void)
 
 uint64_t clock_boot_ms(void)
 {
-    return nanoseconds_of(read_clock(CLOCK_BOOTTIME)) / NS_PER_MS;
+    return clock_boot_ns() / NS_PER_MS;
+}
+
+uint64_t clock_boot_ns(void)
+{
+    return nanoseconds_of(read_clock(CLOCK_BOOTTIME));
+}
+
+/* Continues an FNV-1a hash over a file. A file that cannot be read adds nothing. */
+static uint64_t hash_file(uint64_t hash, const char *path)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return hash;
+    for (int c = getc(file); c != EOF; c = getc(file))
+        hash = (hash ^ (uint64_t)c) * UINT64_C(0x100000001b3);
+    fclose(file);
+    return hash;
+}
+
+/* A time namespace shifts the clock, so its offsets are part of the name. */
+uint64_t clock_boot_id(void)
+{
+    const uint64_t id = hash_file(0, "/proc/sys/kernel/random/boot_id");
+    return id == 0 ? 0 : hash_file(id, "/proc/self/timens_offsets");
 }
 
 struct timespec clock_wall(void)

@@ -11,6 +11,10 @@ uint64_t clock_ns(void);
 uint64_t clock_ms(void);
 /* This one goes on while the machine is suspended, as the time of its sessions does. */
 uint64_t clock_boot_ms(void);
+uint64_t clock_boot_ns(void);
+/* Returns a number that is the same for all processes with the same clock_boot_ns, and changes at a reboot. Returns 0
+ * if the kernel does not tell. */
+uint64_t clock_boot_id(void);
 /* The time of day, since 1970. */
 struct timespec clock_wall(void);
 int64_t clock_wall_ns(void);

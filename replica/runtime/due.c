@@ -48,7 +48,10 @@ void due_run(struct replica *replica, uint64_t now_ms)
 {
     if (now_ms < replica->due_ms)
         return;
-    propose_due(replica, zab_time(replica->zab, clocks()));
+    if (clocks_need_entry(
+            replica)) /* History is looked up by the offset in the state, also while nothing is written. */
+        pipeline_propose_own(replica, &(struct request){.kind = OP_NOOP});
+    propose_due(replica, zab_time(replica->zab, clocks_for_stamp(replica)));
     if (state_has_unborn(replica->state)) /* That spares a visit to each of many idle sessions. */
         propose_births(replica);
     uint64_t pause_ms = (clock_ms() - now_ms) * DUE_SHARE;

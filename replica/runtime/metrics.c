@@ -57,4 +57,5 @@ void metrics_print(const struct replica *replica, FILE *to)
     figures_histogram(to, "sync_seconds", "What fdatasync of the log took.", &replica->syncs);
     figures_histogram(to, "apply_seconds", "What applying an entry took.", &replica->applies);
     print_members(to, status);
+    clocks_print_metrics(replica, to);
 }

@@ -161,7 +161,7 @@ int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **
     struct past *past = mem_new(sizeof *past);
     past->replica = replica;
     past->until_zxid = zxid == 0 || zxid > applied ? applied : zxid;
-    past->until_ns = ns;
+    past->until_ns = clocks_stamp_at(replica, ns);
     past->slice = mem_alloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
     past->arena = arena_new();
     int code = open_snapshot(past);

@@ -107,6 +107,7 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     member->state_version_max = hello->state_version_max;
     memcpy(member->identity, hello->identity, sizeof member->identity);
     report(REPORT_INFO, "member %u is there", member->id);
+    clocks_tell(replica, member->id); /* before the first vote, so that a new leader knows the clocks of its quorum */
     replica_tell_zab(
         replica, &(struct zab_event){.kind = ZAB_LINK_UP, .peer = member->id, .token = members_tag(member->identity)});
 }
@@ -322,6 +323,9 @@ static void dispatch(struct replica *replica, struct member *member, const struc
         break;
     case PEER_STATUS:
         on_status(replica, member, message->chunk);
+        break;
+    case PEER_CLOCK:
+        clocks_hear(replica, member->id, &message->clock);
         break;
     default: /* greetings: on_message */
         break;

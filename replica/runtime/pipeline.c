@@ -4,9 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "proto/moments.h"
 #include "replica/runtime/priority.h"
 
-/* What an entry adds around its request: five numbers and their tags. */
+/* What an entry adds around its request: five numbers, a time base, and their tags. */
 enum { ENTRY_OVERHEAD_BYTES = 128 };
 
 /* --- a full disk --- */
@@ -103,9 +104,10 @@ int pipeline_propose(struct replica *replica, const struct entry *place, struct 
         pipeline_sync(replica); /* It may fail, so it comes before a zxid is taken. */
     if (replica->failure != ERR_OK || replica->full)
         return replica->failure ? replica->failure : ERR_NO_SPACE;
-    int code = zab_propose(replica->zab, clocks(), &entry.zxid, &entry.stamp_ns);
+    int code = zab_propose(replica->zab, clocks_for_stamp(replica), &entry.zxid, &entry.stamp_ns);
     if (code != ERR_OK)
         return code;
+    clocks_add_base(replica, &entry);
     code = encode_entry(&entry, request, &replica->entry);
     assert(code == ERR_OK);
     if (pipeline_append(replica, entry.zxid, (struct bytes){replica->entry.at, replica->entry.len}))
@@ -148,14 +150,13 @@ uint64_t pipeline_applied(const struct replica *replica)
     return applied < zab_committed(replica->zab) ? applied : zab_committed(replica->zab);
 }
 
-/* Records how long the apply and the write took. Stamps come from the leader's clock, which may have been set back
- * since. */
+/* Records how long the apply and the write took. */
 static void note_times(struct replica *replica, const struct entry *entry, uint64_t from_ns)
 {
-    const int64_t since_ns = clocks().wall_ns - entry->stamp_ns;
     histogram_add(&replica->applies, clock_ns() - from_ns);
     if (!replica_leads(replica) || entry->zxid >> 32 != zab_epoch(replica->zab)) /* what an earlier leader left */
         return;
+    const int64_t since_ns = time_minus(clocks_for_stamp(replica).wall_ns, entry->stamp_ns);
     histogram_add(&replica->writes, since_ns > 0 ? (uint64_t)since_ns : 0);
     if (since_ns > 0)
         slow_note(&replica->slow_writes, (uint64_t)since_ns, clock_ms());

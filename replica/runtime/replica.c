@@ -90,6 +90,7 @@ static void on_tick(uv_timer_t *timer)
         if (!pipeline_lags(replica)) /* else it would ask again for what it has asked for */
             due_run(replica, now_ms);
     }
+    clocks_look(replica, now_ms);
     ensemble_look(replica, now_ms);
     turn(replica);
     if (replica->failure == ERR_OK)
@@ -429,6 +430,7 @@ static void serve(struct replica *replica)
 
 int replica_begin(struct replica *replica)
 {
+    clocks_open(replica);
     uv_timer_start(&replica->tick_timer, on_tick, TICK_MS, TICK_MS);
     key_file_watch(replica);
     replica->session_table.clock_ms = clock_ms();

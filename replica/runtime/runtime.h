@@ -22,6 +22,7 @@
 #include "replica/net/clock.h"
 #include "replica/net/mesh.h"
 #include "replica/net/port.h"
+#include "replica/runtime/clocks.h"
 #include "replica/runtime/holds.h"
 #include "replica/runtime/recent.h"
 #include "replica/runtime/report.h"
@@ -155,6 +156,7 @@ struct replica {
     struct recent recent;
     struct session_table session_table;
     struct checkpoint checkpoint;
+    struct clocks clocks;
     struct port *port;
     struct attachment *attachments; /* a utlist: who may be owed something */
     struct attachment *resting;     /* and views that are owed nothing: a turn does not look at them */

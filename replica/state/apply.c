@@ -17,7 +17,7 @@ void apply_changed(struct apply *apply, struct node *node)
     node->attr.change_zxid = apply->state->zxid;
     node->attr.ctime_ns = apply->now_ns;
     if (node->more != NULL && node->more->attr.ttl_ms > 0)
-        node->more->attr.ttl_from_ns = apply->now_ns;
+        node->more->attr.ttl_from_ns = apply->state->stamp_ns;
 }
 
 void apply_children_changed(struct apply *apply, struct node *node)
@@ -28,7 +28,7 @@ void apply_children_changed(struct apply *apply, struct node *node)
     directory->pzxid = apply->state->zxid;
     node->attr.mtime_ns = node->attr.ctime_ns = apply->now_ns;
     if (node->more->attr.ttl_ms > 0)
-        node->more->attr.ttl_from_ns = apply->now_ns;
+        node->more->attr.ttl_from_ns = apply->state->stamp_ns;
 }
 
 void apply_result_id(struct apply *apply, const struct node *node)
@@ -57,7 +57,7 @@ void apply_lifetime(struct apply *apply, struct node *node, const struct lifetim
         more->ephemeral_owner = apply->entry->session;
     if (lifetime->ttl_ms > 0) {
         more->ttl_ms = lifetime->ttl_ms;
-        more->ttl_from_ns = apply->now_ns;
+        more->ttl_from_ns = apply->state->stamp_ns;
     }
     if (lifetime->container) {
         node_directory(node)->attr.container = true;
@@ -113,7 +113,7 @@ static int apply_set_state_version(struct apply *apply, uint32_t version)
 static int apply_set_cluster(struct apply *apply, const struct op_set_cluster *op)
 {
     if (apply->state->version >= STATE_VERSION_BACKUPS)
-        lifetime_go_on(apply->state, (int64_t)((uint64_t)apply->now_ns - (uint64_t)apply->before_ns));
+        lifetime_go_on(apply->state, (int64_t)((uint64_t)apply->state->stamp_ns - (uint64_t)apply->before_ns));
     memcpy(apply->state->cluster, op->id, sizeof op->id);
     return ERR_OK;
 }
@@ -300,6 +300,8 @@ static void begin(struct state *state, const struct entry *entry, struct result 
     state->zxid = entry->zxid;
     if (entry->stamp_ns > state->stamp_ns)
         state->stamp_ns = entry->stamp_ns;
+    if (entry->has_base && state->version >= STATE_VERSION_TIME_BASE)
+        state->time_base = entry->base;
     *result = (struct result){.zxid = entry->zxid};
     if (changes == NULL)
         return;
@@ -317,7 +319,7 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
                           .entry = entry,
                           .result = result,
                           .changes = changes,
-                          .now_ns = state->stamp_ns,
+                          .now_ns = state_date_ns(state),
                           .before_ns = before_ns};
     if (entry->session == 0) {
         carry_out(&apply);

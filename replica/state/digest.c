@@ -12,7 +12,8 @@ enum {
     SEED_MEMBER,
     SEED_LOCK,
     SEED_PRINCIPAL,
-    SEED_MEMBERSHIP
+    SEED_MEMBERSHIP,
+    SEED_TIME_BASE
 };
 
 uint64_t digest_node(const struct node *node)
@@ -47,7 +48,9 @@ uint64_t digest_lock(const struct lock *lock)
 static uint64_t digest_globals(const struct state *state)
 {
     uint8_t record[RECORD_HEAD_MAX_BYTES];
-    return hash_bytes(record, record_globals(state, record), SEED_GLOBALS);
+    const uint64_t globals = hash_bytes(record, record_globals(state, record), SEED_GLOBALS);
+    const size_t len = record_time_base(state, record);
+    return globals + (len > 0 ? hash_bytes(record, len, SEED_TIME_BASE) : 0);
 }
 
 static uint64_t digest_members(const struct state *state)

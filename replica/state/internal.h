@@ -197,6 +197,7 @@ struct state {
     struct treap named;   /* znodes that took a further name's place, by the id of that */
     uint64_t zxid;
     int64_t stamp_ns;
+    struct time_base time_base;
     uint64_t next_id, next_session;
     uint32_t version;
     uint8_t cluster[CLUSTER_ID_BYTES];
@@ -466,7 +467,7 @@ struct apply {
     const struct entry *entry;
     struct result *result;
     struct changes *changes;      /* may be NULL */
-    int64_t now_ns, before_ns;    /* the stamps of this entry and of the one before */
+    int64_t now_ns, before_ns;    /* the date of this entry, and the stamp of the one before */
     const struct session *client; /* a ZooKeeper client's session; NULL: a mount's, or the replicas' own */
     struct actor actor;           /* who asks */
     bool reshapes;                /* znodes of any kind change it to suit the operation: a client's, or OP_RESTORE */

@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "proto/memory.h"
+#include "proto/moments.h"
 #include "replica/state/internal.h"
 #include "replica/state/plant.h"
 
@@ -133,12 +134,19 @@ static bool ttl_over(const struct more *more, int64_t now_ns)
            (uint64_t)now_ns - (uint64_t)from_ns >= more->attr.ttl_ms * ns_per_ms;
 }
 
-static bool is_due(const struct node *node, int64_t now_ns)
+/* A change that is dated after the newest entry was made before the date jumped back. */
+static bool has_rested(const struct state *state, const struct node *node, int64_t now_ns)
+{
+    const int64_t date_ns = time_plus(now_ns, state->time_base.offset_ns), ctime_ns = node->attr.ctime_ns;
+    return time_minus(date_ns, CONTAINER_REST_NS) >= ctime_ns || ctime_ns > state_date_ns(state);
+}
+
+static bool is_due(const struct state *state, const struct node *node, int64_t now_ns)
 {
     if (node_children(node) > 0)
         return false;
     bool left = node_is_directory(node) && node_directory(node)->attr.container &&
-                node_directory(node)->attr.had_children && now_ns - CONTAINER_REST_NS >= node->attr.ctime_ns;
+                node_directory(node)->attr.had_children && has_rested(state, node, now_ns);
     return left || ttl_over(node->more, now_ns);
 }
 
@@ -180,7 +188,7 @@ bool state_next_due(const struct state *state, int64_t now_ns, uint64_t after_id
 {
     for (const struct hook *hook = resume(state, after_id); hook != &state->due; hook = hook->next) {
         const struct node *node = node_of_due(hook);
-        if (node->id <= after_id || !is_due(node, now_ns))
+        if (node->id <= after_id || !is_due(state, node, now_ns))
             continue;
         *del = (struct op_delete){.at = {node->id, {"", 0}}, .type = DELETE_ANY, .version = NO_VERSION_CHECK};
         del->expect_id = node->id;

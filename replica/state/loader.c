@@ -136,6 +136,8 @@ static int read_record(struct snapshot_loader *loader, uint8_t kind, struct byte
         return load_node(loader, payload);
     case RECORD_SESSION:
         return record_read_session(payload, loader->state);
+    case RECORD_TIME_BASE:
+        return record_read_time_base(payload, loader->state);
     case RECORD_MEMBER:
         return record_read_member(payload, loader->state);
     case RECORD_MEMBERSHIP:

@@ -22,6 +22,7 @@ size_t record_node(const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_session(const struct session *session, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_result(uint64_t number, const struct kept_result *result, uint8_t to[RECORD_RESULT_MAX_BYTES]);
 size_t record_globals(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]);
+size_t record_time_base(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]); /* 0: there is none */
 size_t record_member(const struct member_info *member, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_principal(const struct principal_info *info, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_membership(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]); /* the text follows */
@@ -38,6 +39,7 @@ int record_read_node_with(struct bytes from, struct data *data, struct node **no
 int record_read_node_absent(struct bytes from, struct node **node, uint64_t *parent);
 int record_read_session(struct bytes from, struct state *state);
 int record_read_globals(struct bytes from, struct state *state);
+int record_read_time_base(struct bytes from, struct state *state);
 int record_read_member(struct bytes from, struct state *state);
 int record_read_principal(struct bytes from, struct state *state);
 int record_read_membership(struct bytes from, struct state *state);

@@ -71,6 +71,14 @@ static void write_globals(struct snapshot_cursor *cursor)
         &(struct payload){.head = {head, sizeof head}, .first = {globals, record_globals(cursor->state, globals)}});
 }
 
+static void write_time_base(struct snapshot_cursor *cursor)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    const size_t len = record_time_base(cursor->state, head);
+    if (len > 0)
+        record_queue_add(&cursor->queue, RECORD_TIME_BASE, &(struct payload){.head = {head, len}});
+}
+
 static void write_list(struct snapshot_cursor *cursor, const struct hook *list)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
@@ -229,6 +237,7 @@ struct snapshot_cursor *snapshot_begin(struct state *state)
     record_queue_init(&cursor->queue);
     state->cursors[slot] = cursor;
     write_globals(cursor);
+    write_time_base(cursor);
     write_members(cursor);
     write_principals(cursor);
     return cursor;

@@ -19,7 +19,8 @@ enum record_kind {
     RECORD_MEMBER = 5,
     RECORD_LOCK = 6,
     RECORD_PRINCIPAL = 7,
-    RECORD_MEMBERSHIP = 8
+    RECORD_MEMBERSHIP = 8,
+    RECORD_TIME_BASE = 9 /* from state version 12 on, at most one: record_time_base */
 };
 
 #define SNAPSHOT_MAGIC "pactsnap"

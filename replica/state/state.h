@@ -47,6 +47,7 @@ enum {
     STATE_VERSION_DELETED_LOCKS = 6,
     STATE_VERSION_LINKS = 6,
     STATE_VERSION_CLIENTS = 7,
+    STATE_VERSION_TIME_BASE = 12, /* entries may carry a time base, which sets dates apart from stamps */
     STATE_VERSION_PRINCIPALS = 8,
     STATE_VERSION_BACKUPS = 8,
     STATE_VERSION_MEMBERSHIP = 8,
@@ -159,6 +160,9 @@ int request_check(const struct request *request);
 
 uint64_t state_zxid(const struct state *state); /* of the last entry applied */
 int64_t state_stamp_ns(const struct state *state);
+int64_t state_date_ns(const struct state *state); /* of the last entry: its stamp plus the time base's offset */
+const struct time_base *state_time_base(const struct state *state); /* all zero in a view */
+bool time_base_equal(const struct time_base *a, const struct time_base *b);
 uint64_t state_digest(const struct state *state); /* everything that a later entry can depend on; kept, not computed */
 uint32_t state_version(const struct state *state);
 const uint8_t *state_cluster(const struct state *state); /* CLUSTER_ID_BYTES; all zero before OP_SET_CLUSTER */
@@ -327,7 +331,7 @@ struct lock_info {
     uint64_t start, end;
     uint64_t lock;         /* its name: the zxid of the entry that asked for it */
     uint64_t granted_zxid; /* 0: it waits */
-    int64_t since_ns;      /* the stamp of the grant; of a waiter: of the request */
+    int64_t since_ns;      /* the date of the grant; of a waiter: of the request */
     uint32_t pid;
     char command[LIMIT_COMMAND_BYTES + 1];
 };
@@ -376,8 +380,8 @@ bool state_leave_ensemble(struct state *state);
 /* An empty container stays this long after its last change. ZooKeeper looks for them once a minute, and its clients
  * delete the last child and then the container, which must still be there. */
 #define CONTAINER_REST_NS INT64_C(1000000000)
-/* The next znode whose TTL has run out at `now_ns`, or an empty container that once had children, after the given
- * id in id order (0: from the start). False if there is none. Fills an op_delete with expect_id and expect_zxid;
+/* The next znode whose TTL has run out at the stamp `now_ns`, or an empty container that once had children, after the
+ * given id in id order (0: from the start). False if there is none. Fills an op_delete with expect_id and expect_zxid;
  * `at` needs no path and borrows nothing. */
 bool state_next_due(const struct state *state, int64_t now_ns, uint64_t after_id, struct op_delete *del);
 bool state_has_unborn(const struct state *state); /* files, of any session */

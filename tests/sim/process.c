@@ -110,6 +110,17 @@ uint64_t clock_boot_ms(void)
     return clock_ms();
 }
 
+uint64_t clock_boot_ns(void)
+{
+    return clock_ns();
+}
+
+/* A simulated host keeps its clock through a crash, so it never counts as rebooted. */
+uint64_t clock_boot_id(void)
+{
+    return running->boot_ms << 8 | running->end;
+}
+
 int64_t clock_wall_ns(void)
 {
     return INT64_C(1700000000) * NS_PER_S + elapsed_ns() + running->wall_ns;

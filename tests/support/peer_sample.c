@@ -100,6 +100,12 @@ void sample_peer_message(struct peer_sample *sample, enum peer_message_kind kind
         break;
     case PEER_SNAPSHOT_END:
         break;
+    case PEER_CLOCK:
+        message->clock.wall_ns = (int64_t)random_number(sample);
+        message->clock.stamp_ns = (int64_t)random_number(sample);
+        message->clock.sent_ns = random_number(sample);
+        message->clock.echo_ns = random_number(sample);
+        break;
     case PEER_FORWARD:
         message->forward = (struct peer_forward){random_number(sample), random_number(sample), random_number(sample),
                                                  random_bytes(sample, 4000)};
@@ -187,6 +193,10 @@ void sample_print_peer_message(FILE *to, const struct peer_message *message)
         print_bytes(to, message->chunk);
         break;
     case PEER_SNAPSHOT_END:
+        break;
+    case PEER_CLOCK:
+        fprintf(to, "%" PRId64 " %" PRId64 " %" PRIu64 " %" PRIu64, message->clock.wall_ns, message->clock.stamp_ns,
+                message->clock.sent_ns, message->clock.echo_ns);
         break;
     case PEER_FORWARD:
         fprintf(to, "%" PRIu64 " %" PRIu64 " %" PRIu64, message->forward.session, message->forward.number,

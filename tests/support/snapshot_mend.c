@@ -16,6 +16,8 @@ static uint64_t count_record(struct state *sum, uint8_t kind, struct bytes paylo
         record_read_globals((struct bytes){(const uint8_t *)payload.at + GLOBALS_AT, payload.len - GLOBALS_AT}, sum);
     if (kind == RECORD_SESSION)
         record_read_session(payload, sum);
+    if (kind == RECORD_TIME_BASE)
+        record_read_time_base(payload, sum);
     if (kind == RECORD_MEMBER)
         record_read_member(payload, sum);
     if (kind == RECORD_MEMBERSHIP)

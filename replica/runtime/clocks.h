@@ -1,0 +1,45 @@
+/* clocks.h - the replica's use of timekeeper.h: it stamps entries, compares clocks with the other members, and reports
+ * clocks that jump or disagree. */
+#ifndef PACT_CLOCKS_H
+#define PACT_CLOCKS_H
+
+#include <stdio.h>
+
+#include "replica/runtime/timekeeper.h"
+
+struct replica;
+
+struct clocks {
+    struct timekeeper keeper;
+    uint32_t epoch;                 /* the last term for which timekeeper_lead was called */
+    bool is_logged;                 /* an entry of that term has carried keeper.base as it is now */
+    int64_t origin_ns;              /* this host's clock minus its time since boot, at the last look */
+    int64_t offset_ns;              /* of the state's time base, at the last look */
+    bool has_served;                /* the replica has been up to date since it started */
+    uint64_t sent_ms;               /* when the members were last told of this host's clocks */
+    uint64_t jumps, steps;          /* how often this host's clock, and the ensemble's date, have jumped */
+    int64_t step_ns;                /* the last jump of the date … */
+    uint64_t step_ms;               /* … and when it was seen */
+    bool off[LIMIT_REPLICA_ID + 1]; /* by id: the member's clock was reported to disagree */
+    char notice[512];               /* for `status`; empty: all is well */
+};
+
+/* Call it once the state is loaded. */
+void clocks_open(struct replica *replica);
+/* On the leader, returns the clocks to give to zab_propose and zab_time. */
+struct zab_clocks clocks_for_stamp(struct replica *replica);
+/* Adds the time base to an entry that was just stamped, unless the log has that time base already. */
+void clocks_add_base(struct replica *replica, struct entry *entry);
+/* Returns whether the date has jumped, and no entry says so yet. */
+bool clocks_need_entry(struct replica *replica);
+/* Returns the stamp that the ensemble had at a date, going by the present offset. 0 stays 0. */
+int64_t clocks_stamp_at(const struct replica *replica, int64_t date_ns);
+
+/* Tells a member of this host's clocks, if the member is new enough to understand. */
+void clocks_tell(struct replica *replica, uint32_t id);
+void clocks_hear(struct replica *replica, uint32_t id, const struct peer_clock *message);
+/* Runs at each tick: tells the members, writes to the log, and updates the notice. */
+void clocks_look(struct replica *replica, uint64_t now_ms);
+void clocks_print_metrics(const struct replica *replica, FILE *to);
+
+#endif
