@@ -191,6 +191,7 @@ static Pact__Query *pack_query(struct arena *arena, const struct message_query *
     to->past_zxid = from->query.moment.zxid;
     to->past_ns = from->query.moment.ns;
     to->max_bytes = from->query.max_bytes;
+    to->way_from = from->query.way_from;
     return to;
 }
 
@@ -397,7 +398,8 @@ static bool unpack_query(const Pact__Query *from, struct message_query *to)
                                .depth = from->depth,
                                .detail = from->detail,
                                .moment = {from->past_zxid, from->past_ns},
-                               .max_bytes = from->max_bytes};
+                               .max_bytes = from->max_bytes,
+                               .way_from = from->way_from};
     return unpack_where(from->at, &to->query.at);
 }
 

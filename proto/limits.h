@@ -132,6 +132,12 @@
 #define DEFAULT_HISTORY_BYTES      (1024u * MIB) /* … in so much log and snapshots, unless it is told another size … */
 #define LIMIT_HISTORY_SNAPSHOTS    1024u         /* … and in so many snapshots at most */
 
+/* A directory of the past, while a replica builds it (replica/state/excerpt.h). */
+#define PAST_SWEEP_BYTES         (2u * MIB)  /* other znodes leave the memory whenever they have grown by so much */
+#define PAST_SPARE_CONTENT_BYTES (8u * MIB)  /* content that is kept before it is known to be wanted */
+#define PAST_SCRATCH_TAIL_BYTES  (2u * MIB)  /* the end of the scratch file, which is in memory */
+#define PAST_DISK_RESERVE_BYTES  (64u * MIB) /* what the scratch file leaves free for the log */
+
 /* The mount. */
 #define LIMIT_HANDLES       65536u      /* open files and directories of one mount */
 #define LIMIT_STAGED_BYTES  (64u * MIB) /* staged and not yet committed, all handles together */

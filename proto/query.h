@@ -40,6 +40,8 @@ struct query {
     enum query_detail detail;
     struct moment moment; /* of PAST */
     uint64_t max_bytes;   /* of PAST: a longer answer is refused with TOO_BIG; 0: none is */
+    uint64_t way_from; /* of PAST: the answer begins with the directories of then from this one's path down (TOLD_WAY);
+                          0: it does not */
 };
 
 #endif

@@ -33,7 +33,8 @@ int ask_path(struct tool *tool, const char *path, uint32_t depth, enum query_det
 int ask_access(struct tool *tool, const char *path, struct reply *reply, struct told *told);
 /* tool_reach, and all that there is of a kind that needs no path. As ask_path. */
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply);
-/* What stood at a path at a moment, with all below it, as a view (told_view), which is the caller's. As ask_path. */
+/* What stood at a path at a moment, with all below it, as a view (told_view), which is the caller's. As ask_path.
+ * *state stays as it is if the replicas can only show the whole tree of then. */
 int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state);
 /* Whether that says something of the path, not of the replicas. */
 bool is_of_path(int code);

@@ -236,13 +236,14 @@ int tool_fetch_past(struct tool *tool, const struct moment *moment, const char *
     const struct where at = where_of(*path);
     bool root, whole;
     int code = ask_reach(tool, &root, &whole);
-    const bool is_part = !whole && (root || at.path.len > 0);
+    const bool is_part = at.path.len > 0 || (root && !whole);
+    *state = NULL;
     if (code == EXIT_DONE && is_part)
         code = ask_past(tool, *path, moment, state);
     tool_close(tool);
-    if (is_part && at.path.len > 0)
+    if (*state != NULL && at.path.len > 0)
         *path = (const char *)at.path.at + at.path.len - last_name_bytes(at);
-    return code != EXIT_DONE || is_part ? code : tool_fetch(tool, moment, state);
+    return code != EXIT_DONE || *state != NULL ? code : tool_fetch(tool, moment, state);
 }
 
 void tool_close(struct tool *tool)

@@ -91,10 +91,9 @@ void attach_tell_attached(struct replica *replica, struct attachment *attachment
 void attach_build_past(struct replica *replica, struct attachment *attachment)
 {
     const struct message_attach *asked = &attachment->asked;
-    char text[128];
-    int code = past_open(replica, asked->past_zxid, asked->past_ns, &attachment->past, text, sizeof text);
-    if (code != ERR_OK) { /* After NO_NODE a client does not ask this replica again, and shows the text. */
-        attachment_refuse(replica, attachment, code == ERR_TOO_MANY ? code : ERR_NO_NODE, text);
+    const struct query whole = {.kind = QUERY_STATE, .moment = {asked->past_zxid, asked->past_ns}};
+    if (past_open(replica, &whole, &attachment->past) != ERR_OK) {
+        attachment_refuse(replica, attachment, ERR_TOO_MANY, "the replica shows its past to another client");
         return;
     }
     attachment->state = ATTACHED;
@@ -107,8 +106,12 @@ void attach_send_past(struct replica *replica, struct attachment *attachment)
     if (!attachment->past || attachment->state != ATTACHED || attachment->stream.sink ||
         !past_is_over(attachment->past, &code))
         return;
-    if (code == ERR_OK)
+    if (code == ERR_OK) {
         stream_start_with(replica, &attachment->stream, &mount_sink, attachment, past_state(attachment->past));
-    else
-        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the past could not be read");
+        return;
+    }
+    char text[256];
+    past_explain(attachment->past, code, text, sizeof text);
+    /* After NO_NODE a client does not ask this replica again, and shows the text. */
+    attachment_refuse(replica, attachment, ERR_NO_NODE, text);
 }

@@ -105,17 +105,27 @@ static bool can_answer(const struct replica *replica, const struct inquiry *inqu
 /* No past state is built for a client that may not even see the present one. */
 static int begin_past(struct replica *replica, const struct attachment *attachment, struct inquiry *inquiry)
 {
-    const struct moment *moment = &inquiry->query.moment;
-    char text[128];
-    int code = tell_check_past(replica->state, attachment->principal, &inquiry->query);
-    if (code != ERR_OK)
-        return code;
-    if (moment->zxid > pipeline_applied(replica))
-        return ERR_TOO_LATE;
-    if (replica->has_past) /* one at a time: this one waits for its turn */
-        return ERR_OK;
-    code = past_open(replica, moment->zxid, moment->ns, &inquiry->past, text, sizeof text);
-    return code == ERR_NO_NODE ? ERR_TOO_EARLY : code;
+    struct query rooted = inquiry->query;
+    int code;
+    rooted.at = (struct where){ROOT_ID, tell_past_path(replica->state, attachment->principal, &inquiry->query, &code)};
+    if (code == ERR_OK && rooted.moment.zxid > pipeline_applied(replica))
+        code = ERR_TOO_LATE;
+    if (code == ERR_OK && !replica->has_past) /* one at a time: else this one waits for its turn */
+        code = past_open(replica, &rooted, &inquiry->past);
+    free((void *)(uintptr_t)rooted.at.path.at);
+    return code;
+}
+
+/* The past was built for one path. If the directory has moved meanwhile, the client has to ask again. */
+static int check_unmoved(const struct replica *replica, const struct attachment *attachment,
+                         const struct inquiry *inquiry)
+{
+    int code;
+    const struct bytes path = tell_past_path(replica->state, attachment->principal, &inquiry->query, &code);
+    if (code == ERR_OK && !bytes_equal(path, past_asked_path(inquiry->past)))
+        code = ERR_BUSY;
+    free((void *)(uintptr_t)path.at);
+    return code;
 }
 
 /* Returns whether the state that the query is about is available. If not, *code is ERR_OK while it may still come, or
@@ -129,8 +139,8 @@ static bool has_state(struct replica *replica, const struct attachment *attachme
         *code = begin_past(replica, attachment, inquiry);
     if (!inquiry->past || !past_is_over(inquiry->past, code))
         return false;
-    if (*code == ERR_OK && state_zxid(past_state(inquiry->past)) == 0)
-        *code = ERR_TOO_EARLY; /* there was nothing at all */
+    if (*code == ERR_OK)
+        *code = check_unmoved(replica, attachment, inquiry);
     return *code == ERR_OK;
 }
 

@@ -2,21 +2,27 @@
  *
  *   the loop reads a slice from the disk ─► a worker loads or applies it ─► slice … ─► the state is there
  *
- * So serving goes on between slices. One at a time: it takes the memory of a second tree. */
+ * So serving goes on between slices. One directory takes the memory of that directory (replica/state/excerpt.h), and
+ * the whole tree that of a second tree. Either may take half of the memory that is left, and is refused beyond that.
+ * There is one past at a time, until its memory is free again, so the number of clients does not matter. */
 #ifndef PACT_PAST_H
 #define PACT_PAST_H
 
+#include "proto/query.h"
 #include "replica/runtime/runtime.h"
 
 struct past;
 
-/* Starts building the state after the last entry that is neither above `zxid` nor stamped after `ns` (0 means no
- * bound). Returns ERR_OK, or fills `text` and returns ERR_TOO_MANY (another past state is open), ERR_NO_NODE (the log
- * does not go back so far), ERR_CORRUPT or ERR_IO. */
-int past_open(struct replica *replica, uint64_t zxid, int64_t ns, struct past **past, char *text, size_t text_len);
-/* Returns whether building has ended. *code is then ERR_OK, or the reason why it failed. */
+/* Starts building the state of query->moment. A QUERY_PAST must have its path from the root, and gets only what is
+ * there. QUERY_STATE gets the whole state. Returns ERR_OK, or ERR_TOO_MANY if another past is open. */
+int past_open(struct replica *replica, const struct query *query, struct past **past);
+/* Returns whether building has ended. *code is then ERR_OK, ERR_TOO_EARLY (the log does not go back so far),
+ * ERR_TOO_BIG (for the query or for the memory), ERR_NO_SPACE (for the scratch file), ERR_CORRUPT or ERR_IO. */
 bool past_is_over(const struct past *past, int *code);
-struct state *past_state(struct past *past); /* borrowed; its cursors end before past_close */
-void past_close(struct past *past);          /* at any time; NULL is allowed */
+/* Writes a sentence for the client about such an error. */
+void past_explain(const struct past *past, int code, char *text, size_t text_len);
+struct bytes past_asked_path(const struct past *past); /* as in the query; borrowed */
+struct state *past_state(struct past *past);           /* borrowed; its cursors end before past_close */
+void past_close(struct past *past);                    /* at any time; NULL is allowed */
 
 #endif

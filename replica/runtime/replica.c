@@ -158,6 +158,7 @@ static int open_disk(struct replica *replica, const char *data, char *text, size
 {
     int failed = disk_posix_open(data, &replica->disk);
     replica->disk_open = failed == 0;
+    replica->data_directory = mem_text(data);
     if (failed == 0)
         return ERR_OK;
     if (failed == -EBUSY)
@@ -499,6 +500,7 @@ void replica_free(struct replica *replica)
     free(replica->peer_listen);
     free(replica->ensemble);
     free(replica->key_file);
+    free(replica->data_directory);
     sodium_memzero(&replica->keys, sizeof replica->keys);
     free(replica);
 }

@@ -167,6 +167,7 @@ struct replica {
     struct changes changes;  /* of the entry in hand, for them and for `zk` */
     struct removed *removed; /* where znodes were (removed.h); NULL: nothing is known */
     size_t cursors;          /* snapshots being sent */
+    char *data_directory;    /* for the scratch file of the past */
     bool has_past;           /* an older state is built or sent (past.h) */
     struct stream_cache mount_cache, follower_cache;
 

@@ -217,6 +217,7 @@ struct state {
     uint64_t view_session;   /* … for this session; 0: none */
     uint64_t view_bytes;     /* of data, names and attributes in it, about */
     struct walk *walks;      /* under way: walk.h */
+    struct pager *pager;     /* has the znodes that are not in memory (pager.h); NULL: all are */
 };
 
 struct state *state_blank(void); /* without even a root: what the loader starts with */

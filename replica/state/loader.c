@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/memory.h"
+#include "replica/state/pager.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 #include "replica/state/wire.h"
@@ -28,6 +29,7 @@ struct snapshot_loader {
     size_t entered;   /* so many of them are in the state's table */
     uint8_t *pending; /* the beginning of a record whose end has not come */
     size_t pending_len, pending_capacity;
+    struct pager *pager; /* takes the znodes in place of `orphans`; may be NULL */
 };
 
 struct snapshot_loader *loader_new(void)
@@ -47,6 +49,11 @@ void loader_free(struct snapshot_loader *loader)
     free(loader->orphans);
     free(loader->pending);
     free(loader);
+}
+
+void loader_use_pager(struct snapshot_loader *loader, struct pager *pager)
+{
+    loader->pager = pager;
 }
 
 uint64_t loader_nodes(const struct snapshot_loader *loader)
@@ -97,6 +104,10 @@ static int load_node(struct snapshot_loader *loader, struct bytes payload)
         return ERR_CORRUPT;
     }
     loader->state->nodes_sum += digest_head((struct bytes){payload.at, head_len});
+    if (loader->pager != NULL) {
+        pager_take(loader->pager, node, parent);
+        return ERR_OK;
+    }
     struct orphan orphan = {.node = node,
                             .id = node->id,
                             .parent = parent,
@@ -351,7 +362,7 @@ static void sum_up(const struct snapshot_loader *loader)
     free(sorted);
 }
 
-static bool assemble(struct snapshot_loader *loader)
+static bool assemble_tree(struct snapshot_loader *loader)
 {
     struct state *state = loader->state;
     if (loader->count != loader->nodes || loader->count == 0)
@@ -364,6 +375,14 @@ static bool assemble(struct snapshot_loader *loader)
     if (!enter_ids(loader) || !adopt_all(loader))
         return false;
     sum_up(loader);
+    return true;
+}
+
+static bool assemble(struct snapshot_loader *loader)
+{
+    struct state *state = loader->state;
+    if (loader->pager != NULL ? !pager_attach(loader->pager, state, loader->nodes) : !assemble_tree(loader))
+        return false;
     session_sort(state);
     state->sessions_sum = digest_all_sessions(state);
     if (!lock_adopt_all(state))

@@ -37,6 +37,8 @@ int record_read_node(struct bytes from, struct node **node, uint64_t *parent, si
 int record_read_node_with(struct bytes from, struct data *data, struct node **node, uint64_t *parent);
 /* The same of a large file, which gets a placeholder (data_absent) as its data. */
 int record_read_node_absent(struct bytes from, struct node **node, uint64_t *parent);
+/* The same of any znode without its data, which becomes as many zeros, or a placeholder. */
+int record_read_node_blank(struct bytes from, struct node **node, uint64_t *parent);
 int record_read_session(struct bytes from, struct state *state);
 int record_read_globals(struct bytes from, struct state *state);
 int record_read_time_base(struct bytes from, struct state *state);

@@ -16,6 +16,7 @@ struct tail {
     struct data *data; /* borrowed … */
     bool has_data;     /* … and taken instead of bytes that follow */
     bool absent;       /* with has_data: a placeholder is made instead */
+    bool blank;        /* with has_data: zeros are made instead, whatever the hash */
 };
 
 static void get_attr(struct reader *in, struct node_attr *attr, struct tail *tail)
@@ -88,6 +89,14 @@ static struct blob *get_blob(struct reader *in, struct bytes bytes, uint64_t has
     return blob;
 }
 
+static struct data *blank_data(size_t size)
+{
+    static const uint8_t zeros[LIMIT_BLOCK_BYTES];
+    if (size == 0 || size > LIMIT_DATA_BYTES)
+        return NULL;
+    return size > LIMIT_BLOCK_BYTES ? data_absent(size, 0) : data_new(zeros, size);
+}
+
 static void get_tail(struct reader *in, struct node *node, const struct tail *tail)
 {
     struct bytes xattrs = get_bytes(in, tail->xattrs_len), acl = get_bytes(in, tail->acl_len);
@@ -103,13 +112,15 @@ static void get_tail(struct reader *in, struct node *node, const struct tail *ta
         node->more->attr.acl = get_blob(in, acl, tail->acl_hash);
     if (tail->absent)
         node->attr.data = data_absent(tail->data_len, tail->data_hash);
+    else if (tail->blank)
+        node->attr.data = blank_data(tail->data_len);
     else if (tail->has_data)
         node->attr.data = data_ref(tail->data);
     else if (data.len > 0)
         node->attr.data = data_new(data.at, data.len);
     in->bad |= data_size(node->attr.data) != tail->data_len;
     in->bad |= xattrs.len == 0 && tail->xattrs_hash != 0;
-    in->bad |= data_hash(node->attr.data) != tail->data_hash;
+    in->bad |= !tail->blank && data_hash(node->attr.data) != tail->data_hash;
 }
 
 static bool target_ok(const struct data *data)
@@ -222,6 +233,11 @@ int record_read_node_with(struct bytes from, struct data *data, struct node **no
 int record_read_node_absent(struct bytes from, struct node **node, uint64_t *parent)
 {
     return read_record_of_node(from, &(struct tail){.has_data = true, .absent = true}, node, parent);
+}
+
+int record_read_node_blank(struct bytes from, struct node **node, uint64_t *parent)
+{
+    return read_record_of_node(from, &(struct tail){.has_data = true, .blank = true}, node, parent);
 }
 
 int record_read_node(struct bytes from, struct node **node, uint64_t *parent, size_t *head_len)

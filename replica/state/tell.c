@@ -80,7 +80,7 @@ static int code_for(const struct telling *telling, struct where at, int code)
 {
     if (telling->now != NULL) /* who asks sees what is there now */
         return code;
-    const struct node *node = code == ERR_NO_NODE ? tree_nearest(telling->state, at) : NULL;
+    const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(telling->state, at) : NULL;
     return node == NULL || may_see(telling, node) ? code : ERR_ACCESS;
 }
 
@@ -186,17 +186,21 @@ static const struct node *find_successor(struct state *now, uint64_t principal, 
 {
     const struct telling asked = {.state = now, .principal = principal};
     const struct node *place = find_top(&asked, query, code);
-    if (*code != ERR_NO_NODE || query->at.id != ROOT_ID || query->at.path.len == 0)
+    if ((*code != ERR_NO_NODE && *code != ERR_NOT_DIR) || query->at.id != ROOT_ID || query->at.path.len == 0)
         return place;
     *code = ERR_OK;
     return tree_nearest(now, query->at);
 }
 
-int tell_check_past(struct state *now, uint64_t principal, const struct query *query)
+struct bytes tell_past_path(struct state *now, uint64_t principal, const struct query *query, int *code)
 {
-    int code;
-    find_successor(now, principal, query, &code);
-    return code;
+    const struct node *place = find_successor(now, principal, query, code);
+    if (place == NULL || query->at.id == ROOT_ID)
+        return (struct bytes){mem_copy(query->at.path.at, query->at.path.len), query->at.path.len};
+    const struct bytes absolute = path_from_root(place);
+    const struct bytes path = {mem_copy((const char *)absolute.at + 1, absolute.len - 1), absolute.len - 1};
+    free((void *)(uintptr_t)absolute.at);
+    return path;
 }
 
 struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
@@ -206,11 +210,10 @@ struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t 
     if (place == NULL)
         return NULL;
     struct telling asked = {.state = then, .now = now, .principal = principal, .place = node_target(place)->id};
-    struct bytes path = query->at.id != ROOT_ID ? path_from_root(place) : (struct bytes){NULL, 0};
+    const struct bytes path = tell_past_path(now, principal, query, code);
     struct query old = *query;
     old.kind = QUERY_NODES;
-    if (path.len > 0)
-        old.at = (struct where){ROOT_ID, {(const char *)path.at + 1, path.len - 1}};
+    old.at = (struct where){ROOT_ID, path};
     asked.top = state_find(then, old.at, code);
     struct telling *telling = begin_answer(&asked, &old, code);
     free((void *)(uintptr_t)path.at);

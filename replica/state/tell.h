@@ -22,8 +22,9 @@ struct telling *tell_begin(struct state *state, uint64_t principal, const struct
  * says so as well. */
 struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
                                 int *code);
-/* Whether he may ask for that: ERR_OK, or what tell_begin_past would say before it looks into the past. */
-int tell_check_past(struct state *now, uint64_t principal, const struct query *query);
+/* Returns the path from the root that such a query is about, which the caller frees. *code is ERR_OK, or what
+ * tell_begin_past would say before it looks into the past. */
+struct bytes tell_past_path(struct state *now, uint64_t principal, const struct query *query, int *code);
 /* The next bytes, cap at most. It may be none before the end: what takes long is done in several calls. ERR_OK, or
  * ERR_BUSY: what was asked for was deleted meanwhile; the answer is not whole, and can be begun again. */
 int tell_read(struct telling *telling, void *to, size_t cap, size_t *len, bool *last);

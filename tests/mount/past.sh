@@ -42,7 +42,7 @@ refused() { # WORDS STATUS ARGUMENT...
     ((code == status)) && [[ $text == *"$words"* ]]
 }
 check "a time that is none is refused" refused 'not a zxid' 2 --at yesterday /app "$WORK/x.tar"
-check "what was not there yet is told" refused 'no such znode' 1 --at 1 /app "$WORK/x.tar"
+check "what was not there yet is told" refused 'no such znode' 1 --at 0x100000001 /app "$WORK/x.tar"
 
 # With snapshots on disk it begins from the nearest one; what only purged parts of the log had is gone.
 start_mount "$WORK/m"
