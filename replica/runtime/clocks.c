@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "proto/moments.h"
 #include "replica/runtime/pipeline.h"
+#include "replica/state/time_math.h"
 
 enum {
     TELL_MS = 500,            /* the members hear of this host's clocks so often, and at once after a jump */

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "proto/moments.h"
 #include "replica/runtime/priority.h"
+#include "replica/state/time_math.h"
 
 /* What an entry adds around its request: five numbers, a time base, and their tags. */
 enum { ENTRY_OVERHEAD_BYTES = 128 };

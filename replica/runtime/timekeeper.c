@@ -1,6 +1,6 @@
 #include "replica/runtime/timekeeper.h"
 
-#include "proto/moments.h"
+#include "replica/state/time_math.h"
 
 enum {
     ROUND_TRIP_MS = 250, /* a message that took longer says too little about its sender's clock */

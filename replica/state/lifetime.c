@@ -3,9 +3,9 @@
 #include <assert.h>
 
 #include "proto/memory.h"
-#include "proto/moments.h"
 #include "replica/state/internal.h"
 #include "replica/state/plant.h"
+#include "replica/state/time_math.h"
 
 static bool may_become_due(const struct node *node)
 {

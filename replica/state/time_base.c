@@ -1,6 +1,6 @@
 /* time_base.c - the state's time base (proto/request.h), and its record in snapshots. */
-#include "proto/moments.h"
 #include "replica/state/record.h"
+#include "replica/state/time_math.h"
 #include "replica/state/wire.h"
 
 const struct time_base *state_time_base(const struct state *state)

@@ -1,6 +1,7 @@
-/* moments.h - arithmetic on times in nanoseconds. A time from a log or a peer can be anything, so sums wrap around. */
-#ifndef PACT_MOMENTS_H
-#define PACT_MOMENTS_H
+/* time_math.h - arithmetic on times in nanoseconds. A time from a log or a peer can be anything, so sums wrap around.
+ */
+#ifndef PACT_TIME_MATH_H
+#define PACT_TIME_MATH_H
 
 #include <stdbool.h>
 #include <stdint.h>
