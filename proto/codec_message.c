@@ -148,6 +148,7 @@ static Pact__Member *pack_member(struct arena *arena, const struct message_membe
     to->reachable = from->reachable;
     to->state_version_max = from->state_version_max;
     to->clients_version = from->clients_version;
+    to->without_vote = from->without_vote;
     return to;
 }
 
@@ -361,6 +362,7 @@ static bool unpack_members(struct arena *arena, const Pact__Status *from, struct
                                              .lag = member->lag,
                                              .reachable = member->reachable,
                                              .state_version_max = member->state_version_max,
+                                             .without_vote = member->without_vote,
                                              .clients_version = member->clients_version};
     }
     to->members = members;

@@ -151,6 +151,7 @@ struct message_member {
     bool reachable;             /* by the replica that answers */
     uint32_t state_version_max; /* it can apply; 0: not known */
     uint32_t clients_version;   /* the newest that all clients on it can apply; 0: none is older than their replica */
+    bool without_vote;          /* the list of members has it as an observer, or as one that is still joining */
 };
 
 struct message_status {

@@ -48,6 +48,7 @@ static void on_fetch_up(void *arg)
                                     .attach = {.state_version_min = STATE_VERSION_MIN,
                                                .state_version_max = STATE_VERSION,
                                                .observer = true,
+                                               .reads = fetch->options->stale != NULL,
                                                .past_zxid = fetch->options->moment.zxid,
                                                .past_ns = fetch->options->moment.ns,
                                                .host = {host, strlen(host)},
@@ -90,9 +91,17 @@ static void add_to_tree(struct fetch *fetch, struct bytes chunk)
         fetch->options->progress(fetch->options->arg, loader_nodes(fetch->loader), fetch->nodes);
 }
 
+static void be_attached(struct fetch *fetch, const struct message_attached *attached)
+{
+    /* A replica that was started without a leader may know of no commit. Every tree has the first entry. */
+    fetch->commit = attached->reads ? 1 : attached->commit;
+    if (fetch->options->stale != NULL)
+        *fetch->options->stale = attached->reads;
+}
+
 static void be_refused(struct fetch *fetch, const struct message_refused *refused)
 {
-    if (refused->code == ERR_NO_NODE)
+    if (refused->code == ERR_NO_NODE || fetch->options->stale != NULL)
         snprintf(fetch->text, fetch->text_len, "%.*s", (int)refused->text.len, (const char *)refused->text.at);
     fetch_over(fetch, refused->code == ERR_OK ? ERR_UNREACHABLE : refused->code);
 }
@@ -111,7 +120,7 @@ static void on_fetch_message(void *arg, const void *at, size_t len)
     else if (message.kind == MESSAGE_REFUSED)
         be_refused(fetch, &message.refused);
     else if (message.kind == MESSAGE_ATTACHED)
-        fetch->commit = message.attached.commit;
+        be_attached(fetch, &message.attached);
     else if (message.kind == MESSAGE_SNAPSHOT_BEGIN)
         begin_tree(fetch, &message.snapshot_begin);
     else if (message.kind == MESSAGE_SNAPSHOT_CHUNK)
@@ -190,16 +199,18 @@ int client_fetch(const struct fetch_options *options, struct state **state, char
     *text = '\0'; /* one unknown host of several is no error */
     uint64_t until_ms = clock_boot_ms() + options->patience_ms;
     size_t refusals = 0, attempts = 0;
+    bool leaderless = false;
     while (refusals < servers.count) {
-        char why[256];
+        char why[256] = "";
         code = fetch_from(options, servers_current(&servers)->address, state, why, sizeof why);
+        leaderless |= code == ERR_NO_QUORUM;
         if (code == ERR_OK || (++attempts >= LEAST_ATTEMPTS && clock_boot_ms() >= until_ms))
             break;
         refusals = lasts(code) ? refusals + 1 : 0;
-        if (code == ERR_NO_NODE)
+        if (code == ERR_NO_NODE || (options->stale != NULL && (code == ERR_ACCESS || code == ERR_NO_QUORUM)))
             snprintf(text, text_len, "%s", why);
         servers_next(&servers, clock_boot_ms());
         poll(NULL, 0, ANOTHER_TRY_MS);
     }
-    return code;
+    return code == ERR_UNREACHABLE && leaderless ? ERR_NO_QUORUM : code; /* An answer says more than silence. */
 }

@@ -4,6 +4,32 @@
 
 #include "fs/client/client.h"
 
+void no_quorum_text(const struct message_status *status, char *to, size_t cap)
+{
+    size_t voters = 0, reached = 0;
+    bool full = false, votes = false;
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct message_member *member = &status->members[i];
+        voters += !member->without_vote;
+        reached += !member->without_vote && member->reachable;
+        if (member->id != status->replica)
+            continue;
+        full = bytes_are(member->role, "full");
+        votes = !member->without_vote;
+    }
+    const char *members = voters < status->member_count ? "voting members" : "members";
+    int len = snprintf(to, cap, "nothing can be changed through replica %u, which ", status->replica);
+    to += len;
+    cap -= (size_t)len;
+    if (full)
+        snprintf(to, cap, "has no space on its disk");
+    else if (reached <= voters / 2)
+        snprintf(to, cap, "reaches %zu of %zu %s, %sand %zu are needed", reached, voters, members,
+                 votes ? "itself included, " : "", voters / 2 + 1);
+    else
+        snprintf(to, cap, "reaches %zu of %zu %s, but none of them leads", reached, voters, members);
+}
+
 static void print_member(FILE *to, const struct message_member *member, bool self)
 {
     char zxid[24] = "-", lag[24] = "-";
@@ -11,7 +37,7 @@ static void print_member(FILE *to, const struct message_member *member, bool sel
         snprintf(zxid, sizeof zxid, "0x%" PRIx64, member->zxid);
     if (member->lag >= 0)
         snprintf(lag, sizeof lag, "%" PRId64, member->lag);
-    bool told = member->role.len != sizeof "unreachable" - 1; /* the only role of this length */
+    bool told = !bytes_are(member->role, "unreachable");
     fprintf(to, "%3" PRIu32 "%c %-14.*s %-18s %8s  %.*s%s\n", member->id, self ? '*' : ' ', (int)member->role.len,
             (const char *)member->role.at, zxid, lag, (int)member->address.len, (const char *)member->address.at,
             told && !member->reachable ? "  (not reached from here)" : "");

@@ -46,11 +46,11 @@ static int check_backup(const struct tool *tool, const char *name)
 }
 
 /* The tree is fetched first and written then: whatever the file is on, no replica waits for it. */
-static int write_backup(struct tool *tool, struct output *output, struct backup_info *info)
+static int write_backup(struct tool *tool, struct output *output, bool *stale, struct backup_info *info)
 {
     const int64_t now_ns = clock_wall_ns();
     struct state *state;
-    int code = tool_fetch(tool, NULL, &state);
+    int code = tool_fetch_backup(tool, stale, &state);
     if (code != EXIT_DONE)
         return code;
     *info = (struct backup_info){.zxid = state_zxid(state), .nodes = state_nodes(state), .taken_ns = now_ns};
@@ -61,20 +61,25 @@ static int write_backup(struct tool *tool, struct output *output, struct backup_
     return code;
 }
 
-static int take_backup(struct tool *tool, const char *name)
+static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
 {
     struct output output;
     struct backup_info info;
     int code = output_open(&output, name);
     if (code != EXIT_DONE)
         return code;
-    bool is_output = output.file == stdout;
-    code = write_backup(tool, &output, &info);
+    bool is_output = output.file == stdout, is_stale = false;
+    code = write_backup(tool, &output, may_be_stale ? &is_stale : NULL, &info);
     if (code != EXIT_DONE) {
         output_drop(&output);
         return code;
     }
     code = output_keep(&output);
+    if (code == EXIT_DONE && is_stale)
+        fprintf(stderr,
+                "pactctl: the replica has no leader: writes after zxid 0x%" PRIx64
+                " that other replicas have acknowledged are not in this backup\n",
+                info.zxid);
     if (code == EXIT_DONE && !is_output)
         print_backup(tool, &info);
     return code;
@@ -82,14 +87,17 @@ static int take_backup(struct tool *tool, const char *name)
 
 int command_backup(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"check", no_argument, NULL, 'c'}, {0}};
-    bool only_checks = false;
+    static const struct option options[] = {{"check", no_argument, NULL, 'c'}, {"stale", no_argument, NULL, 's'}, {0}};
+    bool only_checks = false, may_be_stale = false;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
         if (c == '?')
             return usage("bad option: %s", words[optind - 1]);
-        only_checks = true;
+        only_checks |= c == 'c';
+        may_be_stale |= c == 's';
     }
+    if (only_checks && may_be_stale)
+        return usage("backup takes either --check or --stale");
     if (count - optind != 1)
         return usage("backup takes a file, or - for standard %s", only_checks ? "input" : "output");
-    return only_checks ? check_backup(tool, words[optind]) : take_backup(tool, words[optind]);
+    return only_checks ? check_backup(tool, words[optind]) : take_backup(tool, words[optind], may_be_stale);
 }

@@ -160,10 +160,44 @@ int tool_reach(struct tool *tool)
 /* A second tree is built, from disk, before anything comes. */
 enum { PAST_TIMEOUT_MS = 120000 };
 
+/* Returns what client_fetch does. */
+static int fetch_with_key(struct tool *tool, struct fetch_options *options, struct state **state, char *text,
+                          size_t text_len)
+{
+    int error;
+    do {
+        options->keys = tool->keys;
+        error = client_fetch(options, state, text, text_len);
+    } while (error == ERR_BAD_KEY && drop_default_key(tool));
+    progress_end(&loading);
+    return error;
+}
+
+int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state)
+{
+    char text[256], newest[sizeof tool->address] = "";
+    const int code = stale != NULL ? status_find_newest(tool, newest, sizeof newest) : tool_find(tool);
+    if (code != EXIT_DONE)
+        return code;
+    struct fetch_options options = {.servers = *newest != '\0' ? newest : tool->address,
+                                    .stale = stale,
+                                    .patience_ms = READY_TIMEOUT_MS,
+                                    .progress = on_loading};
+    const int error = fetch_with_key(tool, &options, state, text, sizeof text);
+    if (error == ERR_OK)
+        return EXIT_DONE;
+    if (error == ERR_NO_QUORUM && stale == NULL)
+        return fail("%s: %s; pactctl backup --stale takes the tree of a replica that is left", options.servers,
+                    refusal_text(tool, error));
+    if (*text == '\0' || error == ERR_NO_QUORUM || error == ERR_ACCESS)
+        return fail("%s: %s", options.servers, *text != '\0' ? text : refusal_text(tool, error));
+    return usage("%s", text);
+}
+
 int tool_fetch(struct tool *tool, const struct moment *moment, struct state **state)
 {
     char text[256];
-    int error, code = tool_find(tool);
+    int code = tool_find(tool);
     if (code != EXIT_DONE)
         return code;
     struct fetch_options options = {.servers = tool->address, .patience_ms = READY_TIMEOUT_MS, .progress = on_loading};
@@ -171,11 +205,7 @@ int tool_fetch(struct tool *tool, const struct moment *moment, struct state **st
         options.moment = *moment;
         options.patience_ms = PAST_TIMEOUT_MS;
     }
-    do {
-        options.keys = tool->keys;
-        error = client_fetch(&options, state, text, sizeof text);
-    } while (error == ERR_BAD_KEY && drop_default_key(tool));
-    progress_end(&loading);
+    const int error = fetch_with_key(tool, &options, state, text, sizeof text);
     if (error == ERR_OK)
         return EXIT_DONE;
     if (error == ERR_NOT_SUPPORTED)

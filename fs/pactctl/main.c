@@ -42,10 +42,10 @@ static const struct command commands[] = {
      "directory "
      "of a stopped one, or HOST:PORT of one that runs; -f replace what is here, -n only say what there is, -a be the "
      "user that FILE names"},
-    {"backup", command_backup, "", "[--check] FILE",
+    {"backup", command_backup, "", "[--check | --stale] FILE",
      "write all there is to FILE (-: standard output), for pactd --restore; --check: only read FILE, and say whether "
      "it "
-     "is whole"},
+     "is whole; --stale: without a majority, take what a replica that is left has"},
     {"watch", command_watch, "r", "[-r] [PATH] [-- COMMAND…]",
      "a line, or a run of COMMAND, for each change of PATH and its children (all below: -r), until PATH itself is "
      "gone"},
@@ -154,6 +154,7 @@ static const struct option options[] = {
     {"if-version", required_argument, NULL, OF_COMMANDS},
     {"after", required_argument, NULL, OF_COMMANDS},
     {"check", no_argument, NULL, OF_COMMANDS},
+    {"stale", no_argument, NULL, OF_COMMANDS},
     {"as", required_argument, NULL, OF_COMMANDS},
     {"key-out", required_argument, NULL, OF_COMMANDS},
     {"end-old", no_argument, NULL, OF_COMMANDS},

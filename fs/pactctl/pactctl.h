@@ -51,6 +51,9 @@ void tool_close(struct tool *tool);
 struct moment;
 /* tool_find, then a copy of the tree at one zxid (fs/client/fetch.h), which is the caller's. `moment` may be NULL. */
 int tool_fetch(struct tool *tool, const struct moment *moment, struct state **state);
+/* The same of now, for a backup. If `stale` is not NULL and no server has a leader, the tree is that of the server
+ * whose log goes furthest, and *stale becomes true. */
+int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state);
 /* The same of now, and of what is at a path and below it alone: a view, for which the key need open no more. */
 int tool_fetch_below(struct tool *tool, const char *path, struct state **state);
 /* The same of what stood at a path at a moment, by a key that opens that now. *path becomes where it stands in the
@@ -81,9 +84,9 @@ struct arena;
  * the exit code after a message. message->kind is MESSAGE_STATUS_REPLY, and the message borrows from the arena; or it
  * is another, and text says why nobody answers. */
 int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
-enum { NO_QUORUM_BYTES = 256 };
-/* Why nothing can be changed, of a status without a leader. */
-void no_quorum_text(const struct message_status *status, char *to, size_t cap);
+/* Asks all servers. Copies to `newest` the one whose log goes furthest, or "" if one knows a leader or none answers.
+ * EXIT_DONE, or the exit code after a message. */
+int status_find_newest(struct tool *tool, char *newest, size_t cap);
 
 /* --- parse.c: words to requests; all borrow from the words --- */
 

@@ -8,15 +8,16 @@
 
 /* A first round finds a server that is well, a second one those that are slow. */
 enum { STATUS_QUICK_MS = 500, STATUS_PATIENT_MS = 3000 };
+enum { STATUS_SURVEY_MS = 1000 }; /* for each server, when all are asked once */
 
 static json_t *member_json(const struct message_member *member)
 {
     json_t *lag = member->lag < 0 ? json_null() : json_integer(member->lag);
-    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I}", "id", (json_int_t)member->id, "role",
+    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b}", "id", (json_int_t)member->id, "role",
                      json_text(member->role.at, member->role.len), "address",
                      json_text(member->address.at, member->address.len), "zxid", (json_int_t)member->zxid, "lag", lag,
                      "reachable", member->reachable, "state_version_max", (json_int_t)member->state_version_max,
-                     "clients_state_version", (json_int_t)member->clients_version);
+                     "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote);
 }
 
 static void print_json(const struct message_status *status)
@@ -36,32 +37,6 @@ static void print_json(const struct message_status *status)
                          "state_version", (json_int_t)status->state_version, "uptime_ms", (json_int_t)status->uptime_ms,
                          "version", json_text(status->version.at, status->version.len), "notice",
                          json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0));
-}
-
-/* Whether the member that answers has no space on its disk: then it takes no part, whatever the others do. */
-static bool is_full(const struct message_status *status, const struct message_member *member)
-{
-    return member->id == status->replica && bytes_are(member->role, "full");
-}
-
-void no_quorum_text(const struct message_status *status, char *to, size_t cap)
-{
-    size_t reached = 0, needed = status->member_count / 2 + 1;
-    bool full = false;
-    for (size_t i = 0; i < status->member_count; i++) {
-        reached += status->members[i].reachable;
-        full |= is_full(status, &status->members[i]);
-    }
-    int len = snprintf(to, cap, "nothing can be changed through replica %u, which ", status->replica);
-    to += len;
-    cap -= (size_t)len;
-    if (full)
-        snprintf(to, cap, "has no space on its disk");
-    else if (reached < needed)
-        snprintf(to, cap, "reaches %zu of %zu members, itself included, and %zu are needed", reached,
-                 status->member_count, needed);
-    else
-        snprintf(to, cap, "reaches %zu of %zu members, but none of them leads", reached, status->member_count);
 }
 
 static void print_text(const struct message_status *status)
@@ -158,6 +133,41 @@ int status_ask(struct tool *tool, struct arena *arena, struct message *message, 
             snprintf(text, text_len, "the answer is not understood");
     }
     buffer_free(&reply);
+    return EXIT_DONE;
+}
+
+static uint64_t own_zxid(const struct message_status *status)
+{
+    for (size_t i = 0; i < status->member_count; i++)
+        if (status->members[i].id == status->replica)
+            return status->members[i].zxid;
+    return 0;
+}
+
+int status_find_newest(struct tool *tool, char *newest, size_t cap)
+{
+    char servers[sizeof tool->address], text[256], *rest = NULL;
+    uint64_t best = 0;
+    int code = tool_find(tool);
+    if (code == EXIT_DONE)
+        code = check_servers(tool);
+    if (code != EXIT_DONE)
+        return code;
+    struct arena *arena = arena_new();
+    *newest = '\0';
+    memcpy(servers, tool->address, sizeof servers);
+    for (char *server = strtok_r(servers, ",", &rest); server != NULL && best != UINT64_MAX;
+         server = strtok_r(NULL, ",", &rest)) {
+        struct buffer reply = {0};
+        struct message message;
+        if (ask(tool, server, STATUS_SURVEY_MS, &reply, text, sizeof text) == ERR_OK &&
+            decode(&reply, arena, &message) && (message.status.leader != 0 || own_zxid(&message.status) >= best)) {
+            best = message.status.leader != 0 ? UINT64_MAX : own_zxid(&message.status);
+            snprintf(newest, cap, "%s", message.status.leader != 0 ? "" : server);
+        }
+        buffer_free(&reply);
+    }
+    arena_free(arena);
     return EXIT_DONE;
 }
 

@@ -13,7 +13,9 @@
 #include "replica/runtime/past.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/principals.h"
+#include "replica/runtime/report_applied.h"
 #include "replica/runtime/restore.h"
+#include "replica/runtime/stale_copy.h"
 #include "replica/runtime/views.h"
 #include "replica/runtime/zk.h"
 #include "replica/state/principal.h"
@@ -220,8 +222,10 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
     }
     if (replica_is_alone(replica, clock_ms())) { /* else it waits here for the next leader */
         const uint64_t session = proven_session(replica, attach);
-        if (!attach->view || !attach->reads || !ensemble_was_up_to_date(replica) || !replica_is_committed(replica) ||
-            !may_read_alone(replica, attachment, session))
+        if (stale_copy_is_asked(attach))
+            stale_copy_begin(replica, attachment, attach);
+        else if (!attach->view || !attach->reads || !ensemble_was_up_to_date(replica) ||
+                 !replica_is_committed(replica) || !may_read_alone(replica, attachment, session))
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
         else if (has_seen_later(replica, attach)) /* Without a leader that only shows that this replica is behind. */
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, later_history);
@@ -257,8 +261,8 @@ static void session_created(struct replica *replica, const struct entry *entry, 
         bool known = state_session(replica->state, result->id, &info);
         assert(known);
         session_table_add(&replica->session_table, result->id, info.timeout_ms);
-        report(REPORT_INFO, "session %" PRIu64 ": opened by %s, pid %" PRIu32 ", timeout %" PRIu32 " ms", info.id,
-               info.host, info.pid, info.timeout_ms);
+        report_applied(replica, "session %" PRIu64 ": opened by %s, pid %" PRIu32 ", timeout %" PRIu32 " ms", info.id,
+                       info.host, info.pid, info.timeout_ms);
     }
     const uint8_t *nonce = entry->request.create_session.nonce;
     struct attachment *attachment, *next;
@@ -281,7 +285,7 @@ static void session_closed(struct replica *replica, const struct op_close_sessio
     struct attachment *attachment = session->attachment;
     session->attachment = NULL;
     session_table_remove(&replica->session_table, session);
-    report(REPORT_INFO, "session %" PRIu64 ": closed", close->session);
+    report_applied(replica, "session %" PRIu64 ": closed", close->session);
     if (!attachment)
         return;
     while (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment)) /* its last results first */

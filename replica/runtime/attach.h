@@ -40,6 +40,8 @@ size_t attach_count(const struct replica *replica); /* of those attached */
 void attach_tell_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms);
 /* Starts streaming the entries after `asked.applied`. Returns false if this history has no such entry. */
 bool attach_stream(struct replica *replica, struct attachment *attachment);
+/* Begins the stream with a snapshot of this state. A cursor must be free. */
+void attach_send_state(struct replica *replica, struct attachment *attachment, struct state *state);
 /* Builds the past tree that the mount asked for; attach_send_past sends it as soon as it is built. */
 void attach_build_past(struct replica *replica, struct attachment *attachment);
 void attach_send_past(struct replica *replica, struct attachment *attachment);

@@ -67,6 +67,11 @@ bool attach_stream(struct replica *replica, struct attachment *attachment)
     return stream_start(replica, &attachment->stream, &mount_sink, attachment, zxid, zxid == 0) == ERR_OK;
 }
 
+void attach_send_state(struct replica *replica, struct attachment *attachment, struct state *state)
+{
+    stream_start_with(replica, &attachment->stream, &mount_sink, attachment, state);
+}
+
 void attach_tell_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms)
 {
     struct message message = {.kind = MESSAGE_ATTACHED};
@@ -77,6 +82,7 @@ void attach_tell_attached(struct replica *replica, struct attachment *attachment
         .commit = pipeline_applied(replica),
         .snapshot = attachment->past || attachment->stream.snapshot,
         .view = attachment->asked.view,
+        .reads = attachment->reads,
         .knows_content = true,
         .replica = replica->id,
         .leader = replica->full ? 0 : zab_leader(replica->zab),
@@ -107,7 +113,7 @@ void attach_send_past(struct replica *replica, struct attachment *attachment)
         !past_is_over(attachment->past, &code))
         return;
     if (code == ERR_OK) {
-        stream_start_with(replica, &attachment->stream, &mount_sink, attachment, past_state(attachment->past));
+        attach_send_state(replica, attachment, past_state(attachment->past));
         return;
     }
     char text[256];

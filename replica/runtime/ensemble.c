@@ -11,6 +11,7 @@
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/priority.h"
+#include "replica/runtime/report_applied.h"
 #include "replica/runtime/restore.h"
 
 enum {
@@ -349,7 +350,7 @@ void ensemble_applied(struct replica *replica, const struct entry *entry, const 
         members_applied(replica);
     if (entry->request.kind != OP_SET_STATE_VERSION)
         return;
-    report(REPORT_INFO, "state version %u", state_version(replica->state));
+    report_applied(replica, "state version %u", state_version(replica->state));
     attach_new_version(replica);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "replica/runtime/pipeline.h"
+#include "replica/runtime/report_applied.h"
 #include "replica/state/principal.h"
 
 enum { LEVEL_ENTRIES = 1000 }; /* A member that lacks at most this many entries has caught up. */
@@ -355,7 +356,7 @@ void members_applied(struct replica *replica)
     replica->overrides = false;
     const struct bytes list = members_logged(replica, &zxid);
     if (zxid == state_zxid(replica->state)) /* Otherwise the entry repeats the list. */
-        report(REPORT_INFO, "the members are %.*s", (int)list.len, (const char *)list.at);
+        report_applied(replica, "the members are %.*s", (int)list.len, (const char *)list.at);
     members_confirm(replica);
 }
 

@@ -32,7 +32,9 @@ static void print_unwell(const struct message_status *status, FILE *to)
         const struct message_member *member = &status->members[i];
         if (is_well(member) || member->id == status->replica)
             continue;
-        fprintf(to, "Replica %" PRIu32 " is ", member->id);
+        fprintf(to,
+                bytes_are(member->role, "unknown") ? "The state of replica %" PRIu32 " is " : "Replica %" PRIu32 " is ",
+                member->id);
         print_bytes(to, member->role);
         fputs(". ", to);
     }
@@ -102,7 +104,12 @@ static void print_member(FILE *to, const struct message_member *member, uint32_t
         html_print_count(to, (uint64_t)member->lag);
     else
         fputs("not known", to);
-    fprintf(to, "</td><td data-is=\"Last zxid\">0x%" PRIx64 "</td></tr>\n", member->zxid);
+    fputs("</td><td data-is=\"Last zxid\">", to);
+    if (member->zxid != 0)
+        fprintf(to, "0x%" PRIx64, member->zxid);
+    else
+        fputs(member->id == self ? "none" : "not known", to);
+    fputs("</td></tr>\n", to);
 }
 
 static void print_members(const struct message_status *status, FILE *to)

@@ -215,19 +215,23 @@ void peers_tell(struct replica *replica)
     struct message message;
     struct buffer encoded = {0};
     const bool older = attach_clients_version(replica) != 0, changes = replica->full || older;
-    const bool tells = replica_leads(replica) || changes || replica->told_full || replica->told_clients;
+    const bool tells =
+        replica_leads(replica) || !replica->serving || changes || replica->told_full || replica->told_clients;
     replica->told_full = replica->full;
     replica->told_clients = older;
     if (!tells || replica->member_count == 0)
         return;
     status_fill(replica, members, &message);
+    if (!replica->serving) /* The tree may have uncommitted entries, so no leader may compare its digest. */
+        message.status.zxid = 0;
     int code = encode_message(&message, &encoded);
     assert(code == ERR_OK);
     for (size_t i = 0; i < message.status.member_count; i++) {
         struct member *member = peers_find(replica, members[i].id);
         if (!member)
             continue;
-        member->applied = members[i].zxid; /* Status still shows it once the member is gone. */
+        if (replica->serving)
+            member->applied = members[i].zxid; /* Status still shows it once the member is gone. */
         if (member->greeted)
             peers_send(replica, member->id,
                        &(struct peer_message){.kind = PEER_STATUS, .chunk = {encoded.at, encoded.len}});
@@ -251,6 +255,8 @@ static void hear_own(struct member *from, const struct message_status *status)
         const struct message_member *own = &status->members[i];
         if (own->id != from->id)
             continue;
+        from->report = (struct own_report){.at_ms = clock_ms(), .zxid = own->zxid};
+        snprintf(from->report.role, sizeof from->report.role, "%.*s", (int)own->role.len, (const char *)own->role.at);
         from->full = bytes_are(own->role, "full");
         from->clients_version = own->clients_version;
     }
@@ -341,6 +347,7 @@ static void on_message(void *arg, uint32_t id, const void *bytes, size_t len)
     struct peer_message message;
     if (replica->failure != ERR_OK || !member->up)
         return;
+    member->heard_ms = clock_ms();
     arena_reset(replica->arena);
     int code = decode_peer_message((struct bytes){bytes, len}, replica->arena, &message);
     if (code != ERR_OK) {
@@ -368,6 +375,7 @@ void peers_lose(struct replica *replica, struct member *member)
 {
     bool known = member->greeted;
     member->up = member->greeted = false;
+    member->report = (struct own_report){0};
     if (!known)
         return;
     if (member->id == install_from(replica))

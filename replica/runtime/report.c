@@ -29,18 +29,24 @@ void report_set_level(enum report_level level)
     atomic_store(&shown, (int)level);
 }
 
+void report_time(int64_t ns, char text[REPORT_TIME_BYTES])
+{
+    const uint64_t ms = ns > 0 ? (uint64_t)ns / 1000000 : 0;
+    const time_t seconds = (time_t)(ms / 1000);
+    struct tm utc;
+    const size_t len = strftime(text, REPORT_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &utc));
+    snprintf(text + len, REPORT_TIME_BYTES - len, ".%03uZ", (unsigned)(ms % 1000));
+}
+
 /* Writes the line with one call, so that lines of several threads do not mix. The text is escaped, so that a name
  * from a client cannot forge log lines. */
 void report(enum report_level level, const char *format, ...)
 {
     if ((int)level > atomic_load(&shown))
         return;
-    const struct timespec now = clock_wall();
-    struct tm utc;
-    gmtime_r(&now.tv_sec, &utc);
-    char text[1024], line[TEXT_ESCAPED_BYTES * sizeof text];
-    size_t len = strftime(line, sizeof line, "%Y-%m-%dT%H:%M:%S", &utc);
-    len += (size_t)snprintf(line + len, sizeof line - len, ".%03ldZ %s ", now.tv_nsec / 1000000, names[level]);
+    char now[REPORT_TIME_BYTES], text[1024], line[TEXT_ESCAPED_BYTES * sizeof text];
+    report_time(clock_wall_ns(), now);
+    size_t len = (size_t)snprintf(line, sizeof line, "%s %s ", now, names[level]);
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);

@@ -95,6 +95,13 @@ struct leader_queries {
     bool ticket_open; /* more may ask under it */
 };
 
+/* What a member last reported about itself on its present link. */
+struct own_report {
+    uint64_t at_ms; /* 0: nothing */
+    uint64_t zxid;
+    char role[16];
+};
+
 /* Another member of the ensemble. */
 struct member {
     uint32_t id;
@@ -112,9 +119,11 @@ struct member {
     uint64_t applied;         /* zxid, lag and role, as the leader last told */
     int64_t lag;              /* -1: not known */
     char role[16];            /* empty: not told in this term */
-    enum compared compared;   /* its state with this leader's, since the link came up … */
-    uint64_t compared_zxid;   /* … lately at this zxid; if it is another one: first at this zxid */
-    struct stream stream;     /* this replica feeds it */
+    struct own_report report;
+    uint64_t heard_ms;      /* when its last message came */
+    enum compared compared; /* its state with this leader's, since the link came up … */
+    uint64_t compared_zxid; /* … lately at this zxid; if it is another one: first at this zxid */
+    struct stream stream;   /* this replica feeds it */
 };
 
 /* A snapshot from the leader on its way to disk and into memory. */

@@ -5,6 +5,14 @@
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
 
+enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at each tick. */
+
+/* Returns whether something that a member said at at_ms still counts as its present state. */
+static bool is_recent(const struct replica *replica, uint64_t at_ms)
+{
+    return at_ms != 0 && clock_ms() - at_ms <= REPORT_LASTS_MS + replica->silence_ms;
+}
+
 /* Returns the role of a synchronised member. One without a vote is an observer, which never votes, or a learner, which
  * has yet to get its vote. */
 static struct bytes role_in_step(const struct replica *replica, uint32_t id, bool votes)
@@ -50,6 +58,8 @@ static void see(const struct replica *replica, const struct member *member, stru
         if (peers[i].id != member->id)
             continue;
         to->role = member->full && !peers[i].following ? bytes_of_text("full") : role_of(replica, &peers[i]);
+        if (!peers[i].following && is_recent(replica, member->report.at_ms))
+            to->zxid = member->report.zxid;
         if (!peers[i].following)
             continue;
         to->zxid = peers[i].durable;
@@ -57,15 +67,26 @@ static void see(const struct replica *replica, const struct member *member, stru
     }
 }
 
-/* A follower repeats what its leader reported. Without a leader it knows only which members are connected. */
+/* Without a leader only a member itself knows its role and its zxid. What it said before it fell silent is not shown,
+ * since it may have gone on with others. */
+static void quote(const struct replica *replica, const struct member *member, struct message_member *to)
+{
+    const bool has_reported = is_recent(replica, member->report.at_ms);
+    const char *otherwise = member->full ? "full" : member->greeted ? "unknown" : "unreachable";
+    to->role = bytes_of_text(has_reported ? member->report.role : otherwise);
+    to->zxid = has_reported ? member->report.zxid : 0;
+    to->reachable = member->greeted && (replica->serving || is_recent(replica, member->heard_ms));
+}
+
+/* A follower repeats what its leader reported. */
 static void repeat(const struct replica *replica, const struct member *member, struct message_member *to)
 {
-    if (replica->serving && member->id == zab_leader(replica->zab))
+    if (member->id == zab_leader(replica->zab))
         to->role = bytes_of_text("leader");
-    else if (replica->serving && *member->role)
+    else if (*member->role)
         to->role = bytes_of_text(member->role);
     else
-        to->role = bytes_of_text(member->full ? "full" : member->greeted ? "unknown" : "unreachable");
+        quote(replica, member, to);
     to->lag = member->lag;
 }
 
@@ -82,8 +103,28 @@ static void fill_member(const struct replica *replica, const struct member *memb
     };
     if (replica_leads(replica))
         see(replica, member, to);
-    else
+    else if (replica->serving)
         repeat(replica, member, to);
+    else
+        quote(replica, member, to);
+}
+
+/* A replica without a leader may not know what is committed. What counts for a recovery is the end of its log. */
+static uint64_t own_zxid(const struct replica *replica)
+{
+    return replica->serving ? pipeline_applied(replica) : store_durable_zxid(replica->store);
+}
+
+static void mark_votes(const struct replica *replica, struct message_member *members, size_t count)
+{
+    struct membership list;
+    uint64_t zxid;
+    if (!members_now(replica, &list, &zxid))
+        return; /* All founding members vote. */
+    for (size_t i = 0; i < count; i++) {
+        const struct listed *listed = membership_find(&list, members[i].id);
+        members[i].without_vote = !listed || listed->vote != MEMBER_VOTES;
+    }
 }
 
 static size_t members_of(const struct replica *replica, struct message_member *members)
@@ -95,7 +136,7 @@ static size_t members_of(const struct replica *replica, struct message_member *m
     members[count++] = (struct message_member){.id = replica->id,
                                                .role = own_role(replica),
                                                .address = bytes_of_text(replica->member_address),
-                                               .zxid = pipeline_applied(replica),
+                                               .zxid = own_zxid(replica),
                                                .lag = replica_leads(replica) ? 0 : replica->lag,
                                                .reachable = true,
                                                .state_version_max = replica->state_version_max,
@@ -105,6 +146,7 @@ static size_t members_of(const struct replica *replica, struct message_member *m
         members[i - 1] = members[i];
         members[i] = other;
     }
+    mark_votes(replica, members, count);
     return count;
 }
 

@@ -6,9 +6,6 @@
 
 #include "replica/runtime/runtime.h"
 
-/* One cursor stays free for the snapshot on disk. */
-enum { CURSORS = LIMIT_SNAPSHOT_CURSORS - 1 };
-
 /* --- where to go on --- */
 
 /* Looks for the entry `zxid` in the log and leaves the reader behind it; *entry is borrowed from that. */
@@ -160,7 +157,7 @@ static bool begin_snapshot(struct replica *replica, struct stream *stream)
     end_reader(stream);
     if (!replica_is_committed(replica))
         return begin_stored(replica, stream);
-    if (replica->cursors >= CURSORS)
+    if (replica->cursors >= STREAM_CURSORS)
         return false;
     stream->cursor = snapshot_begin(replica->state);
     if (!stream->cursor)

@@ -15,6 +15,7 @@ struct replica;
 struct state;
 
 enum {
+    STREAM_CURSORS = LIMIT_SNAPSHOT_CURSORS - 1, /* One cursor stays free for the snapshot on disk. */
     STREAM_AHEAD_BYTES = 256 * 1024,
     STREAM_TURN_BYTES = 64 * 1024,    /* to one receiver, before the others and what arrives have their turn */
     STREAM_CHUNK_BYTES = 64 * 1024,   /* of a snapshot */

@@ -64,5 +64,13 @@ wait "$mistake"
 status=$?
 check "the first command names the new address" mistake_ends_with "another command has put replica 3 at $PLACE"
 check "and has not undone the correction" eventually all_follow
+
+echo "# observers are no part of a majority"
+add 4 --observer
+add 5 --observer
+kill_replica 2
+kill_replica 3
+counts_voters() { ctl status | grep -q '^NO QUORUM: .* reaches 1 of 3 voting members, .*and 2 are needed'; }
+check "status counts the voters alone" eventually counts_voters
 stop_ensemble
 finish

@@ -433,6 +433,7 @@ static void sample_status(struct sample *sample, struct message_status *to)
         member->zxid = number(sample);
         member->lag = (int64_t)number(sample);
         member->reachable = below(sample, 2);
+        member->without_vote = member->id % 2;
         member->state_version_max = small(sample);
     }
 }

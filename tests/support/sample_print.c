@@ -351,6 +351,7 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].zxid);
         PRINT(members[i].lag);
         PRINT(members[i].reachable);
+        PRINT(members[i].without_vote);
         PRINT(members[i].state_version_max);
     }
 }

@@ -3,6 +3,7 @@
 #define PACT_SERVING_H
 
 #include "fs/mount/session/backlog.h"
+#include "fs/mount/session/outage.h"
 #include "fs/mount/session/readers.h"
 #include "fs/mount/session/start.h"
 #include "fs/mount/view/mount.h"
@@ -13,7 +14,8 @@ struct serving {
     pthread_t loop;
     struct readers readers;
     struct backlog backlog;
-    int device; /* the descriptor of /dev/fuse; -1: nothing is mounted */
+    struct outage outage;
+    _Atomic int device; /* the descriptor of /dev/fuse; -1: nothing is mounted */
     bool looping;
     bool early; /* mounted before the tree was there */
     bool stays; /* taking over an existing mount failed: the supervisor leaves it dead */

@@ -100,9 +100,12 @@ static void on_told(void *arg)
  * left. */
 static void on_idle(void *arg)
 {
-    struct mount *mount = arg;
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     backlog_idle(backlog_of(arg));
+    if (serving->device >= 0 && !mount->read_only)
+        outage_look(&serving->outage, mount->client);
     if (!ghosts || !ghosts_caught_up(ghosts))
         return;
     contents_let_go(mount);
@@ -168,6 +171,7 @@ static void on_session_state(void *arg, enum client_state state, uint64_t sessio
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     if (atomic_load(&serving->stopping))
         return;
+    serving->outage.connected = state == CLIENT_CONNECTED;
     if (state == CLIENT_CONNECTED) {
         told_session(mount, session);
         drop_past(mount);

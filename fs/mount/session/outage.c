@@ -1,0 +1,45 @@
+#include "fs/mount/session/outage.h"
+
+#include "fs/mount/view/log.h"
+#include "replica/net/clock.h"
+
+enum {
+    ASK_EVERY_MS = 1500, /* longer than a question waits, so that only one is under way */
+    SILENCES = 3         /* One question can fail while the client tries the servers that are down. */
+};
+
+static void on_status(void *arg, const struct message_status *status)
+{
+    struct outage *outage = arg;
+    char why[NO_QUORUM_BYTES];
+    if (!outage->since_ms)
+        return;
+    if (!status && ++outage->silences == SILENCES)
+        log_line("no replica answers: see whether pactd runs, and whether this host reaches it");
+    if (!status || status->leader)
+        return;
+    no_quorum_text(status, why, sizeof why);
+    log_line("there is no leader: %s%s%.*s", why, status->notice.len ? "; " : "", (int)status->notice.len,
+             status->notice.len ? (const char *)status->notice.at : "");
+    outage->explained = true;
+}
+
+void outage_look(struct outage *outage, struct client *client)
+{
+    if (outage->connected && outage->since_ms) {
+        log_line("a leader answers again after %.1f s: writes are accepted",
+                 (double)(clock_ms() - outage->since_ms) / 1000);
+        *outage = (struct outage){.connected = true};
+    }
+    if (outage->connected || outage->explained || client_writable(client) != ERR_NO_QUORUM)
+        return;
+    const uint64_t now_ms = clock_ms();
+    if (!outage->since_ms) {
+        outage->since_ms = now_ms;
+        log_line("writes fail with \"Read-only file system\": no replica that has a leader and a majority answers");
+    }
+    if (now_ms - outage->asked_ms >= ASK_EVERY_MS) {
+        outage->asked_ms = now_ms;
+        client_ask(client, on_status, outage);
+    }
+}

@@ -1,0 +1,20 @@
+/* outage.h - logs when a mount begins to refuse writes for want of a leader, why, and when that ends. All of it runs in
+ * the client thread. */
+#ifndef PACT_OUTAGE_H
+#define PACT_OUTAGE_H
+
+#include "fs/client/client.h"
+
+/* Begins as {0}. */
+struct outage {
+    bool connected;    /* the client's last state was CLIENT_CONNECTED; the owner sets this */
+    uint64_t since_ms; /* when writes began to be refused; 0: they are not */
+    uint64_t asked_ms; /* when a replica was last asked for the reason */
+    unsigned silences; /* how many of these questions had no answer */
+    bool explained;    /* a replica's reason was logged */
+};
+
+/* Call it at each turn of the client. It logs at most four lines for one outage. `outage` must outlive the client. */
+void outage_look(struct outage *outage, struct client *client);
+
+#endif

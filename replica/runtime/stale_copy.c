@@ -1,0 +1,50 @@
+#include "replica/runtime/stale_copy.h"
+
+#include "replica/runtime/attach.h"
+#include "replica/runtime/attachment.h"
+#include "replica/runtime/ensemble.h"
+#include "replica/runtime/principals.h"
+#include "replica/state/principal.h"
+
+bool stale_copy_is_asked(const struct message_attach *attach)
+{
+    return attach->reads && attach->observer && !attach->view && attach->applied == 0 && attach->past_zxid == 0 &&
+           attach->past_ns == 0;
+}
+
+/* Returns ERR_OK, or the code of a refusal with its reason in *why. */
+static int check_copy(const struct replica *replica, const struct attachment *attachment,
+                      const struct message_attach *attach, const char **why)
+{
+    *why = "a granted key may have been revoked where there is a majority: use mount.key or replica.key";
+    if (attachment->principal != PRINCIPAL_MOUNT && attachment->principal != PRINCIPAL_REPLICA)
+        return ERR_ACCESS;
+    *why = "the key does not open the whole tree";
+    if (!principals_may_have(replica, attachment, false))
+        return ERR_ACCESS;
+    *why = "no state version is known to both sides";
+    if (attach->state_version_max < state_version(replica->state))
+        return ERR_BAD_FORMAT;
+    *why = "the replica has not received the ensemble's tree yet";
+    if (!ensemble_was_up_to_date(replica) || install_from(replica) != 0)
+        return ERR_NO_QUORUM;
+    *why = "the replica sends as many copies as it can";
+    return replica->cursors < STREAM_CURSORS ? ERR_OK : ERR_TOO_MANY;
+}
+
+void stale_copy_begin(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
+{
+    const char *why;
+    const int code = check_copy(replica, attachment, attach, &why);
+    if (code != ERR_OK) {
+        attachment_refuse(replica, attachment, code, why);
+        return;
+    }
+    attachment->asked = *attach;
+    attachment->asked.host = (struct bytes){"", 0};
+    attachment->state = ATTACHED;
+    attachment->reads = true;
+    attach_tell_attached(replica, attachment, 0);
+    if (attachment->state == ATTACHED)
+        attach_send_state(replica, attachment, replica->state);
+}
