@@ -39,6 +39,7 @@ static Pact__Create *pack_create(struct arena *arena, const struct op_create *fr
     to->data = pack_bytes(from->data);
     to->any_kind = from->any_kind;
     to->no_data = from->no_data;
+    to->backup_id = from->backup_id;
     to->acl = pack_bytes(from->acl);
     return to;
 }
@@ -98,6 +99,7 @@ static Pact__Rename *pack_rename(struct arena *arena, const struct op_rename *fr
     to->flag = from->flag;
     to->lifetime = pack_lifetime(arena, &from->lifetime);
     to->expect_from_id = from->expect_from_id;
+    to->backup_id = from->backup_id;
     to->user_root = from->user.root;
     to->user_uid = from->user.uid;
     to->user_gid = from->user.gid;

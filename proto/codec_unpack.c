@@ -33,6 +33,7 @@ static bool unpack_create(const Pact__Create *from, struct op_create *to)
     to->data = unpack_bytes(from->data);
     to->any_kind = from->any_kind;
     to->no_data = from->no_data;
+    to->backup_id = from->backup_id;
     to->acl = unpack_bytes(from->acl);
     return unpack_where(from->at, &to->at);
 }
@@ -79,6 +80,7 @@ static bool unpack_rename(const Pact__Rename *from, struct op_rename *to)
     to->flag = from->flag;
     to->lifetime = unpack_lifetime(from->lifetime);
     to->expect_from_id = from->expect_from_id;
+    to->backup_id = from->backup_id;
     to->user = (struct host_user){from->user_root, from->user_uid, from->user_gid, unpack_bytes(from->user_groups)};
     return unpack_where(from->from, &to->from) && unpack_where(from->to, &to->to);
 }

@@ -35,6 +35,8 @@
 #define LIMIT_LARGE_MULTI_EDITS (2u * LIMIT_LARGE_MULTI) /* of all its writes: one that replaces data has two */
 #define LIMIT_IDS_BYTES         4096u                    /* who a client is */
 #define LIMIT_USER_GROUPS       1024u                    /* supplementary groups of a host_user */
+#define LIMIT_EDITOR_BACKUPS    64u                      /* renames to a backup that a mount remembers … */
+#define LIMIT_EDITOR_BACKUP_MS  30000u                   /* … and for how long */
 #define LIMIT_ACL_BYTES         16384u                   /* a znode's ACL list */
 #define LIMIT_SESSIONS          65536u
 #define LIMIT_RESULTS           256u /* results a session may still be waiting for */

@@ -95,6 +95,9 @@ struct op_create {
                          changes its kind when a client's use asks for it (state.h, "Znodes of any kind") */
     bool no_data;     /* it has no data, which for ZooKeeper differs from empty data; `data` is empty */
     struct bytes acl; /* who may do what with it; empty: no list, its mode decides */
+    /* State version 12: */
+    uint64_t backup_id; /* 0, or the znode that an editor has just renamed away from this name. The new file inherits
+                           from that znode as in op_rename, if it is still in the directory and could be removed */
 };
 
 enum delete_type {
@@ -190,6 +193,7 @@ struct op_rename {
     struct lifetime lifetime; /* added to what the moved znode has (PLAIN and NO_REPLACE only) */
     uint64_t expect_from_id;  /* as op_delete.expect_id */
     struct host_user user;    /* who gives the lifetime */
+    uint64_t backup_id;       /* as in op_create, if the new name is free */
 };
 
 enum xattr_flag { XATTR_ANY = 0, XATTR_MUST_CREATE = 1, XATTR_MUST_REPLACE = 2 };

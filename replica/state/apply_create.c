@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "replica/state/internal.h"
+#include "replica/state/inherit.h"
 
 /* Puts the counter's ten digits into the name. False at the counter's end. */
 static bool number_name(struct place *place, struct bytes last, size_t at)
@@ -166,6 +166,9 @@ int apply_create_as(struct apply *apply, const struct op_create *op, enum node_k
     lifetime_index(apply->state, node);
     apply_lifetime(apply, node, &op->lifetime);
     apply_take_place(apply, node, &place);
+    const struct inheritance inheritance =
+        inheritance_of(apply, inherit_find_backup(apply, place.parent, op->backup_id));
+    inherit(apply, node, &inheritance);
     changes_add(apply->changes, CHANGE_CREATE, node);
     apply_result_name(apply, node);
     return ERR_OK;

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "replica/state/internal.h"
+#include "replica/state/inherit.h"
 
 /* One end of a move: the weight that leaves one directory for another. */
 struct load {
@@ -55,51 +55,6 @@ static void succeed(struct apply *apply, struct node *node, uint32_t version)
     struct node *target = node_target(node);
     if (apply->state->version >= STATE_VERSION_SUCCESSORS && target->attr.version <= version)
         target->attr.version = version + 1;
-}
-
-/* What ZooKeeper's clients know of a znode beside its data. The list is borrowed until the entry ends, since the
- * journal keeps the znode. */
-struct legacy {
-    struct bytes acl;
-    bool any_kind;
-    uint64_t ephemeral_owner, ttl_ms;
-};
-
-/* A mount tracks its own ephemerals by their ids, so only a client's session is passed on. */
-static struct legacy legacy_of(const struct apply *apply, const struct node *name)
-{
-    const struct node *node = node_target(name);
-    struct legacy legacy = {.acl = node_acl(node), .any_kind = (node->attr.flags & NODE_ANY_KIND) != 0};
-    if (node->more == NULL)
-        return legacy;
-    const uint64_t owner = node->more->attr.ephemeral_owner;
-    legacy.ephemeral_owner = owner != 0 && session_find(apply->state, owner)->ids != NULL ? owner : 0;
-    legacy.ttl_ms = node->more->attr.ttl_ms;
-    return legacy;
-}
-
-static bool has_lifetime(const struct node *node)
-{
-    return node->more != NULL && (node->more->attr.ephemeral_owner != 0 || node->more->attr.ttl_ms > 0);
-}
-
-/* Editors replace a file to change it, and clients see that as a change of data. A file with several names inherits
- * nothing, because the list and the lifetime would apply to its other names too. The name has been touched. */
-static void inherit(struct apply *apply, struct node *name, const struct legacy *legacy)
-{
-    if (apply->state->version < STATE_VERSION_NAME_RIGHTS || legacy->acl.len == 0 || name->attr.kind != KIND_FILE ||
-        name->attr.links > 0 || node_acl(name).len > 0 || node_is_unborn(name))
-        return;
-    access_set(name, legacy->acl, name->parent);
-    name->attr.flags |= legacy->any_kind ? NODE_ANY_KIND : 0;
-    if (has_lifetime(name) || (legacy->ephemeral_owner == 0 && legacy->ttl_ms == 0))
-        return;
-    lifetime_unindex(apply->state, name);
-    struct more_attr *more = &node_need_more(name)->attr;
-    more->ephemeral_owner = legacy->ephemeral_owner;
-    more->ttl_ms = legacy->ttl_ms;
-    more->ttl_from_ns = legacy->ttl_ms > 0 ? apply->now_ns : 0;
-    lifetime_index(apply->state, name);
 }
 
 static void move(struct apply *apply, struct node *node, const struct place *place)
@@ -177,14 +132,16 @@ static int rename_plain(struct apply *apply, struct node *node, const struct op_
     }
     const bool replaces = place.existing != NULL;
     const uint32_t replaced = replaces ? version_of(place.existing) : 0;
-    const struct legacy legacy = replaces ? legacy_of(apply, place.existing) : (struct legacy){0};
+    const struct node *predecessor =
+        replaces ? place.existing : inherit_find_backup(apply, place.parent, op->backup_id);
+    const struct inheritance inheritance = inheritance_of(apply, predecessor);
     if (replaces)
         apply_unlink(apply, place.existing, true);
     move(apply, node, &place);
     if (replaces)
         succeed(apply, node, replaced);
     apply_lifetime(apply, node_target(node), &op->lifetime);
-    inherit(apply, node, &legacy);
+    inherit(apply, node, &inheritance);
     apply_result_name(apply, node);
     return ERR_OK;
 }
@@ -237,7 +194,7 @@ static int rename_swap(struct apply *apply, struct node *a, const struct op_rena
         return code;
     struct place place_a = place_of_name(a), place_b = place_of_name(b);
     const uint32_t version_a = version_of(a), version_b = version_of(b);
-    const struct legacy legacy_a = legacy_of(apply, a), legacy_b = legacy_of(apply, b);
+    const struct inheritance of_a = inheritance_of(apply, a), of_b = inheritance_of(apply, b);
     size_t first = apply->changes == NULL ? 0 : apply->changes->count;
     changes_add(apply->changes, CHANGE_RENAME, a);
     changes_add(apply->changes, CHANGE_RENAME, b);
@@ -247,8 +204,8 @@ static int rename_swap(struct apply *apply, struct node *a, const struct op_rena
     apply_take_place(apply, b, &place_a);
     succeed(apply, a, version_b);
     succeed(apply, b, version_a);
-    inherit(apply, a, &legacy_b);
-    inherit(apply, b, &legacy_a);
+    inherit(apply, a, &of_b);
+    inherit(apply, b, &of_a);
     if (apply->changes != NULL) {
         note_move(&apply->changes->list[first], a, true);
         note_move(&apply->changes->list[first + 1], b, true);

@@ -4,7 +4,14 @@
 
 static uint32_t of_create(const struct op_create *op)
 {
+    if (op->backup_id != 0)
+        return STATE_VERSION_NAME_RIGHTS;
     return op->any_kind || op->no_data || op->acl.len > 0 ? STATE_VERSION_CLIENTS : STATE_VERSION_MIN;
+}
+
+static uint32_t of_rename(const struct op_rename *op)
+{
+    return op->user.root != 0 || op->backup_id != 0 ? STATE_VERSION_NAME_RIGHTS : STATE_VERSION_MIN;
 }
 
 static uint32_t of_write(const struct op_write *op)
@@ -42,7 +49,7 @@ static uint32_t of_any(const struct request *request)
     case OP_DELETE:
         return request->delete.type == DELETE_OWNED ? STATE_VERSION_NAME_RIGHTS : STATE_VERSION_MIN;
     case OP_RENAME:
-        return request->rename.user.root != 0 ? STATE_VERSION_NAME_RIGHTS : STATE_VERSION_MIN;
+        return of_rename(&request->rename);
     case OP_WRITE:
         return of_write(&request->write);
     case OP_CHECK:

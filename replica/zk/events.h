@@ -13,7 +13,7 @@ struct watch_event {
     int32_t type;      /* enum zk_event_type */
     struct bytes path; /* NUL-terminated; borrowed until `tell` returns */
     uint64_t zxid;
-    /* Only those who may read the znode are to hear of it: access_allows, or change_allows. */
+    /* Only those who may read the znode are to hear of it: see sight.h. */
     const struct node *node;      /* NULL: it is gone */
     const struct change *deleted; /* then this has taken it away */
 };

@@ -92,6 +92,7 @@ static void sample_create(struct sample *sample, struct op_create *to)
     to->data = sample_bytes(sample, 8 * KIB);
     to->any_kind = coin(sample);
     to->no_data = coin(sample);
+    to->backup_id = number(sample);
     to->acl = sample_bytes(sample, LIMIT_ACL_BYTES);
 }
 
@@ -158,6 +159,7 @@ static void sample_rename(struct sample *sample, struct op_rename *to)
     to->flag = (enum rename_flag)below(sample, 3);
     to->lifetime = lifetime(sample);
     to->expect_from_id = number(sample);
+    to->backup_id = number(sample);
     to->user.root = number(sample);
     to->user.uid = small(sample);
     to->user.gid = small(sample);

@@ -43,6 +43,7 @@ static void print_create(FILE *to, const struct op_create *from)
     PRINT_BYTES(data);
     PRINT(any_kind);
     PRINT(no_data);
+    PRINT(backup_id);
     PRINT_BYTES(acl);
 }
 
@@ -106,6 +107,7 @@ static void print_rename(FILE *to, const struct op_rename *from)
     PRINT(flag);
     print_lifetime(to, &from->lifetime);
     PRINT(expect_from_id);
+    PRINT(backup_id);
     PRINT(user.root);
     PRINT(user.uid);
     PRINT(user.gid);

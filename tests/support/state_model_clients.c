@@ -111,7 +111,7 @@ int model_may_take_all(struct model *model, struct model_node *node)
 void model_inherit(struct model *model, struct model_node *name, const struct model_node *from)
 {
     if (model->version < 12 || from->acl.len == 0 || name->target != 0 || name->s.kind != KIND_FILE ||
-        name->acl.len > 0 || name->s.unborn_of != 0 || model_links(model, name->s.id) > 0)
+        name->acl.len > 0 || model_links(model, name->s.id) > 0)
         return;
     name->acl = from->acl;
     name->s.any_kind |= from->s.any_kind;

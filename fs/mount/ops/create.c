@@ -18,6 +18,7 @@
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/ops/unnamed.h"
+#include "fs/mount/processes/backups.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/unnamed.h"
@@ -51,6 +52,7 @@ int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct m
     };
     const char *final = making->name.any ? making->name.name : name;
     create->at = (struct where){znode_of(mount, parent), {final, strlen(final)}};
+    create->backup_id = backups_find(req, create->at);
     cache_set_busy(mount->cache, create->at.id);
     making->owning.makes = true;
     struct node_stat directory;

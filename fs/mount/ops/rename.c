@@ -15,6 +15,7 @@
 #include "fs/mount/ops/retry.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/ops/unnamed.h"
+#include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/view/inode_attr.h"
 #include "fs/mount/view/token.h"
@@ -409,6 +410,8 @@ static void submit_rename(fuse_req_t req, const struct naming *naming)
         return;
     if (request.rename.lifetime.ephemeral || request.rename.lifetime.ttl_ms)
         name_user(req, &request.rename.user, &groups);
+    request.rename.backup_id = backups_find(req, request.rename.to);
+    backups_note(req, &request.rename);
     struct call *call = naming_call(req, naming, finish_rename);
     call->owning = owning;
     if (to.any)

@@ -33,6 +33,7 @@
 #include "fs/mount/ops/commit.h"
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/past/past.h"
+#include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
@@ -387,6 +388,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commit_due, options->commit_ms),
         .templates = templates_new(),
+        .backups = backups_new(),
         .owners = owners_new(options->handover),
         .fence = fence_new(options->lost, options->handover),
         .record = record_open(options->name, options->mountpoint),
@@ -486,6 +488,7 @@ void mount_stop(struct mount *mount)
     backlog_close(&serving->backlog);
     fdtables_free(mount->fdtables);
     templates_free(mount->templates);
+    backups_free(mount->backups);
     free(mount->resumed);
     record_close(mount->record, true);
     owners_free(mount->owners);

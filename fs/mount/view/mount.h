@@ -41,6 +41,7 @@ struct mount {
     struct cache *cache;            /* what the kernel may keep: cache.h */
     struct unused *unused;          /* what nobody here uses: unused.h */
     struct templates *templates;    /* names with tokens, for a moment after the create: template.h */
+    struct backups *backups;        /* znodes that editors have just renamed: backups.h */
     struct holders *holders;        /* processes that hold something: holder.h */
     struct owners *owners;          /* ephemerals that processes own: owner.h */
     struct fence *fence;            /* processes that lost something: fence.h */

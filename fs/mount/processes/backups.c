@@ -1,0 +1,84 @@
+#include "fs/mount/processes/backups.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/mount/processes/process.h"
+#include "proto/memory.h"
+#include "replica/net/clock.h"
+
+struct backup {
+    uint64_t id, directory; /* id 0: the slot is free */
+    pid_t process;
+    uint64_t until_ms;
+    char name[LIMIT_NAME_BYTES + 1]; /* before the rename */
+};
+
+struct backups {
+    pthread_mutex_t lock;
+    size_t next; /* the oldest slot */
+    struct backup slots[LIMIT_EDITOR_BACKUPS];
+};
+
+struct backups *backups_new(void)
+{
+    struct backups *backups = mem_new(sizeof *backups);
+    pthread_mutex_init(&backups->lock, NULL);
+    return backups;
+}
+
+void backups_free(struct backups *backups)
+{
+    pthread_mutex_destroy(&backups->lock);
+    free(backups);
+}
+
+/* Returns the id of the znode with this name if it has an ACL and the replicas can pass that on, else 0. */
+static uint64_t find_clients_znode(struct mount *mount, struct where name)
+{
+    struct node_stat stat = {0};
+    int code;
+    const struct state *state = client_lock(mount->client);
+    const struct node *node = state_find(state, name, &code);
+    if (node && node_acl(node).len > 0 && state_version(state) >= STATE_VERSION_NAME_RIGHTS)
+        node_stat(node, &stat);
+    client_unlock(mount->client);
+    return stat.id;
+}
+
+void backups_note(fuse_req_t req, const struct op_rename *rename)
+{
+    struct backups *backups = mount_of(req)->backups;
+    if (rename->from.id != rename->to.id || rename->flag == RENAME_SWAP || rename->from.path.len > LIMIT_NAME_BYTES)
+        return;
+    struct backup backup = {.id = find_clients_znode(mount_of(req), rename->from), .directory = rename->from.id};
+    backup.process = backup.id ? process_of(fuse_req_ctx(req)->pid) : 0;
+    if (!backup.process)
+        return;
+    backup.until_ms = clock_ms() + LIMIT_EDITOR_BACKUP_MS;
+    memcpy(backup.name, rename->from.path.at, rename->from.path.len);
+    pthread_mutex_lock(&backups->lock);
+    backups->slots[backups->next] = backup;
+    backups->next = (backups->next + 1) % LIMIT_EDITOR_BACKUPS;
+    pthread_mutex_unlock(&backups->lock);
+}
+
+/* The newest note of the name counts. It stays after its use, because the kernel may repeat the call. */
+uint64_t backups_find(fuse_req_t req, struct where name)
+{
+    struct backups *backups = mount_of(req)->backups;
+    struct backup found = {0};
+    const uint64_t now_ms = clock_ms();
+    pthread_mutex_lock(&backups->lock);
+    for (size_t age = 1; age <= LIMIT_EDITOR_BACKUPS && !found.id; age++) {
+        const struct backup *slot =
+            &backups->slots[(backups->next + LIMIT_EDITOR_BACKUPS - age) % LIMIT_EDITOR_BACKUPS];
+        if (slot->until_ms <= now_ms)
+            break;
+        if (slot->directory == name.id && bytes_are(name.path, slot->name))
+            found = *slot;
+    }
+    pthread_mutex_unlock(&backups->lock);
+    return found.id && found.process == process_of(fuse_req_ctx(req)->pid) ? found.id : 0;
+}
