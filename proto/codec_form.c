@@ -157,6 +157,7 @@ int form_check_request(const struct request *request)
     case OP_SET_STATE_VERSION:
     case OP_SET_CLUSTER:
     case OP_SET_MEMBER:
+    case OP_SET_LIMITS:
         return ERR_OK;
     case OP_MULTI:
         return check_multi(&request->multi);

@@ -149,6 +149,7 @@ static Pact__Member *pack_member(struct arena *arena, const struct message_membe
     to->state_version_max = from->state_version_max;
     to->clients_version = from->clients_version;
     to->without_vote = from->without_vote;
+    to->tree_room_bytes = from->tree_room_bytes;
     return to;
 }
 
@@ -177,6 +178,10 @@ static Pact__Status *pack_status(struct arena *arena, const struct message_statu
         to->members[i] = pack_member(arena, &from->members[i]);
     to->n_members = from->member_count;
     to->queries = from->queries;
+    to->tree_bytes = from->tree_bytes;
+    to->tree_limit_bytes = from->tree_limit_bytes;
+    to->tree_default_bytes = from->tree_default_bytes;
+    to->tree_limit_is_set = from->tree_limit_is_set;
     return to;
 }
 
@@ -363,7 +368,8 @@ static bool unpack_members(struct arena *arena, const Pact__Status *from, struct
                                              .reachable = member->reachable,
                                              .state_version_max = member->state_version_max,
                                              .without_vote = member->without_vote,
-                                             .clients_version = member->clients_version};
+                                             .clients_version = member->clients_version,
+                                             .tree_room_bytes = member->tree_room_bytes};
     }
     to->members = members;
     to->member_count = from->n_members;
@@ -389,6 +395,10 @@ static bool unpack_status(struct arena *arena, const Pact__Status *from, struct 
     to->notice = unpack_bytes(from->notice);
     to->members_zxid = from->members_zxid;
     to->queries = from->queries;
+    to->tree_bytes = from->tree_bytes;
+    to->tree_limit_bytes = from->tree_limit_bytes;
+    to->tree_default_bytes = from->tree_default_bytes;
+    to->tree_limit_is_set = from->tree_limit_is_set;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) && unpack_members(arena, from, to);
 }
 

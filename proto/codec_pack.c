@@ -40,6 +40,7 @@ static Pact__Create *pack_create(struct arena *arena, const struct op_create *fr
     to->any_kind = from->any_kind;
     to->no_data = from->no_data;
     to->backup_id = from->backup_id;
+    to->for_lock = from->for_lock;
     to->acl = pack_bytes(from->acl);
     return to;
 }
@@ -212,6 +213,15 @@ static Pact__SetMember *pack_set_member(struct arena *arena, const struct op_set
     NEW(Pact__SetMember, set_member);
     to->id = from->id;
     to->incarnation = pack_fixed(from->incarnation, sizeof from->incarnation);
+    return to;
+}
+
+static Pact__SetLimits *pack_set_limits(struct arena *arena, const struct op_set_limits *from)
+{
+    NEW(Pact__SetLimits, set_limits);
+    to->mask = from->mask;
+    to->tree_bytes = from->tree_bytes;
+    to->tree_default_bytes = from->tree_default_bytes;
     return to;
 }
 
@@ -388,6 +398,10 @@ Pact__Request *pack_request(struct arena *arena, const struct request *from)
     case OP_SET_MEMBERS:
         to->set_members = pack_set_members(arena, &from->set_members);
         to->request_case = PACT__REQUEST__REQUEST_SET_MEMBERS;
+        break;
+    case OP_SET_LIMITS:
+        to->set_limits = pack_set_limits(arena, &from->set_limits);
+        to->request_case = PACT__REQUEST__REQUEST_SET_LIMITS;
         break;
     case OP_LOCK:
         to->lock = pack_lock(arena, &from->lock);

@@ -34,6 +34,7 @@ static bool unpack_create(const Pact__Create *from, struct op_create *to)
     to->any_kind = from->any_kind;
     to->no_data = from->no_data;
     to->backup_id = from->backup_id;
+    to->for_lock = from->for_lock;
     to->acl = unpack_bytes(from->acl);
     return unpack_where(from->at, &to->at);
 }
@@ -291,6 +292,11 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
     case PACT__REQUEST__REQUEST_SET_MEMBERS:
         to->kind = OP_SET_MEMBERS;
         return unpack_set_members(from->set_members, &to->set_members);
+    case PACT__REQUEST__REQUEST_SET_LIMITS:
+        to->kind = OP_SET_LIMITS;
+        to->set_limits = (struct op_set_limits){from->set_limits->mask, from->set_limits->tree_bytes,
+                                                from->set_limits->tree_default_bytes};
+        return true;
     case PACT__REQUEST__REQUEST_LOCK:
         to->kind = OP_LOCK;
         return unpack_lock(from->lock, &to->lock);

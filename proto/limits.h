@@ -24,6 +24,14 @@
 #define SEQUENCE_DIGITS         10u
 #define LIMIT_SEQUENCE          9999999999ull /* ten digits; the next sequential create is refused */
 
+/* The memory of the whole tree (replica/state/tree_limit.h). */
+#define LIMIT_TREE_BYTES         (1ull << 52) /* the highest limit that can be set; exact in an IEEE double */
+#define LIMIT_RESERVE_MIN_BYTES  (1u * MIB)   /* past the limit, locks may use a sixteenth of it, but this much … */
+#define LIMIT_RESERVE_MAX_BYTES  (16u * MIB)  /* … to this much */
+#define LIMIT_RESERVE_NODE_BYTES (2u * KIB)   /* a larger znode gets nothing of that reserve */
+#define LIMIT_RESERVE_EPHEMERALS 64u          /* a session with more gets only the first half of it */
+#define TREE_WARNING_PERCENT     80u          /* of the limit: the log and the metrics warn from here on */
+
 /* Requests and entries. */
 #define LIMIT_ENTRY_BYTES       (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */
 #define LIMIT_REQUEST_BYTES     (LIMIT_ENTRY_BYTES - 128u) /* an encoded request: an entry has a few fields around it */

@@ -152,6 +152,7 @@ struct message_member {
     uint32_t state_version_max; /* it can apply; 0: not known */
     uint32_t clients_version;   /* the newest that all clients on it can apply; 0: none is older than their replica */
     bool without_vote;          /* the list of members has it as an observer, or as one that is still joining */
+    uint64_t tree_room_bytes;   /* the largest tree that its memory has room for; 0: not known */
 };
 
 struct message_status {
@@ -167,6 +168,9 @@ struct message_status {
     const struct message_member *members;
     size_t member_count;
     uint64_t members_zxid; /* the entry that made them the members; 0: the command lines did */
+    /* The memory of the tree (replica/state/tree_limit.h). An older replica leaves all of these 0. */
+    uint64_t tree_bytes, tree_limit_bytes, tree_default_bytes;
+    bool tree_limit_is_set;
 };
 
 struct message_query {

@@ -1,5 +1,6 @@
 #include "proto/quantity.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "proto/errors.h"
@@ -46,4 +47,15 @@ int size_parse(const char *text, size_t len, uint64_t *bytes)
     static const struct unit units[] = {{"", 1},        {"K", 1 << 10}, {"k", 1 << 10}, {"M", 1 << 20},
                                         {"m", 1 << 20}, {"G", 1 << 30}, {"g", 1 << 30}, {NULL, 0}};
     return parse_quantity(text, len, units, bytes);
+}
+
+const char *size_text(uint64_t bytes, char text[SIZE_TEXT_BYTES])
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+    double number = (double)bytes;
+    size_t unit = 0;
+    for (; number >= 1024 && unit + 1 < sizeof units / sizeof *units; unit++)
+        number /= 1024;
+    snprintf(text, SIZE_TEXT_BYTES, "%.*f %s", unit == 0 ? 0 : 1, number, units[unit]);
+    return text;
 }

@@ -68,6 +68,7 @@ enum op_kind {
     OP_REVOKE = 25,
     OP_REKEY = 26,
     OP_SET_MEMBERS = 27, /* who the members of the ensemble are (state version 8); not in a multi */
+    OP_SET_LIMITS = 28,  /* the limits of the whole tree (state version 12); not in a multi */
 };
 
 /* ZooKeeper's clients (state version 7)
@@ -98,6 +99,7 @@ struct op_create {
     /* State version 12: */
     uint64_t backup_id; /* 0, or the znode that an editor has just renamed away from this name. The new file inherits
                            from that znode as in op_rename, if it is still in the directory and could be removed */
+    bool for_lock; /* it is made to be locked, or to hold a lock's file, so it may use a full tree's reserve */
 };
 
 enum delete_type {
@@ -353,6 +355,16 @@ struct op_set_members {
     struct bytes list;  /* the leader's own */
 };
 
+enum limits_mask { LIMITS_TREE = 1, LIMITS_TREE_DEFAULT = 2, LIMITS_ALL = 3 };
+
+/* Sets the limits that `mask` names (replica/state/tree_limit.h). A field that it does not name is 0, else INVALID.
+ * LIMITS_TREE needs a key with full access, and only the replicas set LIMITS_TREE_DEFAULT: else NOT_PERMITTED. */
+struct op_set_limits {
+    uint32_t mask;               /* enum limits_mask; not 0 */
+    uint64_t tree_bytes;         /* at most LIMIT_TREE_BYTES, as the next; 0 returns to the default */
+    uint64_t tree_default_bytes; /* what the member with the least memory has room for; not 0 */
+};
+
 /* flock(2) and fcntl(2) locks do not see each other. */
 enum lock_space { LOCK_FLOCK = 1, LOCK_POSIX = 2 };
 
@@ -429,6 +441,7 @@ struct request {
         struct op_set_cluster set_cluster;
         struct op_set_member set_member;
         struct op_set_members set_members;
+        struct op_set_limits set_limits;
         struct op_lock lock;
         struct op_unlock unlock;
     };

@@ -39,7 +39,7 @@ static int open_directory(struct election *election)
 {
     struct where at = where_of(election->hold.path);
     struct node_stat stat = {0};
-    int code = make_directories(election->hold.tool, at);
+    int code = make_lock_directories(election->hold.tool, at);
     if (code == ERR_OK)
         code = ask_stat(election->hold.tool, at, &stat);
     election->directory = stat.id;

@@ -76,6 +76,7 @@ static int make_lock_file(struct tool *tool, struct where at, uint64_t *id)
 {
     struct request ops[] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
     ops[0].create = (struct op_create){.at = at, .kind = KIND_FILE, .mode = FILE_MODE, .open_existing = true};
+    ops[0].create.for_lock = has_lock_reserve(tool);
     ops[1].write = (struct op_write){.at = at, .version = NO_VERSION_CHECK};
     const struct request request = {.kind = OP_MULTI, .multi = {ops, 2}};
     struct result result;
@@ -103,7 +104,7 @@ static int open_lock_file(struct lock_call *call)
     int code = find_lockable(tool, at, &call->id);
     if (code != ERR_OK || call->id != 0)
         return code;
-    code = make_directories(tool, parent_of(at));
+    code = make_lock_directories(tool, parent_of(at));
     if (code == ERR_OK)
         code = make_lock_file(tool, at, &call->id);
     if (code == ERR_EXISTS || code == ERR_IS_DIR) /* another was first, with something else */

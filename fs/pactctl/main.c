@@ -68,6 +68,8 @@ static const struct command commands[] = {
     {"principals", command_principals, "", "", "who may do what"},
     {"member", command_member, "", "add ID=HOST:PEERPORT:CLIENTPORT [--observer] | remove ID | replace ID=…",
      "change who the replicas are, while they run; waits until a new one has caught up. --observer: it never votes"},
+    {"limits", command_limits, "", "[tree=SIZE|tree=default]",
+     "print the limit on the memory of the whole tree and how much is used, or set the limit, such as tree=512M"},
     {"digest", command_digest, "", "", "a hash of the whole state, and its zxid"},
     {"completion", command_completion, "", "bash|zsh", "print what makes a shell complete commands and paths"},
 };

@@ -112,6 +112,10 @@ bool parse_number(const char *text, int64_t *number); /* 0 … INT64_MAX */
 
 /* Makes the directories on the way and the last one, unless they are there. ERR_OK, or why not. */
 int make_directories(struct tool *tool, struct where at);
+/* The same for a lock or an election, which may use the reserve of a full tree. */
+int make_lock_directories(struct tool *tool, struct where at);
+/* Returns whether the replicas know op_create.for_lock. */
+bool has_lock_reserve(struct tool *tool);
 
 /* --- words.c --- */
 
@@ -228,6 +232,7 @@ int command_revoke(struct tool *tool, int count, char **words);
 int command_rekey(struct tool *tool, int count, char **words);
 int command_whoami(struct tool *tool, int count, char **words);
 int command_principals(struct tool *tool, int count, char **words);
+int command_limits(struct tool *tool, int count, char **words);
 int command_member(struct tool *tool, int count, char **words);
 
 /* For commands that stay until SIGINT, SIGTERM or SIGHUP ends them, with a closed session: before tool_open, which

@@ -119,6 +119,7 @@ int main(int argc, char **argv)
                       .timeout_max_ms = options.zookeeper_max_ms},
         .http = *options.http ? options.http : NULL,
         .http_locks = options.http_locks,
+        .watches_memory = true,
         .log_level = options.log_level};
     int code = replica_open(&opening, &replica, text, sizeof text);
     if (code != ERR_OK) {

@@ -241,6 +241,7 @@ static int open_replica(struct embedded *embedded, const char *name, const struc
                                       .members = &alone,
                                       .member_count = 1,
                                       .ends_quickly = true,
+                                      .watches_memory = true,
                                       .zookeeper = {.address = given->zookeeper},
                                       .history = given->history,
                                       .ready = on_ready,

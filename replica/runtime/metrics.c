@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "replica/runtime/tree_room.h"
 #include "replica/runtime/zk.h"
 #include "replica/zk/words.h"
 
@@ -56,6 +57,7 @@ void metrics_print(const struct replica *replica, FILE *to)
                       &replica->writes);
     figures_histogram(to, "sync_seconds", "What fdatasync of the log took.", &replica->syncs);
     figures_histogram(to, "apply_seconds", "What applying an entry took.", &replica->applies);
+    tree_room_metrics(replica, to);
     print_members(to, status);
     clocks_print_metrics(replica, to);
 }

@@ -48,6 +48,9 @@ struct replica_options {
     /* This many entries since the last snapshot call for a new one; 0: LOG_SNAPSHOT_EVERY_ENTRIES. */
     uint64_t snapshot_every_entries;
     struct replica_history history;
+    /* The process's memory sets the default limit of the tree, and is watched (memory_watch.h). If this is false, the
+     * replica tells the others nothing about its memory. */
+    bool watches_memory;
     bool needs_space;                        /* begins only where an epoch can be made durable, else ERR_NO_SPACE */
     bool ends_quickly;                       /* no last snapshot: who starts next waits for the data directory */
     void (*ready)(void *arg, uint16_t port); /* serving: in the loop's thread; NULL: none */

@@ -259,6 +259,7 @@ static void hear_own(struct member *from, const struct message_status *status)
         snprintf(from->report.role, sizeof from->report.role, "%.*s", (int)own->role.len, (const char *)own->role.at);
         from->full = bytes_are(own->role, "full");
         from->clients_version = own->clients_version;
+        from->tree_room_bytes = own->tree_room_bytes;
     }
 }
 
@@ -283,6 +284,8 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
         member->applied = told->zxid;
         member->lag = told->lag;
         member->clients_version = told->clients_version;
+        if (told->tree_room_bytes != 0) /* A new leader may not have heard from that member yet. */
+            member->tree_room_bytes = told->tree_room_bytes;
         snprintf(member->role, sizeof member->role, "%.*s", (int)told->role.len, (const char *)told->role.at);
     }
 }

@@ -16,7 +16,7 @@ static struct recent_entry *slot(const struct recent *recent, size_t index)
 
 void recent_start(struct recent *recent, uint64_t floor)
 {
-    *recent = (struct recent){.capacity = FIRST_CAPACITY, .floor = floor};
+    *recent = (struct recent){.capacity = FIRST_CAPACITY, .floor = floor, .max_bytes = LIMIT_RECENT_BYTES};
     recent->ring = mem_array(recent->capacity, sizeof *recent->ring);
 }
 
@@ -51,7 +51,7 @@ static void grow(struct recent *recent)
 
 void recent_push(struct recent *recent, uint64_t zxid, struct bytes entry, uint64_t committed)
 {
-    while (recent->count && recent->bytes + entry.len > LIMIT_RECENT_BYTES && slot(recent, 0)->zxid <= committed)
+    while (recent->count && recent->bytes + entry.len > recent->max_bytes && slot(recent, 0)->zxid <= committed)
         drop_oldest(recent);
     if (recent->count == recent->capacity)
         grow(recent);

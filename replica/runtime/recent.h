@@ -1,4 +1,4 @@
-/* recent.h - the newest entries, encoded, in memory: all proposals, and the last LIMIT_RECENT_BYTES of committed
+/* recent.h - the newest entries, encoded, in memory: all proposals, and the last `max_bytes` of committed
  * entries. They serve mounts that are up to date or lag a little. */
 #ifndef PACT_RECENT_H
 #define PACT_RECENT_H
@@ -15,7 +15,8 @@ struct recent {
     size_t capacity; /* a power of two */
     size_t first, count;
     size_t bytes;
-    uint64_t floor; /* every entry above this zxid is here */
+    size_t max_bytes; /* LIMIT_RECENT_BYTES after a start; a replica with little memory lowers it */
+    uint64_t floor;   /* every entry above this zxid is here */
 };
 
 void recent_start(struct recent *recent, uint64_t floor);

@@ -26,6 +26,7 @@
 #include "replica/runtime/restore.h"
 #include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
+#include "replica/runtime/tree_room.h"
 #include "replica/runtime/views.h"
 #include "replica/runtime/zk.h"
 
@@ -60,6 +61,7 @@ static void turn(struct replica *replica)
     else
         ensemble_caught_up(replica);
     principals_settle(replica);
+    tree_room_begin(replica);
     ensemble_mind_others(replica);
     if (replica->failure != ERR_OK)
         return; /* what could not be made durable must not be seen */
@@ -92,6 +94,7 @@ static void on_tick(uv_timer_t *timer)
     }
     clocks_look(replica, now_ms);
     ensemble_look(replica, now_ms);
+    tree_room_look(replica);
     turn(replica);
     if (replica->failure == ERR_OK)
         checkpoint_tick(replica, now_ms);
@@ -104,6 +107,7 @@ static void on_applied(struct replica *replica, const struct entry *entry, const
     views_applied(replica, entry, result);
     attach_applied(replica, entry, result);
     ensemble_applied(replica, entry, result);
+    tree_room_applied(replica, entry, result);
     zk_applied(replica, entry, result);
 }
 
@@ -385,6 +389,8 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
     if (code != ERR_OK)
         return code;
     struct replica *replica = new_replica(options);
+    if (options->watches_memory)
+        tree_room_open(replica);
     code = open_parts(replica, options, text, text_len);
     if (code != ERR_OK) {
         replica_free(replica);
@@ -477,6 +483,7 @@ void replica_free(struct replica *replica)
     hang_up(replica); /* if it never ran */
     close_loop(replica);
     zk_free(replica);
+    tree_room_close(replica);
     retention_free(replica->checkpoint.retention);
     holds_free(replica->holds);
     removed_free(replica);

@@ -116,6 +116,7 @@ struct member {
     uint8_t identity[REPLICA_IDENTITY_BYTES];
     uint32_t state_version_max;
     uint32_t clients_version; /* as in struct message_member, and as it said last */
+    uint64_t tree_room_bytes; /* the same */
     uint64_t applied;         /* zxid, lag and role, as the leader last told */
     int64_t lag;              /* -1: not known */
     char role[16];            /* empty: not told in this term */
@@ -150,6 +151,18 @@ struct checkpoint {
     uv_work_t work;
 };
 
+/* This replica's memory, and what the log has said about the limit of the tree (tree_room.h). */
+struct tree_room {
+    struct memory_watch *watch; /* NULL: this replica does not know its memory */
+    uint64_t memory_bytes;      /* that the process may use; 0: not known */
+    uint64_t own_bytes;         /* the largest tree that fits into that memory; 0: not known */
+    uint64_t proposed_zxid;     /* the default that this replica proposed last is at or before this entry */
+    uint64_t refusals;          /* entries that ended with ERR_TREE_FULL … */
+    uint64_t refusal_due_ms;    /* … and when the log may tell of the next */
+    bool nearly_full;           /* the log has said so */
+    bool outgrown;              /* the log has said that the tree or its limit exceeds own_bytes */
+};
+
 struct replica {
     uint32_t id;
     char *member_address;
@@ -166,6 +179,7 @@ struct replica {
     struct session_table session_table;
     struct checkpoint checkpoint;
     struct clocks clocks;
+    struct tree_room tree_room;
     struct port *port;
     struct attachment *attachments; /* a utlist: who may be owed something */
     struct attachment *resting;     /* and views that are owed nothing: a turn does not look at them */

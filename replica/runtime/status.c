@@ -4,6 +4,7 @@
 #include "replica/runtime/attach.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
+#include "replica/state/tree_limit.h"
 
 enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at each tick. */
 
@@ -100,6 +101,7 @@ static void fill_member(const struct replica *replica, const struct member *memb
         .reachable = member->greeted,
         .state_version_max = member->state_version_max,
         .clients_version = member->clients_version,
+        .tree_room_bytes = member->tree_room_bytes,
     };
     if (replica_leads(replica))
         see(replica, member, to);
@@ -140,6 +142,7 @@ static size_t members_of(const struct replica *replica, struct message_member *m
                                                .lag = replica_leads(replica) ? 0 : replica->lag,
                                                .reachable = true,
                                                .state_version_max = replica->state_version_max,
+                                               .tree_room_bytes = replica->tree_room.own_bytes,
                                                .clients_version = attach_clients_version(replica)};
     for (size_t i = count - 1; i > 0 && members[i].id < members[i - 1].id; i--) {
         struct message_member other = members[i - 1];
@@ -164,6 +167,10 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .digest = state_digest(state),
         .nodes = state_nodes(state),
         .data_bytes = state_bytes(state),
+        .tree_bytes = state_tree_bytes(state),
+        .tree_limit_bytes = state_tree_limit(state).bytes,
+        .tree_default_bytes = state_tree_limit(state).default_bytes,
+        .tree_limit_is_set = state_tree_limit(state).set_bytes != 0,
         .sessions = HASH_COUNT(replica->session_table.sessions),
         .mounts = attach_count(replica),
         .state_version = state_version(state),

@@ -214,6 +214,9 @@ static bool permitted(const struct apply *apply)
         return entry->session == 0;
     case OP_SET_MEMBERS:
         return entry->session == 0 || apply->actor.limits == NULL;
+    case OP_SET_LIMITS:
+        return entry->session == 0 ||
+               (apply->actor.limits == NULL && (entry->request.set_limits.mask & LIMITS_TREE_DEFAULT) == 0);
     case OP_CLOSE_SESSION:
         return entry->session == 0 || entry->session == entry->request.close_session.session;
     case OP_ADD_ID:
@@ -253,6 +256,8 @@ static int apply_request(struct apply *apply, const struct request *request)
         return apply_set_member(apply, &request->set_member);
     case OP_SET_MEMBERS:
         return apply_set_members(apply, &request->set_members);
+    case OP_SET_LIMITS:
+        return tree_limit_set(apply->state, &request->set_limits);
     case OP_LOCK:
         return apply_lock(apply, &request->lock);
     case OP_UNLOCK:
@@ -277,6 +282,8 @@ static void carry_out(struct apply *apply)
     struct result *result = apply->result;
     uint64_t next_id = apply->state->next_id;
     result->code = apply_request(apply, &apply->entry->request);
+    if (result->code == ERR_OK)
+        result->code = tree_limit_check(apply->state, apply->entry, &result->failed);
     if (result->code == ERR_OK || result->code == ERR_LOCK_WAITS) {
         journal_commit(apply->state);
         if (apply->state->touches != NULL && apply->changes != NULL)

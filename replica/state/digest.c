@@ -13,7 +13,8 @@ enum {
     SEED_LOCK,
     SEED_PRINCIPAL,
     SEED_MEMBERSHIP,
-    SEED_TIME_BASE
+    SEED_TIME_BASE,
+    SEED_LIMITS
 };
 
 uint64_t digest_node(const struct node *node)
@@ -64,6 +65,13 @@ static uint64_t digest_members(const struct state *state)
     return sum;
 }
 
+static uint64_t digest_limits(const struct state *state)
+{
+    uint8_t record[TREE_LIMIT_RECORD_BYTES];
+    const size_t len = tree_limit_record(state, record);
+    return len == 0 ? 0 : hash_bytes(record, len, SEED_LIMITS);
+}
+
 uint64_t digest_all_principals(const struct state *state)
 {
     uint64_t sum = 0;
@@ -76,7 +84,7 @@ uint64_t digest_all_principals(const struct state *state)
 uint64_t state_digest(const struct state *state)
 {
     return state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum + digest_globals(state) +
-           digest_members(state);
+           digest_members(state) + digest_limits(state);
 }
 
 static uint64_t results_sum(const struct session *session)

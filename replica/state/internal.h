@@ -5,7 +5,8 @@
  *  2. No znode is changed before journal_touch (or journal_add, when new) has noted it: the before-images are what
  *     undoes a refused entry, what leaves the digest, and what snapshot cursors write. state_apply ends with
  *     journal_commit or journal_rollback; between entries the journal is empty.
- *  3. `nodes_sum` is the sum of digest_node over the tree, `sessions_sum` that of digest_session: between entries.
+ *  3. `nodes_sum` is the sum of digest_node over the tree, `tree_bytes` that of node_cost, `sessions_sum` that of
+ *     digest_session: between entries.
  *  4. A znode's last touch (node_touched_zxid) is the zxid of the entry that changed it last: what a cursor begun
  *     at that zxid or later has not yet passed, it must write before the next change.
  *  5. subtree_bytes, subtree_nodes, children, subdirs and the lists of sessions and of what may become due follow
@@ -24,6 +25,7 @@
 #include "replica/state/state.h"
 #include "replica/state/table.h"
 #include "replica/state/treap.h"
+#include "replica/state/tree_limit.h"
 #include "replica/state/view.h"
 
 /* --- a znode: 152 bytes --- */
@@ -210,6 +212,8 @@ struct state {
     uint64_t membership_zxid; /* … by this entry */
     struct lock_table locks;
     uint64_t nodes_sum, sessions_sum;
+    uint64_t tree_bytes; /* not kept in a view */
+    struct tree_limit tree_limit;
     struct journal journal;
     struct snapshot_cursor *cursors[LIMIT_SNAPSHOT_CURSORS];
     struct touches *touches; /* filled by each entry; NULL: nobody wants to know */
@@ -316,6 +320,19 @@ int lifetime_check(const struct lifetime *lifetime, const struct node *node, uin
 int quota_check(const struct node *directory, const struct node *stop, int64_t bytes, int64_t nodes);
 /* Whether a directory has more than a quota would allow. */
 bool quota_below_use(const struct node *directory, const struct op_set_quota *quota);
+
+/* --- node_cost.c and tree_limit.c --- */
+
+/* Returns the bytes of memory that one name counts for. The result is the same on every replica. */
+uint64_t node_cost(const struct node *node);
+/* Judges the entry in the journal: ERR_OK, or ERR_TREE_FULL if it grows the tree too far. */
+int tree_limit_check(const struct state *state, const struct entry *entry, uint32_t *failed);
+int tree_limit_set(struct state *state, const struct op_set_limits *op);
+int set_limits_check(const struct op_set_limits *op);
+/* Writes the limit as the digest and snapshots have it, and returns the length; 0 if there is no limit. */
+enum { TREE_LIMIT_RECORD_BYTES = 32 };
+size_t tree_limit_record(const struct state *state, uint8_t to[TREE_LIMIT_RECORD_BYTES]);
+int tree_limit_read(struct bytes from, struct state *state); /* ERR_OK or ERR_CORRUPT */
 
 /* --- session.c --- */
 

@@ -88,6 +88,7 @@ static void retire_images(struct state *state)
         if (image->node.more != NULL)
             image->node.more = &image->more.more;
         state->nodes_sum -= digest_node(&image->node);
+        state->tree_bytes -= node_cost(&image->node);
         snapshot_save_node(state, &image->node);
     }
 }
@@ -100,6 +101,7 @@ static void admit(struct state *state, struct node *node)
     node->attr.touch = 0;
     node_trim(node);
     state->nodes_sum += digest_node(node);
+    state->tree_bytes += node_cost(node);
 }
 
 void journal_commit(struct state *state)

@@ -104,6 +104,7 @@ static int load_node(struct snapshot_loader *loader, struct bytes payload)
         return ERR_CORRUPT;
     }
     loader->state->nodes_sum += digest_head((struct bytes){payload.at, head_len});
+    loader->state->tree_bytes += node_cost(node);
     if (loader->pager != NULL) {
         pager_take(loader->pager, node, parent);
         return ERR_OK;
@@ -157,6 +158,8 @@ static int read_record(struct snapshot_loader *loader, uint8_t kind, struct byte
         return record_read_lock(payload, loader->state);
     case RECORD_PRINCIPAL:
         return record_read_principal(payload, loader->state);
+    case RECORD_LIMITS:
+        return tree_limit_read(payload, loader->state);
     case RECORD_END:
         return read_end(loader, payload);
     default:

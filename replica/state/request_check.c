@@ -95,7 +95,7 @@ static int restore_check(const struct op_restore *op)
 {
     const struct op_create *create = &op->create;
     const struct lifetime *lifetime = &create->lifetime;
-    if (create->unborn || create->open_existing || lifetime->sequential || lifetime->ephemeral ||
+    if (create->unborn || create->open_existing || create->for_lock || lifetime->sequential || lifetime->ephemeral ||
         op->sequence > LIMIT_SEQUENCE + 1)
         return ERR_INVALID;
     int code = new_znode_check(create);
@@ -366,6 +366,8 @@ int request_check_all(const struct request *request, uint32_t *failed)
         return set_member_check(&request->set_member);
     case OP_SET_MEMBERS:
         return set_members_check(&request->set_members);
+    case OP_SET_LIMITS:
+        return set_limits_check(&request->set_limits);
     case OP_LOCK:
         return lock_check(&request->lock);
     case OP_UNLOCK:

@@ -114,6 +114,14 @@ static void write_principals(struct snapshot_cursor *cursor)
                          &(struct payload){.head = {head, record_principal(&state->principals[i], head)}});
 }
 
+static void write_limits(struct snapshot_cursor *cursor)
+{
+    uint8_t head[TREE_LIMIT_RECORD_BYTES];
+    const size_t len = tree_limit_record(cursor->state, head);
+    if (len > 0)
+        record_queue_add(&cursor->queue, RECORD_LIMITS, &(struct payload){.head = {head, len}});
+}
+
 static void write_end(struct snapshot_cursor *cursor)
 {
     uint8_t head[sizeof(uint64_t) * 2];
@@ -240,6 +248,7 @@ struct snapshot_cursor *snapshot_begin(struct state *state)
     write_time_base(cursor);
     write_members(cursor);
     write_principals(cursor);
+    write_limits(cursor);
     return cursor;
 }
 

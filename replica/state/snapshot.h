@@ -5,7 +5,8 @@
  * record_globals. MEMBER (from state version 2 on): record_member. MEMBERSHIP (from state version 8 on, at most one):
  * record_membership, the list's text. NODE: record_node, its xattrs' bytes, its ACL
  * list, its data. SESSION: record_session, its ids, its results. LOCK (from state version 3 on): record_lock.
- * PRINCIPAL (from state version 8 on): record_principal. END: u64 znodes, u64 digest. */
+ * PRINCIPAL (from state version 8 on): record_principal. LIMITS (from state version 12 on, at most one):
+ * tree_limit_record. END: u64 znodes, u64 digest. */
 #ifndef PACT_SNAPSHOT_H
 #define PACT_SNAPSHOT_H
 
@@ -20,7 +21,8 @@ enum record_kind {
     RECORD_LOCK = 6,
     RECORD_PRINCIPAL = 7,
     RECORD_MEMBERSHIP = 8,
-    RECORD_TIME_BASE = 9 /* from state version 12 on, at most one: record_time_base */
+    RECORD_TIME_BASE = 9, /* from state version 12 on, at most one: record_time_base */
+    RECORD_LIMITS = 10
 };
 
 #define SNAPSHOT_MAGIC "pactsnap"

@@ -27,6 +27,7 @@ struct state *state_new(void)
     state->root->attr.mode = 0755;
     table_insert(&state->by_id, &state->root->by_id);
     state->nodes_sum = digest_node(state->root);
+    state->tree_bytes = node_cost(state->root);
     return state;
 }
 

@@ -6,6 +6,8 @@ static uint32_t of_create(const struct op_create *op)
 {
     if (op->backup_id != 0)
         return STATE_VERSION_NAME_RIGHTS;
+    if (op->for_lock)
+        return STATE_VERSION_LIMITS;
     return op->any_kind || op->no_data || op->acl.len > 0 ? STATE_VERSION_CLIENTS : STATE_VERSION_MIN;
 }
 
@@ -29,6 +31,8 @@ static uint32_t of_any(const struct request *request)
         return STATE_VERSION_MEMBERS;
     case OP_SET_MEMBERS:
         return STATE_VERSION_MEMBERSHIP;
+    case OP_SET_LIMITS:
+        return STATE_VERSION_LIMITS;
     case OP_LOCK:
     case OP_UNLOCK:
         return STATE_VERSION_LOCKS;

@@ -70,6 +70,7 @@ enum zk_error convert_error(int code)
     case ERR_ACCESS:
         return ZK_NOAUTH;
     case ERR_QUOTA:
+    case ERR_TREE_FULL:
         return ZK_QUOTAEXCEEDED;
     case ERR_ROLLED_BACK:
         return ZK_RUNTIMEINCONSISTENCY;

@@ -93,6 +93,7 @@ static void sample_create(struct sample *sample, struct op_create *to)
     to->any_kind = coin(sample);
     to->no_data = coin(sample);
     to->backup_id = number(sample);
+    to->for_lock = coin(sample);
     to->acl = sample_bytes(sample, LIMIT_ACL_BYTES);
 }
 
@@ -277,6 +278,11 @@ static void sample_other_request(struct sample *sample, struct request *to)
                                                   .code = small(sample),
                                                   .list = sample_bytes(sample, LIMIT_ENSEMBLE_BYTES)};
         break;
+    case OP_SET_LIMITS:
+        to->set_limits.mask = small(sample);
+        to->set_limits.tree_bytes = number(sample);
+        to->set_limits.tree_default_bytes = number(sample);
+        break;
     case OP_LOCK:
         sample_lock(sample, &to->lock);
         break;
@@ -424,6 +430,10 @@ static void sample_status(struct sample *sample, struct message_status *to)
     to->version = sample_bytes(sample, LIMIT_TEXT_BYTES);
     to->notice = sample_bytes(sample, LIMIT_TEXT_BYTES);
     to->queries = small(sample);
+    to->tree_bytes = number(sample);
+    to->tree_limit_bytes = number(sample);
+    to->tree_default_bytes = number(sample);
+    to->tree_limit_is_set = coin(sample);
     to->members = sample->members;
     to->members_zxid = number(sample);
     to->member_count = below(sample, sizeof sample->members / sizeof sample->members[0]);
@@ -431,6 +441,7 @@ static void sample_status(struct sample *sample, struct message_status *to)
         struct message_member *member = &sample->members[i];
         member->id = small(sample);
         member->role = sample_bytes(sample, LIMIT_TEXT_BYTES);
+        member->tree_room_bytes = number(sample);
         member->address = sample_bytes(sample, LIMIT_TEXT_BYTES);
         member->zxid = number(sample);
         member->lag = (int64_t)number(sample);

@@ -44,6 +44,7 @@ static void print_create(FILE *to, const struct op_create *from)
     PRINT(any_kind);
     PRINT(no_data);
     PRINT(backup_id);
+    PRINT(for_lock);
     PRINT_BYTES(acl);
 }
 
@@ -189,6 +190,11 @@ static void print_other_request(FILE *to, const struct request *from)
     case OP_SET_MEMBER:
         PRINT(set_member.id);
         PRINT_FIXED(set_member.incarnation);
+        break;
+    case OP_SET_LIMITS:
+        PRINT(set_limits.mask);
+        PRINT(set_limits.tree_bytes);
+        PRINT(set_limits.tree_default_bytes);
         break;
     case OP_SET_MEMBERS:
         PRINT(set_members.change);
@@ -346,6 +352,10 @@ static void print_status(FILE *to, const struct message_status *from)
     PRINT_BYTES(notice);
     PRINT(members_zxid);
     PRINT(queries);
+    PRINT(tree_bytes);
+    PRINT(tree_limit_bytes);
+    PRINT(tree_default_bytes);
+    PRINT(tree_limit_is_set);
     for (size_t i = 0; i < from->member_count; i++) {
         PRINT(members[i].id);
         PRINT_BYTES(members[i].role);
@@ -355,6 +365,7 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].reachable);
         PRINT(members[i].without_vote);
         PRINT(members[i].state_version_max);
+        PRINT(members[i].tree_room_bytes);
     }
 }
 

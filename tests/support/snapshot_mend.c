@@ -24,6 +24,8 @@ static uint64_t count_record(struct state *sum, uint8_t kind, struct bytes paylo
         record_read_membership(payload, sum);
     if (kind == RECORD_PRINCIPAL)
         record_read_principal(payload, sum);
+    if (kind == RECORD_LIMITS)
+        tree_limit_read(payload, sum);
     if (kind == RECORD_LOCK)
         record_read_lock(payload, sum);
     if (kind != RECORD_NODE || record_read_node(payload, &node, &parent, &head_len) != ERR_OK)

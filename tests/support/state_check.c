@@ -157,12 +157,15 @@ uint64_t state_digest_recompute(const struct state *state)
 
 const char *state_check(const struct state *state)
 {
-    uint64_t cursor = 0, count = 0;
+    uint64_t cursor = 0, count = 0, cost = 0;
     for (const struct node *node; (node = state_each_name(state, &cursor)) != NULL; count++) {
         const char *wrong = check_node(state, node);
         if (wrong != NULL)
             return wrong;
+        cost += node_cost(node);
     }
+    if (cost != state_tree_bytes(state))
+        return "the tree's memory is miscounted";
     if (count != state_nodes(state) || count != state->by_id.count || count != state->by_name.count + 1)
         return "the znodes are miscounted";
     if (state->journal.step_count != 0 || state->journal.image_count != 0)

@@ -110,7 +110,7 @@ static void fail_reopen(struct first_commit *first, int code)
     if (!passes)
         log_line("another host had removed or moved %s before it was opened here, and it cannot be opened again: %s",
                  first->origin->route.path, error_text(code));
-    const bool keeps = passes || code == ERR_ACCESS || code == ERR_QUOTA || code == ERR_NO_SPACE;
+    const bool keeps = passes || code == ERR_ACCESS || code == ERR_QUOTA || error_errno(code) == ENOSPC;
     end_commit(first, keeps ? code : ERR_SESSION_EXPIRED, false);
 }
 

@@ -1,0 +1,57 @@
+/* node_cost.c - the memory that a name in the tree counts for.
+ *
+ * The costs decide the results of entries, so they are constants and do not follow sizeof: a change needs a new state
+ * version. They are those of a 64-bit process with glibc's allocator. tests/unit/test_state_cost.c compares them with
+ * measured memory.
+ *
+ * A hole in a file counts as data, and an ACL list counts for each znode that has it. The tree shares both, but a
+ * replica that loads a snapshot needs the memory all the same. */
+#include "replica/state/internal.h"
+
+enum {
+    NODE_BYTES = 152,
+    LEAF_BYTES = 184,      /* struct leaf */
+    DIRECTORY_BYTES = 248, /* struct directory */
+    TABLE_BYTES = 8,       /* a node's share of the tables by id and by name */
+    HEAD_BYTES = 16,       /* before the bytes of a blob, of data and of a block */
+    POINTER_BYTES = 8,
+    ALIGNMENT_BYTES = 16,
+};
+
+/* Returns what an allocation of this size takes of the heap. */
+static uint64_t allocation_cost(uint64_t bytes)
+{
+    return (bytes + POINTER_BYTES + ALIGNMENT_BYTES - 1) / ALIGNMENT_BYTES * ALIGNMENT_BYTES;
+}
+
+uint64_t data_cost(uint64_t bytes)
+{
+    if (bytes <= LIMIT_BLOCK_BYTES)
+        return bytes == 0 ? 0 : allocation_cost(HEAD_BYTES + bytes);
+    const uint64_t whole = bytes / LIMIT_BLOCK_BYTES, rest = bytes % LIMIT_BLOCK_BYTES;
+    const uint64_t index = allocation_cost(HEAD_BYTES + (whole + (rest > 0)) * POINTER_BYTES);
+    return index + whole * allocation_cost(HEAD_BYTES + LIMIT_BLOCK_BYTES) +
+           (rest == 0 ? 0 : allocation_cost(HEAD_BYTES + rest));
+}
+
+static uint64_t blob_cost(const struct blob *blob)
+{
+    return blob == NULL ? 0 : allocation_cost(HEAD_BYTES + blob->len + 1);
+}
+
+/* The cost follows from the node's record in a snapshot alone. A leaf that says nothing may linger in memory, so the
+ * attributes decide and not the pointer. */
+uint64_t node_cost(const struct node *node)
+{
+    const struct more *more = node->more;
+    uint64_t cost = allocation_cost(NODE_BYTES) + TABLE_BYTES + data_cost(data_size(node->attr.data));
+    if (node->attr.name_len >= NAME_NEAR_BYTES)
+        cost += blob_cost(node->name.far);
+    if (node_is_directory(node))
+        cost += allocation_cost(DIRECTORY_BYTES) + blob_cost(node_directory(node)->attr.policy);
+    else if (node_is_link(node))
+        cost += 2 * allocation_cost(LEAF_BYTES); /* its own, and that of its target, which lists the links */
+    else if (more != NULL && !more_is_plain(&more->attr))
+        cost += allocation_cost(LEAF_BYTES);
+    return more == NULL ? cost : cost + blob_cost(more->attr.xattrs) + blob_cost(more->attr.acl);
+}
