@@ -69,10 +69,27 @@ static bool may_read(const struct telling *telling, const struct node *node)
            principal_modes_allow(telling->now, telling->principal, node) && might_read_then(telling, node);
 }
 
+/* A file may be read by any of its names, but those outside the grants are neither told nor confirmed. */
+static bool reaches_name(const struct telling *telling, const struct node *name)
+{
+    return (telling->now != NULL && principal_may_read_all(telling->now, telling->principal)) ||
+           principal_reaches_name(telling->state, telling->principal, name);
+}
+
 /* A name is seen by who may read its directory, or has asked for a znode that he may read. */
 static bool may_see(const struct telling *telling, const struct node *node)
 {
-    return may_read(telling, node) || (node->parent != NULL && may_read(telling, node->parent));
+    return (may_read(telling, node) && reaches_name(telling, node)) ||
+           (node->parent != NULL && may_read(telling, node->parent));
+}
+
+/* Returns the znode under the oldest name that may be seen, or as it is given if there is none. */
+static const struct node *by_seen_name(const struct telling *telling, const struct node *node)
+{
+    const struct node *name = node;
+    while (name != NULL && !reaches_name(telling, name))
+        name = node_next_name(name);
+    return name != NULL ? name : node;
 }
 
 /* Who may not see the directory that something is missing in does not learn that it is. */
@@ -88,6 +105,8 @@ static int code_for(const struct telling *telling, struct where at, int code)
 static const struct node *find_top(const struct telling *telling, const struct query *query, int *code)
 {
     const struct node *top = state_find(telling->state, query->at, code);
+    if (query->at.path.len == 0)
+        top = by_seen_name(telling, top);
     if (top == NULL)
         *code = code_for(telling, query->at, *code);
     else if (!may_see(telling, top))
@@ -118,7 +137,8 @@ static struct bytes path_from_root(const struct node *node)
 static void tell_access(struct telling *telling, struct where at)
 {
     const struct state *state = telling->state;
-    const struct node *node = tree_nearest(state, at);
+    const struct node *nearest = tree_nearest(state, at);
+    const struct node *node = nearest != NULL && (at.path.len == 0 || reaches_name(telling, nearest)) ? nearest : NULL;
     struct principal_info info = {0};
     struct told_access may = {.all = principal_may_all(state, telling->principal)};
     state_principal(state, telling->principal, &info);
@@ -260,7 +280,7 @@ static bool tell_locks(struct telling *telling)
     struct lock_info info;
     if (!state_next_locked(telling->state, &telling->id))
         return false;
-    const struct node *node = state_node(telling->state, telling->id);
+    const struct node *node = by_seen_name(telling, state_node(telling->state, telling->id));
     if (node == NULL ? !principal_may_all(telling->state, telling->principal) : !may_see(telling, node))
         return true;
     struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};

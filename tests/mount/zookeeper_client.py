@@ -12,7 +12,7 @@ OPS = {'create': 1, 'delete': 2, 'exists': 3, 'get': 4, 'set': 5, 'acl': 6, 'set
 MODES = {'persistent': 0, 'ephemeral': 1, 'sequential': 2, 'ephemeral_sequential': 3}
 EVENTS = {1: 'created', 2: 'deleted', 3: 'changed', 4: 'children'}
 STAT = 'czxid mzxid ctime mtime version cversion aversion owner length children pzxid'.split()
-PING, SET_WATCHES, ADD_WATCH, AUTH, CLOSE, MULTI = 11, 101, 106, 100, -11, 14
+PING, SET_WATCHES, ADD_WATCH, AUTH, CLOSE, MULTI, GET_EPHEMERALS = 11, 101, 106, 100, -11, 14, 103
 
 
 def number(n): return struct.pack('>i', n)
@@ -133,6 +133,7 @@ class Client:
         return 'yes'
 
     def stat(self, path, field): return str(self.ask(OPS['exists'], text(path) + b'\0').stat()[field])
+    def ephemerals(self): return ' '.join(sorted(self.ask(GET_EPHEMERALS, text('/')).texts())) or 'none'
     def sync(self): return self.ask(OPS['sync'], text('/')).text()
 
     def ping(self):
@@ -170,7 +171,7 @@ class Client:
 
     def events_so_far(self):
         """What came without waiting; a round trip, so that nothing is on its way."""
-        self.ask(OPS['exists'], text('/') + b'\0')
+        self.reply(self.send(OPS['exists'], text('/') + b'\0'))  # The client may have no right to the root.
         events, self.events = self.events, []
         return ', '.join(events) or 'none'
 
