@@ -33,7 +33,7 @@ struct doorman {
     int spare;        /* -1: given up */
     size_t most;      /* connections */
     bool sweeping;
-    bool first;        /* The first sweep has not ended. */
+    bool first;        /* No sweep has ended since nanomsg began to listen. */
     bool starved;      /* nanomsg lacked a descriptor before this sweep. */
     uint64_t accepted; /* nanomsg's count when the last sweep began */
     size_t count;      /* of guests that this sweep has found, or that the last one has left */
@@ -57,7 +57,7 @@ struct doorman *doorman_new(const struct addresses *bound)
     doorman->descriptors = descriptors;
     doorman->spare = open_spare();
     doorman->most = (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 4);
-    doorman->sweeping = doorman->first = true;
+    doorman_begin_anew(doorman);
     return doorman;
 }
 
@@ -163,6 +163,19 @@ static bool sweep(struct doorman *doorman)
     return true;
 }
 
+static void begin_sweep(struct doorman *doorman)
+{
+    doorman->count = 0;
+    doorman->sweeping = true;
+    rewinddir(doorman->descriptors);
+}
+
+void doorman_begin_anew(struct doorman *doorman)
+{
+    doorman->first = true;
+    begin_sweep(doorman);
+}
+
 static bool lacks_descriptors(void)
 {
     const int fd = open_spare();
@@ -184,9 +197,7 @@ static void begin_sweep_if_due(struct doorman *doorman, uint64_t accepted, bool 
     if (!doorman->starved && doorman->count + (accepted - doorman->accepted) <= doorman->most)
         return;
     doorman->accepted = accepted;
-    doorman->count = 0;
-    doorman->sweeping = true;
-    rewinddir(doorman->descriptors);
+    begin_sweep(doorman);
 }
 
 bool doorman_tend(struct doorman *doorman, uint64_t accepted, bool failed)

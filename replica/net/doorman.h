@@ -22,7 +22,8 @@ struct doorman;
 /* `bound` has the addresses at which nanomsg listens, and must outlive the doorman. Returns NULL if /proc/self/fd
  * cannot be opened. */
 struct doorman *doorman_new(const struct addresses *bound);
-void doorman_free(struct doorman *doorman); /* NULL is allowed. */
+void doorman_free(struct doorman *doorman);       /* NULL is allowed. */
+void doorman_begin_anew(struct doorman *doorman); /* nanomsg has a new listener at one of the addresses. */
 
 /* Takes nanomsg's count of accepted connections, and whether its last attempt to accept one failed. Makes no system
  * call unless a rule may apply, and then works for some 2 ms. Returns true if work is left. */

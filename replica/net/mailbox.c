@@ -13,7 +13,8 @@ struct mailbox {
     int socket;
     uint16_t number;
     struct addresses bound;
-    struct doorman *doorman; /* NULL: /proc is missing */
+    int endpoints[RESOLVER_PLACES]; /* nanomsg's, one for each of `bound`; -1: to be bound again */
+    struct doorman *doorman;        /* NULL: /proc is missing */
     uint8_t message[MAILBOX_MESSAGE_BYTES];
 };
 
@@ -21,8 +22,10 @@ struct mailbox {
 
 static int bind_one(struct mailbox *mailbox, const struct address *address, char *text, size_t text_len)
 {
-    const int err = socket_bind(mailbox->socket, address, text, text_len);
-    if (err == ERR_OK && mailbox->bound.count < RESOLVER_PLACES)
+    if (mailbox->bound.count == RESOLVER_PLACES)
+        return ERR_OK; /* Further addresses of a name are left out, as in resolver.h. */
+    const int err = socket_bind(mailbox->socket, address, &mailbox->endpoints[mailbox->bound.count], text, text_len);
+    if (err == ERR_OK)
         mailbox->bound.list[mailbox->bound.count++] = *address;
     return err;
 }
@@ -84,7 +87,7 @@ int mailbox_open(const char *address, struct mailbox **to, char *text, size_t te
     }
     mailbox->doorman = doorman_new(&mailbox->bound);
     if (mailbox->doorman == NULL)
-        snprintf(text, text_len, "cannot read /proc/self/fd: nothing limits the connections to %s", address);
+        snprintf(text, text_len, "cannot read /proc/self/fd: idle connections to %s will not be ended", address);
     mailbox_tend(mailbox);
     *to = mailbox;
     return ERR_OK;
@@ -123,10 +126,42 @@ bool mailbox_next(struct mailbox *mailbox, const uint8_t **message, size_t *len)
     return true;
 }
 
-/* NN_STAT_ACCEPT_ERRORS is of no use here: nanomsg answers it with the count of errors in binding. */
+/* --- bounds --- */
+
+/* nanomsg closes a listener in its own thread, so the address may still be in use. The next call then tries again. */
+static void bind_again(struct mailbox *mailbox)
+{
+    char text[256];
+    for (size_t i = 0; i < mailbox->bound.count; i++) {
+        int *endpoint = &mailbox->endpoints[i];
+        if (*endpoint < 0 &&
+            socket_bind(mailbox->socket, &mailbox->bound.list[i], endpoint, text, sizeof text) == ERR_OK &&
+            mailbox->doorman != NULL)
+            doorman_begin_anew(mailbox->doorman);
+    }
+}
+
+/* If a connection is reset just after its greeting, nanomsg closes the descriptor but keeps the connection's 4 KiB.
+ * Only the end of the listener frees them. The peers lose their connections too, and make new ones within 20 ms. */
+static void unbind_if_clogged(struct mailbox *mailbox)
+{
+    if (nn_get_statistic(mailbox->socket, NN_STAT_CURRENT_CONNECTIONS) <= MAILBOX_REMEMBERED_MAX)
+        return;
+    for (size_t i = 0; i < mailbox->bound.count; i++) {
+        if (mailbox->endpoints[i] >= 0)
+            socket_disconnect(mailbox->socket, mailbox->endpoints[i]);
+        mailbox->endpoints[i] = -1;
+    }
+}
+
 bool mailbox_tend(struct mailbox *mailbox)
 {
-    return mailbox->doorman != NULL &&
-           doorman_tend(mailbox->doorman, nn_get_statistic(mailbox->socket, NN_STAT_ACCEPTED_CONNECTIONS),
-                        nn_get_statistic(mailbox->socket, NN_STAT_CURRENT_EP_ERRORS) > 0);
+    bind_again(mailbox);
+    const uint64_t accepted = nn_get_statistic(mailbox->socket, NN_STAT_ACCEPTED_CONNECTIONS);
+    /* NN_STAT_ACCEPT_ERRORS is of no use here: nanomsg answers it with the count of errors in binding. */
+    const bool failed = nn_get_statistic(mailbox->socket, NN_STAT_CURRENT_EP_ERRORS) > 0;
+    if (mailbox->doorman != NULL && doorman_tend(mailbox->doorman, accepted, failed))
+        return true;
+    unbind_if_clogged(mailbox);
+    return false;
 }

@@ -5,12 +5,16 @@
 
 #include "replica/net/address.h"
 
-enum { MAILBOX_MESSAGE_BYTES = LIMIT_FRAME_BYTES + 32 }; /* A longer message ends its connection. */
+enum {
+    MAILBOX_MESSAGE_BYTES = LIMIT_FRAME_BYTES + 32, /* A longer message ends its connection. */
+    /* nanomsg fails to forget some broken connections. If it has more than this many in all, every connection ends. */
+    MAILBOX_REMEMBERED_MAX = 4 * LIMIT_CONNECTIONS,
+};
 
 struct mailbox;
 
 /* Listens at HOST:PORT, and at each address that this host has if the name has several. Port 0 takes a free port.
- * On error the text says why. On success the text is untouched, or warns that the connections cannot be bounded. */
+ * On error the text says why. On success the text is untouched, or warns that /proc is missing. */
 int mailbox_open(const char *address, struct mailbox **to, char *text, size_t text_len);
 void mailbox_close(struct mailbox *mailbox);
 uint16_t mailbox_number(const struct mailbox *mailbox); /* the port */

@@ -89,10 +89,11 @@ static void choose_family(int socket, const struct address *address)
     set(socket, NN_SOL_SOCKET, NN_IPV4ONLY, address->at.ss_family != AF_INET6);
 }
 
-int socket_bind(int socket, const struct address *address, char *text, size_t text_len)
+int socket_bind(int socket, const struct address *address, int *endpoint, char *text, size_t text_len)
 {
     choose_family(socket, address);
-    return nn_bind(socket, address->url) >= 0 ? ERR_OK : socket_failure(address->url, nn_errno(), text, text_len);
+    *endpoint = nn_bind(socket, address->url);
+    return *endpoint >= 0 ? ERR_OK : socket_failure(address->url, nn_errno(), text, text_len);
 }
 
 int socket_connect(int socket, const struct address *address, int *endpoint, char *text, size_t text_len)

@@ -8,8 +8,8 @@
 int socket_open(int *socket, char *text, size_t text_len);
 int socket_open_pull(int message_bytes_max, int *socket, char *text, size_t text_len);
 void socket_close(int socket);
-int socket_bind(int socket, const struct address *address, char *text, size_t text_len); /* The port is not 0. */
-/* One address; endpoint.h has hosts. *endpoint: nanomsg's; -1 on error. */
+/* One address, whose port is not 0; endpoint.h has hosts. *endpoint: nanomsg's; -1 on error. */
+int socket_bind(int socket, const struct address *address, int *endpoint, char *text, size_t text_len);
 int socket_connect(int socket, const struct address *address, int *endpoint, char *text, size_t text_len);
 void socket_disconnect(int socket, int endpoint);
 /* Changes whenever a connection is made or lost. */

@@ -7,6 +7,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdio.h>
@@ -74,13 +75,23 @@ static int new_socket(void)
     return fd;
 }
 
-static void connect_and_greet(int fd)
+static bool connects(int fd)
 {
-    static const uint8_t greeting[GREETING_BYTES] = {0, 'S', 'P', 0, 0, 80, 0, 0}; /* of an NN_PUSH */
     const struct sockaddr_in at = {
         .sin_family = AF_INET, .sin_port = htons(mailbox_number(mailbox)), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    assert_int_equal(connect(fd, (const struct sockaddr *)&at, sizeof at), 0);
-    assert_int_equal(send(fd, greeting, sizeof greeting, MSG_NOSIGNAL), sizeof greeting);
+    return connect(fd, (const struct sockaddr *)&at, sizeof at) == 0;
+}
+
+static bool greets(int fd)
+{
+    static const uint8_t greeting[GREETING_BYTES] = {0, 'S', 'P', 0, 0, 80, 0, 0}; /* of an NN_PUSH */
+    return send(fd, greeting, sizeof greeting, MSG_NOSIGNAL) == sizeof greeting;
+}
+
+static void connect_and_greet(int fd)
+{
+    UNTIL_TURNED(-1, connects(fd));
+    assert_true(greets(fd));
 }
 
 /* Returns when nanomsg has accepted the connection. */
@@ -228,16 +239,55 @@ static int other_end(int fd)
     return -1;
 }
 
+static void assert_probed(int fd)
+{
+    int probes = 0;
+    socklen_t len = sizeof probes;
+    assert_int_equal(getsockopt(other_end(fd), SOL_SOCKET, SO_KEEPALIVE, &probes, &len), 0);
+    assert_int_equal(probes, 1);
+}
+
 static void the_kernel_probes_idle_connections(void **state)
 {
     (void)state;
-    int probes = 0;
-    socklen_t len = sizeof probes;
     open_at("127.0.0.1:0");
     const int fd = join();
-    assert_int_equal(getsockopt(other_end(fd), SOL_SOCKET, SO_KEEPALIVE, &probes, &len), 0);
-    assert_int_equal(probes, 1);
+    assert_probed(fd);
     close(fd);
+}
+
+static void greet_and_reset(void)
+{
+    uint8_t greeting[GREETING_BYTES];
+    const int fd = new_socket();
+    setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
+    if (connects(fd) && recv(fd, greeting, sizeof greeting, 0) > 0)
+        greets(fd);
+    close(fd);
+}
+
+/* How many of these connections nanomsg fails to forget depends on a race, so the test goes on until the mailbox has
+ * ended all connections, or for so long that a leak would show. */
+static void connections_that_are_reset_take_bounded_memory(void **state)
+{
+    (void)state;
+    enum { CONNECTION_BYTES = 5000, BATCH = 64 };
+    open_at("127.0.0.1:0");
+    const size_t before = mallinfo2().uordblks;
+    const int first = join();
+    size_t count = 0;
+    for (; count < 6 * (size_t)MAILBOX_REMEMBERED_MAX && !has_ended(first); count += BATCH) {
+        for (size_t i = 0; i < BATCH; i++)
+            greet_and_reset();
+        mailbox_tend(mailbox);
+    }
+    print_message("after %zu resets the first connection %s\n", count, has_ended(first) ? "has ended" : "is open");
+    assert_true(mallinfo2().uordblks < before + (size_t)MAILBOX_REMEMBERED_MAX * CONNECTION_BYTES);
+    const int second = join();
+    deliver(second, 4);
+    assert_probed(second);
+    close(first);
+    close(second);
 }
 
 static void a_port_that_is_taken_is_refused(void **state)
@@ -260,6 +310,7 @@ int main(void)
         cmocka_unit_test_teardown(connections_take_a_quarter_of_few_descriptors, close_mailbox),
         cmocka_unit_test_teardown(no_connection_is_left_waiting_when_descriptors_run_out, close_mailbox),
         cmocka_unit_test_teardown(the_kernel_probes_idle_connections, close_mailbox),
+        cmocka_unit_test_teardown(connections_that_are_reset_take_bounded_memory, close_mailbox),
         cmocka_unit_test_teardown(a_port_that_is_taken_is_refused, close_mailbox),
     };
     descriptors_allow(text, sizeof text);
