@@ -1,6 +1,8 @@
 #!/bin/bash
 # From the first released programs to these, one host after the other, while mounts write: the ensemble's replicas first, then
 # the hosts that mount. upgrade_views.sh runs the same from a later release, whose mounts have views.
+# The replicas are replaced in the order follower, leader, follower, and a new one leads an old one as well as the reverse.
+# Every write that was acknowledged must be on every replica, once and in order.
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/mount/released.common
 . "$(dirname "$0")/released.common"
@@ -40,22 +42,44 @@ end_writing() { # MNT NAME
 further() { (($(tail -n 1 "$1/numbers-$2") > $3)); }
 goes_on() { eventually further "$1" "$2" "$(tail -n 1 "$1/numbers-$2")"; }
 declare -A WRITERS
+# replace I PROGRAMS WHAT: stops replica I under load and starts it from that directory of programs
+replace() {
+    local name
+    stop_replica "$1"
+    eventually leader >/dev/null || fail "nobody leads without replica $1"
+    for name in a b; do check "replica $1 is stopped: mount $name writes on" goes_on "$WORK/$name" $name; done
+    use "$2"
+    start_replica "$1"
+    use "$new"
+    eventually in_service "$1" || fail "replica $1 does not come back"
+    for name in a b; do check "$3: mount $name writes on" goes_on "$WORK/$name" $name; done
+}
+has_all() { # I NAME: replica I has exactly what that writer was told is done
+    local count
+    read -r count _ <"$WORK/written-$2"
+    SERVERS=127.0.0.1:${CLIENT_PORTS[$1]} ctl get "/numbers-$2" | cmp <(seq "$count") -
+}
 
 use "$RELEASED"
 start_ensemble 3
+first=$(($(leader) % 3 + 1))
+start_mount_on "$(leader)" "$WORK/a"
+start_mount_on $first "$WORK/b"
 for name in a b; do
-    start_mount "$WORK/$name"
     begin_writing "$WORK/$name" $name
     eventually test -s "$WORK/$name/numbers-$name" || fail "nothing is written"
 done
 old=$(status_of 1 | sed -nE 's/.*"state_version":([0-9]+).*/\1/p')
 use "$new"
-for i in 1 2 3; do
-    stop_replica $i
-    start_replica $i
-    eventually in_service $i || fail "replica $i does not come back"
-    for name in a b; do check "replica $i is new: mount $name writes on" goes_on "$WORK/$name" $name; done
-done
+replace $first "$new" "replica $first, a follower, is new"
+second=$(leader)
+((second != first)) || second=$((first % 3 + 1)) # A busy machine has caused an election.
+replace "$second" "$new" "replica $second, which led, is new"
+last=$((6 - first - second))
+# The two new replicas elect one of themselves while the old one is away.
+replace $last "$RELEASED" "replica $last is back, and still old"
+check "it follows a new leader" eventually follows $last
+replace $last "$new" "replica $last, the last, is new"
 
 echo "# all replicas are new, the hosts that mount are not"
 held() { ctl status | grep -q "knows no later state version than $old"; }
@@ -77,5 +101,12 @@ stop_mount "$WORK/b"
 check "the last one is gone: the ensemble goes on to version $newest by itself" eventually versions_are "$newest"
 check "nothing was lost on the way" cmp "$WORK/a/numbers-b" "$WORK/c/numbers-b"
 for name in a c; do stop_mount "$WORK/$name"; done
+check "all replicas have the same digest" eventually same_digests
+for i in 1 2 3; do kill_replica $i; done
+for i in 1 2 3; do start_replica $i; done
+eventually all_follow || fail "the ensemble does not come back from its disks"
+for i in 1 2 3; do
+    for name in a b; do check "after a restart of all, replica $i has every write of $name" has_all $i $name; done
+done
 stop_ensemble
 finish
