@@ -86,6 +86,10 @@ static Pact__PeerHello *pack_hello(struct arena *arena, const struct peer_hello 
     to->version = pack_bytes(from->version);
     to->list = pack_bytes(from->list);
     to->list_zxid = from->list_zxid;
+    to->leader = from->leader;
+    to->last_zxid = from->last_zxid;
+    to->adopts = from->adopts;
+    to->recovers = from->recovers;
     return to;
 }
 
@@ -235,6 +239,10 @@ static bool unpack_hello(const Pact__PeerHello *from, struct peer_hello *to)
     to->version = unpack_bytes(from->version);
     to->list = unpack_bytes(from->list);
     to->list_zxid = from->list_zxid;
+    to->leader = from->leader;
+    to->last_zxid = from->last_zxid;
+    to->adopts = from->adopts;
+    to->recovers = from->recovers;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) &&
            unpack_fixed(from->identity, to->identity, sizeof to->identity);
 }

@@ -39,6 +39,11 @@ struct peer_hello {
     struct bytes version;                          /* of the program */
     struct bytes list;  /* the list that was logged last (replica/state/membership.h); empty: none was */
     uint64_t list_zxid; /* … by this entry */
+    /* Earlier releases send zeros for the rest. */
+    uint32_t leader;    /* whom it follows, or itself; 0: it has no leader */
+    uint64_t last_zxid; /* of its log */
+    bool adopts;        /* It asks for the address that `members` gives it (--adopt). */
+    bool recovers;      /* It is about to go on alone (--recover). */
 };
 
 struct peer_refused {

@@ -120,6 +120,8 @@ static void receive_frames(struct mesh *mesh, const uint8_t *at, size_t len)
     }
     const uint32_t from = (uint32_t)le_get(at, 4), to = (uint32_t)le_get(at + 4, 4);
     const bool plausible = from > 0 && from <= MESH_ID_MAX && to == mesh->id;
+    if (plausible && introduction_receive(mesh, from, at + MESH_HEAD_BYTES, len - MESH_HEAD_BYTES))
+        return;
     struct member *member = member_of(mesh, from);
     if (member != NULL && to == mesh->id)
         member_receive(member, at + MESH_HEAD_BYTES, len - MESH_HEAD_BYTES);

@@ -4,6 +4,7 @@
 #define PACT_MESH_INTERNAL_H
 
 #include "replica/net/endpoint.h"
+#include "replica/net/introduction.h"
 #include "replica/net/mailbox.h"
 #include "replica/net/mesh.h"
 #include "replica/net/socket.h"
@@ -48,7 +49,8 @@ struct mesh {
     uint64_t now_ms, next_ms;
     uint64_t passed_ms; /* of own running time since the members were last tended */
     uint64_t tended_ms;
-    uint64_t stranger_ms; /* last reported; 0: never */
+    uint64_t stranger_ms;           /* last reported; 0: never */
+    introduction_heard *introduced; /* NULL: introductions are ignored */
 };
 
 /* Connects. On error nothing is left. */

@@ -9,6 +9,7 @@
 #include "replica/net/signals.h"
 #include "replica/net/stderr_line.h"
 #include "replica/pactd/listen.h"
+#include "replica/pactd/owner.h"
 #include "replica/runtime/replica.h"
 #include "replica/runtime/report.h"
 #include "replica/zk/port_tls.h"
@@ -84,9 +85,13 @@ int main(int argc, char **argv)
     char text[512] = "", note[512];
     descriptors_fill_standard();
     privileges_leave_memory_out();
+    bool repairs;
+    const char *data = options_gather(argc, argv, &repairs);
+    if (data)
+        owner_take(data, repairs);
     privileges_shed();
     privileges_forbid();
-    options_read(argc, argv, &options);
+    options_check(&options);
     handle_signals();
     listen_choose(&options, note, sizeof note);
     const char *const addresses[] = {options.listen};
@@ -105,6 +110,8 @@ int main(int argc, char **argv)
         .silence_ms = options.silence_ms,
         .first_epoch = options.first_epoch,
         .adopt = options.adopt,
+        .recover = options.recover,
+        .recover_stays = options.recover_stays,
         .restore = options.restore,
         .snapshot_every_entries = options.snapshot_every,
         .history = options.history,

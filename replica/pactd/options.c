@@ -22,7 +22,8 @@
 static const char help[] =
     "Usage: pactd --id N --data DIR --ensemble ID=HOST:PEERPORT:CLIENTPORT[,...]\n"
     "             [--key FILE] [--config FILE] [--log-level LEVEL] [--state-version N]\n"
-    "             [--silence MS] [--snapshot-every N] [--listen HOST] [--adopt] [--restore FILE]\n"
+    "             [--silence MS] [--snapshot-every N] [--listen HOST] [--adopt] [--recover]\n"
+    "             [--restore FILE]\n"
     "\n"
     "A replica of pactfs: keeps the namespace, its log and snapshots, and serves mounts.\n"
     "It stays in the foreground, logs to stderr and ends cleanly on SIGTERM, SIGINT or SIGHUP.\n"
@@ -67,7 +68,9 @@ static const char help[] =
     "  --restore FILE     a new ensemble begins with what this backup of `pactctl backup` has; later starts, with\n"
     "                     data there, pass it over\n"
     "  --adopt            takes over a data directory of another replica, or of an ensemble of other\n"
-    "                     members: what these acknowledged may be lost\n"
+    "                     members or addresses: what lost members acknowledged may be lost. Acts once\n"
+    "  --recover          goes on as an ensemble of one, with this replica's data, when the majority is lost\n"
+    "                     for good: what only the others acknowledged is lost. Acts once\n"
     "  --config FILE      lines of `name = value` with the names above; the command line wins\n"
     "  --log-level LEVEL  error, warn, info (the default) or debug\n"
     "  --help, --version\n"
@@ -101,6 +104,8 @@ static const struct setting {
                 {"http", offsetof(struct raw, http)},
                 {"http-locks", offsetof(struct raw, http_locks)},
                 {"first-epoch", offsetof(struct raw, first_epoch)},
+                {"adopt", offsetof(struct raw, adopt)},
+                {"recover", offsetof(struct raw, recover)},
                 {"restore", offsetof(struct raw, restore)}};
 enum { SETTINGS = sizeof settings / sizeof *settings };
 
@@ -119,13 +124,18 @@ static struct {
     unsigned lines[SETTINGS]; /* from 1; 0: not from the file */
 } configured;
 
+static unsigned line_of(const char *name)
+{
+    for (size_t i = 0; i < SETTINGS; i++)
+        if (strcmp(name, settings[i].name) == 0)
+            return configured.lines[i];
+    return 0;
+}
+
 void value_error(const char *name, const char *format, ...)
 {
     va_list args;
-    unsigned line = 0;
-    for (size_t i = 0; i < SETTINGS; i++)
-        if (strcmp(name, settings[i].name) == 0)
-            line = configured.lines[i];
+    const unsigned line = line_of(name);
     char *prefix =
         line > 0 ? mem_format("pactd: %s, line %u: %s", configured.path, line, name) : mem_format("pactd: --%s", name);
     va_start(args, format);
@@ -143,7 +153,8 @@ static char **field_of(struct raw *raw, const struct setting *setting)
 /* On the command line it has no value, and means "yes". */
 static bool is_flag(const struct setting *setting)
 {
-    return setting->at == offsetof(struct raw, zookeeper_plain) || setting->at == offsetof(struct raw, http_locks);
+    return setting->at == offsetof(struct raw, zookeeper_plain) || setting->at == offsetof(struct raw, http_locks) ||
+           setting->at == offsetof(struct raw, adopt) || setting->at == offsetof(struct raw, recover);
 }
 
 static char **raw_field(struct raw *raw, const char *name)
@@ -158,10 +169,9 @@ static char **raw_field(struct raw *raw, const char *name)
 
 static void read_command_line(int argc, char **argv, struct raw *raw)
 {
-    struct option options[SETTINGS + 4] = {
-        {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {"adopt", no_argument, NULL, 'a'}};
+    struct option options[SETTINGS + 3] = {{"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}};
     for (size_t i = 0; i < SETTINGS; i++)
-        options[3 + i] =
+        options[2 + i] =
             (struct option){settings[i].name, is_flag(&settings[i]) ? no_argument : required_argument, NULL, 0};
     static char name[] = "pactd", yes[] = "yes";
     int index = 0;
@@ -171,9 +181,7 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
             fputs(option == 'h' ? help : "pactd " PACT_VERSION "\n", stdout);
             exit(0);
         }
-        if (option == 'a')
-            raw->adopt = true;
-        else if (option == 0)
+        if (option == 0)
             *raw_field(raw, options[index].name) = optarg ? optarg : yes;
         else
             exit(2); /* getopt has said it */
@@ -264,8 +272,6 @@ static void take_ensemble(const struct raw *raw, struct options *options)
         usage_error("--ensemble is missing");
     if (ensemble_parse(raw->ensemble, options->members, &options->member_count, text, sizeof text) != ERR_OK)
         value_error("ensemble", "%s", text);
-    if (options->member_count == 2) /* of a larger even list this replica may be the new one */
-        value_error("ensemble", "must have 1, 3, 5 or 7 members, not %zu", options->member_count);
     qsort(options->members, options->member_count, sizeof *options->members, by_id);
     for (size_t i = 0; i < options->member_count; i++) {
         const struct member *member = &options->members[i];
@@ -336,14 +342,33 @@ static void take_history(const struct raw *raw, struct replica_history *history)
         value_error("history-size", "it is for --history, which is missing");
 }
 
-void options_read(int argc, char **argv, struct options *options)
+static void take_recovery(const struct raw *raw, struct options *options)
 {
-    static struct raw raw; /* owns the file's values for the process's life */
+    options->adopt = take_flag("adopt", raw->adopt);
+    options->recover = take_flag("recover", raw->recover);
+    options->recover_stays = line_of("recover") > 0;
+    options->restore = raw->restore;
+    if (options->recover && options->state_version_max != 0 && options->state_version_max < STATE_VERSION_MEMBERSHIP)
+        value_error("recover", "it needs state version %d, which --state-version rules out", STATE_VERSION_MEMBERSHIP);
+}
+
+/* Owns the file's values for the process's life. */
+static struct raw gathered;
+
+const char *options_gather(int argc, char **argv, bool *repairs)
+{
+    read_command_line(argc, argv, &gathered);
+    if (gathered.config)
+        read_config(&gathered);
+    *repairs = gathered.adopt || gathered.recover || gathered.restore;
+    return gathered.data;
+}
+
+void options_check(struct options *options)
+{
+    const struct raw raw = gathered;
     enum report_level level;
     *options = (struct options){0};
-    read_command_line(argc, argv, &raw);
-    if (raw.config)
-        read_config(&raw);
     if (!raw.id)
         usage_error("--id is missing");
     if (!number_parse(raw.id, 1, 255, &options->id))
@@ -368,9 +393,8 @@ void options_read(int argc, char **argv, struct options *options)
     if (strncmp(raw.data, "~/", 2) == 0)
         value_error("data", "only a shell knows what ~ is: write the whole path, not %s", raw.data);
     options->data = raw.data;
-    options->adopt = raw.adopt;
-    options->restore = raw.restore;
     options->log_level = raw.log_level;
+    take_recovery(&raw, options);
     take_ensemble(&raw, options);
     take_listen(&raw, options);
     take_key(&raw, options);

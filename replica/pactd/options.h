@@ -40,15 +40,19 @@ struct options {
     bool http_locks;                             /* its page shows who holds which locks */
     uint32_t first_epoch;                        /* 0: not told */
     bool listen_told;                            /* by --listen */
-    bool adopt;
+    bool adopt, recover;
+    bool recover_stays; /* `recover` is in the configuration file */
     struct replica_history history;
     struct link_keys keys;
     const char *key_file; /* NULL: none */
 };
 
-/* Reads everything and checks it. Ends the process: with 0 after --help and --version, with 2 and one line on stderr
- * if something is wrong. */
-void options_read(int argc, char **argv, struct options *options);
+/* Both end the process: with 0 after --help and --version, with 2 and one line on stderr if something is wrong.
+ *
+ * options_gather reads the command line and the configuration file, and starts no thread. It returns the data directory
+ * or NULL, and sets *repairs if --adopt, --recover or --restore is given. options_check then checks the values. */
+const char *options_gather(int argc, char **argv, bool *repairs);
+void options_check(struct options *options);
 
 /* ID=HOST:PEERPORT:CLIENTPORT[,…] → 1 to ENSEMBLE_MAX members with different ids and ports. ERR_OK, or ERR_INVALID and
  * text. */

@@ -9,8 +9,7 @@ struct raw {
     char *id, *data, *ensemble, *key, *config, *log_level, *state_version, *silence, *snapshot_every, *listen;
     char *zookeeper, *zookeeper_timeouts, *zookeeper_plain, *zookeeper_super, *zookeeper_as, *zookeeper_tls;
     char *zookeeper_cert, *zookeeper_cert_key, *zookeeper_ca, *first_epoch, *http, *http_locks, *restore;
-    char *history, *history_size;
-    bool adopt; /* on the command line only: it is meant once */
+    char *history, *history_size, *adopt, *recover;
 };
 
 /* A value that cannot be used: ends the process. It is named by its line in the file, or as an option. */

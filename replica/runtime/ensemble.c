@@ -91,9 +91,9 @@ void ensemble_caught_up(struct replica *replica)
         session_table_number(&replica->session_table, replica->state);
         replica->principals_changed = true; /* the previous leader may not have handled it */
         name_cluster(replica);
-        raise_version(replica);
         replica->confirmed_zxid = replica->proposed_zxid = 0;
         members_confirm(replica);
+        raise_version(replica);
     }
     if (replica->turned_down)
         peers_ask_again(replica);
@@ -348,6 +348,8 @@ void ensemble_applied(struct replica *replica, const struct entry *entry, const 
         see_own_name(replica);
     if (entry->request.kind == OP_SET_MEMBERS && entry->session == 0)
         members_applied(replica);
+    else if (entry->request.kind == OP_SET_MEMBERS)
+        members_changed_by_request(replica);
     if (entry->request.kind != OP_SET_STATE_VERSION)
         return;
     report_applied(replica, "state version %u", state_version(replica->state));
@@ -361,7 +363,7 @@ void ensemble_look(struct replica *replica, uint64_t now_ms)
         name_learners(replica);
         members_promote(replica);
     }
-    members_follow(replica, now_ms);
+    members_tick(replica, now_ms);
     if (replica->serving)
         see_own_name(replica);
     if (replica_is_alone(replica, now_ms) || members_left(replica))

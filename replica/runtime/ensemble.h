@@ -33,6 +33,10 @@ bool ensemble_was_up_to_date(const struct replica *replica);
 struct member *peers_new(struct replica *replica, uint32_t id, const char *address, const char *peer_address);
 int peers_open(struct replica *replica, char *text, size_t text_len);
 bool peers_begin(struct replica *replica); /* the same, of one that was alone until now */
+/* Fills in this replica's greeting, which borrows from the replica. */
+void peers_hello(const struct replica *replica, struct peer_message *message);
+/* Tells Zab of the link to a member that has greeted. */
+void peers_tell_zab(struct replica *replica, const struct member *member);
 /* Clears all state of a lost link. */
 void peers_lose(struct replica *replica, struct member *member);
 void peers_close(struct replica *replica);

@@ -2,11 +2,9 @@
  * meanwhile. The snapshot replaces the old state, on disk and in memory, only when all of it is durable. */
 #include <inttypes.h>
 
-#include "replica/runtime/attach.h"
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/priority.h"
-#include "replica/runtime/views.h"
 
 enum { PIECE_BYTES = 4096 };
 
@@ -58,9 +56,7 @@ static void failed(struct replica *replica, int code)
 static int begin(struct replica *replica)
 {
     struct install *install = &replica->install;
-    checkpoint_stop(replica);
-    views_end_reading(replica);
-    attach_send_away(replica); /* their streams read the old tree */
+    start_let_go(replica);
     install->loader = loader_new();
     report(REPORT_INFO, "a snapshot at zxid %" PRIx64 " comes from the leader", install->zxid);
     return snapshot_writer_begin(replica->store, install->zxid, &install->writer);

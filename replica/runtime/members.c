@@ -1,5 +1,5 @@
-/* The leader's changes of the list, and what every replica does with them. The links are in links.c. */
-#include "replica/runtime/members.h"
+/* The leader's changes of the list, and what every replica does with them. members_internal.h names the other parts. */
+#include "replica/runtime/members_internal.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -22,13 +22,13 @@ uint64_t members_tag(const uint8_t identity[REPLICA_IDENTITY_BYTES])
 
 /* --- the list --- */
 
-/* Reads the member list of the command line, which does not identify the members' data directories. */
-void members_given(const struct replica *replica, struct membership *members)
+void members_parse(struct bytes given, struct membership *members)
 {
     char text[LIMIT_ENSEMBLE_BYTES], *next;
-    size_t len = strnlen(replica->ensemble, sizeof text - 1);
+    const size_t len = given.len < sizeof text ? given.len : sizeof text - 1;
     members->count = 0;
-    memcpy(text, replica->ensemble, len);
+    if (len > 0)
+        memcpy(text, given.at, len);
     text[len] = '\0';
     for (char *at = text; at && *at; at = next) {
         struct listed listed = {.id = (uint32_t)strtoul(at, NULL, 10), .vote = MEMBER_VOTES, .any = true};
@@ -41,10 +41,21 @@ void members_given(const struct replica *replica, struct membership *members)
     }
 }
 
+bool members_have_port(const struct replica *replica)
+{
+    const struct listed *self = membership_find(&replica->roster->given, replica->id);
+    return self && self->place.peer_port != 0;
+}
+
+bool members_names(const struct listed *listed, const uint8_t *identity)
+{
+    return listed->any || (!listed->none && memcmp(listed->incarnation, identity, sizeof listed->incarnation) == 0);
+}
+
 struct bytes members_logged(const struct replica *replica, uint64_t *zxid)
 {
     *zxid = 0;
-    return replica->overrides ? (struct bytes){0} : state_membership(replica->state, zxid);
+    return replica->roster->overrides ? (struct bytes){0} : state_membership(replica->state, zxid);
 }
 
 bool members_now(const struct replica *replica, struct membership *members, uint64_t *zxid)
@@ -55,7 +66,10 @@ bool members_now(const struct replica *replica, struct membership *members, uint
         assert(code == ERR_OK); /* the state takes no other */
         return true;
     }
-    members_given(replica, members);
+    if (replica->roster->overrides)
+        adopt_overriding_list(replica, members);
+    else
+        *members = replica->roster->given;
     return false;
 }
 
@@ -71,14 +85,20 @@ static void voters_of(const struct membership *members, struct zab_list *list)
     }
 }
 
+/* Until a list is logged the founders vote. The disk has their ids, whatever the command line says now. */
 void members_voters(const struct replica *replica, struct zab_list *list)
 {
+    struct member_ids founders = store_member_ids(replica->store);
     struct membership members;
     uint64_t zxid;
-    members_now(replica, &members, &zxid);
-    voters_of(&members, list);
-    if (list->count == 0) /* an embedded replica has no address that others could reach */
-        list->voters[list->count++] = (struct zab_voter){.id = replica->id};
+    if (members_now(replica, &members, &zxid) || replica->roster->overrides) {
+        voters_of(&members, list);
+        return;
+    }
+    if (founders.id == 0)
+        founders = replica->roster->ids;
+    for (list->count = 0; list->count < LIMIT_REPLICAS && founders.members[list->count] != 0; list->count++)
+        list->voters[list->count] = (struct zab_voter){.id = founders.members[list->count]};
 }
 
 void members_appended(struct replica *replica, const struct entry *entry)
@@ -88,6 +108,8 @@ void members_appended(struct replica *replica, const struct entry *entry)
     struct zab_list list;
     if (entry->request.kind != OP_SET_MEMBERS || entry->session != 0 || membership_read(op->list, &members) != ERR_OK)
         return;
+    if (replica->roster->overrides && entry->zxid >> 32 < zab_epoch(replica->zab))
+        return; /* That list is among those which are overridden. */
     voters_of(&members, &list);
     zab_set_list(replica->zab, entry->zxid, &list);
 }
@@ -110,8 +132,7 @@ bool members_name_self(const struct replica *replica)
         return state_member(replica->state, replica->id, named) &&
                memcmp(named, store_identity(replica->store), sizeof named) == 0;
     const struct listed *self = membership_find(&members, replica->id);
-    return self && !self->any && !self->none &&
-           memcmp(self->incarnation, store_identity(replica->store), sizeof self->incarnation) == 0;
+    return self && !self->any && members_names(self, store_identity(replica->store));
 }
 
 bool members_left(const struct replica *replica)
@@ -183,8 +204,12 @@ static void take_identity(struct listed *listed, const uint8_t *identity)
     listed->any = listed->none = false;
 }
 
-/* Names the data directories of this replica and of the connected members, for the first list that is logged. */
-static void name_all(const struct replica *replica, struct membership *members)
+int members_log(struct replica *replica, const struct membership *members)
+{
+    return can_decide(replica, members) ? log_list(replica, members) : ERR_NO_QUORUM;
+}
+
+void members_name_all(const struct replica *replica, struct membership *members)
 {
     for (size_t i = 0; i < members->count; i++) {
         struct listed *listed = &members->list[i];
@@ -196,8 +221,7 @@ static void name_all(const struct replica *replica, struct membership *members)
     }
 }
 
-/* Two members cannot listen at one port. */
-static bool is_taken(const struct membership *members, const struct listed *by)
+bool members_clash(const struct membership *members, const struct listed *by)
 {
     const uint16_t ports[] = {by->place.peer_port, by->place.client_port};
     if (ports[0] == 0 || ports[1] == 0 || ports[0] == ports[1])
@@ -259,7 +283,7 @@ static int apply_change(struct membership *members, const struct op_set_members 
     assert(op->place.len < sizeof place); /* the request was checked */
     memcpy(place, op->place.at, op->place.len);
     place[op->place.len] = '\0';
-    if (!member_place_read(place, &listed.place) || is_taken(members, &listed))
+    if (!member_place_read(place, &listed.place) || members_clash(members, &listed))
         return ERR_INVALID;
     return op->change == MEMBER_ADD ? add_listed(members, &listed) : replace_listed(members, &listed);
 }
@@ -272,7 +296,7 @@ static int change(struct replica *replica, const struct op_set_members *op)
     if (!is_settled(replica))
         return ERR_BUSY;
     if (!members_now(replica, &members, &zxid))
-        name_all(replica, &members);
+        members_name_all(replica, &members);
     const struct listed *self = membership_find(&members, replica->id);
     if (!self || self->place.peer_port == 0)
         return ERR_NOT_SUPPORTED; /* no other replica could reach this one */
@@ -285,7 +309,7 @@ static int change(struct replica *replica, const struct op_set_members *op)
         return ERR_OK; /* it is so already */
     if (membership_votes(&members) == 0)
         return ERR_INVALID;
-    return can_decide(replica, &members) ? log_list(replica, &members) : ERR_NO_QUORUM;
+    return members_log(replica, &members);
 }
 
 /* Checks the permission that apply checks for the answer. That check comes too late: the list has changed by then. */
@@ -340,21 +364,10 @@ static bool promote(struct replica *replica, struct listed *listed)
     return true;
 }
 
-/* Replaces the logged list with the command line's, permanently. */
-static void override(struct replica *replica, struct membership *members)
-{
-    name_all(replica, members);
-    if (can_decide(replica, members))
-        log_list(replica, members);
-}
-
 void members_applied(struct replica *replica)
 {
     uint64_t zxid;
-    if (replica->overrides && store_set_member_ids(replica->store, replica->member_ids) != ERR_OK)
-        replica_fail(replica, ERR_IO, "keeping which replica of which ensemble it is");
-    replica->overrides = false;
-    const struct bytes list = members_logged(replica, &zxid);
+    const struct bytes list = state_membership(replica->state, &zxid);
     if (zxid == state_zxid(replica->state)) /* Otherwise the entry repeats the list. */
         report_applied(replica, "the members are %.*s", (int)list.len, (const char *)list.at);
     members_confirm(replica);
@@ -364,8 +377,8 @@ void members_confirm(struct replica *replica)
 {
     struct membership members;
     uint64_t zxid;
-    if (!replica_leads(replica) || !is_settled(replica) || !members_now(replica, &members, &zxid) ||
-        zxid == replica->confirmed_zxid)
+    if (!replica_leads(replica) || !is_settled(replica) || adopt_lead(replica) ||
+        !members_now(replica, &members, &zxid) || zxid == replica->confirmed_zxid)
         return;
     if (log_list(replica, &members) == ERR_OK)
         replica->confirmed_zxid = zxid;
@@ -376,13 +389,8 @@ void members_promote(struct replica *replica)
     struct membership members;
     uint64_t zxid;
     members_confirm(replica);
-    if (!is_settled(replica))
+    if (!is_settled(replica) || !members_now(replica, &members, &zxid))
         return;
-    if (!members_now(replica, &members, &zxid)) {
-        if (replica->overrides)
-            override(replica, &members);
-        return;
-    }
     for (size_t i = 0; i < members.count; i++) {
         const struct listed before = members.list[i];
         if (before.id == replica->id || !promote(replica, &members.list[i]))

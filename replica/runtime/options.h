@@ -34,7 +34,9 @@ struct replica_options {
     const char *peer_address;             /* to bind for the other replicas; NULL: the one that `members` has */
     const struct replica_member *members; /* of the ensemble, by id, this one included; ≤ LIMIT_REPLICAS */
     size_t member_count;
-    bool adopt; /* take over a data directory that another replica wrote, or one of an ensemble of other members */
+    bool adopt;   /* take over a data directory that another replica wrote, or one of an ensemble of other members */
+    bool recover; /* go on as an ensemble of one if the other members do not answer */
+    bool recover_stays;         /* If they do, go on as a member, and not end: the option is in a configuration file. */
     const char *restore;        /* a backup that a new ensemble begins with (restore.h); NULL: none */
     uint32_t state_version_max; /* does not go beyond it, though it could; 0: no such limit */
     uint32_t first_epoch;       /* of a new ensemble: its zxids begin there; 0: 1 */

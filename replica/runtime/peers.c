@@ -8,6 +8,7 @@
 #include <utlist.h>
 
 #include "proto/memory.h"
+#include "replica/net/introduction.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/compare.h"
@@ -19,10 +20,10 @@
 
 /* --- the greeting --- */
 
-static void say_hello(struct replica *replica, uint32_t id)
+void peers_hello(const struct replica *replica, struct peer_message *message)
 {
-    struct peer_message message = {.kind = PEER_HELLO};
-    struct peer_hello *hello = &message.hello;
+    struct peer_hello *hello = &message->hello;
+    *message = (struct peer_message){.kind = PEER_HELLO};
     hello->id = replica->id;
     hello->members = bytes_of_text(replica->ensemble);
     hello->state_version_min = STATE_VERSION_MIN;
@@ -31,8 +32,7 @@ static void say_hello(struct replica *replica, uint32_t id)
     hello->version = bytes_of_text(PACT_VERSION);
     memcpy(hello->cluster, state_cluster(replica->state), CLUSTER_ID_BYTES);
     memcpy(hello->identity, store_identity(replica->store), REPLICA_IDENTITY_BYTES);
-    hello->list = members_logged(replica, &hello->list_zxid);
-    peers_send(replica, id, &message);
+    members_greeting(replica, hello);
 }
 
 static int other_cluster(const struct replica *replica, const struct peer_hello *hello, char *text, size_t text_len)
@@ -55,13 +55,19 @@ static bool lists_agree(const struct replica *replica, const struct peer_hello *
     uint64_t zxid;
     if (hello->list.len > 0 || members_logged(replica, &zxid).len > 0)
         return true;
-    return bytes_are(hello->members, replica->ensemble);
+    return bytes_are(hello->members, replica->ensemble) && !members_await_list(replica);
 }
 
 /* Checks that this replica and the peer can belong to one ensemble. On error, `text` describes both sides. */
 static int judge(const struct replica *replica, const struct member *member, const struct peer_hello *hello, char *text,
                  size_t text_len)
 {
+    if (!lists_agree(replica, hello) && members_await_list(replica))
+        return error_say(
+            ERR_INVALID, text, text_len,
+            "the lists of members differ: the data of replica %u is of other members than %s, and replica %u "
+            "knows of no change (--adopt takes the data as it is)",
+            replica->id, replica->ensemble, hello->id);
     if (hello->id != member->id || !lists_agree(replica, hello))
         return error_say(ERR_INVALID, text, text_len,
                          "the lists of members differ: replica %u has %s, replica %u has %.*s", replica->id,
@@ -87,9 +93,17 @@ static void refuse(struct replica *replica, struct member *member, int code, con
                &(struct peer_message){.kind = PEER_REFUSED, .refused = {code, bytes_of_text(text)}});
 }
 
+void peers_tell_zab(struct replica *replica, const struct member *member)
+{
+    replica_tell_zab(
+        replica, &(struct zab_event){.kind = ZAB_LINK_UP, .peer = member->id, .token = members_tag(member->identity)});
+}
+
 static void on_hello(struct replica *replica, struct member *member, const struct peer_hello *hello)
 {
     char text[LIMIT_TEXT_BYTES];
+    if (!members_greeted(replica, member, hello))
+        return;
     int code = judge(replica, member, hello, text, sizeof text);
     if (code != ERR_OK) {
         refuse(replica, member, code, text);
@@ -97,7 +111,6 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     }
     if (member->greeted)
         return;
-    members_told(replica, hello->list, hello->list_zxid);
     member->refused = ERR_OK;
     member->greeted = true;
     member->full = false;
@@ -108,8 +121,7 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     memcpy(member->identity, hello->identity, sizeof member->identity);
     report(REPORT_INFO, "member %u is there", member->id);
     clocks_tell(replica, member->id); /* before the first vote, so that a new leader knows the clocks of its quorum */
-    replica_tell_zab(
-        replica, &(struct zab_event){.kind = ZAB_LINK_UP, .peer = member->id, .token = members_tag(member->identity)});
+    peers_tell_zab(replica, member);
 }
 
 static void on_refused(struct replica *replica, struct member *member, const struct peer_refused *refused)
@@ -370,8 +382,10 @@ static void on_up(void *arg, uint32_t id)
 {
     struct replica *replica = arg;
     struct member *member = peers_find(replica, id);
+    struct peer_message hello;
     member->up = true;
-    say_hello(replica, id);
+    peers_hello(replica, &hello);
+    peers_send(replica, id, &hello);
 }
 
 void peers_lose(struct replica *replica, struct member *member)
@@ -404,6 +418,8 @@ static void on_turned_away(void *arg, uint32_t id, int code)
     struct replica *replica = arg;
     uint64_t now_ms = clock_ms(), zxid;
     struct member *member = peers_find(replica, id);
+    if (code == ERR_NO_NODE)
+        members_knocked(replica, id);
     const bool known = member ? member->refused == code : code == ERR_NO_NODE && replica->unlisted == id;
     if (now_ms < replica->turned_away_ms + TURNED_AWAY_MS || known)
         return;
@@ -454,6 +470,7 @@ int peers_open(struct replica *replica, char *text, size_t text_len)
         return code;
     for (size_t i = 0; i < replica->member_count; i++)
         replica->members[i]->mesh = replica->mesh;
+    introduction_listen(replica->mesh, members_introduced);
     replica_watch(replica, &replica->mesh_poll, mesh_fd(replica->mesh), &replica->mesh_polling);
     return ERR_OK;
 }

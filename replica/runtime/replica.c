@@ -23,7 +23,6 @@
 #include "replica/runtime/principals.h"
 #include "replica/runtime/priority.h"
 #include "replica/runtime/removed.h"
-#include "replica/runtime/restore.h"
 #include "replica/runtime/retention.h"
 #include "replica/runtime/runtime.h"
 #include "replica/runtime/tree_room.h"
@@ -229,6 +228,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->left = attach_left;
     replica->applied = on_applied;
     take_members(replica, options);
+    members_new(replica, options);
     replica->state_version_max = options->state_version_max ? options->state_version_max : STATE_VERSION;
     replica->silence_ms = options->silence_ms ? options->silence_ms : ZAB_SILENCE_MS;
     replica->ready = options->ready;
@@ -248,57 +248,6 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->slow_syncs = (struct slow){.what = "syncing the log", .advice = "give --data a disk that is less busy"};
     open_loop(replica);
     return replica;
-}
-
-static struct member_ids member_ids_of(const struct replica_options *options)
-{
-    struct member_ids member_ids = {.id = (uint8_t)options->id};
-    for (size_t i = 0; i < options->member_count && i < LIMIT_REPLICAS; i++)
-        member_ids.members[i] = (uint8_t)options->members[i].id;
-    return member_ids;
-}
-
-static void say_member_ids(char *text, size_t text_len, struct member_ids member_ids)
-{
-    size_t len = (size_t)snprintf(text, text_len, "replica %u of", member_ids.id);
-    for (size_t i = 0; i < LIMIT_REPLICAS && member_ids.members[i] != 0 && len < text_len; i++)
-        len += (size_t)snprintf(text + len, text_len - len, "%s %u", i ? "," : "", member_ids.members[i]);
-}
-
-/* Returns whether the data belongs to another replica of the same ensemble, which may be missing it. */
-static bool is_exchanged(const struct member_ids *given, const struct member_ids *kept)
-{
-    return given->id != kept->id && memcmp(given->members, kept->members, sizeof given->members) == 0;
-}
-
-/* Checks that the data directory belongs to this replica and ensemble. Acknowledged entries are safe only with the
- * members that acknowledged them, not with a copy of one member's data or a member that is told that it is alone. A
- * logged member list takes precedence over the command line. */
-static int take_member_ids(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
-{
-    const struct member_ids given = replica->member_ids, kept = store_member_ids(replica->store);
-    char here[64], there[64];
-    uint64_t zxid;
-    if (state_membership(replica->state, &zxid).len == 0)
-        replica->overrides = false; /* there is nothing to pass over */
-    const bool listed = kept.id == given.id && members_logged(replica, &zxid).len > 0;
-    if (memcmp(&given, &kept, sizeof given) == 0 || listed)
-        return ERR_OK;
-    say_member_ids(here, sizeof here, given);
-    say_member_ids(there, sizeof there, kept);
-    if (kept.id != 0 && !options->adopt)
-        return error_say(ERR_INVALID, text, text_len, "it is the data of %s, and this is %s: %s", there, here,
-                         is_exchanged(&given, &kept)
-                             ? "were the data directories exchanged? Each replica needs its own back"
-                             : "it may lack what the others acknowledged (--adopt takes it as it is)");
-    if (kept.id != 0)
-        report(REPORT_WARN, "the data of %s is taken over by %s", there, here);
-    if (replica->overrides)
-        return ERR_OK; /* once its list is logged: members_applied */
-    int code = store_set_member_ids(replica->store, given);
-    if (code != ERR_OK)
-        snprintf(text, text_len, "%s", store_error(replica->store));
-    return code;
 }
 
 static int write_epochs(struct replica *replica, struct epochs epochs, char *text, size_t text_len)
@@ -324,7 +273,7 @@ static int take_first_epoch(struct replica *replica, uint32_t first, char *text,
     return write_epochs(replica, epochs, text, text_len);
 }
 
-/* Opens the store, restores a backup and sets the first epoch if asked to, and loads the state into memory. */
+/* Opens the store, sets the first epoch if asked to, loads the state into memory, and checks whose it is. */
 static int load(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
     int code = store_open(&replica->disk, &(struct store_options){.helper = true}, &replica->store, text, text_len);
@@ -332,13 +281,7 @@ static int load(struct replica *replica, const struct replica_options *options, 
         return code;
     if (*store_notice(replica->store))
         report(REPORT_WARN, "%s", store_notice(replica->store));
-    const struct member_ids kept = store_member_ids(replica->store);
-    replica->member_ids = member_ids_of(options);
-    replica->overrides = (options->adopt || kept.id == 0) && memcmp(&kept, &replica->member_ids, sizeof kept) != 0;
-    if (options->restore)
-        code = restore_backup(replica, options->restore, text, text_len);
-    if (code == ERR_OK)
-        code = take_first_epoch(replica, options->first_epoch, text, text_len);
+    code = take_first_epoch(replica, options->first_epoch, text, text_len);
     if (code == ERR_OK && options->needs_space) /* Writing the epochs again shows that a new epoch would fit. */
         code = write_epochs(replica, store_epochs(replica->store), text, text_len);
     if (code != ERR_OK)
@@ -349,7 +292,7 @@ static int load(struct replica *replica, const struct replica_options *options, 
     if (code == ERR_OK && replica->checkpoint.retention)
         retention_note_snapshots(replica->checkpoint.retention, replica->store);
     priority_come_forward();
-    return code == ERR_OK ? take_member_ids(replica, options, text, text_len) : code;
+    return code == ERR_OK ? members_open(replica, options, text, text_len) : code;
 }
 
 static const char *remedy(const struct replica *replica)
@@ -441,6 +384,7 @@ int replica_begin(struct replica *replica)
     uv_timer_start(&replica->tick_timer, on_tick, TICK_MS, TICK_MS);
     key_file_watch(replica);
     replica->session_table.clock_ms = clock_ms();
+    members_follow(replica, clock_ms());
     turn(replica); /* alone, it leads from here */
     return replica->failure;
 }
@@ -502,6 +446,7 @@ void replica_free(struct replica *replica)
     buffer_free(&replica->entry);
     buffer_free(&replica->mount_cache.message);
     buffer_free(&replica->follower_cache.message);
+    members_free(replica);
     free(replica->scratch);
     free(replica->member_address);
     free(replica->peer_listen);

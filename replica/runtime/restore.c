@@ -3,9 +3,20 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
+#include "proto/number.h"
 #include "replica/backup/backup.h"
+
+/* Two restores of one backup share nothing but the time, so the epoch of a restored ensemble is read from the clock.
+ * It counts half seconds since 2025, which lasts until 2059. An ensemble uses one epoch for each election. */
+#define CLOCK_BEGINS_NS    INT64_C(1735689600000000000)
+#define CLOCK_NS_PER_EPOCH INT64_C(500000000)
+enum {
+    EPOCHS_UNSEEN = 1000
+}; /* Where the clock cannot tell, an ensemble is taken to have used at most so many more. */
 
 bool cluster_is_named(const struct state *state)
 {
@@ -37,16 +48,44 @@ static int read_state(const char *path, struct state **state, char *text, size_t
     if (code != ERR_OK) /* Not ERR_CORRUPT: the data directory is not damaged. */
         return error_say(ERR_BAD_FORMAT, text, text_len, "the backup %s: %s", path, why);
     if (state_leave_ensemble(*state)) {
-        report(REPORT_INFO, "the backup %s: %" PRIu64 " znodes at zxid %" PRIx64 ", from which a new ensemble begins",
-               path, info.nodes, info.zxid);
+        report(REPORT_INFO, "the backup %s: %" PRIu64 " znodes at zxid %" PRIx64, path, info.nodes, info.zxid);
         return ERR_OK;
     }
     state_free(*state);
+    *state = NULL;
     return error_say(ERR_BAD_FORMAT, text, text_len, "the backup %s: its epochs are used up", path);
 }
 
+static uint64_t epoch_at(int64_t ns)
+{
+    return ns > CLOCK_BEGINS_NS ? (uint64_t)((ns - CLOCK_BEGINS_NS) / CLOCK_NS_PER_EPOCH) : 0;
+}
+
+uint32_t restore_epoch(uint32_t epoch, int64_t stamp_ns, int64_t now_ns)
+{
+    const uint64_t then = epoch_at(stamp_ns), now = epoch_at(now_ns), unseen = (uint64_t)epoch + EPOCHS_UNSEEN;
+    uint64_t next = number_max(now, epoch);
+    if (epoch >= then + EPOCHS_UNSEEN) /* --first-epoch has put the ensemble ahead of the clock. */
+        next = unseen + (now > then ? now - then : 0);
+    else if (now < then || now == 0) /* One of the clocks is wrong. */
+        next = number_max(now, unseen);
+    return (uint32_t)number_max(epoch, number_min(next, INT32_MAX));
+}
+
+int restore_skip_epochs(struct store *store, const struct state *state)
+{
+    struct epochs epochs = store_epochs(store);
+    const int64_t now_ns = clock_wall_ns();
+    if (epoch_at(now_ns) + EPOCHS_UNSEEN < epoch_at(state_stamp_ns(state)))
+        report(REPORT_WARN,
+               "this host's clock is behind the last entry: fencing tokens may not be above all earlier ones");
+    const uint32_t epoch = restore_epoch((uint32_t)(state_zxid(state) >> 32), state_stamp_ns(state), now_ns);
+    epochs.accepted = (uint32_t)number_max(epochs.accepted, epoch);
+    return store_set_epochs(store, epochs);
+}
+
 /* Writes the epoch before the snapshot, because a history must not have a later epoch than the accepted one. */
-static int write_state(struct store *store, struct state *state)
+int restore_write_state(struct store *store, struct state *state)
 {
     struct epochs epochs = store_epochs(store);
     const uint32_t epoch = (uint32_t)(state_zxid(state) >> 32);
@@ -64,21 +103,48 @@ static int write_state(struct store *store, struct state *state)
     return code;
 }
 
-int restore_backup(struct replica *replica, const char *path, char *text, size_t text_len)
+void restore_read(const struct replica *replica, const char *path, struct restore *restore)
 {
-    struct state *state = NULL;
     if (!store_is_unused(replica->store)) {
         report(REPORT_WARN, "the data directory is in use already: the backup %s is passed over", path);
-        return ERR_OK;
+        return;
     }
-    int code = read_state(path, &state, text, text_len);
-    if (code != ERR_OK)
-        return code;
-    code = write_state(replica->store, state);
-    state_free(state);
+    restore->path = mem_text(path);
+    restore->code = read_state(path, &restore->state, restore->text, sizeof restore->text);
+}
+
+int restore_check(const struct restore *restore, char *text, size_t text_len)
+{
+    return restore->code == ERR_OK ? ERR_OK : error_say(restore->code, text, text_len, "%s", restore->text);
+}
+
+int restore_write(struct replica *replica, struct restore *restore, char *text, size_t text_len)
+{
+    if (!restore->state)
+        return restore_check(restore, text, text_len);
+    report(REPORT_INFO, "a new ensemble begins with the backup %s", restore->path);
+    int code = restore_skip_epochs(replica->store, restore->state);
+    if (code == ERR_OK)
+        code = restore_write_state(replica->store, restore->state);
+    restore_free(restore);
     if (code != ERR_OK) {
         const char *why = store_writer_error(replica->store);
         snprintf(text, text_len, "%s", why && *why ? why : store_error(replica->store));
     }
     return code;
+}
+
+void restore_drop(struct restore *restore)
+{
+    if (!restore->path)
+        return;
+    report(REPORT_WARN, "the ensemble exists already: the backup %s is passed over", restore->path);
+    restore_free(restore);
+}
+
+void restore_free(struct restore *restore)
+{
+    free(restore->path);
+    state_free(restore->state);
+    *restore = (struct restore){0};
 }

@@ -1,14 +1,41 @@
-/* restore.h - a data directory made of a backup, for an ensemble that begins with it. */
+/* restore.h - a data directory made of a backup, for an ensemble that begins with it, and the epochs of an ensemble
+ * that takes the place of another. */
 #ifndef PACT_RESTORE_H
 #define PACT_RESTORE_H
 
 #include "replica/runtime/runtime.h"
 
-/* Writes the backup into the store, or ignores it if the store is in use. Every member writes the same data, and the
- * new ensemble does not count it as its own history yet: once all members are present, one with the latest backup is
- * elected and sends it to the others. If a start is killed midway, the next one begins again. Returns ERR_OK, or an
- * error with the reason in `text`. */
-int restore_backup(struct replica *replica, const char *path, char *text, size_t text_len);
+/* A restore waits this long for a member that has data. The wait also puts its epoch above that of a restore just
+ * before. */
+enum { RESTORE_WAIT_MS = 1000 };
+
+/* A backup that waits in memory until it is known that a new ensemble begins. All zeros: there is none. */
+struct restore {
+    char *path;          /* owned */
+    struct state *state; /* owned; NULL if the file cannot be used, … */
+    int code;            /* … which this … */
+    char text[512];      /* … and this explain */
+};
+
+/* Reads the backup, or ignores it if the store is in use. */
+void restore_read(const struct replica *replica, const char *path, struct restore *restore);
+/* Returns ERR_OK, or the error of a backup that cannot be used, with the reason in `text`. */
+int restore_check(const struct restore *restore, char *text, size_t text_len);
+/* Writes the backup into the store, if there is one, and frees it. The new ensemble does not count it as its own
+ * history yet: a member with the latest backup is elected and sends it to the others. If the process ends midway, the
+ * next start begins again. Returns ERR_OK, or an error with the reason in `text`. */
+int restore_write(struct replica *replica, struct restore *restore, char *text, size_t text_len);
+/* Frees the backup, and reports that it is not needed, since the replica has joined an ensemble. */
+void restore_drop(struct restore *restore);
+void restore_free(struct restore *restore);
+
+/* Returns an epoch above all that an ensemble can have used by now_ns, and above those of the ensembles that took its
+ * place earlier. The ensemble was in `epoch` at stamp_ns. Times are in ns since 1970. */
+uint32_t restore_epoch(uint32_t epoch, int64_t stamp_ns, int64_t now_ns);
+/* Makes the next leader use an epoch above restore_epoch for this state. Returns ERR_OK or the store's error. */
+int restore_skip_epochs(struct store *store, const struct state *state);
+/* Makes a state that is ahead of the log the store's newest snapshot. Returns ERR_OK or the store's error. */
+int restore_write_state(struct store *store, struct state *state);
 
 /* Returns the last zxid of a restored history whose ensemble has not begun yet, or 0 for any other history. */
 uint64_t restored_zxid(const struct state *state);

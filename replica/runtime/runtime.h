@@ -102,6 +102,14 @@ struct own_report {
     char role[16];
 };
 
+/* What a member said of itself in its last greeting (struct peer_hello). */
+struct member_said {
+    uint8_t cluster[CLUSTER_ID_BYTES];
+    uint64_t list_zxid, last_zxid;
+    struct member_place place; /* by its own command line */
+    bool adopts, recovers;
+};
+
 /* Another member of the ensemble. */
 struct member {
     uint32_t id;
@@ -109,10 +117,12 @@ struct member {
     char *address;       /* as `status` calls it */
     char *peer_address;  /* where the link goes */
     uint64_t leaving_ms; /* since when it is not in the list, or not there; 0: it is */
-    bool up;             /* the link */
-    bool greeted;        /* it said HELLO and fits: Zab knows of it */
-    int refused;         /* why it does not fit, as last reported; 0: it does */
-    bool full;           /* its disk is, as it said last */
+    uint64_t tried_ms;   /* since when it has not answered at this address; 0: since the start */
+    struct member_said said;
+    bool up;      /* the link */
+    bool greeted; /* it said HELLO and fits: Zab knows of it */
+    int refused;  /* why it does not fit, as last reported; 0: it does */
+    bool full;    /* its disk is, as it said last */
     uint8_t identity[REPLICA_IDENTITY_BYTES];
     uint32_t state_version_max;
     uint32_t clients_version; /* as in struct message_member, and as it said last */
@@ -205,14 +215,11 @@ struct replica {
     struct link_keys keys;                  /* … with these keys, … */
     char *key_file;                         /* … which are of this file; NULL: they stay as they are */
     struct membership before;               /* the last change of the list found in the log: from this one */
-    struct membership told;                 /* the newest list that a peer told; … */
-    uint64_t told_zxid;                     /* … logged by this entry; 0: none was told */
     uint64_t followed_zxid;                 /* the list that the links are by */
     uint64_t proposed_zxid;                 /* the last list that this leader has logged */
     uint64_t confirmed_zxid;                /* the list that this leader has confirmed; 0: none */
     bool mesh_failed;                       /* that was reported */
-    struct member_ids member_ids;           /* by the command line */
-    bool overrides;                         /* --adopt: the command line's list holds, not the one that was logged */
+    struct roster *roster;                  /* how it finds its ensemble (members.h); owned */
     bool serving;                           /* leads or follows */
     int64_t lag;                            /* of this replica, as the leader last told; -1: not known */
     uint64_t back_until_ms;                 /* it stands back until then at most; 0: it does not */
@@ -313,6 +320,10 @@ void peers_flush(struct replica *replica);
 
 /* start.c: loads the snapshot and the log, and starts Zab with that history. On error, `text` says what is wrong. */
 int start_load(struct replica *replica, char *text, size_t text_len);
+/* Does what start_load does in a replica that has no leader, after its disk or its list of voters was changed. */
+int start_again(struct replica *replica, char *text, size_t text_len);
+/* Ends all that reads the state, which is about to be replaced. */
+void start_let_go(struct replica *replica);
 /* Resets what depends on the state, after the state was replaced. */
 void start_over(struct replica *replica);
 /* Reloads the state from disk after applied entries were cut from the log. Ends the replica if that fails. */
@@ -334,8 +345,8 @@ void due_expire(struct replica *replica);
 
 /* status.c: fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message);
-/* Periodically finds out why no leader can be elected, and reports it once. `alone` means that there has been no leader
- * for a while. */
+/* members_notice.c: periodically finds out why no leader can be elected, and reports it once. `alone` means that there
+ * has been no leader for a while. */
 void status_look(struct replica *replica, bool alone);
 
 #endif

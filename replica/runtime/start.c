@@ -250,6 +250,7 @@ static void start_zab(struct replica *replica, const struct history *history)
         .base = history->base,
         .purged = store_base_zxid(replica->store),
         .restored = restored_zxid(replica->state),
+        .joins = !epochs.voter && !members_may_found(replica),
         .runs = history->runs,
         .run_count = history->count,
         .stamp_ns = state_stamp_ns(replica->state),
@@ -279,13 +280,37 @@ int start_load(struct replica *replica, char *text, size_t text_len)
     return code;
 }
 
+void start_let_go(struct replica *replica)
+{
+    checkpoint_stop(replica);
+    views_end_reading(replica);
+    attach_send_away(replica); /* their streams read the old tree */
+}
+
+int start_again(struct replica *replica, char *text, size_t text_len)
+{
+    struct zab *former = replica->zab;
+    start_let_go(replica);
+    state_free(replica->state);
+    replica->state = NULL;
+    const int code = start_load(replica, text, text_len);
+    if (code != ERR_OK) {
+        replica->state = replica->state ? replica->state : state_new();
+        return code;
+    }
+    zab_free(former);
+    replica->event_count = 0;
+    for (size_t i = 0; i < replica->member_count; i++)
+        if (replica->members[i]->greeted)
+            peers_tell_zab(replica, replica->members[i]);
+    return ERR_OK;
+}
+
 void start_reload(struct replica *replica)
 {
     char text[256] = "";
     struct history history = {0};
-    checkpoint_stop(replica);
-    views_end_reading(replica);
-    attach_send_away(replica); /* their streams read the old tree */
+    start_let_go(replica);
     state_free(replica->state);
     replica->state = NULL;
     int code = load(replica, &history, text, sizeof text);

@@ -373,7 +373,7 @@ struct bytes state_membership(const struct state *state, uint64_t *zxid);
 /* Makes of the state of one ensemble what another one begins with. Sessions have ended, and with them their ephemerals,
  * locks and unborn files; there is no cluster's id and no member. The same state gives the same one, at a zxid
  * STATE_EPOCHS_AHEAD epochs later. False: there are no such epochs; nothing has changed. */
-enum { STATE_EPOCHS_AHEAD = 1000 };
+enum { STATE_EPOCHS_AHEAD = 2 };
 bool state_leave_ensemble(struct state *state);
 
 /* --- what is due: TTL and containers (the leader turns these into OP_DELETE entries) --- */

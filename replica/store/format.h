@@ -2,7 +2,7 @@
  *
  * Everything is made of sectors of LOG_SECTOR_BYTES, the unit a disk writes wholly or not at all:
  *
- *   page     a sector that describes a file: checksum 8, magic 8, version 4, zeros 4, identity 16, six fields of 8,
+ *   page     a sector that describes a file: checksum 8, magic 8, version 4, zeros 4, identity 16, seven fields of 8,
  *            zeros. `meta` is one page; a log segment and a snapshot begin with one, a snapshot also ends with one.
  *   stamped  a sector of the log: checksum 8, batch 8, index 4, count 4, then 488 bytes of the batch's stream. The
  *            checksum covers all of it and, as seed, the log's identity, the segment and the sector's place in it.
@@ -22,7 +22,7 @@
 enum {
     FORMAT_VERSION = 1,
     STORE_IDENTITY_BYTES = 16,
-    PAGE_FIELDS = 6,
+    PAGE_FIELDS = 7,
     STAMP_BYTES = 24,
     STREAM_BYTES = LOG_SECTOR_BYTES - STAMP_BYTES, /* of the stream in one sector */
     RECORD_HEAD_BYTES = 24,

@@ -89,6 +89,7 @@ struct store {
     uint8_t identity[STORE_IDENTITY_BYTES];
     struct epochs epochs;
     struct member_ids member_ids;
+    struct start_notes start_notes;
 
     bool dead;               /* a write or a sync failed: nothing is written any more */
     atomic_bool writer_dead; /* the same, of a snapshot writer */

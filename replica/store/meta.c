@@ -12,7 +12,9 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-enum { META_SEGMENT_SECTORS, META_BEGUN, META_ACCEPTED, META_CURRENT, META_VOTER, META_SEAT };
+enum { META_SEGMENT_SECTORS, META_BEGUN, META_ACCEPTED, META_CURRENT, META_VOTER, META_SEAT, META_NOTES };
+/* Bits of META_NOTES, whose upper half is `adopted`. Earlier releases ignore the field, and write a zero there. */
+enum { NOTES_KEPT = 1, NOTES_RECOVERED = 2, NOTES_SUPERSEDED = 4 };
 /* Values of META_VOTER; pages from before there was such a field have a zero there. */
 enum { VOTER_UNSAID, VOTER_NO, VOTER_YES };
 
@@ -68,6 +70,21 @@ static struct member_ids member_ids_of(uint64_t field)
     return member_ids;
 }
 
+static uint64_t notes_pack(struct start_notes notes)
+{
+    const unsigned bits =
+        NOTES_KEPT | (notes.recovered ? NOTES_RECOVERED : 0) | (notes.superseded ? NOTES_SUPERSEDED : 0);
+    return (uint64_t)notes.adopted << 32 | bits;
+}
+
+static struct start_notes notes_of(uint64_t field)
+{
+    return (struct start_notes){.kept = (field & NOTES_KEPT) != 0,
+                                .recovered = (field & NOTES_RECOVERED) != 0,
+                                .superseded = (field & NOTES_SUPERSEDED) != 0,
+                                .adopted = (uint32_t)(field >> 32)};
+}
+
 static int page_accept(struct store *store, const uint8_t *bytes, bool *begun)
 {
     struct page page;
@@ -86,6 +103,7 @@ static int page_accept(struct store *store, const uint8_t *bytes, bool *begun)
     store->segment_sectors = page.field[META_SEGMENT_SECTORS];
     store->epochs = epochs_of(&page);
     store->member_ids = member_ids_of(page.field[META_SEAT]);
+    store->start_notes = notes_of(page.field[META_NOTES]);
     *begun = page.field[META_BEGUN] != 0;
     return ERR_OK;
 }
@@ -136,7 +154,8 @@ int meta_save(struct store *store, bool begun, struct epochs epochs)
                                   [META_ACCEPTED] = epochs.accepted,
                                   [META_CURRENT] = epochs.current,
                                   [META_VOTER] = epochs.voter ? VOTER_YES : VOTER_NO,
-                                  [META_SEAT] = member_ids_pack(store->member_ids)}};
+                                  [META_SEAT] = member_ids_pack(store->member_ids),
+                                  [META_NOTES] = notes_pack(store->start_notes)}};
     memcpy(page.identity, store->identity, STORE_IDENTITY_BYTES);
     uint8_t bytes[LOG_SECTOR_BYTES];
     page_seal(bytes, META_MAGIC, &page);
@@ -178,5 +197,17 @@ int store_set_member_ids(struct store *store, struct member_ids member_ids)
 {
     int code = store_alive(store);
     store->member_ids = member_ids;
+    return code == ERR_OK ? meta_save(store, true, store->epochs) : code;
+}
+
+struct start_notes store_start_notes(const struct store *store)
+{
+    return store->start_notes;
+}
+
+int store_set_start_notes(struct store *store, struct start_notes notes)
+{
+    int code = store_alive(store);
+    store->start_notes = notes;
     return code == ERR_OK ? meta_save(store, true, store->epochs) : code;
 }

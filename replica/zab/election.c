@@ -120,6 +120,8 @@ void election_start(struct zab *zab)
     zab->leader = zab->term = 0;
     zab->commit = zab->committed;
     zab->retry_wait_ms = zab->timing.vote_ms;
+    FOR_PEERS (zab, peer)
+        peer->spoke = false;
     set_retry(zab);
     new_round(zab);
 }

@@ -21,6 +21,7 @@ struct peer {
     uint32_t id;
     uint64_t tag;            /* of its data directory, since the link came up */
     bool linked, voter;      /* voter: as it last said */
+    bool spoke;              /* A message has come over this link since the last election began. */
     bool voted;              /* `vote` is its latest vote of this round, */
     struct zab_message vote; /* and */
     bool answered;           /* `answer` the latest it said about a leader it has */
@@ -52,6 +53,7 @@ struct zab {
     struct zab_list now, next; /* who votes; next: also, by an entry that is not known to be committed, … */
     uint64_t next_zxid;        /* … this one; 0: there is none */
     uint64_t now_zxid;         /* the entry that made `now` the list; 0: none did */
+    bool joins;                /* as in zab_options */
     bool met;                  /* there has been a peer, who may have what was never committed */
     size_t peer_count;
     struct peer peers[ZAB_PEERS]; /* all that are listed or linked; they move only between two steps */

@@ -61,12 +61,12 @@ bool zab_newer(uint32_t epoch, uint64_t zxid, uint32_t than_epoch, uint64_t than
 
 bool zab_alone(const struct zab *zab)
 {
-    return !zab->met;
+    return !zab->met && !zab->joins;
 }
 
 bool zab_fresh(const struct zab *zab)
 {
-    return history_last(&zab->history) == zab->restored;
+    return history_last(&zab->history) == zab->restored && !zab->joins;
 }
 
 void zab_deliver(struct zab *zab)
@@ -206,6 +206,7 @@ struct zab *zab_new(const struct zab_options *options, uint64_t now_ms)
     zab->tag = options->tag;
     history_init(&zab->history, options);
     zab->restored = options->restored;
+    zab->joins = options->joins;
     zab->durable = history_last(&zab->history);
     zab->committed = zab->commit = options->base;
     take_lists(zab, options);
@@ -309,6 +310,7 @@ static void link_up(struct zab *zab, struct peer *peer, uint64_t tag)
 {
     link_down(zab, peer); /* one that is up already was reset */
     peer->linked = true;
+    peer->spoke = false;
     peer->tag = tag;
     patience_heard(zab, peer);
     election_linked(zab, peer);
@@ -321,6 +323,7 @@ static void receive(struct zab *zab, struct peer *peer, const struct zab_message
         return; /* what a link that was dropped has left */
     patience_heard(zab, peer);
     peer->voter = message->voter;
+    peer->spoke = true;
     if (message->kind != ZAB_ENTRIES && message->last != 0 && message->last == zab->next_zxid)
         zab_settle_list(zab); /* else one that it left out might know so, and never vote for who does not */
     if (message->kind == ZAB_VOTE)
@@ -564,6 +567,7 @@ size_t zab_peers(const struct zab *zab, struct zab_peer_status *list, size_t cap
         const struct peer *peer = &zab->peers[i];
         list[i] = (struct zab_peer_status){
             .id = peer->id, .linked = peer->linked, .voter = peer->voter, .listed = has_id(&zab->now, peer->id)};
+        list[i].current = peer->linked && peer->spoke && zab->run_ms - peer->heard_ms < zab->timing.phase_ms;
         if (!leads)
             continue;
         list[i].following = peer->stage >= ASKING;

@@ -199,6 +199,7 @@ struct zab_options {
     const struct zab_run *runs;
     size_t run_count;
     uint64_t restored;   /* the end of a history that was restored from a backup, if this ensemble has not begun yet */
+    bool joins;          /* An ensemble may exist already: the replica founds none, even if it is alone in the list. */
     int64_t stamp_ns;    /* of the newest entry */
     uint64_t running_ns; /* now, as in struct zab_clocks */
     uint64_t seed;       /* spreads the elections' retries */
@@ -261,6 +262,7 @@ struct zab_peer_status {
     uint32_t id;
     bool linked, following, synchronised, voter;
     bool listed;      /* the list of voters has it */
+    bool current;     /* `voter` is what it has said lately, and since this replica last lost its leader */
     uint64_t durable; /* as it last said */
 };
 /* How many entries of this replica's history come after zxid; -1: it does not reach back so far. */

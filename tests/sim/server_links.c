@@ -7,6 +7,7 @@
 
 #include "proto/memory.h"
 #include "proto/number.h"
+#include "replica/net/introduction.h"
 #include "tests/sim/mount.h"
 
 struct peer {
@@ -317,6 +318,20 @@ size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
     (void)mesh;
     (void)peer;
     return 0;
+}
+
+void introduction_listen(struct mesh *mesh, introduction_heard *heard)
+{
+    (void)mesh;
+    (void)heard;
+}
+
+void introduction_send(struct mesh *mesh, uint32_t peer, const void *message, size_t len)
+{
+    (void)mesh;
+    (void)peer;
+    (void)message;
+    (void)len;
 }
 
 bool mesh_is_mute(const struct mesh *mesh, uint32_t peer)

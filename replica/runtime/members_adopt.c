@@ -1,0 +1,186 @@
+/* --adopt on a disk that has a logged list. If the ensemble has a leader, the list of --ensemble is logged as any other
+ * change is. Only if nobody leads does the replica override the logged list, to elect a leader that logs the new one.
+ */
+#include <string.h>
+
+#include "replica/runtime/members_internal.h"
+#include "replica/runtime/pipeline.h"
+
+enum { DONE_TICKS = 2000 / TICK_MS }; /* A leader has had the time to log what it can. */
+
+static bool read_logged(const struct replica *replica, struct membership *members)
+{
+    uint64_t zxid;
+    return membership_read(state_membership(replica->state, &zxid), members) == ERR_OK;
+}
+
+bool adopt_is_logged(const struct replica *replica)
+{
+    const struct membership *given = &replica->roster->given;
+    struct membership logged;
+    if (!read_logged(replica, &logged) || logged.count != given->count)
+        return false;
+    for (size_t i = 0; i < given->count; i++)
+        if (logged.list[i].id != given->list[i].id ||
+            !member_is_same_place(&logged.list[i].place, &given->list[i].place))
+            return false;
+    return members_names(membership_find(&logged, replica->id), store_identity(replica->store));
+}
+
+/* Observers stay observers, unless nobody else is left. */
+void adopt_overriding_list(const struct replica *replica, struct membership *members)
+{
+    struct membership logged = {0};
+    size_t votes = 0;
+    read_logged(replica, &logged);
+    *members = replica->roster->given;
+    for (size_t i = 0; i < members->count; i++) {
+        const struct listed *known = membership_find(&logged, members->list[i].id);
+        if ((known && known->vote == MEMBER_OBSERVES) || votes == LIMIT_REPLICAS)
+            members->list[i].vote = MEMBER_OBSERVES;
+        else
+            votes++;
+    }
+    for (size_t i = 0; votes == 0 && i < members->count && i < LIMIT_REPLICAS; i++)
+        members->list[i].vote = MEMBER_VOTES;
+}
+
+/* --- the leader --- */
+
+/* Returns whether --ensemble has every member that is connected, at the address that the member gives itself. If not,
+ * it is more likely an old list than a new one. */
+static bool has_all_present(struct replica *replica, struct membership *logged)
+{
+    for (size_t i = 0; i < replica->member_count; i++) {
+        const struct member *member = replica->members[i];
+        const struct listed *known = membership_find(logged, member->id);
+        const struct listed *given = membership_find(&replica->roster->given, member->id);
+        if (member->greeted && known && (!given || !member_is_same_place(&given->place, &member->said.place)))
+            return false;
+    }
+    return true;
+}
+
+/* Members that stay keep their vote and their data directory. New ones join as by `pactctl member add`. */
+static bool log_given(struct replica *replica, struct membership *logged)
+{
+    struct membership members = replica->roster->given;
+    size_t voters = 0;
+    for (size_t i = 0; i < members.count; i++) {
+        struct listed *listed = &members.list[i];
+        const struct listed *known = membership_find(logged, listed->id);
+        const struct member_place place = listed->place;
+        *listed = known ? *known : (struct listed){.id = listed->id, .vote = MEMBER_JOINS, .none = true};
+        listed->place = place;
+        voters += listed->vote != MEMBER_OBSERVES;
+    }
+    return voters <= LIMIT_REPLICAS && members_log(replica, &members) == ERR_OK;
+}
+
+/* Returns the address that a member asks for, or NULL. The only member of an ensemble needs no --adopt for that. */
+static const struct member_place *asked_place(struct replica *replica, const struct listed *listed, bool alone)
+{
+    if (listed->id == replica->id) {
+        const struct listed *self = membership_find(&replica->roster->given, replica->id);
+        return self && (replica->roster->adopts || alone) ? &self->place : NULL;
+    }
+    const struct member *member = peers_find(replica, listed->id);
+    const bool asks = member && member->greeted && member->said.adopts && members_names(listed, member->identity);
+    return asks ? &member->said.place : NULL;
+}
+
+static bool log_moves(struct replica *replica, struct membership *members)
+{
+    bool moved = false;
+    for (size_t i = 0; i < members->count; i++) {
+        struct listed there = members->list[i];
+        const struct member_place *place = asked_place(replica, &there, members->count == 1);
+        if (!place || member_is_same_place(place, &there.place))
+            continue;
+        there.place = *place;
+        if (members_clash(members, &there))
+            continue;
+        members->list[i] = there;
+        moved = true;
+    }
+    return moved && members_log(replica, members) == ERR_OK;
+}
+
+bool adopt_lead(struct replica *replica)
+{
+    struct membership members;
+    if (!read_logged(replica, &members))
+        return false;
+    if (replica->roster->overrides) {
+        adopt_overriding_list(replica, &members);
+        members_name_all(replica, &members);
+        return replica->proposed_zxid == 0 && members_log(replica, &members) == ERR_OK;
+    }
+    if (replica->roster->adopts && !adopt_is_logged(replica) && has_all_present(replica, &members) &&
+        log_given(replica, &members))
+        return true;
+    return log_moves(replica, &members);
+}
+
+/* --- the end of an adoption --- */
+
+/* A leader's first entry is the list, so a state that has an entry of this term has the list that counts. */
+static void end_override(struct replica *replica)
+{
+    if (state_zxid(replica->state) >> 32 != zab_epoch(replica->zab) || !zab_list_settled(replica->zab) ||
+        pipeline_lags(replica) || (replica_leads(replica) && !adopt_is_logged(replica)))
+        return;
+    replica->roster->overrides = false;
+    members_loaded(replica);
+}
+
+void members_changed_by_request(struct replica *replica)
+{
+    if (replica->roster->adopts && replica->serving && !replica->roster->overrides) {
+        members_adopt_done(replica);
+        replica->roster->adopts = false;
+    }
+    for (size_t i = 0; i < replica->member_count && replica_leads(replica); i++)
+        replica->members[i]->said.adopts = false;
+}
+
+static void warn_of_own_address(struct replica *replica)
+{
+    struct roster *roster = replica->roster;
+    struct membership members;
+    uint64_t zxid;
+    if (members_logged(replica, &zxid).len == 0 || zxid == roster->warned_zxid || pipeline_lags(replica))
+        return;
+    members_now(replica, &members, &zxid);
+    roster->warned_zxid = zxid;
+    const struct listed *listed = membership_find(&members, replica->id);
+    const struct listed *given = membership_find(&roster->given, replica->id);
+    if (members.count > 1 && listed && given && members_names(listed, store_identity(replica->store)) &&
+        !member_is_same_place(&listed->place, &given->place))
+        report(REPORT_WARN,
+               "--ensemble has replica %u at %s:%u:%u, but the ensemble's list has it at %s:%u:%u, and mounts are told "
+               "that. If the replica has moved, start it with --adopt",
+               replica->id, given->place.host, given->place.peer_port, given->place.client_port, listed->place.host,
+               listed->place.peer_port, listed->place.client_port);
+}
+
+void adopt_tick(struct replica *replica)
+{
+    struct roster *roster = replica->roster;
+    if (!replica->serving)
+        return;
+    if (roster->overrides)
+        end_override(replica);
+    if (!roster->adopts)
+        warn_of_own_address(replica);
+    if (!roster->adopts || roster->overrides)
+        return;
+    roster->adopts = !adopt_is_logged(replica);
+    if (roster->adopts && ++roster->served_ticks != DONE_TICKS)
+        return;
+    members_adopt_done(replica);
+    if (roster->adopts)
+        report(REPORT_WARN,
+               "--adopt: the members are not yet those of --ensemble. That needs a leader with --adopt, and "
+               "no running member outside the list (see pactctl member remove)");
+}

@@ -1,0 +1,59 @@
+/* members_rule.h - the rule by which a replica finds its ensemble. It maps what the disk knows, what the command line
+ * says and what the peers answer to one step. The table is in members_rule.c, and in MEMBERS of pactd(8).
+ * members_start.c collects the facts and takes the step, at the start and then at every tick. */
+#ifndef PACT_MEMBERS_RULE_H
+#define PACT_MEMBERS_RULE_H
+
+/* Each fact is a bit, so that a row of the table can name several. */
+
+enum rule_disk {
+    HAS_NOTHING = 1,    /* no entry of an ensemble, and no vote; at most a backup that no ensemble has begun with */
+    HAS_FOUNDERS = 2,   /* the ids with which its ensemble was founded, and no change of the members */
+    HAS_LIST = 4,       /* a logged list of members */
+    IS_FOREIGN = 8,     /* it was written under another id */
+    IS_SUPERSEDED = 16, /* it belongs to an ensemble whose place another one has taken */
+};
+
+/* Compares the ids of --ensemble with those of the founders. */
+enum rule_list {
+    LIST_SAME = 1,
+    LIST_LATER = 2, /* they differ, and the others can have changed the members without this replica */
+    LIST_OTHER = 4, /* they differ, and that cannot be the reason */
+};
+
+/* An option counts only until it has acted. --restore is no fact: it only says what STEP_FOUND begins with. */
+enum rule_option { ASKS_ADOPT = 1, ASKS_RECOVER = 2 };
+
+enum rule_peers {
+    PEERS_PENDING = 1,  /* the time for answers is not over */
+    PEERS_SILENT = 2,   /* it is over, and no answer below has come; to found an ensemble, all its members are here */
+    PEERS_EXIST = 4,    /* a replica with the data of an ensemble counts this one as a member */
+    PEERS_AHEAD = 8,    /* a member has later entries than this replica */
+    PEERS_LEAD = 16,    /* the ensemble has a leader */
+    PEERS_WENT_ON = 32, /* another ensemble has taken the place of this replica's */
+};
+
+struct rule_facts {
+    enum rule_disk disk;
+    enum rule_list list;
+    unsigned options; /* of enum rule_option */
+    enum rule_peers peers;
+};
+
+enum rule_step {
+    STEP_MEMBER,    /* It takes part as the disk says. --ensemble only tells where to look for the others. */
+    STEP_JOIN,      /* It has no vote, and follows any leader that counts it as a member. */
+    STEP_FOUND,     /* It founds the ensemble of --ensemble. */
+    STEP_AWAIT,     /* It talks only to peers that have a logged list. */
+    STEP_REFUSE,    /* It does not start. */
+    STEP_RETIRE,    /* It marks the disk as superseded, and ends. */
+    STEP_TAKE_OVER, /* The disk is this replica's from now on, and the ids of --ensemble are the founders'. */
+    STEP_PROPOSE,   /* It asks the leader to log the list of --ensemble. */
+    STEP_OVERRIDE,  /* It counts votes by --ensemble until a leader has logged a list. */
+    STEP_RECOVER,   /* It becomes a new ensemble of one, with its data. */
+    STEP_DECLINE,   /* It does not recover. */
+};
+
+enum rule_step members_rule(struct rule_facts facts);
+
+#endif
