@@ -291,6 +291,8 @@ static Pact__Revoke *pack_revoke(struct arena *arena, const struct op_revoke *fr
 static Pact__Rekey *pack_rekey(struct arena *arena, const struct op_rekey *from)
 {
     NEW(Pact__Rekey, rekey);
+    to->ended_under = from->ended_under[0];
+    to->ended_under_older = from->ended_under[1];
     to->name = pack_bytes(from->name);
     to->key = pack_bytes(from->key);
     return to;

@@ -320,7 +320,9 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
         return unpack_revoke(from->revoke, &to->revoke);
     case PACT__REQUEST__REQUEST_REKEY:
         to->kind = OP_REKEY;
-        to->rekey = (struct op_rekey){unpack_bytes(from->rekey->name), unpack_bytes(from->rekey->key)};
+        to->rekey = (struct op_rekey){unpack_bytes(from->rekey->name),
+                                      unpack_bytes(from->rekey->key),
+                                      {from->rekey->ended_under, from->rekey->ended_under_older}};
         return true;
     default:
         return false;

@@ -339,6 +339,9 @@ struct op_revoke {
 struct op_rekey {
     struct bytes name;
     struct bytes key; /* as in op_grant; empty: end the older ones */
+    /* Only in the leader's own entry, without a session, which does nothing else: the value for
+     * principal_info.ended_under. */
+    uint64_t ended_under[2];
 };
 
 enum member_change { MEMBER_ADD = 1, MEMBER_REMOVE = 2, MEMBER_REPLACE = 3 };

@@ -82,7 +82,8 @@ struct link_events {
     void (*down)(void *arg, int code);
     void (*message)(void *arg, const void *message, size_t len); /* in order, each once; borrowed */
     /* A replica's end: whether the key of this name is valid, and the public half of a principal's. NULL: only that of
-     * KEY_OF_MOUNT is. */
+     * KEY_OF_MOUNT is. It is asked for each of the replica's own keys, whose public half is in public_key at the call.
+     */
     bool (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
 };
 

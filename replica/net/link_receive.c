@@ -16,10 +16,15 @@ static void reject(struct link *link, const uint8_t *hello, size_t len, int code
         link->events.down(link->events.arg, code);
 }
 
-/* `public_key`: of a principal's key. */
-static int answer_by(const struct link_keys *own, uint64_t name, const uint8_t *public_key, const uint8_t *hello,
+/* Answers the HELLO with one of the replica's own keys, if the key that the HELLO names is valid under that one. */
+static int answer_by(const struct link *link, const struct link_keys *own, uint64_t name, const uint8_t *hello,
                      struct handshake *handshake, struct seal_keys *to)
 {
+    uint8_t public_key[LINK_KEY_BYTES];
+    memcpy(public_key, own->public_key, sizeof public_key);
+    if (own->present &&
+        !(link->events.key != NULL ? link->events.key(link->events.arg, name, public_key) : name == KEY_OF_MOUNT))
+        return ERR_BAD_KEY;
     struct link_keys keys = *own;
     int err = ERR_BAD_KEY;
     if (!own->present || name == KEY_OF_MOUNT || keys_for_client(own, name, public_key, &keys))
@@ -32,17 +37,13 @@ static int answer_by(const struct link_keys *own, uint64_t name, const uint8_t *
 static int answer_hello(struct link *link, const uint8_t *at, size_t len, struct handshake *handshake,
                         struct seal_keys *to)
 {
-    uint8_t public_key[LINK_KEY_BYTES];
     uint64_t name;
     int err = hello_read(at, len, &name);
     if (err != ERR_OK)
         return err;
-    if (link->keys.present && (link->events.key != NULL || name != KEY_OF_MOUNT) &&
-        (link->events.key == NULL || !link->events.key(link->events.arg, name, public_key)))
-        return ERR_BAD_KEY;
-    err = answer_by(&link->keys, name, public_key, at, handshake, to);
+    err = answer_by(link, &link->keys, name, at, handshake, to);
     if (err == ERR_BAD_KEY && link->keys.has_older)
-        err = answer_by(&link->older, name, public_key, at, handshake, to);
+        err = answer_by(link, &link->older, name, at, handshake, to);
     return err;
 }
 

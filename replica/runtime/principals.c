@@ -1,6 +1,7 @@
 #include "replica/runtime/principals.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <utlist.h>
 
@@ -11,27 +12,48 @@
 
 /* --- keys --- */
 
-static bool owner_of_key(const struct replica *replica, uint64_t name, uint64_t *principal, uint8_t *public_key)
-{
-    struct principal_info mount;
-    if (name != KEY_OF_MOUNT && name != KEY_OF_REPLICA)
-        return state_principal_key(replica->state, name, principal, public_key);
-    *principal = name == KEY_OF_MOUNT ? PRINCIPAL_MOUNT : PRINCIPAL_REPLICA;
-    return name == KEY_OF_REPLICA || !state_principal(replica->state, PRINCIPAL_MOUNT, &mount) || !mount.ended;
-}
-
 bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
     uint64_t principal;
-    return owner_of_key(replica, name, &principal, public_key);
+    if (name == KEY_OF_MOUNT) /* The older one ends with the newest, also if the leader did not have it any more. */
+        return state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key)) &&
+               state_mount_key_is_valid(replica->state, principal_key_name(public_key));
+    return name == KEY_OF_REPLICA || state_principal_key(replica->state, name, &principal, public_key);
+}
+
+/* Looks up the key of a link that is up. If any mount.key is valid, that of the newest replica.key is. A link that came
+ * with another one was sent away when its key ended, because at first all of them end. */
+static bool owner_of_key(const struct replica *replica, uint64_t name, uint64_t *principal)
+{
+    uint8_t public_key[LINK_KEY_BYTES];
+    if (name != KEY_OF_MOUNT && name != KEY_OF_REPLICA)
+        return state_principal_key(replica->state, name, principal, public_key);
+    *principal = name == KEY_OF_MOUNT ? PRINCIPAL_MOUNT : PRINCIPAL_REPLICA;
+    return name == KEY_OF_REPLICA ||
+           state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key));
 }
 
 void principals_welcome(const struct replica *replica, struct attachment *attachment)
 {
-    uint8_t public_key[LINK_KEY_BYTES];
     attachment->key = peer_key(attachment->peer);
-    if (!owner_of_key(replica, attachment->key, &attachment->principal, public_key))
+    if (!owner_of_key(replica, attachment->key, &attachment->principal))
         attachment->principal = UINT64_MAX; /* revoked since its HELLO: nobody's */
+}
+
+/* The state knows no key of the replicas, so the leader says which mount.key a rekey has ended. The one that
+ * `keygen --after` makes later is then valid, as the procedure for changing replica.key needs. */
+static void record_end_of_mount_key(struct replica *replica)
+{
+    struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text("mount")}};
+    struct link_keys older;
+    if (!replica->keys.present || !state_mount_key_awaits_record(replica->state))
+        return;
+    request.rekey.ended_under[0] = principal_key_name(replica->keys.public_key);
+    if (keys_older(&replica->keys, &older))
+        request.rekey.ended_under[1] = principal_key_name(older.public_key);
+    sodium_memzero(&older, sizeof older);
+    if (pipeline_propose_own(replica, &request) != ERR_OK)
+        replica->principals_changed = true; /* The disk is full: retry when there is space. */
 }
 
 /* --- links --- */
@@ -72,13 +94,13 @@ static void look_at_links(struct replica *replica, struct bytes name)
     attachment_wake_all(replica);
     DL_FOREACH_SAFE(replica->attachments, attachment, next)
     {
-        uint8_t public_key[LINK_KEY_BYTES];
+        uint64_t principal;
         if (attachment->state == CLOSING)
             continue;
         while (attachment->state == ATTACHED && /* its last results first */
                (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment)))
             continue;
-        if (!principals_find_key(replica, attachment->key, public_key))
+        if (!owner_of_key(replica, attachment->key, &principal))
             attachment_refuse(replica, attachment, ERR_BAD_KEY, "the key is no longer valid");
         else if (attachment->state != FRESH && principals_admit(replica, attachment, attachment->asked.view) &&
                  attachment->state == ATTACHED && is_named(replica, attachment, name) &&
@@ -111,6 +133,7 @@ void principals_settle(struct replica *replica)
     if (!replica->principals_changed || !replica_leads(replica) || replica->full || pipeline_lags(replica))
         return;
     replica->principals_changed = false;
+    record_end_of_mount_key(replica);
     for (struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         struct session_info info;
         if (!session->closing && state_session(replica->state, session->id, &info) &&
@@ -142,7 +165,9 @@ void principals_applied(struct replica *replica, const struct entry *entry, cons
     enum op_kind kind = entry->request.kind;
     if (result->code == ERR_ACCESS && entry->session != 0)
         note_denied(replica, entry->session);
-    if (result->code != ERR_OK || (kind != OP_GRANT && kind != OP_REVOKE && kind != OP_REKEY))
+    if (kind == OP_SET_STATE_VERSION) /* mount.key may have ended under an older version. */
+        replica->principals_changed = true;
+    if (result->code != ERR_OK || entry->session == 0 || (kind != OP_GRANT && kind != OP_REVOKE && kind != OP_REKEY))
         return;
     replica->principals_changed = true;
     look_at_links(replica, kind == OP_GRANT    ? entry->request.grant.name

@@ -223,8 +223,10 @@ static bool permitted(const struct apply *apply)
         return apply->client != NULL;
     case OP_GRANT:
     case OP_REVOKE:
-    case OP_REKEY:
         return entry->session != 0 && apply->actor.limits == NULL;
+    case OP_REKEY:
+        return entry->session != 0 ? apply->actor.limits == NULL
+                                   : apply->state->version >= STATE_VERSION_NEXT_MOUNT_KEY;
     default:
         return true;
     }

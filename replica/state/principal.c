@@ -107,6 +107,22 @@ bool state_principal_key(const struct state *state, uint64_t key_name, uint64_t 
     return false;
 }
 
+bool state_mount_key_is_valid(const struct state *state, uint64_t replica_key)
+{
+    const struct principal_info *mount = principal_find(state, PRINCIPAL_MOUNT);
+    if (mount == NULL || !mount->ended)
+        return true;
+    return mount->ended_under[0] != 0 && mount->ended_under[0] != replica_key && mount->ended_under[1] != replica_key;
+}
+
+/* A revoked principal has no key, and gets none by a change of replica.key. */
+bool state_mount_key_awaits_record(const struct state *state)
+{
+    const struct principal_info *mount = principal_find(state, PRINCIPAL_MOUNT);
+    return state->version >= STATE_VERSION_NEXT_MOUNT_KEY && mount != NULL && mount->ended && mount->key_count > 0 &&
+           mount->ended_under[0] == 0;
+}
+
 /* --- the operations --- */
 
 int principal_name_check(struct bytes name)
@@ -248,9 +264,20 @@ int apply_revoke(struct apply *apply, const struct op_revoke *op)
     return principal_put(apply->state, &info) ? ERR_OK : ERR_TOO_MANY;
 }
 
+static int record_end_of_mount_key(struct state *state, const struct op_rekey *op)
+{
+    if (!state_mount_key_awaits_record(state) || op->ended_under[0] == 0)
+        return ERR_INVALID;
+    struct principal_info mount = *principal_find(state, PRINCIPAL_MOUNT);
+    memcpy(mount.ended_under, op->ended_under, sizeof mount.ended_under);
+    return principal_put(state, &mount) ? ERR_OK : ERR_TOO_MANY;
+}
+
 int apply_rekey(struct apply *apply, const struct op_rekey *op)
 {
     struct principal_info info;
+    if (apply->entry->session == 0)
+        return record_end_of_mount_key(apply->state, op);
     if (!begin_change(apply, op->name, &info))
         return ERR_NO_NODE;
     if (op->key.len > 0) {
@@ -260,6 +287,8 @@ int apply_rekey(struct apply *apply, const struct op_rekey *op)
     } else {
         if (info.key_count == 0)
             return ERR_NO_NODE; /* the newest is mount.key itself */
+        if (info.key_count > 1) /* Only a key that was made since can succeed a later mount.key. */
+            memset(info.ended_under, 0, sizeof info.ended_under);
         memmove(info.keys[0], info.keys[info.key_count - 1], PRINCIPAL_KEY_BYTES);
         memset(info.keys[1], 0, sizeof info.keys - sizeof info.keys[0]);
         info.key_count = 1;

@@ -31,6 +31,9 @@ struct principal_info {
     uint32_t grant_count;
     bool whole; /* PRINCIPAL_MOUNT: nobody has narrowed it yet */
     bool ended; /* PRINCIPAL_MOUNT: mount.key itself is no longer valid */
+    /* If `ended`: the names of the replicas' keys whose mount.key has ended; the second may be 0. The mount.key of a
+     * later replica.key is valid. Both 0: every mount.key has ended. */
+    uint64_t ended_under[2];
     bool fixed; /* it acts as this user: */
     uint32_t uid, gid;
 };
@@ -77,6 +80,11 @@ const struct node *principal_grant(const struct state *state, uint64_t principal
 bool state_principal(const struct state *state, uint64_t id, struct principal_info *info);
 /* Those that a grant, revoke or rekey has named, by id: start with *index = 0; false at the end. */
 bool state_next_principal(const struct state *state, size_t *index, struct principal_info *info);
+
+/* Whether the mount.key that belongs to the replicas' key of this name (principal_key_name) is valid. */
+bool state_mount_key_is_valid(const struct state *state, uint64_t replica_key);
+/* Whether mount.key was replaced by a rekey, and the leader has yet to record ended_under. */
+bool state_mount_key_awaits_record(const struct state *state);
 
 /* Whose key has this name (principal_key_name), and all of it; false: nobody's. None is named as PRINCIPAL_MOUNT or
  * PRINCIPAL_REPLICA, which are the names of their files' keys. */

@@ -154,6 +154,10 @@ size_t record_principal(const struct principal_info *info, uint8_t to[RECORD_HEA
         put_u64(&out, info->grants[i].id);
         put_u8(&out, info->grants[i].write);
     }
+    if (info->ended_under[0] != 0) {
+        put_u64(&out, info->ended_under[0]);
+        put_u64(&out, info->ended_under[1]);
+    }
     return (size_t)(out.at - to);
 }
 

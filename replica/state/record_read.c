@@ -373,6 +373,11 @@ int record_read_principal(struct bytes from, struct state *state)
     info.gid = get_u32(&in);
     get_keys(&in, &info);
     get_grants(&in, &info, state);
+    if (in.left > 0 && info.ended && state->version >= STATE_VERSION_NEXT_MOUNT_KEY) {
+        info.ended_under[0] = get_u64(&in);
+        info.ended_under[1] = get_u64(&in);
+        in.bad |= info.ended_under[0] == 0;
+    }
     if (in.bad || in.left > 0 || info.id == PRINCIPAL_REPLICA || info.id > state->zxid ||
         ((info.whole || info.ended) && info.id != PRINCIPAL_MOUNT) || state->version < STATE_VERSION_PRINCIPALS ||
         principal_find(state, info.id) != NULL)

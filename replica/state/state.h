@@ -34,6 +34,7 @@
  *  11  a write says whether its writer keeps the file open (op_write.end); a check can ask where a path leads
  *      (op_check.expect_id). In version 10 both are INVALID
  *  12  each rule whose constant below is 12
+ *      NEXT_MOUNT_KEY: the leader records under which replica.key the end of mount.key holds (op_rekey.ended_under)
  *      NAME_RIGHTS: each name of a file is judged where it is; a session may remove what it owns; clients remove what
  *      mounts made by the modes; a file inherits the ACL list of the znode that it replaces (op_delete, op_rename)
  */
@@ -56,6 +57,7 @@ enum {
     STATE_VERSION_CLOSES = 11,
     STATE_VERSION_LIMITS = 12, /* OP_SET_LIMITS and op_create.for_lock: tree_limit.h */
     STATE_VERSION_PATH_CHECKS = 11,
+    STATE_VERSION_NEXT_MOUNT_KEY = 12,
     STATE_VERSION_NAME_RIGHTS = 12,
 };
 

@@ -70,6 +70,7 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
     struct principal_info shown = *info;
     struct writer out = begin_record(to, VIEW_PRINCIPAL, RECORD_HEAD_MAX_BYTES);
     shown.key_count = 0;
+    shown.ended_under[0] = 0;
     out.at += record_principal(&shown, out.at);
     end_record(to, &out);
 }

@@ -29,7 +29,8 @@ int story_revoke(struct story *story, const char *name)
 
 int story_rekey(struct story *story, const char *name, struct bytes new_key)
 {
-    return story_apply(story, (struct request){.kind = OP_REKEY, .rekey = {bytes_of_text(name), new_key}});
+    return story_apply(story,
+                       (struct request){.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name), .key = new_key}});
 }
 
 uint64_t story_principal(const struct story *story, const char *name)

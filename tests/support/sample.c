@@ -232,7 +232,7 @@ static void sample_principal(struct sample *sample, struct request *to)
 {
     struct bytes name = sample_bytes(sample, LIMIT_PRINCIPAL_BYTES);
     if (to->kind == OP_REKEY) {
-        to->rekey = (struct op_rekey){name, some_key(sample)};
+        to->rekey = (struct op_rekey){name, some_key(sample), {name.len, 2 * name.len}};
         return;
     }
     if (to->kind == OP_REVOKE) {

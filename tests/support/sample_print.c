@@ -229,6 +229,8 @@ static void print_other_request(FILE *to, const struct request *from)
     case OP_REKEY:
         PRINT_BYTES(rekey.name);
         PRINT_BYTES(rekey.key);
+        PRINT(rekey.ended_under[0]);
+        PRINT(rekey.ended_under[1]);
         break;
     default:
         break;

@@ -169,6 +169,44 @@ static void test_keys(void **unused)
     story_free(story);
 }
 
+enum { OLDER_KEY = 101, PRESENT_KEY = 102, NEXT_KEY = 103 }; /* names of the replicas' keys */
+
+static int record_end(struct story *story)
+{
+    const uint64_t session = story->session;
+    story->session = 0;
+    const int code = story_apply(
+        story, (struct request){.kind = OP_REKEY,
+                                .rekey = {.name = bytes_of_text("mount"), .ended_under = {PRESENT_KEY, OLDER_KEY}}});
+    story->session = session;
+    return code;
+}
+
+static void test_a_later_mount_key_is_valid(void **unused)
+{
+    (void)unused;
+    uint64_t sessions[ASKERS];
+    struct story *story = world_new(sessions);
+    story_version(story, STATE_VERSION_NEXT_MOUNT_KEY);
+    assert_int_equal(record_end(story), ERR_INVALID);
+    assert_int_equal(story_rekey(story, "mount", world_key(REVOKED)), ERR_OK);
+    assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_OK);
+    assert_false(state_mount_key_is_valid(story->state, NEXT_KEY));
+    assert_int_equal(record_end(story), ERR_OK);
+    story_reload(story);
+    assert_false(state_mount_key_is_valid(story->state, OLDER_KEY));
+    assert_false(state_mount_key_is_valid(story->state, PRESENT_KEY));
+    assert_true(state_mount_key_is_valid(story->state, NEXT_KEY));
+
+    assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_OK); /* No key was made since. */
+    assert_true(state_mount_key_is_valid(story->state, NEXT_KEY));
+    assert_int_equal(story_rekey(story, "mount", world_key(0)), ERR_OK);
+    assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_OK);
+    assert_false(state_mount_key_is_valid(story->state, NEXT_KEY));
+    assert_true(state_mount_key_awaits_record(story->state));
+    story_free(story);
+}
+
 /* --- by chance: requests and grants in any order --- */
 
 enum { RUNS = 40, STEPS = 250, TEAMS = 3 };
@@ -296,8 +334,13 @@ static void test_by_chance(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_reading),   cmocka_unit_test(test_moves),          cmocka_unit_test(test_guessed_ids),
-        cmocka_unit_test(test_changes),   cmocka_unit_test(test_mount_narrowed), cmocka_unit_test(test_keys),
+        cmocka_unit_test(test_reading),
+        cmocka_unit_test(test_moves),
+        cmocka_unit_test(test_guessed_ids),
+        cmocka_unit_test(test_changes),
+        cmocka_unit_test(test_mount_narrowed),
+        cmocka_unit_test(test_keys),
+        cmocka_unit_test(test_a_later_mount_key_is_valid),
         cmocka_unit_test(test_by_chance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -299,7 +299,8 @@ static void keys_change_while_all_goes_on(void **state)
     uint8_t public_key[PRINCIPAL_KEY_BYTES];
     struct link_keys old = grant(world, "writer", "", true), fresh = new_key(world, public_key);
     struct probe probe = {0}, moved = {0};
-    struct request request = {.kind = OP_REKEY, .rekey = {word("writer"), {public_key, sizeof public_key}}};
+    struct request request = {.kind = OP_REKEY,
+                              .rekey = {.name = word("writer"), .key = {public_key, sizeof public_key}}};
     probe_open(&probe, world->host.address, &old);
     probe_attach(&probe, "writer");
     assert_int_equal(probe_call(&world->admin, &request), ERR_OK);
