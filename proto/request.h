@@ -99,7 +99,7 @@ struct op_create {
     /* State version 12: */
     uint64_t backup_id; /* 0, or the znode that an editor has just renamed away from this name. The new file inherits
                            from that znode as in op_rename, if it is still in the directory and could be removed */
-    bool for_lock; /* it is made to be locked, or to hold a lock's file, so it may use a full tree's reserve */
+    bool for_lock;      /* it is made to be locked, or to hold a lock's file, so it may use a full tree's reserve */
 };
 
 enum delete_type {
@@ -178,7 +178,8 @@ enum rename_flag { RENAME_PLAIN = 0, RENAME_NO_REPLACE = 1, RENAME_SWAP = 2 };
 struct host_user {
     uint64_t root; /* the directory that is mounted; 0: no user is given */
     uint32_t uid, gid;
-    struct bytes groups; /* supplementary groups, four little-endian bytes each; at most LIMIT_USER_GROUPS */
+    struct bytes
+        groups; /* supplementary groups in ascending order, four little-endian bytes each; at most LIMIT_USER_GROUPS */
 };
 
 /* POSIX rename: a file may replace a file, a directory an empty directory. Onto itself, also by another of its names,

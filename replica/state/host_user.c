@@ -3,11 +3,19 @@
 
 #include "replica/state/internal.h"
 
+/* The search is binary, because it runs for each directory above each name of a file. */
 static bool is_in_group(const struct host_user *user, uint32_t gid)
 {
-    for (size_t at = 0; at < user->groups.len; at += sizeof gid)
-        if (le_get((const uint8_t *)user->groups.at + at, sizeof gid) == gid)
+    for (size_t from = 0, to = user->groups.len / sizeof gid; from < to;) {
+        const size_t middle = from + (to - from) / 2;
+        const uint64_t group = le_get((const uint8_t *)user->groups.at + middle * sizeof gid, sizeof gid);
+        if (group == gid)
             return true;
+        if (group < gid)
+            from = middle + 1;
+        else
+            to = middle;
+    }
     return user->gid == gid;
 }
 

@@ -12,7 +12,7 @@ mkdir "$all"/{team,away,revoked,read-only}
 ctl grant --key-out "$WORK/team.key" team /team rw >/dev/null
 ctl grant team /revoked rw
 ctl grant team /read-only rw
-start_mount "$team" -o "key=$WORK/team.key"
+start_mount "$team" -o "key=$WORK/team.key,session_timeout=60s"
 value_of "$team/.pact/session" session
 session=$VALUE
 
@@ -75,6 +75,15 @@ kill -9 "$worker"
 eventually has_other_worker "$worker" || fail "no worker took over"
 check "a new worker knows the owner of a node out of sight" eventually says owned 1
 goes "a worker that was replaced"
+
+own team/leader
+stop_replica 1
+kill -STOP "$(worker_of "$(mount_pid "$team")")"
+start_replica 1
+eventually mv "$all/team/leader" "$all/away" || fail "the replica does not come back"
+kill -CONT "$(worker_of "$(mount_pid "$team")")"
+hidden team/leader
+goes "a move while the mount was not connected"
 
 own team/taken
 mv "$all/team/taken" "$all/team/taken{ephemeral}"

@@ -41,6 +41,7 @@ edits() {
     zk app restrict /app/f auth '' >/dev/null
     sync .
     check "$*" "$@" app/f
+    check "the mount shows the ACL" grep -q ^digest:app: <(getfattr --only-values -n user.pact.acl app/f)
     is "the client reads the change" 2 app get /app/f
     check "and writes" test "$(zk app set /app/f 3)" -gt 0
     is "others are kept out" "$refused" anybody get /app/f

@@ -23,7 +23,7 @@
  *   LockLost            no lock goes but by its owner or with its session; none outlives its session
  *   Ephemerals          they go with their session, neither later nor earlier
  *   Revoked             nothing is changed for who might only read from an earlier place in the log on; nor is who may
- *                       write refused
+ *                       write refused. A session may always remove what it owns
  *   Ttl                 a znode goes no earlier than its TTL after its last change; and soon, once all is well
  *   Linearizable        writes and synced reads
  *   Sync                a sync shows what was committed before it began

@@ -20,7 +20,27 @@ static bool is_change(const struct request *request)
     }
 }
 
-void grants_applied(struct cluster *cluster, const struct entry *entry, const struct result *result)
+static bool removes_own(const struct state *state, uint64_t session, const struct request *request)
+{
+    struct node_stat stat = {0};
+    int code;
+    const struct node *node = request->kind == OP_DELETE ? state_find(state, request->delete.at, &code) : NULL;
+    if (node != NULL)
+        node_stat(node, &stat);
+    return node != NULL && (stat.ephemeral_owner == session || stat.unborn_of == session);
+}
+
+bool grants_cleans_up(const struct state *state, const struct entry *entry)
+{
+    const struct request *request = &entry->request;
+    const bool multi = request->kind == OP_MULTI;
+    bool all = entry->session != 0 && state_version(state) >= STATE_VERSION_NAME_RIGHTS;
+    for (size_t i = 0; all && i < (multi ? request->multi.count : 1); i++)
+        all = removes_own(state, entry->session, multi ? &request->multi.ops[i] : request);
+    return all;
+}
+
+void grants_applied(struct cluster *cluster, const struct entry *entry, const struct result *result, bool cleans_up)
 {
     struct check *check = cluster->check;
     struct session_info info;
@@ -31,9 +51,9 @@ void grants_applied(struct cluster *cluster, const struct entry *entry, const st
         info.principal == PRINCIPAL_MOUNT || info.principal != tree_principal(check->state, KEY_TEAM))
         return;
     cluster->outcome->counts.denied += result->code == ERR_ACCESS;
-    if (!check->may_write && (result->code == ERR_OK || result->code == ERR_LOCK_WAITS))
+    if (!check->may_write && !cleans_up && (result->code == ERR_OK || result->code == ERR_LOCK_WAITS))
         violated(cluster, "Revoked", "entry %llx of session %llu is carried out, which might only read by then", zxid,
                  session);
-    if (check->may_write && result->code == ERR_ACCESS)
+    if ((check->may_write || cleans_up) && result->code == ERR_ACCESS)
         violated(cluster, "Revoked", "entry %llx of session %llu is refused, which might write", zxid, session);
 }

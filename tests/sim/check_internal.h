@@ -67,7 +67,9 @@ void history_end(struct cluster *cluster);
 void locks_applied(struct cluster *cluster, const struct entry *entry, const struct result *result);
 void lives_applied(struct cluster *cluster, const struct entry *entry, const struct result *result);
 /* check_grants.c */
-void grants_applied(struct cluster *cluster, const struct entry *entry, const struct result *result);
+/* Returns whether an entry that is about to be applied removes only what its session owns, which needs no grant. */
+bool grants_cleans_up(const struct state *state, const struct entry *entry);
+void grants_applied(struct cluster *cluster, const struct entry *entry, const struct result *result, bool cleans_up);
 void *grown(void *list, size_t count, size_t *room, size_t size); /* with room for one more, of `size` bytes each */
 
 #endif

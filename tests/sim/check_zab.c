@@ -233,6 +233,7 @@ static void extend(struct cluster *cluster, uint32_t id, struct item *item)
     item_decode(cluster, item, &entry);
     if (entry.stamp_ns < state_stamp_ns(check->state))
         violated(cluster, "TotalOrder", "the stamp of " X " goes back", item->zxid);
+    const bool cleans_up = grants_cleans_up(check->state, &entry);
     state_apply(check->state, &entry, &result, &check->changes);
     check->order = grown(check->order, check->count, &check->room, sizeof *check->order);
     check->order[check->count++] =
@@ -244,7 +245,7 @@ static void extend(struct cluster *cluster, uint32_t id, struct item *item)
     history_applied(cluster, &entry, &result);
     locks_applied(cluster, &entry, &result);
     lives_applied(cluster, &entry, &result);
-    grants_applied(cluster, &entry, &result);
+    grants_applied(cluster, &entry, &result, cleans_up);
     secrets_applied(check->secrets, check->state, &entry, &result, &check->changes);
 }
 

@@ -257,8 +257,11 @@ static void paths_fill(void)
     for (size_t i = 0; i < NAMES; i++)
         assert_int_equal(snprintf(paths[i], PATH_BYTES, "/%c", (char)('a' + i)), 2);
     for (size_t from = 0; count < PATHS; from++)
-        for (size_t i = 0; i < NAMES; i++, count++)
-            assert_in_range(snprintf(paths[count], PATH_BYTES, "%.5s/%c", paths[from], (char)('a' + i)), 4, 6);
+        for (size_t i = 0; i < NAMES; i++, count++) {
+            char path[PATH_BYTES] = "";
+            assert_in_range(snprintf(path, sizeof path, "%.5s/%c", paths[from], (char)('a' + i)), 4, 6);
+            memcpy(paths[count], path, sizeof path);
+        }
 }
 
 static const char *random_path(void)

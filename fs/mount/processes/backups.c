@@ -47,10 +47,18 @@ static uint64_t find_clients_znode(struct mount *mount, struct where name)
     return stat.id;
 }
 
+/* Editors name a backup by adding to the file's name. */
+static bool is_to_backup(const struct op_rename *rename)
+{
+    const struct bytes from = rename->from.path, to = rename->to.path;
+    return rename->from.id == rename->to.id && rename->flag != RENAME_SWAP && from.len < to.len &&
+           to.len <= LIMIT_NAME_BYTES && memmem(to.at, to.len, from.at, from.len);
+}
+
 void backups_note(fuse_req_t req, const struct op_rename *rename)
 {
     struct backups *backups = mount_of(req)->backups;
-    if (rename->from.id != rename->to.id || rename->flag == RENAME_SWAP || rename->from.path.len > LIMIT_NAME_BYTES)
+    if (!is_to_backup(rename))
         return;
     struct backup backup = {.id = find_clients_znode(mount_of(req), rename->from), .directory = rename->from.id};
     backup.process = backup.id ? process_of(fuse_req_ctx(req)->pid) : 0;

@@ -1,4 +1,4 @@
-/* backups.h - remembers for a moment that a process has renamed a znode of ZooKeeper's clients within its directory.
+/* backups.h - remembers for a moment that a process has renamed a znode of ZooKeeper's clients to a backup.
  *
  * vim, emacs and `sed -i.bak` rename a file to its backup and then put a new file at the old name. The new file must
  * inherit from the backup (op_create.backup_id), or the clients would be locked out. Thread-safe. */

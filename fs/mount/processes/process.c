@@ -107,10 +107,17 @@ static bool add_group(void *arg, gid_t gid)
     return groups->len == sizeof groups->at;
 }
 
+static int compare_groups(const void *a, const void *b)
+{
+    const uint64_t first = le_get(a, sizeof(uint32_t)), second = le_get(b, sizeof(uint32_t));
+    return (first > second) - (first < second);
+}
+
 void process_groups(pid_t tid, struct packed_groups *groups)
 {
     groups->len = 0;
     find_group(tid, add_group, groups);
+    qsort(groups->at, groups->len / sizeof(uint32_t), sizeof(uint32_t), compare_groups);
 }
 
 mode_t process_umask(pid_t tid)
