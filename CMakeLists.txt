@@ -164,7 +164,7 @@ target_compile_definitions(pact_mount PRIVATE PACT_FUSE_EXPIRE_HAS_FLAGS=$<BOOL:
 
 # What `pactctl import` reads a ZooKeeper with, and archives; libraries, so that tests have them.
 pact_library(pact_import fs/pactctl ONLY "zk_[^/]*[.]c" pact_jute pact_state pact_net PkgConfig::ZLIB PkgConfig::SNAPPY)
-pact_library(pact_tar fs/pactctl ONLY "tar_[^/]*[.]c" pact_state PkgConfig::ARCHIVE)
+pact_library(pact_tar fs/pactctl ONLY "tar_[^/]*[.]c" pact_state PkgConfig::ARCHIVE PkgConfig::ZLIB PkgConfig::SODIUM)
 
 function(pact_program name directory)
   file(GLOB sources CONFIGURE_DEPENDS ${directory}/*.c)

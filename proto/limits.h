@@ -132,6 +132,12 @@
 #define LIMIT_WATCHES              1000000u    /* of all connections of one replica */
 #define LIMIT_WATCHED_NAMES        2000000u    /* names that are watched, or stand above one */
 
+/* Archives that pactctl imports. */
+#define LIMIT_TAR_PATH_BYTES   (LIMIT_DEPTH * (LIMIT_NAME_BYTES + 1u) + 2u) /* the deepest path, behind "./" */
+#define LIMIT_TAR_HEADER_BYTES (8u * MIB)                                   /* the extended headers of one member */
+#define LIMIT_TAR_GLOBAL_BYTES (64u * KIB)                                  /* those that count for all members */
+#define LIMIT_TAR_MAP_NUMBERS  16384u                                       /* offsets and lengths of one sparse file */
+
 /* The log. */
 #define LOG_SEGMENT_BYTES          (8u * MIB)
 #define LOG_SECTOR_BYTES           512u

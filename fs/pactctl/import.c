@@ -9,6 +9,7 @@
 
 #include "fs/pactctl/ask.h"
 #include "fs/pactctl/import_tar.h"
+#include "fs/pactctl/import_trial.h"
 #include "fs/pactctl/zk_files.h"
 #include "fs/pactctl/zk_live.h"
 #include "fs/pactctl/zk_restore.h"
@@ -183,19 +184,17 @@ static int delete_one(struct import *import, const struct zk_znode *znode)
 }
 
 /* Those that went, children first, and an ephemeral that has taken the place of one that was none. */
-static int send_deletions(struct import *import, struct zk_znode *znode)
+static int send_deletions(struct import *import)
 {
     int code = EXIT_DONE;
-    for (struct zk_znode *child = znode->children, *next; child != NULL && code == EXIT_DONE; child = next) {
-        next = child->next;
-        code = send_deletions(import, child);
+    struct zk_znode *znode = zk_first_leaf(zk_tree_next(&import->tree, NULL)), *next;
+    for (; znode->parent != NULL && code == EXIT_DONE; znode = next) {
+        next = znode->next != NULL ? zk_first_leaf(znode->next) : znode->parent;
+        if (znode->fate == ZK_GONE || (znode->fate == ZK_CHANGED && zk_znode_is_ephemeral(znode)))
+            code = delete_one(import, znode);
+        if (znode->fate == ZK_GONE)
+            zk_tree_remove(&import->tree, znode);
     }
-    const bool gone = znode->fate == ZK_GONE || (znode->fate == ZK_CHANGED && zk_znode_is_ephemeral(znode));
-    if (code != EXIT_DONE || !gone || znode->parent == NULL)
-        return code;
-    code = delete_one(import, znode);
-    if (znode->fate == ZK_GONE)
-        zk_tree_remove(&import->tree, znode);
     return code;
 }
 
@@ -226,7 +225,7 @@ static int import_follow(struct import *import)
             code = check_all(import);
         import->deleted = 0;
         if (code == EXIT_DONE)
-            code = send_deletions(import, zk_tree_next(&import->tree, NULL));
+            code = send_deletions(import);
         if (code == EXIT_DONE)
             code = send_changes(import, false);
         if (code != EXIT_DONE || import->sent + import->deleted == 0)
@@ -238,22 +237,47 @@ static int import_follow(struct import *import)
 
 /* --- the command --- */
 
-/* Without -f nothing that is here may be in its way. */
-static int check_place(const struct import *import)
+/* Gives the requests of the first pass. check_all has found that each can be made. */
+static int play_znodes(void *arg, struct trial *trial)
 {
-    const struct zk_znode *root = zk_tree_next(&import->tree, NULL);
-    const char *below = *import->below == '\0' ? "/" : import->below;
-    struct paths there = {0};
-    const int error = list_names(import->tool, below, NULL, &there);
-    int code = error == ERR_OK ? EXIT_DONE : fail_to_ask(import->tool, below, error);
-    for (const struct zk_znode *child = root->children; child != NULL && code == EXIT_DONE; child = child->next)
-        if (!zk_is_left_out(child) && has_name(&there, child->path + 1))
-            code = fail_at(import, child, "it is here already; -f replaces what ZooKeeper's clients or an import made");
-    free_paths(&there);
-    if (code != EXIT_DONE)
-        return code;
-    code = need_version(client_lock(import->tool->client), STATE_VERSION_CLIENTS);
-    client_unlock(import->tool->client);
+    const struct import *import = arg;
+    const struct zk_znode *znode = NULL;
+    int code = ERR_OK;
+    while (code == ERR_OK && (znode = zk_tree_next(&import->tree, znode)) != NULL) {
+        struct request request;
+        char *path;
+        if (znode->fate == ZK_GONE || zk_is_left_out(znode) ||
+            restore_at(import, znode, import->replace, &path, &request) != NULL)
+            continue;
+        code = trial_take(trial, *path != '\0' ? path : "/", &request);
+        zk_restore_free(&request);
+        free(path);
+    }
+    return code;
+}
+
+static bool has_top_name(const void *arg, const char *name)
+{
+    const struct import *import = arg;
+    char *path = mem_format("/%s", name);
+    const struct zk_znode *znode = zk_tree_find(&import->tree, (struct jute_bytes){path, (int32_t)strlen(path)});
+    free(path);
+    return znode != NULL && !zk_is_left_out(znode);
+}
+
+/* Without -f nothing that is here may be in its way. With it, all must fit before anything is replaced. */
+static int check_place(struct import *import)
+{
+    struct trial_plan plan = {.path = *import->below == '\0' ? "/" : import->below, .play = play_znodes, .arg = import};
+    struct import_copy copy = {0};
+    int code = trial_look(import->tool, &plan, has_top_name);
+    if (code == EXIT_DONE && plan.names.count > 0 && !import->replace)
+        code = fail("%s/%s: it is here already; -f replaces what ZooKeeper's clients or an import made", import->below,
+                    *plan.names.list);
+    if (code == EXIT_DONE)
+        code = trial_run(import->tool, &plan, &copy);
+    copy_free(&copy);
+    free_paths(&plan.names);
     return code;
 }
 
@@ -296,7 +320,7 @@ static int import_run(struct import *import)
         code = check_all(import);
     if (code == EXIT_DONE && !import->only_look)
         code = tool_write(import->tool, NULL);
-    if (code == EXIT_DONE && !import->only_look && !import->replace)
+    if (code == EXIT_DONE && !import->only_look)
         code = check_place(import);
     if (code == EXIT_DONE && !import->only_look) {
         warn_of_epoch(import);

@@ -1,4 +1,4 @@
-/* All of an archive is read and checked before anything is changed. */
+/* All of an archive is read and checked, and its import is tried on a copy, before anything is changed. */
 #include "fs/pactctl/import_tar.h"
 
 #include <inttypes.h>
@@ -7,140 +7,211 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "fs/pactctl/ask.h"
+#include "fs/pactctl/import_trial.h"
 #include "fs/pactctl/tar.h"
 #include "proto/memory.h"
+#include "replica/net/stderr_line.h"
 
-enum { TEXT_BYTES = 8192, AROUND_BYTES = 256 /* of an encoded request, beside its path and what it carries */ };
+enum {
+    TEXT_BYTES = 8192,
+    AROUND_BYTES = 256, /* of an encoded request, beside its path and what it carries */
+    ATTEMPTS = 5,       /* while others change what is to be deleted */
+    TRY_AGAIN = -1      /* in place of an exit code: they have done so */
+};
 
 struct tar_job {
     struct tool *tool;
     const struct tar_import *options;
+    const char *path; /* where it goes */
     struct tar tar;
+    struct tar_maker maker; /* without its functions */
     uint64_t replaced;
-    bool is_dry; /* requests are checked, not sent */
 
     /* What is sent together. */
     struct request ops[LIMIT_MULTI_OPS];
     const char *paths_of_ops[LIMIT_MULTI_OPS];
     size_t count, bytes;
-    uint64_t sent;
+    bool has_changed; /* The replicas have carried out a transaction. */
 };
-
-static int fail_at(const char *path, const char *wrong)
-{
-    return fail("%s: %s", path, wrong);
-}
 
 /* --- sending --- */
 
+/* Deletions come before all else, so after a failed one the import can begin again. */
 static int send_batch(struct tar_job *job)
 {
     struct result result;
-    char text[TEXT_BYTES];
     if (job->count == 0)
         return EXIT_DONE;
     client_call(job->tool->client, &(struct request){.kind = OP_MULTI, .multi = {job->ops, job->count}}, &result);
-    const char *path = job->paths_of_ops[result.failed < job->count ? result.failed : 0];
-    const char *made = job->sent > 0 ? "; what comes before it in the archive was made" : "";
-    job->sent += job->count;
+    const size_t failed = result.failed < job->count ? result.failed : 0;
     job->count = job->bytes = 0;
+    job->has_changed |= result.code == ERR_OK;
     if (result.code == ERR_OK)
         return EXIT_DONE;
-    snprintf(text, sizeof text, "%s%s", error_text(result.code), made);
-    return fail_at(path, text);
+    if (job->ops[failed].kind == OP_DELETE && (result.code == ERR_NO_NODE || result.code == ERR_NOT_EMPTY))
+        return TRY_AGAIN;
+    return fail("%s: %s", job->paths_of_ops[failed], error_text(result.code));
 }
 
-static int add_request(void *arg, const struct tar_znode *znode, const struct request *request, size_t bytes)
+static int add_request(void *arg, const char *place, const struct request *request, size_t bytes)
 {
     struct tar_job *job = arg;
-    int code = request_check(request);
-    if (code != ERR_OK)
-        return fail_at(znode->place, error_text(code));
-    if (job->is_dry)
-        return EXIT_DONE;
     bytes += AROUND_BYTES;
-    if (job->count == LIMIT_MULTI_OPS || job->bytes + bytes > LIMIT_REQUEST_BYTES)
-        code = send_batch(job);
+    const int code = job->count == LIMIT_MULTI_OPS || job->bytes + bytes > LIMIT_REQUEST_BYTES ? send_batch(job) : 0;
+    if (code != EXIT_DONE)
+        return code;
     job->ops[job->count] = *request;
-    job->paths_of_ops[job->count++] = znode->place;
+    job->paths_of_ops[job->count++] = place;
     job->bytes += bytes;
+    return EXIT_DONE;
+}
+
+static int find_on_replicas(void *arg, const char *place, struct where at, uint64_t *id)
+{
+    struct tar_job *job = arg;
+    struct node_stat stat;
+    const int code = send_batch(job);
+    if (code != EXIT_DONE)
+        return code;
+    const int error = ask_stat(job->tool, at, &stat);
+    *id = stat.id;
+    return error == ERR_OK ? EXIT_DONE : fail_to_ask(job->tool, place, error);
+}
+
+/* The deletions share their last transaction with the first creations, so a small import is atomic. */
+static int send_all(struct tar_job *job, const struct import_copy *copy)
+{
+    struct tar_maker maker = job->maker;
+    int code = EXIT_DONE;
+    for (size_t i = copy->count; i-- > 0 && code == EXIT_DONE;) {
+        const struct where at = {copy->names[i].parent, bytes_of_text(copy->names[i].name)};
+        const struct request request = {.kind = OP_DELETE, .delete = {.at = at, .version = NO_VERSION_CHECK}};
+        code = add_request(job, job->path, &request, at.path.len);
+    }
+    maker.take = add_request;
+    maker.find = find_on_replicas;
+    maker.arg = job;
+    if (code == EXIT_DONE)
+        code = tar_make(&job->tar, &maker);
+    return code == EXIT_DONE ? send_batch(job) : code;
+}
+
+/* --- the trial --- */
+
+static int take_in_trial(void *arg, const char *place, const struct request *request, size_t bytes)
+{
+    (void)bytes;
+    return trial_take(arg, place, request);
+}
+
+static int find_in_trial(void *arg, const char *place, struct where at, uint64_t *id)
+{
+    (void)place;
+    return trial_find(arg, at, id);
+}
+
+static int play_archive(void *arg, struct trial *trial)
+{
+    struct tar_job *job = arg;
+    struct tar_maker maker = job->maker;
+    maker.take = take_in_trial;
+    maker.find = find_in_trial;
+    maker.arg = trial;
+    return tar_make(&job->tar, &maker);
+}
+
+static bool is_in_archive(const void *arg, const char *name)
+{
+    const struct tar_job *job = arg;
+    return tar_find(&job->tar, name, strlen(name)) != NULL;
+}
+
+static int try_and_send(struct tar_job *job)
+{
+    struct trial_plan plan = {.path = job->path, .deletes = true, .play = play_archive, .arg = job};
+    struct import_copy copy = {0};
+    int code = trial_look(job->tool, &plan, is_in_archive);
+    job->maker = (struct tar_maker){.top_is_there = plan.has_top,
+                                    .replace = job->options->replace,
+                                    .top_max_bytes = plan.top.max_bytes,
+                                    .top_max_nodes = plan.top.max_nodes};
+    if (!job->has_changed)
+        job->replaced = plan.names.count;
+    if (code == EXIT_DONE && plan.names.count > 0 && !job->options->replace)
+        code = fail("%s/%s: it is here already; -f replaces it, with all that is in it", job->options->below,
+                    *plan.names.list);
+    if (code == EXIT_DONE)
+        code = trial_run(job->tool, &plan, &copy);
+    state_free(copy.state); /* It is as large as the archive, and only the names are still needed. */
+    copy.state = NULL;
+    if (code == EXIT_DONE)
+        code = send_all(job, &copy);
+    copy_free(&copy);
+    free_paths(&plan.names);
     return code;
 }
 
-static int add_all(struct tar_job *job, bool top_is_there)
+static int send_archive(struct tar_job *job)
 {
-    const struct tar_maker maker = {top_is_there, job->options->replace, add_request, job};
-    int code = tar_make(&job->tar, &maker);
-    return code == EXIT_DONE && !job->is_dry ? send_batch(job) : code;
+    int code = tool_write(job->tool, NULL);
+    if (code != EXIT_DONE)
+        return code;
+    code = TRY_AGAIN;
+    for (int attempt = 0; attempt < ATTEMPTS && code == TRY_AGAIN; attempt++)
+        code = try_and_send(job);
+    if (code == TRY_AGAIN)
+        code = fail("%s: others keep changing what is to be replaced", job->path);
+    if (code != EXIT_DONE && job->has_changed)
+        fail("%s: a part of the import was carried out before that; import -f does all of it again", job->path);
+    return code;
 }
 
 /* --- the archive --- */
 
+static int check_request(void *arg, const char *place, const struct request *request, size_t bytes)
+{
+    const int code = request_check(request);
+    (void)arg;
+    (void)bytes;
+    return code == ERR_OK ? EXIT_DONE : fail("%s: %s", place, error_text(code));
+}
+
+static int find_any_id(void *arg, const char *place, struct where at, uint64_t *id)
+{
+    (void)arg;
+    (void)place;
+    *id = at.id;
+    return EXIT_DONE;
+}
+
+/* This needs no replica, so it is all that -n does. */
 static int read_archive(struct tar_job *job)
 {
     char text[TEXT_BYTES];
     const char *source = job->options->source;
     if (!tar_read(source, &job->tar, text, sizeof text))
-        return fail_at(strcmp(source, "-") == 0 ? "standard input" : source, text);
+        return fail("%s: %s", strcmp(source, "-") == 0 ? "standard input" : source, text);
     tar_place(&job->tar, job->options->below);
-    return EXIT_DONE;
+    return tar_make(&job->tar, &(struct tar_maker){.top_is_there = true,
+                                                   .replace = job->options->replace,
+                                                   .take = check_request,
+                                                   .find = find_any_id});
 }
 
-static int look_at_top(const struct tar_job *job, const char *below, bool *is_there)
+/* A key that may not change an ACL list is told "digest:USER:x", which no password matches. */
+static void warn_of_hidden_digests(const struct tar *tar)
 {
-    struct node_stat stat;
-    const int code = ask_stat(job->tool, where_of(below), &stat);
-    *is_there = code == ERR_OK;
-    return code == ERR_OK || code == ERR_NO_NODE ? EXIT_DONE : fail_to_ask(job->tool, below, code);
-}
-
-static int clear_names(struct tar_job *job, const struct paths *there)
-{
-    int code = EXIT_DONE;
-    for (size_t i = 0; i < job->tar.count && code == EXIT_DONE; i++) {
-        const struct tar_znode *znode = &job->tar.list[i];
-        if (*znode->path == '\0' || strchr(znode->path, '/') != NULL || !has_name(there, znode->path))
-            continue;
-        if (!job->options->replace)
-            return fail_at(znode->place, "it is here already; -f replaces it, with all that is in it");
-        code = delete_tree(job->tool, znode->place, NULL);
-        job->replaced++;
+    for (size_t i = 0; i < tar->count; i++) {
+        struct acl_item item;
+        for (struct bytes acl = tar->list[i].acl; acl_next(&acl, &item);)
+            if (bytes_begin_with(item.id, "digest:") &&
+                memcmp((const char *)item.id.at + item.id.len - 2, ":x", 2) == 0) {
+                stderr_line("pactctl",
+                            "%s: the archive lacks the digests of its ACL list, so those users are locked out",
+                            tar->list[i].place);
+                return;
+            }
     }
-    return code;
-}
-
-static int clear_place(struct tar_job *job, const char *below)
-{
-    struct paths there = {0};
-    const int error = list_names(job->tool, below, NULL, &there);
-    const int code = error == ERR_OK ? clear_names(job, &there) : fail_to_ask(job->tool, below, error);
-    free_paths(&there);
-    return code;
-}
-
-static int make_top(const struct tar_job *job, const char *below)
-{
-    struct result result;
-    const struct op_create op = {.at = where_of(below), .kind = KIND_DIRECTORY, .mode = DIRECTORY_MODE};
-    return tool_call(job->tool, &(struct request){.kind = OP_CREATE, .create = op}, below, &result);
-}
-
-static int send_archive(struct tar_job *job)
-{
-    const char *below = *job->options->below == '\0' ? "/" : job->options->below;
-    bool top_is_there = false;
-    int code = tool_write(job->tool, NULL);
-    if (code == EXIT_DONE)
-        code = look_at_top(job, below, &top_is_there);
-    if (code == EXIT_DONE && top_is_there)
-        code = clear_place(job, below);
-    if (code == EXIT_DONE && !top_is_there && tar_find(&job->tar, "", 0) == NULL) {
-        code = make_top(job, below);
-        top_is_there = true;
-    }
-    job->is_dry = false;
-    return code == EXIT_DONE ? add_all(job, top_is_there) : code;
 }
 
 static void print_tar_summary(const struct tar_job *job)
@@ -159,23 +230,24 @@ static void print_tar_summary(const struct tar_job *job)
 int import_tar(struct tool *tool, const struct tar_import *import)
 {
     struct tar_job *job = mem_new(sizeof *job);
-    *job = (struct tar_job){.tool = tool, .options = import, .is_dry = true};
+    job->tool = tool;
+    job->options = import;
+    job->path = *import->below == '\0' ? "/" : import->below;
     int code = read_archive(job);
-    if (code == EXIT_DONE)
-        code = add_all(job, true);
     if (code == EXIT_DONE && !import->only_look)
         code = send_archive(job);
-    if (code == EXIT_DONE)
+    if (code == EXIT_DONE) {
+        warn_of_hidden_digests(&job->tar);
         print_tar_summary(job);
+    }
     tar_free(&job->tar);
     free(job);
     return code;
 }
 
+/* The name counts too, so that a damaged archive is not reported as a damaged snapshot of ZooKeeper's. */
 bool import_is_tar(const char *source)
 {
-    enum { MAGIC_AT = 257, MAGIC_BYTES = 5 };
-    char head[MAGIC_AT + MAGIC_BYTES];
     struct stat stat_of;
     const char *name = strrchr(source, '/');
     name = name == NULL ? source : name + 1;
@@ -183,11 +255,6 @@ bool import_is_tar(const char *source)
         return true;
     if (stat(source, &stat_of) != 0 || S_ISDIR(stat_of.st_mode))
         return false;
-    if (strstr(name, ".tar") != NULL || strstr(name, ".tgz") != NULL || S_ISFIFO(stat_of.st_mode))
-        return true;
-    FILE *file = fopen(source, "re");
-    const size_t len = file == NULL ? 0 : fread(head, 1, sizeof head, file);
-    if (file != NULL)
-        fclose(file);
-    return len == sizeof head && memcmp(head + MAGIC_AT, "ustar", MAGIC_BYTES) == 0;
+    return !S_ISREG(stat_of.st_mode) || strstr(name, ".tar") != NULL || strstr(name, ".tgz") != NULL ||
+           tar_is_archive(source);
 }

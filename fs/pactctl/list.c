@@ -99,20 +99,36 @@ static size_t extend_path(struct listing *listing, size_t len, const char *name)
     return end;
 }
 
-static void print_below(struct listing *listing, size_t parent, size_t len)
+/* A directory whose children are being printed. */
+struct open_directory {
+    size_t at, next; /* its place in the answer; its next child in the sorted list */
+    size_t path_len;
+};
+
+/* A tree can be LIMIT_DEPTH deep, so the open directories are on the heap. */
+static void print_below(struct listing *listing, size_t path_len)
 {
-    const char *last = NULL;
-    for (size_t i = find_children(listing, parent); i < listing->count && listing->list[i].parent == parent; i++) {
-        const struct listed *listed = &listing->list[i];
-        if (last != NULL && strcmp(last, listed->name) == 0)
+    size_t depth = 1, capacity = 0;
+    struct open_directory *open = mem_reserve(NULL, &capacity, depth, sizeof *open);
+    *open = (struct open_directory){0, find_children(listing, 0), path_len};
+    while (depth > 0) {
+        struct open_directory *directory = &open[depth - 1];
+        if (directory->next == listing->count || listing->list[directory->next].parent != directory->at) {
+            depth--;
+            continue;
+        }
+        const struct listed *listed = &listing->list[directory->next++];
+        if (listed > listing->list && by_directory_and_name(listed - 1, listed) == 0)
             continue; /* it was told twice, as it went away and came back meanwhile */
-        last = listed->name;
-        size_t end = extend_path(listing, len, listed->name);
+        size_t end = extend_path(listing, directory->path_len, listed->name);
         const struct node_stat stat = {.kind = listed->kind, .size = listed->size, .version = listed->version};
         print_listed(listing->tool, &stat, listing->path, listing->deep ? listing->path : listed->name);
-        if (listing->deep)
-            print_below(listing, listed->at, end); /* at most LIMIT_DEPTH */
+        if (!listing->deep)
+            continue;
+        open = mem_reserve(open, &capacity, depth + 1, sizeof *open);
+        open[depth++] = (struct open_directory){listed->at, find_children(listing, listed->at), end};
     }
+    free(open);
 }
 
 /* Puts the path that was asked for at the beginning, without the slashes that it may end with. */
@@ -146,7 +162,7 @@ static int list_path(struct tool *tool, const char *path, bool by_pattern)
         }
         read_listing(&listing, &reply, stat->id);
         qsort(listing.list, listing.count, sizeof *listing.list, by_directory_and_name);
-        print_below(&listing, 0, begin_path(&listing, path));
+        print_below(&listing, begin_path(&listing, path));
     }
     reply_free(&reply);
     free(listing.list);

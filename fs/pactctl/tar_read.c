@@ -1,13 +1,9 @@
-#include <archive.h>
-#include <archive_entry.h>
+/* Turns the members of an archive into the znodes that they leave when they are unpacked in order. */
 #include <inttypes.h>
-#include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/pactctl/tar.h"
-
-#include "proto/text.h"
+#include "fs/pactctl/tar_parse.h"
 #include "replica/state/hash.h"
 
 #define UTHASH_FATAL(text)         abort()
@@ -16,7 +12,7 @@
 
 #include "proto/memory.h"
 
-enum { IMPLIED_MODE = 0755, READ_BYTES = 64 * 1024, TOLD_PATH_BYTES = 512 };
+enum { IMPLIED_MODE = 0755, TOLD_PATH_BYTES = 512 };
 
 struct tar_place {
     const char *path; /* the znode's */
@@ -26,8 +22,7 @@ struct tar_place {
 
 struct tar_reader {
     struct tar *tar;
-    struct archive *archive;
-    struct archive_entry *entry;
+    struct tar_member member;
     uint64_t members, told; /* read so far; how many there are, if the archive says so */
     char *text;
     size_t text_len;
@@ -38,17 +33,22 @@ static void free_bytes(struct bytes bytes)
     free((void *)(uintptr_t)bytes.at);
 }
 
+void tar_free_xattrs(struct tar_xattr *xattrs, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        free(xattrs[i].name);
+        free_bytes(xattrs[i].value);
+    }
+    free(xattrs);
+}
+
 static void free_content(struct tar_znode *znode)
 {
     free(znode->link);
     free_bytes(znode->data);
     free_bytes(znode->policy);
     free_bytes(znode->acl);
-    for (size_t i = 0; i < znode->xattr_count; i++) {
-        free(znode->xattrs[i].name);
-        free_bytes(znode->xattrs[i].value);
-    }
-    free(znode->xattrs);
+    tar_free_xattrs(znode->xattrs, znode->xattr_count);
 }
 
 void tar_free(struct tar *tar)
@@ -86,9 +86,7 @@ struct tar_znode *tar_find(const struct tar *tar, const char *path, size_t len)
 
 const struct tar_znode *tar_first_name(const struct tar *tar, const struct tar_znode *znode)
 {
-    while (znode->link != NULL)
-        znode = tar_find(tar, znode->link, strlen(znode->link));
-    return znode;
+    return znode->link != NULL ? tar_find(tar, znode->link, strlen(znode->link)) : znode;
 }
 
 /* Takes the path. */
@@ -103,9 +101,16 @@ static struct tar_znode *add_znode(struct tar *tar, char *path)
     return znode;
 }
 
-/* An archive need not have the directories above a file. */
+/* An archive need not have the directories above a file. Each of them takes memory for its own path, so they are
+ * implied only for a path that a request could name. */
 static bool need_parents(const struct tar_reader *reader, const char *path)
 {
+    const char *last = strrchr(path, '/');
+    const struct tar_znode *nearest = last == NULL ? NULL : tar_find(reader->tar, path, (size_t)(last - path));
+    if (last == NULL || (nearest != NULL && nearest->stat.kind == KIND_DIRECTORY))
+        return true;
+    if (strlen(path) > LIMIT_PATH_BYTES)
+        return refuse_member(reader, path, "longer than any path here, unless its directory comes before it");
     for (const char *end = strchr(path, '/'); end != NULL; end = strchr(end + 1, '/')) {
         const size_t len = (size_t)(end - path);
         struct tar_znode *parent = tar_find(reader->tar, path, len);
@@ -123,12 +128,8 @@ static bool need_parents(const struct tar_reader *reader, const char *path)
 /* "./a//b/" → "a/b". NULL: it leads elsewhere, and text says so. */
 static char *clean_path(const struct tar_reader *reader, const char *name)
 {
-    const char *wrong = name == NULL                      ? "its name cannot be read"
-                        : *name == '/'                    ? "an absolute path"
-                        : strlen(name) > LIMIT_PATH_BYTES ? "longer than any path here"
-                                                          : NULL;
-    if (wrong != NULL) {
-        refuse_member(reader, name == NULL ? "a member" : name, wrong);
+    if (*name == '/' || strlen(name) > LIMIT_TAR_PATH_BYTES) {
+        refuse_member(reader, name, *name == '/' ? "an absolute path" : "longer than any path here");
         return NULL;
     }
     char *path = mem_text(name), *rest = NULL;
@@ -155,11 +156,11 @@ static char *clean_path(const struct tar_reader *reader, const char *name)
 
 static bool find_xattr(const struct tar_reader *reader, const char *name, struct bytes *value)
 {
-    const char *found;
-    archive_entry_xattr_reset(reader->entry);
-    while (archive_entry_xattr_next(reader->entry, &found, &value->at, &value->len) == ARCHIVE_OK)
-        if (strcmp(found, name) == 0)
+    for (size_t i = 0; i < reader->member.xattr_count; i++)
+        if (strcmp(reader->member.xattrs[i].name, name) == 0) {
+            *value = reader->member.xattrs[i].value;
             return true;
+        }
     return false;
 }
 
@@ -178,23 +179,6 @@ static bool take_stat_text(const struct tar_reader *reader, struct tar_znode *zn
            refuse_member(reader, znode->path, TAR_STAT " is not understood: a newer pactctl may have written it");
 }
 
-/* libarchive writes a name's unusual bytes as %XX, and reads them as they are. */
-static char *written_name(const char *name)
-{
-    char *copy = mem_text(name), *to = copy;
-    for (const char *from = copy; *from != '\0'; from++) {
-        const int high = *from == '%' ? text_hex_digit(from[1]) : -1, low = high < 0 ? -1 : text_hex_digit(from[2]);
-        *to = *from;
-        if (low >= 0) {
-            *to = (char)(high * 16 + low);
-            from += 2;
-        }
-        to++;
-    }
-    *to = '\0';
-    return copy;
-}
-
 static void replace_bytes(struct bytes *old, struct bytes copy)
 {
     free_bytes(*old);
@@ -203,9 +187,7 @@ static void replace_bytes(struct bytes *old, struct bytes copy)
 
 static void add_xattr(struct tar_znode *znode, const char *name, struct bytes copy)
 {
-    znode->xattrs = mem_grow(znode->xattrs, (znode->xattr_count + 1) * sizeof *znode->xattrs);
-    znode->xattrs[znode->xattr_count++] =
-        (struct tar_xattr){znode->is_plain ? mem_text(name) : written_name(name), copy};
+    znode->xattrs[znode->xattr_count++] = (struct tar_xattr){.name = mem_text(name), .value = copy};
 }
 
 static void take_xattr(struct tar_znode *znode, const char *name, struct bytes value)
@@ -223,103 +205,41 @@ static void take_xattr(struct tar_znode *znode, const char *name, struct bytes v
 
 static bool take_xattrs(const struct tar_reader *reader, struct tar_znode *znode)
 {
-    const char *name;
+    const struct tar_member *member = &reader->member;
     struct bytes value;
     if (find_xattr(reader, TAR_STAT, &value)) {
         znode->is_plain = false;
         if (!take_stat_text(reader, znode, value))
             return false;
     }
-    archive_entry_xattr_reset(reader->entry);
-    while (archive_entry_xattr_next(reader->entry, &name, &value.at, &value.len) == ARCHIVE_OK)
-        if (strcmp(name, TAR_STAT) != 0 && !is_passed_over(znode, name))
-            take_xattr(znode, name, value);
+    if (member->xattr_count > 0)
+        znode->xattrs = mem_array(member->xattr_count, sizeof *znode->xattrs);
+    for (size_t i = 0; i < member->xattr_count; i++)
+        if (strcmp(member->xattrs[i].name, TAR_STAT) != 0 && !is_passed_over(znode, member->xattrs[i].name))
+            take_xattr(znode, member->xattrs[i].name, member->xattrs[i].value);
     return znode->data.len == 0 || znode->stat.kind == KIND_DIRECTORY ||
            refuse_member(reader, znode->path, TAR_DATA " is for directories");
 }
 
-static int64_t tar_ns(time_t seconds, long ns)
+static bool take_znode(const struct tar_reader *reader, struct tar_znode *znode)
 {
-    const int64_t most = INT64_MAX / 1000000000 - 1;
-    return (seconds > most ? most : seconds < -most ? -most : seconds) * 1000000000 + ns;
-}
-
-static bool take_kind(const struct tar_reader *reader, struct tar_znode *znode)
-{
-    switch (archive_entry_filetype(reader->entry)) {
-    case AE_IFDIR:
-        znode->stat.kind = KIND_DIRECTORY;
-        return true;
-    case AE_IFREG:
-        znode->stat.kind = KIND_FILE;
-        return true;
-    case AE_IFLNK:
-        znode->stat.kind = KIND_SYMLINK;
-        return true;
-    default:
-        return refuse_member(reader, znode->path,
-                             "a device, fifo or socket: znodes are files, directories and symlinks");
-    }
-}
-
-static bool take_stat(const struct tar_reader *reader, struct tar_znode *znode)
-{
-    struct archive_entry *entry = reader->entry;
+    const struct tar_member *member = &reader->member;
+    const struct bytes data = member->type == TAR_TYPE_SYMLINK ? bytes_of_text(member->link) : member->data;
     znode->is_plain = true;
-    znode->stat.mode = archive_entry_perm(entry);
-    znode->stat.mtime_ns = tar_ns(archive_entry_mtime(entry), archive_entry_mtime_nsec(entry));
-    znode->stat.btime_ns = znode->stat.data_mtime_ns = znode->stat.atime_ns = znode->stat.mtime_ns;
-    if (archive_entry_atime_is_set(entry))
-        znode->stat.atime_ns = tar_ns(archive_entry_atime(entry), archive_entry_atime_nsec(entry));
-    const int64_t uid = archive_entry_uid(entry), gid = archive_entry_gid(entry);
-    if (uid < 0 || uid > UINT32_MAX || gid < 0 || gid > UINT32_MAX)
-        return refuse_member(reader, znode->path, "its owner is no user here");
-    znode->stat.uid = (uint32_t)uid;
-    znode->stat.gid = (uint32_t)gid;
-    return take_kind(reader, znode) && take_xattrs(reader, znode);
-}
-
-/* One byte more than there may be shows that there is too much. */
-static bool take_data(const struct tar_reader *reader, struct tar_znode *znode)
-{
-    size_t len = 0;
-    la_ssize_t got;
-    if (znode->stat.kind == KIND_SYMLINK) {
-        const char *target = archive_entry_symlink(reader->entry);
-        if (target == NULL)
-            return refuse_member(reader, znode->path, "where it leads cannot be read");
-        znode->data = (struct bytes){mem_text(target), strlen(target)};
-        return true;
-    }
-    if (znode->stat.kind != KIND_FILE)
-        return true;
-    if (archive_entry_size(reader->entry) > LIMIT_DATA_BYTES)
-        return refuse_member(reader, znode->path, "it has more than 1 MiB, which is the limit of a file here");
-    char *data = mem_alloc((size_t)archive_entry_size(reader->entry) + 1);
-    const size_t room = (size_t)archive_entry_size(reader->entry) + 1;
-    znode->data.at = data;
-    while (len < room && (got = archive_read_data(reader->archive, data + len, room - len)) != 0) {
-        if (got < 0)
-            return refuse_member(reader, znode->path, archive_error_string(reader->archive));
-        len += (size_t)got;
-    }
-    znode->data.len = len;
-    return true;
-}
-
-static bool take_link(const struct tar_reader *reader, struct tar_znode *znode, const char *to)
-{
-    char *path = clean_path(reader, to);
-    if (path == NULL)
+    znode->stat = (struct node_stat){.kind = member->type == TAR_TYPE_DIRECTORY ? KIND_DIRECTORY
+                                             : member->type == TAR_TYPE_SYMLINK ? KIND_SYMLINK
+                                                                                : KIND_FILE,
+                                     .mode = member->mode,
+                                     .uid = member->uid,
+                                     .gid = member->gid,
+                                     .mtime_ns = member->mtime_ns,
+                                     .atime_ns = member->atime_ns};
+    if (!take_xattrs(reader, znode))
         return false;
-    const struct tar_znode *target = tar_find(reader->tar, path, strlen(path));
-    free(path);
-    if (target != NULL)
-        target = tar_first_name(reader->tar, target);
-    if (target == NULL || target == znode || target->stat.kind == KIND_DIRECTORY)
-        return refuse_member(reader, znode->path, "a hard link to a file that is not in the archive before it");
-    znode->link = mem_text(target->path);
-    znode->stat = (struct node_stat){.kind = target->stat.kind};
+    if (znode->is_plain)
+        znode->stat.btime_ns = znode->stat.data_mtime_ns = member->mtime_ns;
+    if (znode->stat.kind != KIND_DIRECTORY)
+        replace_bytes(&znode->data, (struct bytes){mem_copy(data.at, data.len), data.len});
     return true;
 }
 
@@ -337,47 +257,93 @@ static bool take_more(const struct tar_reader *reader, struct tar_znode *znode, 
     return true;
 }
 
-/* Where a member belongs; takes the path. A later one of the same name counts, as tar has it. NULL: it is refused. */
-static struct tar_znode *make_place(const struct tar_reader *reader, char *path)
+/* A later member replaces only this name of a file. The first of the other names gets the content. */
+static void leave_to_links(const struct tar *tar, struct tar_znode *znode)
 {
-    const bool is_directory = archive_entry_filetype(reader->entry) == AE_IFDIR;
+    struct tar_znode *heir = NULL;
+    for (size_t i = 0; i < tar->count; i++) {
+        struct tar_znode *other = &tar->list[i];
+        if (other->link == NULL || strcmp(other->link, znode->path) != 0)
+            continue;
+        free(other->link);
+        if (heir != NULL) {
+            other->link = mem_text(heir->path);
+            continue;
+        }
+        char *path = other->path;
+        heir = other;
+        *heir = *znode;
+        heir->path = path;
+        *znode = (struct tar_znode){.path = znode->path};
+    }
+}
+
+/* Where a member belongs. A later one of the same name counts, as tar has it. NULL: it is refused. */
+static struct tar_znode *make_place(const struct tar_reader *reader, const char *path)
+{
+    const bool is_directory = reader->member.type == TAR_TYPE_DIRECTORY;
     struct tar_znode *znode = tar_find(reader->tar, path, strlen(path));
     if (znode == NULL && need_parents(reader, path) &&
         (*path != '\0' || is_directory || refuse_member(reader, path, "the top of an archive is a directory")))
-        return add_znode(reader->tar, path);
-    free(path);
+        return add_znode(reader->tar, mem_text(path));
     if (znode == NULL)
         return NULL;
     if ((znode->stat.kind == KIND_DIRECTORY) != is_directory) {
         refuse_member(reader, znode->path, "it is in the archive twice, as a directory and as none");
         return NULL;
     }
+    if (znode->has_links)
+        leave_to_links(reader->tar, znode);
     free_content(znode);
     *znode = (struct tar_znode){.path = znode->path};
     return znode;
 }
 
-static bool take_member(struct tar_reader *reader)
+/* GNU tar writes a file that it is given twice as a link to itself, which changes nothing. */
+static bool take_link(const struct tar_reader *reader, const char *path)
 {
-    struct bytes more;
-    char *path = clean_path(reader, archive_entry_pathname(reader->entry));
-    if (path == NULL)
+    struct tar *tar = reader->tar;
+    char *to = clean_path(reader, reader->member.link);
+    if (to == NULL)
         return false;
-    struct tar_znode *znode = tar_find(reader->tar, path, strlen(path));
-    if (znode != NULL && find_xattr(reader, TAR_MORE, &more)) {
-        free(path);
-        return take_more(reader, znode, more);
-    }
-    znode = make_place(reader, path);
+    const struct tar_znode *target = tar_find(tar, to, strlen(to));
+    free(to);
+    if (target == NULL || target->stat.kind == KIND_DIRECTORY)
+        return refuse_member(reader, path, "a hard link to a file that is not in the archive before it");
+    const size_t first = (size_t)(tar_first_name(tar, target) - tar->list); /* The list moves when it grows. */
+    if (strcmp(tar->list[first].path, path) == 0)
+        return true;
+    struct tar_znode *znode = make_place(reader, path);
     if (znode == NULL)
         return false;
+    tar->list[first].has_links = true;
+    znode->link = mem_text(tar->list[first].path);
+    znode->stat.kind = tar->list[first].stat.kind;
+    return true;
+}
+
+static bool take_member_at(struct tar_reader *reader, const char *path)
+{
+    struct bytes more;
+    struct tar_znode *znode = tar_find(reader->tar, path, strlen(path));
+    if (znode != NULL && find_xattr(reader, TAR_MORE, &more))
+        return take_more(reader, znode, more);
     reader->members++;
-    const char *link = archive_entry_hardlink(reader->entry);
-    if (link != NULL)
-        return take_link(reader, znode, link);
-    bool taken = take_stat(reader, znode) && take_data(reader, znode);
+    if (reader->member.type == TAR_TYPE_HARD_LINK)
+        return take_link(reader, path);
+    znode = make_place(reader, path);
+    if (znode == NULL || !take_znode(reader, znode))
+        return false;
     if (znode->stat.subtree_nodes > 0)
         reader->told = znode->stat.subtree_nodes;
+    return true;
+}
+
+static bool take_member(struct tar_reader *reader)
+{
+    char *path = clean_path(reader, reader->member.path);
+    const bool taken = path != NULL && take_member_at(reader, path);
+    free(path);
     return taken;
 }
 
@@ -393,42 +359,54 @@ static void count_names(const struct tar *tar)
     }
 }
 
-static bool read_members(struct tar_reader *reader)
+/* On a mount the control directory has this name, so nobody could see the znode there. */
+static bool has_reserved_name(const struct tar_znode *znode)
 {
-    int code;
-    while ((code = archive_read_next_header(reader->archive, &reader->entry)) == ARCHIVE_OK)
-        if (!take_member(reader))
-            return false;
-    if (code != ARCHIVE_EOF) {
-        const char *wrong = archive_error_string(reader->archive); /* NULL of one that ends within a header */
-        snprintf(reader->text, reader->text_len, "after %" PRIu64 " members: %s", reader->members,
-                 wrong == NULL ? "its end is missing" : wrong);
+    const char *last = strrchr(znode->path, '/');
+    return znode->is_plain && strcmp(last == NULL ? znode->path : last + 1, ".pact") == 0;
+}
+
+static bool check_znodes(const struct tar_reader *reader)
+{
+    if (reader->members < reader->told) {
+        snprintf(reader->text, reader->text_len, "its end is missing: it has %" PRIu64 " of %" PRIu64 " members",
+                 reader->members, reader->told);
         return false;
     }
-    if (reader->members >= reader->told) {
-        count_names(reader->tar);
-        return true;
+    for (size_t i = 0; i < reader->tar->count; i++) {
+        const struct tar_znode *znode = &reader->tar->list[i];
+        if (has_reserved_name(znode))
+            return refuse_member(reader, znode->path, "the name .pact is reserved");
+        if (znode->stat.size > 0 && znode->stat.size != znode->data.len)
+            return refuse_member(reader, znode->path, "the data of this directory is not all there");
     }
-    snprintf(reader->text, reader->text_len, "its end is missing: it has %" PRIu64 " of %" PRIu64 " members",
-             reader->members, reader->told);
+    return true;
+}
+
+static bool read_members(struct tar_reader *reader, struct tar_parser *parser)
+{
+    const char *wrong;
+    while (tar_parse_next(parser, &reader->member, &wrong))
+        if (!take_member(reader))
+            return false;
+    if (wrong == NULL)
+        return check_znodes(reader);
+    if (reader->member.path != NULL)
+        return refuse_member(reader, reader->member.path, wrong);
+    if (reader->members == 0)
+        snprintf(reader->text, reader->text_len, "%s", wrong);
+    else
+        snprintf(reader->text, reader->text_len, "after %" PRIu64 " members: %s", reader->members, wrong);
     return false;
 }
 
 bool tar_read(const char *path, struct tar *tar, char *text, size_t text_len)
 {
-    struct tar_reader reader = {
-        .tar = tar, .archive = mem_check(archive_read_new()), .text = text, .text_len = text_len};
-    struct archive *archive = reader.archive;
-    setlocale(LC_CTYPE, "C.UTF-8"); /* names are any bytes, and mostly UTF-8 */
-    archive_read_support_filter_gzip(archive);
-    archive_read_support_filter_bzip2(archive);
-    archive_read_support_filter_xz(archive);
-    archive_read_support_filter_zstd(archive);
-    archive_read_support_format_tar(archive);
-    bool is_read = archive_read_open_filename(archive, strcmp(path, "-") == 0 ? NULL : path, READ_BYTES) == ARCHIVE_OK;
-    if (!is_read)
-        snprintf(text, text_len, "%s", archive_error_string(archive));
-    is_read = is_read && read_members(&reader);
-    archive_read_free(archive);
+    struct tar_reader reader = {.tar = tar, .text = text, .text_len = text_len};
+    struct tar_parser *parser = tar_parse_open(path);
+    const bool is_read = read_members(&reader, parser);
+    tar_parse_close(parser);
+    if (is_read)
+        count_names(tar);
     return is_read;
 }

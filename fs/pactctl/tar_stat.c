@@ -26,6 +26,7 @@ static const struct field {
     {"any_kind", FIELD_BOOL, offsetof(struct node_stat, any_kind)},
     {"no_data", FIELD_BOOL, offsetof(struct node_stat, no_data)},
     {"members", FIELD_U64, offsetof(struct node_stat, subtree_nodes)},
+    {"data_bytes", FIELD_U64, offsetof(struct node_stat, size)}, /* of a directory whose data is in comments */
 };
 enum { FIELDS = sizeof fields / sizeof *fields };
 
@@ -69,6 +70,8 @@ void tar_stat_write(const struct node_stat *stat, char text[TAR_STAT_BYTES])
         const char *format = fields[i].type == FIELD_I64 ? "%s%s=%" PRId64 : "%s%s=%" PRIu64;
         len += (size_t)snprintf(text + len, TAR_STAT_BYTES - len, format, len > 0 ? " " : "", fields[i].name, value);
     }
+    if (len == 0) /* The text is never empty, because it marks a member as pactctl's. */
+        snprintf(text, TAR_STAT_BYTES, "%s=0", fields[0].name);
 }
 
 static bool take_field(char *word, struct node_stat *stat)

@@ -1,17 +1,17 @@
-#include <archive.h>
-#include <archive_entry.h>
-#include <locale.h>
+/* Turns a tree into the members of an archive. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/pactctl/tar.h"
+#include "fs/pactctl/tar_block.h"
 
 #define UTHASH_FATAL(text) abort()
 #include <uthash.h>
 
 #include "proto/memory.h"
+#include "proto/number.h"
 
-enum { NS_PER_SECOND = 1000000000 };
+/* ext4 has 4 KiB for all attributes of a file, and bsdtar fails if it cannot set one. */
+enum { DATA_XATTR_BYTES = 2048 };
 
 /* Where a file with several names was written: the others lead there. */
 struct first_name {
@@ -20,168 +20,123 @@ struct first_name {
     UT_hash_handle hh;
 };
 
+/* A name that is still to be visited. */
+struct waiting_name {
+    const struct node *node;
+    size_t directory_len; /* of the path of its directory */
+};
+
 struct tar_writer {
-    struct archive *archive;
-    struct archive_entry *entry;
+    FILE *to;
     struct first_name *first_names;
-    struct tar_written *written;
-    uint64_t members; /* counted before */
-    uint8_t *data;    /* LIMIT_DATA_BYTES */
+    struct tar_written counted;
+    uint8_t *data; /* LIMIT_DATA_BYTES + 1 */
+    char *path;    /* of the name that is visited; a directory's ends in '/' */
+    size_t path_capacity;
+    struct tar_xattr *xattrs; /* of the member that is written; owns their names */
+    size_t xattr_count, xattr_capacity;
+    char *text;
+    size_t text_len;
 };
 
 /* --- one member --- */
 
-static void set_time(struct archive_entry *entry, int64_t ns, void (*set)(struct archive_entry *, time_t, long))
+static void note_xattr(struct tar_writer *writer, struct bytes name, struct bytes value, bool is_comment)
 {
-    const int64_t rest = (ns % NS_PER_SECOND + NS_PER_SECOND) % NS_PER_SECOND; /* also before 1970 */
-    set(entry, (time_t)((ns - rest) / NS_PER_SECOND), (long)rest);
+    writer->xattrs =
+        mem_reserve(writer->xattrs, &writer->xattr_capacity, writer->xattr_count + 1, sizeof *writer->xattrs);
+    writer->xattrs[writer->xattr_count++] = (struct tar_xattr){mem_copy(name.at, name.len), value, is_comment};
 }
 
-static void add_attribute(struct archive_entry *entry, const char *name, struct bytes value)
+static void note_own(struct tar_writer *writer, const char *name, struct bytes value, bool is_comment)
 {
     if (value.len > 0)
-        archive_entry_xattr_add_entry(entry, name, value.at, value.len);
+        note_xattr(writer, bytes_of_text(name), value, is_comment);
 }
 
-static void describe(const struct tar_writer *writer, const struct node *node, const struct node_stat *stat,
-                     bool is_top)
+/* Writes the member with the attributes that were noted for it. */
+static bool put_noted(struct tar_writer *writer, struct tar_member member)
 {
-    static const mode_t types[] = {[KIND_DIRECTORY] = AE_IFDIR, [KIND_FILE] = AE_IFREG, [KIND_SYMLINK] = AE_IFLNK};
-    struct archive_entry *entry = writer->entry;
-    struct node_stat told = *stat;
-    struct bytes name, value;
-    char text[TAR_STAT_BYTES];
-    told.subtree_nodes = is_top ? writer->members : 0;
-    tar_stat_write(&told, text);
-    archive_entry_set_mode(entry, types[stat->kind] | stat->mode);
-    archive_entry_set_uid(entry, stat->uid);
-    archive_entry_set_gid(entry, stat->gid);
-    set_time(entry, stat->mtime_ns, archive_entry_set_mtime);
-    if (stat->atime_ns != stat->mtime_ns)
-        set_time(entry, stat->atime_ns, archive_entry_set_atime);
-    add_attribute(entry, TAR_STAT, (struct bytes){text, strlen(text)});
-    add_attribute(entry, TAR_POLICY, node_policy(node));
-    add_attribute(entry, TAR_ACL, node_acl(node));
-    for (size_t i = 0; node_xattr_at(node, i, &name, &value); i++) {
-        char *copy = mem_check(strndup(name.at, name.len));
-        archive_entry_xattr_add_entry(entry, copy, value.at, value.len);
-        free(copy);
-    }
-}
-
-/* True: the file is in the archive, and this is a link to it. */
-static bool is_further_name(struct tar_writer *writer, const struct node_stat *stat, const char *path)
-{
-    struct first_name *first;
-    if (stat->names == 1)
-        return false;
-    HASH_FIND(hh, writer->first_names, &stat->id, sizeof stat->id, first);
-    if (first != NULL) {
-        archive_entry_copy_hardlink(writer->entry, first->path);
-        return true;
-    }
-    first = mem_new(sizeof *first);
-    first->path = mem_text(path);
-    first->id = stat->id;
-    HASH_ADD(hh, writer->first_names, id, sizeof first->id, first);
-    return false;
-}
-
-/* It warns of names that are no UTF-8, and writes them as bytes. */
-static bool put_header(const struct tar_writer *writer)
-{
-    return archive_write_header(writer->archive, writer->entry) >= ARCHIVE_WARN;
-}
-
-/* A header has at most 1 MiB, if libarchive is to read it again. */
-static bool put_directory_data(const struct tar_writer *writer, const char *path, size_t len)
-{
-    add_attribute(writer->entry, TAR_DATA, (struct bytes){writer->data, len < TAR_PIECE_BYTES ? len : TAR_PIECE_BYTES});
-    bool put = put_header(writer);
-    for (size_t done = TAR_PIECE_BYTES; put && done < len; done += TAR_PIECE_BYTES) {
-        const size_t piece = len - done < TAR_PIECE_BYTES ? len - done : TAR_PIECE_BYTES;
-        archive_entry_xattr_clear(writer->entry);
-        archive_entry_copy_pathname(writer->entry, path);
-        add_attribute(writer->entry, TAR_MORE, (struct bytes){writer->data + done, piece});
-        put = put_header(writer);
-    }
+    member.xattrs = writer->xattrs;
+    member.xattr_count = writer->xattr_count;
+    const bool put = tar_pack_member(writer->to, &member);
+    if (!put)
+        snprintf(writer->text, writer->text_len, "the archive cannot be written: %s", strerror(errno));
+    while (writer->xattr_count > 0)
+        free(writer->xattrs[--writer->xattr_count].name);
     return put;
 }
 
-static bool put_content(struct tar_writer *writer, const struct node *node, const struct node_stat *stat,
-                        const char *path)
+/* Returns the path at which the file is in the archive already, or NULL if this is its first name. */
+static const char *find_first_name(struct tar_writer *writer, const struct node_stat *stat)
 {
-    const size_t len = data_read(node_data(node), 0, writer->data, LIMIT_DATA_BYTES);
-    if (stat->kind == KIND_DIRECTORY)
-        return put_directory_data(writer, path, len);
-    if (stat->kind == KIND_SYMLINK) {
-        char target[LIMIT_PATH_BYTES + 1] = "";
-        memcpy(target, writer->data, len);
-        archive_entry_copy_symlink(writer->entry, target);
-        return put_header(writer);
-    }
-    archive_entry_set_size(writer->entry, (int64_t)len);
-    return put_header(writer) && archive_write_data(writer->archive, writer->data, len) == (la_ssize_t)len;
-}
-
-static bool put_member(struct tar_writer *writer, const struct node *node, const struct node_stat *stat,
-                       const char *path, bool is_top)
-{
-    archive_entry_clear(writer->entry);
-    archive_entry_copy_pathname(writer->entry, path);
-    if (is_further_name(writer, stat, path)) {
-        archive_entry_set_mode(writer->entry, AE_IFREG | stat->mode);
-        return put_header(writer);
-    }
-    describe(writer, node, stat, is_top);
-    return put_content(writer, node, stat, path);
-}
-
-/* --- the tree --- */
-
-static int compare_names(const void *a, const void *b)
-{
-    struct bytes x = node_name(*(const struct node *const *)a), y = node_name(*(const struct node *const *)b);
-    return strcmp(x.at, y.at);
-}
-
-/* The visible children in order of name; the caller frees. NULL: none, or no memory. */
-static const struct node **sorted_children(const struct node *node, size_t *count)
-{
-    struct node_stat stat;
-    node_stat(node, &stat);
-    const struct node **list = calloc(stat.children + 1u, sizeof(const struct node *));
-    *count = 0;
-    if (list == NULL || stat.kind != KIND_DIRECTORY) {
-        free(list);
+    struct first_name *first;
+    if (stat->names == 1)
         return NULL;
-    }
-    for (const struct node *child = node_first_child(node); child != NULL; child = node_next_sibling(child)) {
-        node_stat(child, &stat);
-        if (stat.unborn_of == 0)
-            list[(*count)++] = child;
-    }
-    qsort(list, *count, sizeof *list, compare_names);
-    return list;
+    HASH_FIND(hh, writer->first_names, &stat->id, sizeof stat->id, first);
+    if (first != NULL)
+        return first->path;
+    first = mem_new(sizeof *first);
+    first->path = mem_text(writer->path);
+    first->id = stat->id;
+    HASH_ADD(hh, writer->first_names, id, sizeof first->id, first);
+    return NULL;
 }
 
-/* Its session is not in the archive. */
-static bool goes_with_a_session(const struct node *node)
+/* bsdtar reads a header of at most 1 MiB, so the data goes in pieces. */
+static bool put_directory(struct tar_writer *writer, struct tar_member member, size_t len)
 {
-    struct node_stat stat;
-    node_stat(node, &stat);
-    return stat.ephemeral_owner != 0;
+    size_t done = 0;
+    bool put;
+    member.type = TAR_TYPE_DIRECTORY;
+    do {
+        const struct bytes piece = {writer->data + done, (size_t)number_min(len - done, TAR_PIECE_BYTES)};
+        note_own(writer, done == 0 ? TAR_DATA : TAR_MORE, piece, len > DATA_XATTR_BYTES);
+        put = put_noted(writer, member);
+        done += piece.len;
+    } while (put && done < len);
+    return put;
 }
 
-static uint64_t count_members(const struct node *top)
+static bool put_znode(struct tar_writer *writer, const struct node *node, struct node_stat stat,
+                      struct tar_member member, bool is_top)
 {
-    size_t count;
-    uint64_t members = 1;
-    const struct node **children = sorted_children(top, &count);
-    for (size_t i = 0; i < count; i++)
-        members += goes_with_a_session(children[i]) ? 0 : count_members(children[i]);
-    free(children);
-    return members;
+    const bool is_symlink = stat.kind == KIND_SYMLINK; /* Linux has no user attributes on a symlink. */
+    const size_t len = data_read(node_data(node), 0, writer->data, LIMIT_DATA_BYTES);
+    struct bytes name, value;
+    char text[TAR_STAT_BYTES];
+    stat.subtree_nodes = is_top ? writer->counted.members : 0;
+    stat.size = stat.kind == KIND_DIRECTORY && len > DATA_XATTR_BYTES ? len : 0;
+    tar_stat_write(&stat, text);
+    note_own(writer, TAR_STAT, bytes_of_text(text), is_symlink);
+    note_own(writer, TAR_POLICY, node_policy(node), is_symlink);
+    note_own(writer, TAR_ACL, node_acl(node), is_symlink);
+    for (struct bytes packed = node_xattrs(node); xattr_next(&packed, &name, &value);)
+        note_xattr(writer, name, value, false);
+    if (stat.kind == KIND_DIRECTORY)
+        return put_directory(writer, member, len);
+    writer->data[len] = '\0';
+    member.type = is_symlink ? TAR_TYPE_SYMLINK : TAR_TYPE_FILE;
+    if (is_symlink)
+        member.link = (const char *)writer->data;
+    else
+        member.data = (struct bytes){writer->data, len};
+    return put_noted(writer, member);
+}
+
+/* A hard link has the file's owner, mode and times as well, because Python sets them again from it. */
+static bool put_name(struct tar_writer *writer, const struct node *node, const struct node_stat *stat, bool is_top)
+{
+    const char *first = find_first_name(writer, stat);
+    const struct tar_member member = {.type = TAR_TYPE_HARD_LINK,
+                                      .path = writer->path,
+                                      .link = first != NULL ? first : "",
+                                      .mode = stat->mode,
+                                      .uid = stat->uid,
+                                      .gid = stat->gid,
+                                      .mtime_ns = stat->mtime_ns,
+                                      .atime_ns = stat->atime_ns};
+    return first != NULL ? put_noted(writer, member) : put_znode(writer, node, *stat, member, is_top);
 }
 
 /* Of a directory that the key does not open a view has the name alone. */
@@ -190,68 +145,95 @@ static bool is_closed(const struct node_stat *stat)
     return stat->kind == KIND_DIRECTORY && stat->czxid == 0 && stat->id != ROOT_ID;
 }
 
-/* Of a directory `path` ends in a '/'. At most LIMIT_DEPTH deep. */
-static bool put_tree(struct tar_writer *writer, const struct node *node, const char *path, bool is_top)
+static bool count_name(struct tar_writer *writer, const struct node *node, const struct node_stat *stat, bool is_top)
 {
-    size_t count;
-    struct node_stat stat;
-    node_stat(node, &stat);
-    if (is_closed(&stat)) {
-        archive_set_error(writer->archive, EACCES, "%s: %s", path, error_text(ERR_ACCESS));
-        return false;
-    }
-    bool put = put_member(writer, node, &stat, path, is_top);
-    writer->written->members += put;
-    const struct node **children = sorted_children(node, &count);
-    for (size_t i = 0; put && i < count; i++) {
-        struct node_stat child;
-        char *below;
-        node_stat(children[i], &child);
-        if (child.ephemeral_owner != 0) {
-            writer->written->left_out++;
-            continue;
-        }
-        const char *end = child.kind == KIND_DIRECTORY ? "/" : "";
-        below = mem_format("%s%s%s", path, (const char *)node_name(children[i]).at, end);
-        put = put_tree(writer, children[i], below, false);
-        free(below);
-    }
-    free(children);
-    return put;
+    (void)node;
+    (void)is_top;
+    writer->counted.members++;
+    if (is_closed(stat))
+        snprintf(writer->text, writer->text_len, "%s: %s", writer->path, error_text(ERR_ACCESS));
+    return !is_closed(stat);
 }
 
-static bool put_archive(struct tar_writer *writer, const struct node *top, FILE *to)
+/* --- the tree --- */
+
+struct name_stack {
+    struct waiting_name *list;
+    size_t count, capacity;
+    uint64_t ephemerals; /* They are left out, because their sessions are not in the archive. */
+};
+
+static void push_name(struct name_stack *stack, const struct node *node, size_t directory_len)
 {
+    stack->list = mem_reserve(stack->list, &stack->capacity, stack->count + 1, sizeof *stack->list);
+    stack->list[stack->count++] = (struct waiting_name){node, directory_len};
+}
+
+static int by_name_descending(const void *a, const void *b)
+{
+    const struct waiting_name *x = a, *y = b;
+    return strcmp(node_name(y->node).at, node_name(x->node).at);
+}
+
+/* The children come off the stack in order of name. */
+static void push_children(struct name_stack *stack, const struct node *directory, size_t directory_len)
+{
+    const size_t first = stack->count;
     struct node_stat stat;
-    node_stat(top, &stat);
-    char *path = NULL;
-    if (stat.kind != KIND_DIRECTORY)
-        path = mem_format("./%s", (const char *)node_name(top).at);
-    bool put = archive_write_set_format_pax(writer->archive) == ARCHIVE_OK &&
-               archive_write_set_options(writer->archive, "xattrheader=SCHILY") == ARCHIVE_OK &&
-               archive_write_open_FILE(writer->archive, to) == ARCHIVE_OK &&
-               put_tree(writer, top, path == NULL ? "./" : path, true) &&
-               archive_write_close(writer->archive) == ARCHIVE_OK;
-    free(path);
-    return put;
+    for (const struct node *child = node_first_child(directory); child != NULL; child = node_next_sibling(child)) {
+        node_stat(child, &stat);
+        stack->ephemerals += stat.unborn_of == 0 && stat.ephemeral_owner != 0;
+        if (stat.unborn_of == 0 && stat.ephemeral_owner == 0)
+            push_name(stack, child, directory_len);
+    }
+    qsort(stack->list + first, stack->count - first, sizeof *stack->list, by_name_descending);
+}
+
+/* Returns the new length. */
+static size_t set_path_end(struct tar_writer *writer, size_t len, const char *end)
+{
+    writer->path = mem_reserve(writer->path, &writer->path_capacity, len + strlen(end) + 1, 1);
+    return (size_t)(stpcpy(writer->path + len, end) - writer->path);
+}
+
+typedef bool name_visitor(struct tar_writer *writer, const struct node *node, const struct node_stat *stat,
+                          bool is_top);
+
+/* Visits each directory before its content, until a visit returns false. A tree can be LIMIT_DEPTH deep, so the walk
+ * keeps its stack on the heap. */
+static bool visit_tree(struct tar_writer *writer, const struct node *top, name_visitor *visit)
+{
+    struct name_stack stack = {0};
+    bool goes_on = true;
+    push_name(&stack, top, set_path_end(writer, 0, "./"));
+    while (goes_on && stack.count > 0) {
+        const struct waiting_name next = stack.list[--stack.count];
+        struct node_stat stat;
+        node_stat(next.node, &stat);
+        const bool is_top = next.node == top, is_directory = stat.kind == KIND_DIRECTORY;
+        size_t len = next.directory_len;
+        if (!is_top || !is_directory)
+            len = set_path_end(writer, set_path_end(writer, len, node_name(next.node).at), is_directory ? "/" : "");
+        goes_on = visit(writer, next.node, &stat, is_top);
+        if (is_directory)
+            push_children(&stack, next.node, len);
+    }
+    writer->counted.left_out = stack.ephemerals;
+    free(stack.list);
+    return goes_on;
 }
 
 bool tar_write(const struct node *top, FILE *to, struct tar_written *written, char *text, size_t text_len)
 {
-    struct tar_writer writer = {.archive = mem_check(archive_write_new()),
-                                .entry = mem_check(archive_entry_new()),
-                                .written = written,
-                                .members = count_members(top),
-                                .data = mem_alloc(LIMIT_DATA_BYTES)};
+    struct tar_writer writer = {.to = to, .data = mem_alloc(LIMIT_DATA_BYTES + 1), .text = text, .text_len = text_len};
     struct first_name *first, *next;
-    setlocale(LC_CTYPE, "C.UTF-8"); /* names that are UTF-8 are told as such, others as bytes */
-    *written = (struct tar_written){0};
-    bool put = put_archive(&writer, top, to);
-    if (!put)
-        snprintf(text, text_len, "%s", archive_error_string(writer.archive));
-    archive_write_free(writer.archive);
-    archive_entry_free(writer.entry);
+    bool put = visit_tree(&writer, top, count_name) && visit_tree(&writer, top, put_name);
+    if (put && !(put = tar_pack_end(to)))
+        snprintf(text, text_len, "the archive cannot be written: %s", strerror(errno));
+    *written = writer.counted;
     free(writer.data);
+    free(writer.path);
+    free(writer.xattrs);
     first = writer.first_names;
     HASH_CLEAR(hh, writer.first_names);
     for (; first != NULL; first = next) {

@@ -128,8 +128,7 @@ static void znode_free(struct zk_tree *tree, struct zk_znode *znode)
     free(znode);
 }
 
-/* The first znode below that has no children, or the znode itself. */
-static struct zk_znode *first_leaf(struct zk_znode *znode)
+struct zk_znode *zk_first_leaf(struct zk_znode *znode)
 {
     while (znode->children != NULL)
         znode = znode->children;
@@ -139,7 +138,7 @@ static struct zk_znode *first_leaf(struct zk_znode *znode)
 void zk_tree_remove(struct zk_tree *tree, struct zk_znode *znode)
 {
     for (bool done = false; !done;) {
-        struct zk_znode *leaf = first_leaf(znode);
+        struct zk_znode *leaf = zk_first_leaf(znode);
         done = leaf == znode;
         if (leaf->parent != NULL) {
             DL_DELETE(leaf->parent->children, leaf);

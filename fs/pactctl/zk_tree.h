@@ -58,6 +58,8 @@ void zk_tree_free(struct zk_tree *tree); /* it can be used again */
 
 /* The next znode in an order in which each stands before its children; begins with NULL; NULL at the end. */
 struct zk_znode *zk_tree_next(const struct zk_tree *tree, const struct zk_znode *znode);
+/* The first znode below that has no children, or the znode itself. */
+struct zk_znode *zk_first_leaf(struct zk_znode *znode);
 
 /* Returns the path without its last name; its length is negative if it has none. */
 struct jute_bytes zk_parent_path(struct jute_bytes path);

@@ -147,6 +147,10 @@ static void tell_access(struct telling *telling, struct where at)
     may.gid = info.gid;
     may.read = node != NULL && may_read(telling, node);
     may.write = node != NULL && principal_may(state, telling->principal, node, ACL_WRITE | ACL_CREATE);
+    int code;
+    may.has_room = may.write;
+    if (may.has_room)
+        may.room = room_below(state, state_find(state, at, &code) != NULL ? node->parent : node);
     const struct node *grant =
         may.read || may.write ? principal_grant(state, telling->principal, node, may.write) : NULL;
     struct bytes path = grant != NULL ? path_from_root(grant) : (struct bytes){"", 0};

@@ -8,6 +8,7 @@
 #define PACT_TELL_H
 
 #include "proto/query.h"
+#include "replica/state/room.h"
 #include "replica/state/state.h"
 
 struct telling;
@@ -48,6 +49,8 @@ struct told_access {
     bool all;   /* it may do everything, everywhere */
     bool fixed; /* it acts as this user: */
     uint32_t uid, gid;
+    bool has_room;    /* It may write, and the replica is new enough to tell … */
+    struct room room; /* … the room for a znode at that path, without the quota that the znode has itself. */
 };
 
 /* What `pactctl principals` shows of a principal. */

@@ -74,8 +74,11 @@ static const struct field lock_fields[] = {
 };
 
 static const struct field access_fields[] = {
-    FIELD(told_access, read),  FIELD(told_access, write), FIELD(told_access, all),
-    FIELD(told_access, fixed), FIELD(told_access, uid),   FIELD(told_access, gid),
+    FIELD(told_access, read),       FIELD(told_access, write),
+    FIELD(told_access, all),        FIELD(told_access, fixed),
+    FIELD(told_access, uid),        FIELD(told_access, gid),
+    FIELD(told_access, has_room),   FIELD(told_access, room.bytes),
+    FIELD(told_access, room.nodes), FIELD(told_access, room.tree_bytes),
 };
 
 static const struct field principal_fields[] = {

@@ -15,12 +15,12 @@ FILE *tar_tree_file(void)
     return file;
 }
 
-static int apply(void *arg, const struct tar_znode *znode, const struct request *request, size_t bytes)
+static int apply(void *arg, const char *place, const struct request *request, size_t bytes)
 {
     struct state *state = arg;
     struct result result;
     int code = request_check(request);
-    (void)znode;
+    (void)place;
     (void)bytes;
     if (code != ERR_OK)
         return code;
@@ -29,23 +29,27 @@ static int apply(void *arg, const struct tar_znode *znode, const struct request 
     return result.code;
 }
 
-/* An archive of other programs need not have the directory that its members are in. */
-static int make_top(struct state *state, const struct tar *tar)
+static int find_id(void *arg, const char *place, struct where at, uint64_t *id)
 {
-    const struct op_create op = {.at = top, .kind = KIND_DIRECTORY, .mode = 0755};
-    const struct request request = {.kind = OP_CREATE, .create = op};
-    return tar_find(tar, "", 0) != NULL ? ERR_OK : apply(state, NULL, &request, 0);
+    int code;
+    struct node_stat stat;
+    const struct node *node = state_find(arg, at, &code);
+    (void)place;
+    if (node == NULL)
+        return code;
+    node_stat(node, &stat);
+    *id = stat.id;
+    return ERR_OK;
 }
 
 static int make_tree(struct state *state, struct tar *tar)
 {
-    const struct tar_maker maker = {.take = apply, .arg = state};
+    const struct tar_maker maker = {.take = apply, .find = find_id, .arg = state};
     const struct request newest = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION};
     int code = apply(state, NULL, &newest, 0);
     assert(code == ERR_OK);
     tar_place(tar, "/top");
-    code = make_top(state, tar);
-    return code == ERR_OK ? tar_make(tar, &maker) : code;
+    return tar_make(tar, &maker);
 }
 
 struct state *tar_tree_import(FILE *archive, char *text, size_t text_len)

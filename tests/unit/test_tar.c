@@ -134,11 +134,26 @@ static void expect_refusal(const struct member *members, const char *why)
 static void test_a_link_to_itself(void **data)
 {
     (void)data;
-    expect_refusal((struct member[]){{.path = "a", .type = AE_IFREG},
-                                     {.path = "b", .type = AE_IFREG, .link = "a"},
-                                     {.path = "a", .type = AE_IFREG, .link = "b"},
-                                     {0}},
+    expect_refusal((struct member[]){{.path = "a", .type = AE_IFREG, .link = "a"}, {0}},
                    "a hard link to a file that is not in the archive before it");
+}
+
+static void test_links_in_a_circle_are_one_file(void **data)
+{
+    char text[TEXT_BYTES];
+    struct node_stat stat;
+    (void)data;
+    FILE *archive = archive_of((struct member[]){{.path = "a", .type = AE_IFREG},
+                                                 {.path = "b", .type = AE_IFREG, .link = "a"},
+                                                 {.path = "a", .type = AE_IFREG, .link = "b"},
+                                                 {0}});
+    struct state *state = tar_tree_import(archive, text, sizeof text);
+    fclose(archive);
+    if (state == NULL)
+        fail_msg("%s", text);
+    node_stat(found(state, "top/a"), &stat);
+    assert_int_equal(stat.names, 2);
+    state_free(state);
 }
 
 static void test_a_file_as_the_top(void **data)
@@ -188,13 +203,10 @@ static void test_attributes_that_a_mount_computes(void **data)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names_of_attributes),
-        cmocka_unit_test(test_clients_znodes_in_a_directory),
-        cmocka_unit_test(test_a_link_to_itself),
-        cmocka_unit_test(test_a_file_as_the_top),
-        cmocka_unit_test(test_data_of_a_directory_in_a_file),
-        cmocka_unit_test(test_a_path_without_end),
-        cmocka_unit_test(test_attributes_that_a_mount_computes),
+        cmocka_unit_test(test_names_of_attributes), cmocka_unit_test(test_clients_znodes_in_a_directory),
+        cmocka_unit_test(test_a_link_to_itself),    cmocka_unit_test(test_links_in_a_circle_are_one_file),
+        cmocka_unit_test(test_a_file_as_the_top),   cmocka_unit_test(test_data_of_a_directory_in_a_file),
+        cmocka_unit_test(test_a_path_without_end),  cmocka_unit_test(test_attributes_that_a_mount_computes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,17 @@
+/* tar_input.h - the bytes of an archive from a file or a pipe, decompressed if the content asks for it. */
+#ifndef PACT_TAR_INPUT_H
+#define PACT_TAR_INPUT_H
+
+#include <stddef.h>
+
+struct tar_input;
+
+/* "-" is standard input. Never NULL: an input that cannot be opened has an error, and no bytes. */
+struct tar_input *tar_input_open(const char *path);
+/* Returns how many bytes were read. Fewer than `len` means the end, or an error. */
+size_t tar_input_read(struct tar_input *input, void *to, size_t len);
+/* Returns what went wrong, or NULL. The text lives as long as the input. */
+const char *tar_input_error(const struct tar_input *input);
+void tar_input_close(struct tar_input *input);
+
+#endif
