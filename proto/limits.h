@@ -46,19 +46,23 @@
 #define LIMIT_EDITOR_BACKUPS    64u                      /* renames to a backup that a mount remembers … */
 #define LIMIT_EDITOR_BACKUP_MS  30000u                   /* … and for how long */
 #define LIMIT_ACL_BYTES         16384u                   /* a znode's ACL list */
-#define LIMIT_SESSIONS          65536u
-#define LIMIT_RESULTS           256u /* results a session may still be waiting for */
-#define LIMIT_IN_FLIGHT         256u /* unanswered requests of one session */
+#define LIMIT_SESSIONS          65536u                   /* of one principal */
+#define LIMIT_RESULTS           256u                     /* results a session may still be waiting for */
+#define LIMIT_IN_FLIGHT         256u                     /* unanswered requests of one session */
 #define LIMIT_HOST_BYTES        64u
-#define LIMIT_COMMAND_BYTES     64u    /* the command that asked for a lock, for people */
-#define LIMIT_SESSION_LOCKS     16384u /* locks held and waited for, of one session */
-#define LIMIT_NODE_LOCKS        4096u  /* the same, of one znode */
+#define LIMIT_COMMAND_BYTES     64u     /* the command that asked for a lock, for people */
+#define LIMIT_SESSION_LOCKS     16384u  /* locks held and waited for, of one session */
+#define LIMIT_NODE_LOCKS        4096u   /* the same, of one principal on one znode */
+#define LIMIT_PRINCIPAL_LOCKS   131072u /* the same, of one principal without full access */
 
 /* Principals: who may do what. */
 #define LIMIT_PRINCIPALS      1024u
 #define LIMIT_PRINCIPAL_BYTES 64u /* a name */
 #define LIMIT_PRINCIPAL_KEYS  2u  /* valid at once */
 #define LIMIT_GRANTS          32u /* directories of one principal */
+/* All principals together may have so much of what each may have `limit` of: replica/state/share.h. */
+#define SHARE_TOTAL(limit)    ((limit) + (limit) / 3u + SHARE_RESERVE + SHARE_RESERVE)
+#define SHARE_RESERVE         32u
 
 /* The client. */
 #define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)  /* of requests sent and not answered: well within a link's queue */
@@ -90,8 +94,9 @@
 #define LIMIT_TEXT_BYTES          1024u             /* a text for people: why refused, a role, an address */
 #define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)       /* waiting for credit; overflow resets the link */
 #define LIMIT_LINK_QUEUE_MESSAGES 16384u
-#define LIMIT_LINKS               1024u              /* mounts connected to one replica */
-#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* to its port: those beyond LIMIT_LINKS are told why they wait */
+#define LIMIT_LINKS               1024u              /* of one principal to one replica */
+#define LIMIT_HANDSHAKES          1024u              /* of links that have not shown a key yet */
+#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* to its port, with or without a link */
 #define LIMIT_HOLDS               8192u              /* directories and znodes that one mount is told of */
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "proto/errors.h"
+#include "proto/limits.h"
+#include "proto/number.h"
 
 void descriptors_fill_standard(void)
 {
@@ -26,4 +28,12 @@ int descriptors_allow(char *text, size_t text_len)
     return error_say(ERR_TOO_MANY, text, text_len,
                      "only %llu open files are allowed here (ulimit -Hn), and %d are needed",
                      (unsigned long long)limit.rlim_max, DESCRIPTORS_LEAST);
+}
+
+/* The port for ZooKeeper's clients leaves half of a low limit, and at least 4,096 of a high one. */
+size_t descriptors_for_mounts(void)
+{
+    struct rlimit limit = {0};
+    getrlimit(RLIMIT_NOFILE, &limit);
+    return (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 2 - limit.rlim_cur / 8);
 }

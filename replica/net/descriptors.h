@@ -15,4 +15,8 @@ enum { DESCRIPTORS_LEAST = 128 }; /* one of seven replicas has 40 before the fir
  * ERR_OK, or ERR_TOO_MANY with a text: that is not enough. */
 int descriptors_allow(char *text, size_t text_len);
 
+/* Returns how many connections the port for mounts can have without taking descriptors from ZooKeeper's clients, other
+ * replicas or files. */
+size_t descriptors_for_mounts(void);
+
 #endif

@@ -77,7 +77,7 @@ struct link_events {
     void (*up)(void *arg);
     /* The link has ended, or an attempt to open it has failed; a client goes on trying. UNREACHABLE: silence, closed by
      * the other end, or no answer to a HELLO within LINK_HANDSHAKE_MS; IO: frames or the carrier were lost; TOO_MANY:
-     * a full queue, or the replica has LIMIT_LINKS already; BAD_KEY, BAD_FORMAT (another protocol version). A replica's
+     * a full queue, or the replica has no room for the key; BAD_KEY, BAD_FORMAT (another protocol version). A replica's
      * end reports BAD_KEY and BAD_FORMAT also for a HELLO it rejected while it was not UP. */
     void (*down)(void *arg, int code);
     void (*message)(void *arg, const void *message, size_t len); /* in order, each once; borrowed */

@@ -27,8 +27,10 @@ struct port {
     struct link_keys keys;
     struct port_events events;
     struct peer *peers;
+    size_t up_count;  /* of the peers; the others have not shown a key */
     bool untidy;      /* a peer is closed or closing */
     uint64_t next_ms; /* when the first link wants its tick */
+    uint64_t now_ms;  /* of the frames being received */
 };
 
 /* --- events of a peer's link --- */
@@ -39,10 +41,29 @@ static void on_port_send(void *arg, const void *frame, size_t len)
     sp_send(peer->port->sp, &peer->route, frame, len);
 }
 
+static bool has_room(const struct port *port, uint64_t key)
+{
+    return port->events.room != NULL ? port->events.room(port->events.arg, key) : port->up_count < LIMIT_LINKS;
+}
+
+static void set_up(struct peer *peer, bool up)
+{
+    struct port *port = peer->port;
+    peer->up = up;
+    port->up_count = up ? port->up_count + 1 : port->up_count - 1;
+    sp_count_link(port->sp, &peer->route, up);
+}
+
+/* Other links may have taken the room since the HELLO. The client then begins again, and is told at its next HELLO. */
 static void on_port_up(void *arg)
 {
     struct peer *peer = arg;
-    peer->up = true;
+    if (!has_room(peer->port, link_key(peer->link))) {
+        link_close(peer->link, peer->port->now_ms);
+        peer->port->untidy = true;
+        return;
+    }
+    set_up(peer, true);
     peer->port->events.up(peer->port->events.arg, peer);
 }
 
@@ -56,7 +77,8 @@ static void on_port_down(void *arg, int code)
             port->events.refused(port->events.arg, code);
         return;
     }
-    peer->up = peer->closing = false;
+    set_up(peer, false);
+    peer->closing = false;
     port->events.down(port->events.arg, peer, code);
     peer->data = NULL; /* a new link of the same connection is a new peer to the caller */
 }
@@ -169,6 +191,34 @@ static void reject(const struct port *port, const struct route *route, const voi
     sp_send(port->sp, route, frame, sizeof frame);
 }
 
+/* Ends a handshake if there are too many. The oldest of the same connection goes, so that a connection that sends many
+ * HELLOs displaces only its own. */
+static void limit_handshakes(struct port *port, const struct route *route)
+{
+    struct peer *oldest = NULL;
+    if (HASH_COUNT(port->peers) - port->up_count < LIMIT_HANDSHAKES)
+        return;
+    for (struct peer *peer = port->peers; peer != NULL; peer = peer->hh.next) {
+        const bool same = memcmp(peer->route.at, route->at, SP_ID_BYTES) == 0;
+        if (!peer->up && (oldest == NULL || same))
+            oldest = peer;
+        if (!peer->up && same)
+            break;
+    }
+    if (oldest != NULL)
+        free_peer(oldest);
+}
+
+/* Returns the new peer of a HELLO, or NULL if there is no room. The link rejects a HELLO that cannot be read. */
+static struct peer *admit(struct port *port, const struct route *route, const void *hello, size_t len)
+{
+    uint64_t key;
+    if (hello_read(hello, len, &key) == ERR_OK && !has_room(port, key))
+        return NULL;
+    limit_handshakes(port, route);
+    return new_peer(port, route);
+}
+
 /* The peer of a frame; a HELLO makes it. NULL: the frame is of no use. */
 static struct peer *peer_of(struct port *port, const struct route *route, const void *at, size_t len)
 {
@@ -177,8 +227,8 @@ static struct peer *peer_of(struct port *port, const struct route *route, const 
     HASH_FIND(hh, port->peers, route->at, route->len, peer);
     if (peer != NULL || !frame_read(at, len, &frame))
         return peer;
-    if (frame.type == FRAME_HELLO && HASH_COUNT(port->peers) < LIMIT_LINKS)
-        peer = new_peer(port, route);
+    if (frame.type == FRAME_HELLO)
+        peer = admit(port, route, at, len);
     if (frame.type == FRAME_HELLO && peer == NULL) {
         reject(port, route, at, len, ERR_TOO_MANY);
         if (port->events.refused != NULL)
@@ -249,6 +299,7 @@ static void tend(struct port *port, uint64_t now_ms)
 
 uint64_t port_run(struct port *port, uint64_t now_ms, size_t budget, bool *more)
 {
+    port->now_ms = now_ms;
     *more = drain_port(port, now_ms, budget);
     if (port->untidy || now_ms >= port->next_ms)
         tend(port, now_ms);

@@ -1,5 +1,6 @@
 #include "replica/net/sp_internal.h"
 
+#include "replica/net/descriptors.h"
 #include "replica/net/socket.h"
 
 #include <errno.h>
@@ -83,7 +84,7 @@ static struct connection *add_connection(struct sp *sp, int fd, enum connection_
     do
         sp->last_id++;
     while (sp->last_id == 0);
-    *connection = (struct connection){.id = sp->last_id, .fd = fd, .state = state, .heard = ++sp->turn};
+    *connection = (struct connection){.id = sp->last_id, .fd = fd, .state = state};
     HASH_ADD(hh, sp->connections, id, sizeof connection->id, connection);
     if (watch_fd(sp, EPOLL_CTL_ADD, fd, connection->id, EPOLLIN | (state == CONNECTION_CONNECTING ? EPOLLOUT : 0u)))
         return connection;
@@ -145,17 +146,30 @@ int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, 
     return address_listen(address, add_listener, sp, number, text, text_len);
 }
 
-/* Room for one more: the connection that has been silent longest goes. Links that are in use ping. */
-static void drop_most_silent(struct sp *sp)
+/* Makes room for one more connection, by ending the oldest that carries no link. A few such connections are always
+ * allowed, or two handshakes at a full port would end each other. Returns whether a connection had to go. */
+static bool drop_stranger(struct sp *sp)
 {
-    struct connection *connection, *next, *oldest = NULL;
-    if (HASH_COUNT(sp->connections) < LIMIT_CONNECTIONS)
-        return;
-    HASH_ITER(hh, sp->connections, connection, next)
-    if (oldest == NULL || connection->heard < oldest->heard)
-        oldest = connection;
-    oldest->heard = ++sp->turn; /* the next one has another to go */
+    struct connection *oldest = NULL;
+    size_t strangers = 0;
+    if (HASH_COUNT(sp->connections) < descriptors_for_mounts())
+        return false;
+    for (struct connection *at = sp->connections; at != NULL && strangers < SP_STRANGERS; at = at->hh.next)
+        if (at->links == 0 && !at->dropped && strangers++ == 0)
+            oldest = at;
+    if (strangers < SP_STRANGERS)
+        return false;
+    oldest->dropped = true;
     shutdown(oldest->fd, SHUT_RDWR);
+    return true;
+}
+
+void sp_count_link(struct sp *sp, const struct route *route, bool up)
+{
+    struct connection *connection;
+    HASH_FIND(hh, sp->connections, route->at, SP_ID_BYTES, connection);
+    if (connection != NULL)
+        connection->links = up ? connection->links + 1 : connection->links - 1;
 }
 
 /* Without a descriptor it cannot be accepted, nor turned away, and the kernel would tell of it for ever. */
@@ -198,13 +212,13 @@ static bool accept_one(struct sp *sp, int listener)
         turn_away(sp, listener);
     if (fd < 0)
         return false;
-    drop_most_silent(sp);
+    const bool dropped = drop_stranger(sp);
     struct connection *connection = is_welcome(fd) ? add_connection(sp, fd, CONNECTION_GREETING) : NULL;
     if (connection == NULL)
         close(fd);
     else
         greet(sp, connection);
-    return true;
+    return !dropped; /* The dropped connection has to be closed first, or a flood would use up the descriptors. */
 }
 
 void sp_accept(struct sp *sp, int listener)

@@ -18,6 +18,7 @@ enum sp_role { SP_REQ = 48, SP_REP = 49 }; /* as the protocol numbers them */
 /* The protocol's header of a frame: for a REQ the request id, for a REP first its connection (and any device on the
  * way). What a REP received leads back to the sender, any number of times. */
 enum { ROUTE_BYTES = 32 };
+enum { SP_ID_BYTES = 4 }; /* of a connection, at the start of a route */
 struct route {
     uint8_t at[ROUTE_BYTES];
     size_t len; /* bytes */
@@ -33,6 +34,10 @@ int sp_fd(const struct sp *sp); /* readable when sp_next has something to do; ne
 /* A REP: listens at an address as port.h has it; port 0 takes a free one. Of a name with several addresses:
  * at each that this host has. *number, if it is 0: the port, of TCP. */
 int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, size_t text_len);
+
+/* A REP: a link over this route has shown its key, or such a link has ended. A full port ends the oldest connection
+ * without such a link for each one that it accepts. */
+void sp_count_link(struct sp *sp, const struct route *route, bool up);
 
 /* A REQ: connects to this address, and again SP_RECONNECT_MS after an attempt has failed or a connection has ended. */
 enum { SP_RECONNECT_MS = 10 };

@@ -108,7 +108,6 @@ static bool read_connection(struct sp *sp, struct connection *connection)
     free(connection->rest);
     connection->rest = NULL;
     connection->rest_len = 0;
-    connection->heard = ++sp->turn;
     sp->reading = connection;
     sp->at = 0;
     sp->len = kept + (size_t)got;

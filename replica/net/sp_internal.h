@@ -10,9 +10,9 @@
 enum {
     SP_GREETING_BYTES = 8,
     SP_LENGTH_BYTES = 8,
-    SP_ID_BYTES = 4,                                    /* of a connection, at the start of a route */
     SP_MESSAGE_BYTES = LIMIT_FRAME_BYTES + ROUTE_BYTES, /* a longer one ends its connection */
     SP_READ_BYTES = 64 * 1024,                          /* taken from one connection before others have their turn */
+    SP_STRANGERS = 8,                                   /* connections without a link that even a full port keeps */
     SP_READY = 64,                                      /* descriptors asked for at once */
     SP_UNSENT_BYTES = 1024 * 1024,                      /* far more than the credit of a link */
 };
@@ -27,7 +27,8 @@ struct connection {
     uint32_t id;
     int fd;
     enum connection_state state;
-    uint64_t heard; /* when it last brought something, in turns of its sp */
+    uint32_t links; /* that are up: sp_count_link */
+    bool dropped;   /* it was shut down to make room */
     uint8_t *rest;  /* the beginning of a message whose end has not arrived */
     size_t rest_len;
     uint8_t *unsent;
@@ -46,7 +47,6 @@ struct sp {
     struct listener *listeners;
     struct connection *connections; /* by id */
     uint32_t last_id;
-    uint64_t turn;
 
     struct address to; /* a REQ's */
     bool has_address;

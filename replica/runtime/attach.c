@@ -272,6 +272,8 @@ static void session_created(struct replica *replica, const struct entry *entry, 
             continue;
         if (result->code == ERR_OK)
             take_session(replica, attachment, result->id);
+        else if (result->code == ERR_TOO_MANY)
+            attachment_refuse(replica, attachment, ERR_TOO_MANY, "there is no room for another session with this key");
         else
             attachment_refuse(replica, attachment, result->code, error_text(result->code));
     }

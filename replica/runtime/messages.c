@@ -10,6 +10,7 @@
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/principals.h"
 #include "replica/runtime/removed.h"
+#include "replica/runtime/room.h"
 #include "replica/runtime/submit.h"
 #include "replica/runtime/views.h"
 
@@ -152,10 +153,7 @@ static void on_turned_away(void *arg, int code)
     if (now_ms < replica->turned_away_ms + TURNED_AWAY_MS)
         return; /* A refused client must not flood the log. */
     replica->turned_away_ms = now_ms;
-    if (code == ERR_TOO_MANY)
-        report(REPORT_ERROR, "a client was turned away: %u are connected, and no more can be", LIMIT_LINKS);
-    else
-        report(REPORT_WARN, "a client was turned away: %s", error_text(code));
+    report(REPORT_WARN, "a client was turned away: %s", error_text(code));
 }
 
 static bool on_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
@@ -163,8 +161,18 @@ static bool on_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
     return principals_find_key(arg, name, public_key);
 }
 
+static bool on_room(void *arg, uint64_t key)
+{
+    return room_for_link(arg, key);
+}
+
 struct port_events messages_events(struct replica *replica)
 {
-    return (struct port_events){
-        .arg = replica, .up = on_up, .down = on_down, .message = on_message, .refused = on_turned_away, .key = on_key};
+    return (struct port_events){.arg = replica,
+                                .up = on_up,
+                                .down = on_down,
+                                .message = on_message,
+                                .refused = on_turned_away,
+                                .key = on_key,
+                                .room = on_room};
 }

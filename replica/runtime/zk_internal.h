@@ -11,6 +11,12 @@ enum { TELL_QUOTA_MS = 60000, LEVELS = 64, TURN_SESSIONS = 256 /* begin in one t
  * has yet to hang up. */
 enum link_stage { LINK_ASKING, LINK_CREATING, LINK_TAKING, LINK_OPEN, LINK_ENDED };
 
+/* The connections of one principal. */
+struct zk_seats {
+    uint64_t principal, count;
+    UT_hash_handle hh;
+};
+
 /* A client's connection, and the session that it has or wants. */
 struct zk_link {
     struct zk_link *prev, *next; /* while it is not LINK_OPEN: of `asking` or `waiting` */
@@ -19,7 +25,8 @@ struct zk_link {
     uint64_t ticket;  /* LINK_ASKING */
     uint64_t session; /* 0: a new one */
     uint64_t principal;
-    uint64_t seen; /* the newest zxid that the client knows */
+    struct zk_seats *seats; /* where it is counted; NULL: nowhere */
+    uint64_t seen;          /* the newest zxid that the client knows */
     uint32_t timeout_ms;
     uint8_t password[SESSION_SECRET_BYTES];
     uint8_t nonce[SESSION_NONCE_BYTES]; /* of CREATE_SESSION */
@@ -40,6 +47,8 @@ struct zk {
     struct zk_link *asking;     /* a utlist, by ticket: those that are LINK_ASKING */
     struct zk_link *waiting;    /* a utlist: those that are neither that nor LINK_OPEN */
     struct zk_link *by_session; /* LINK_OPEN */
+    struct zk_seats *seats;     /* by principal */
+    uint64_t seated;            /* the sum of their counts */
     struct entry told;          /* zk_is_told: the answer to it comes last; nothing that it borrows is there any more */
     struct result result;       /* of it */
     uint64_t told_quota_ms;     /* when it was last told that a soft limit is exceeded … */
@@ -75,6 +84,9 @@ void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct 
 /* Finds a client's principal: the one named by its certificate's common name, or else the port's (zk.as). If the port
  * names none, it is PRINCIPAL_MOUNT. Returns false if there is no such principal. */
 bool zk_principal(const struct zk *zk, const struct zk_link *link, uint64_t *principal);
+/* Counts the connection for its principal, once. Returns false if the principal has its share of the port already. */
+bool zk_principal_seat(struct zk *zk, struct zk_link *link);
+void zk_principal_unseat(struct zk *zk, struct zk_link *link);
 
 /* --- zk_status.c --- */
 

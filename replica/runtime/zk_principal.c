@@ -1,8 +1,11 @@
 /* For which principal a client of ZooKeeper acts. */
+#include <stdlib.h>
 #include <string.h>
 
+#include "proto/memory.h"
 #include "replica/runtime/zk_internal.h"
 #include "replica/state/principal.h"
+#include "replica/state/share.h"
 
 /* Finds a principal by name. It never finds PRINCIPAL_MOUNT, which here stands for no principal. */
 static bool principal_named(const struct state *state, struct bytes name, uint64_t *principal)
@@ -45,4 +48,40 @@ bool zk_principal(const struct zk *zk, const struct zk_link *link, uint64_t *pri
     *principal = PRINCIPAL_MOUNT;
     return !zk->as || principal_named(zk->replica->state, common_name(zk_client_subject(link->client)), principal) ||
            principal_named(zk->replica->state, (struct bytes){zk->as, strlen(zk->as)}, principal);
+}
+
+/* --- shares of the port --- */
+
+void zk_principal_unseat(struct zk *zk, struct zk_link *link)
+{
+    struct zk_seats *seats = link->seats;
+    if (!seats)
+        return;
+    link->seats = NULL;
+    zk->seated--;
+    if (--seats->count > 0)
+        return;
+    HASH_DELETE(hh, zk->seats, seats);
+    free(seats);
+}
+
+/* If the port acts for no principal, its clients have nobody to share it with. */
+bool zk_principal_seat(struct zk *zk, struct zk_link *link)
+{
+    struct zk_seats *seats;
+    if (!zk->as)
+        return true;
+    zk_principal_unseat(zk, link);
+    HASH_FIND(hh, zk->seats, &link->principal, sizeof link->principal, seats);
+    if (!share_allows(SHARE_LIMITED, seats ? seats->count : 0, zk->seated, zk_port_capacity(zk->port) * 3 / 4))
+        return false;
+    if (!seats) {
+        seats = mem_new(sizeof *seats);
+        seats->principal = link->principal;
+        HASH_ADD(hh, zk->seats, principal, sizeof seats->principal, seats);
+    }
+    seats->count++;
+    zk->seated++;
+    link->seats = seats;
+    return true;
 }

@@ -137,6 +137,11 @@ static void begin_session(struct zk *zk, struct zk_link *link)
         link_dismiss(zk, link);
         return;
     }
+    if (!zk_principal_seat(zk, link)) {
+        replica_denied(zk->replica, "a client of ZooKeeper", "its principal has its share of the connections");
+        link_dismiss(zk, link);
+        return;
+    }
     open_root(zk);
     const bool strange = link->seen > pipeline_applied(zk->replica);
     if (strange || (link->session != 0 && !may_have_session(zk, link)))
@@ -193,9 +198,11 @@ static void session_created(struct zk *zk, const struct op_create_session *creat
         return;
     if (result->code == ERR_OK) {
         link_open(zk, link, result->id);
-    } else {
-        link_dismiss(zk, link);
+        return;
     }
+    if (result->code == ERR_TOO_MANY)
+        replica_denied(zk->replica, "a client of ZooKeeper", "there is no room for another session");
+    link_dismiss(zk, link);
 }
 
 /* Handles a takeover by a client of this or another replica. The same client may take its session twice if a change of
@@ -272,6 +279,7 @@ void zk_session_gone(void *arg, struct zk_client *client)
     struct zk *zk = arg;
     struct zk_link *link = zk_client_data(client);
     link_end(zk, link);
+    zk_principal_unseat(zk, link);
     DL_DELETE(zk->waiting, link);
     free(link);
 }

@@ -6,6 +6,7 @@
 #include "proto/number.h"
 #include "replica/state/lock.h"
 #include "replica/state/plant.h"
+#include "replica/state/share.h"
 
 static void note(struct apply *apply, const struct locked *locked, const struct lock *granted)
 {
@@ -211,11 +212,29 @@ static int target_ok(const struct apply *apply, uint64_t id, bool exclusive)
     return node->attr.kind == KIND_SYMLINK ? ERR_INVALID : ERR_OK;
 }
 
+static uint64_t count_of_account(const struct state *state, const struct hook *list, const struct account *account)
+{
+    uint64_t count = 0;
+    for (const struct lock *lock = lock_first(list); lock != NULL; lock = lock_next(list, lock))
+        count += session_find(state, lock->session)->account == account;
+    return count;
+}
+
 /* A new lock counts one; what it cuts in two comes on top: less than as many again, as each cut takes a request. */
 static bool room(const struct apply *apply, const struct locked *locked)
 {
     const struct session *session = session_find(apply->state, apply->entry->session);
-    return session->info.locks < LIMIT_SESSION_LOCKS && (locked == NULL || locked->count < LIMIT_NODE_LOCKS);
+    const struct state *state = apply->state;
+    const bool shares = state->version >= STATE_VERSION_SHARES;
+    const enum share_rank rank = share_rank_of(state, session->info.principal);
+    if (session->info.locks >= LIMIT_SESSION_LOCKS ||
+        (shares && rank == SHARE_LIMITED && session->account->locks >= LIMIT_PRINCIPAL_LOCKS))
+        return false;
+    if (locked == NULL || locked->count < LIMIT_NODE_LOCKS)
+        return true; /* No share can be used up yet. */
+    const uint64_t own = count_of_account(state, &locked->holders, session->account) +
+                         count_of_account(state, &locked->waiters, session->account);
+    return shares && share_allows(rank, own, locked->count, LIMIT_NODE_LOCKS);
 }
 
 int apply_lock(struct apply *apply, const struct op_lock *op)

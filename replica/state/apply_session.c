@@ -5,6 +5,17 @@
 #include "proto/number.h"
 #include "replica/state/lock.h"
 #include "replica/state/plant.h"
+#include "replica/state/share.h"
+
+/* ZooKeeper's clients cannot administer anything, so the reserve is not for them. */
+static bool has_room(const struct state *state, const struct session_info *info)
+{
+    if (state->version < STATE_VERSION_SHARES)
+        return state->sessions_by_id.count < LIMIT_SESSIONS;
+    const struct account *account = session_account(state, info);
+    return share_allows(info->client ? SHARE_LIMITED : share_rank_of(state, info->principal),
+                        account == NULL ? 0 : account->sessions, state->sessions_by_id.count, LIMIT_SESSIONS);
+}
 
 int apply_create_session(struct apply *apply, const struct op_create_session *op)
 {
@@ -20,13 +31,15 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
     }
     if (op->principal > PRINCIPAL_REPLICA && principal_find(state, op->principal) == NULL)
         return ERR_ACCESS; /* it was revoked meanwhile */
-    if (state->sessions_by_id.count >= LIMIT_SESSIONS)
-        return ERR_TOO_MANY;
-    struct session_info info = {.id = state->next_session++,
+    struct session_info info = {.id = state->next_session,
                                 .timeout_ms = op->timeout_ms,
                                 .opened_ns = apply->now_ns,
                                 .pid = op->pid,
+                                .client = op->ids.len > 0,
                                 .principal = op->principal};
+    if (!has_room(state, &info))
+        return ERR_TOO_MANY;
+    state->next_session++;
     memcpy(info.nonce, op->nonce, sizeof info.nonce);
     memcpy(info.secret_hash, op->secret_hash, sizeof info.secret_hash);
     if (op->host.len > 0)

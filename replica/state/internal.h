@@ -128,6 +128,13 @@ struct kept_result {
     struct blob *name;
 };
 
+/* What the sessions of one principal have together. It follows from them. ZooKeeper's clients that act for no principal
+ * have an account of their own, so that they cannot take the places of mount.key. */
+struct account {
+    struct branch by_key;
+    uint64_t sessions, locks;
+};
+
 struct session {
     struct link by_id, by_nonce;
     struct hook order; /* in state.sessions, by id */
@@ -135,6 +142,7 @@ struct session {
     struct hook held, waits;  /* its locks */
     struct session_info info; /* .ephemerals and .locks are derived */
     uint64_t changed_zxid;
+    struct account *account;
     struct blob *ids;            /* of a client; NULL: a mount's */
     uint64_t results_sum;        /* of the hashes of the kept results */
     struct kept_result *results; /* a ring: those of the last `kept` numbers */
@@ -192,6 +200,7 @@ struct journal {
 struct state {
     struct table by_id, by_name;
     struct table sessions_by_id, sessions_by_nonce;
+    struct treap accounts; /* of those principals that have sessions */
     struct node *root;
     struct hook sessions; /* all, by id */
     struct hook due;      /* znodes with a TTL and containers, by id */
@@ -340,6 +349,8 @@ void session_init(struct state *state); /* the tables */
 struct session *session_find(const struct state *state, uint64_t id);
 struct session *session_find_nonce(const struct state *state, const uint8_t *nonce);
 struct session *session_new(struct state *state, const struct session_info *info); /* not yet in the digest */
+/* Returns the account that such a session belongs to; NULL: it would be the first. */
+struct account *session_account(const struct state *state, const struct session_info *info);
 void session_sort(struct state *state); /* by id: new ones are so by themselves, those of a snapshot not */
 void session_remove(struct state *state, struct session *session); /* owns nothing any more */
 void session_free(struct session *session);

@@ -83,6 +83,7 @@ static void index_lock(struct state *state, struct lock *lock, struct session *s
 {
     hook_insert(&lock->own, lock->granted_zxid == 0 ? &session->waits : &session->held);
     session->info.locks++;
+    session->account->locks++;
     hook_init(&lock->kept);
     lock_owner_add(&state->locks, lock);
     state->locks.sum += digest_lock(lock);
@@ -114,7 +115,9 @@ void lock_leave(struct state *state, struct lock *lock)
         touches_note_lock(state, lock, false);
     state->locks.sum -= digest_lock(lock);
     lock_owner_remove(&state->locks, lock);
-    session_find(state, lock->session)->info.locks--;
+    struct session *session = session_find(state, lock->session);
+    session->info.locks--;
+    session->account->locks--;
     count_lock(lock, -1);
     while (lock->granted_zxid != 0 && !hook_alone(&lock->kept))
         hook_remove(lock->kept.next);

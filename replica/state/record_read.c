@@ -294,11 +294,12 @@ int record_read_session(struct bytes from, struct state *state)
     bool bad = in.bad || client != (ids.len > 0) || ids_check(ids) != ERR_OK || host_check(host) != ERR_OK ||
                timeout_check(info.timeout_ms) != ERR_OK;
     if (bad || info.id == 0 || info.id >= state->next_session || info.last_number > COUNTER_MAX ||
-        state->sessions_by_id.count >= LIMIT_SESSIONS || session_find(state, info.id) != NULL ||
+        state->sessions_by_id.count >= SHARE_TOTAL(LIMIT_SESSIONS) || session_find(state, info.id) != NULL ||
         session_find_nonce(state, info.nonce) != NULL || (client && state->version < STATE_VERSION_CLIENTS) ||
         (has_principal && (info.principal == PRINCIPAL_MOUNT || state->version < STATE_VERSION_PRINCIPALS)))
         return ERR_CORRUPT;
     memcpy(info.host, host.at, host.len);
+    info.client = client;
     struct session *session = session_new(state, &info);
     session->ids = get_blob(&in, ids, ids_hash);
     read_results(&in, session, results);

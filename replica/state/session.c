@@ -85,10 +85,34 @@ void session_sort(struct state *state)
     free(list);
 }
 
+static uint64_t account_key(const struct session_info *info)
+{
+    return info->client && info->principal == PRINCIPAL_MOUNT ? UINT64_MAX : info->principal;
+}
+
+struct account *session_account(const struct state *state, const struct session_info *info)
+{
+    struct branch *found = treap_find(&state->accounts, account_key(info));
+    return found == NULL ? NULL : CONTAINER_OF(found, struct account, by_key);
+}
+
+static struct account *join_account(struct state *state, const struct session_info *info)
+{
+    struct account *account = session_account(state, info);
+    if (account == NULL) {
+        account = mem_new(sizeof *account);
+        account->by_key.key = account_key(info);
+        treap_insert(&state->accounts, &account->by_key);
+    }
+    account->sessions++;
+    return account;
+}
+
 struct session *session_new(struct state *state, const struct session_info *info)
 {
     struct session *session = mem_new(sizeof *session);
     session->info = *info;
+    session->account = join_account(state, info);
     session->changed_zxid = state->zxid;
     hook_init(&session->owned);
     hook_init(&session->unborn);
@@ -105,6 +129,8 @@ void session_free(struct session *session)
     for (uint32_t i = 0; i < session->kept; i++)
         blob_unref(session_kept(session, i)->name);
     blob_unref(session->ids);
+    if (--session->account->sessions == 0)
+        free(session->account);
     free(session->results);
     free(session);
 }
@@ -118,6 +144,8 @@ void session_remove(struct state *state, struct session *session)
     hook_remove(&session->order);
     table_remove(&state->sessions_by_id, &session->by_id);
     table_remove(&state->sessions_by_nonce, &session->by_nonce);
+    if (session->account->sessions == 1)
+        treap_remove(&state->accounts, &session->account->by_key);
     session_free(session);
 }
 

@@ -47,6 +47,7 @@ enum {
     STATE_VERSION_CIRCLES = 5,
     STATE_VERSION_DELETED_LOCKS = 6,
     STATE_VERSION_LINKS = 6,
+    STATE_VERSION_SHARES = 12, /* sessions and locks are limited for each principal: share.h */
     STATE_VERSION_CLIENTS = 7,
     STATE_VERSION_TIME_BASE = 12, /* entries may carry a time base, which sets dates apart from stamps */
     STATE_VERSION_PRINCIPALS = 8,

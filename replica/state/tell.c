@@ -278,7 +278,7 @@ static bool tell_session(struct telling *telling)
     return found;
 }
 
-/* Those of one znode: at most LIMIT_NODE_LOCKS. */
+/* Those of one znode: about SHARE_TOTAL(LIMIT_NODE_LOCKS) at most. */
 static bool tell_locks(struct telling *telling)
 {
     struct lock_info info;

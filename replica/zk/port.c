@@ -176,6 +176,11 @@ size_t zk_port_clients(const struct zk_port *port)
     return port->count;
 }
 
+size_t zk_port_capacity(const struct zk_port *port)
+{
+    return port->max;
+}
+
 /* --- now and then --- */
 
 void zk_client_set_active(struct zk_client *client, bool active)

@@ -49,6 +49,7 @@ void zk_port_send_away(struct zk_port *port);
 /* Hangs up and listens no more; freed by the loop, which must run once more. NULL is allowed. */
 void zk_port_close(struct zk_port *port);
 size_t zk_port_clients(const struct zk_port *port);
+size_t zk_port_capacity(const struct zk_port *port); /* the most connections that it keeps */
 
 /* --- a client, while the host has not been told that it is gone --- */
 

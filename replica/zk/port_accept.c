@@ -75,6 +75,17 @@ static void tell_full(struct zk_port *port)
     host->tell(host->arg, ZK_NEWS_FAULT, text);
 }
 
+void zk_client_set_stranger(struct zk_client *client, bool is_stranger)
+{
+    struct zk_port *port = client->port;
+    if (is_stranger && !client->is_stranger)
+        DL_APPEND2(port->strangers, client, stranger_prev, stranger_next);
+    else if (!is_stranger && client->is_stranger)
+        DL_DELETE2(port->strangers, client, stranger_prev, stranger_next);
+    client->is_stranger = is_stranger;
+}
+
+/* At a full port the oldest connection without a session goes, which may be the new one. */
 void zk_client_accept(struct zk_listener *listener)
 {
     struct zk_port *port = listener->port;
@@ -88,12 +99,15 @@ void zk_client_accept(struct zk_listener *listener)
     port->count++;
     DL_APPEND(port->clients, client);
     const bool accepted = uv_accept((uv_stream_t *)&listener->socket, (uv_stream_t *)&client->socket) == 0;
-    if (port->count > port->max)
-        tell_full(port);
-    if (!accepted || port->count > port->max) {
+    zk_client_set_stranger(client, true);
+    if (!accepted) {
         zk_client_close(client);
-        return;
+    } else if (port->count > port->max) {
+        tell_full(port);
+        zk_client_close(port->strangers);
     }
+    if (client->closing)
+        return;
     uv_tcp_nodelay(&client->socket, 1);
     uv_tcp_keepalive(&client->socket, 1, KEEP_ALIVE_S);
     name_client(client);

@@ -62,6 +62,7 @@ void zk_client_close(struct zk_client *client)
     if (client->closing)
         return;
     client->closing = true;
+    zk_client_set_stranger(client, false);
     set_syncs(client, false);
     zk_client_set_active(client, false);
     stop_reading(client);
@@ -179,6 +180,7 @@ void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcom
 {
     assert(client->state == CONNECTING);
     client->state = CONNECTED;
+    zk_client_set_stranger(client, false);
     client->timeout_ms = welcome->timeout_ms;
     zk_queue_start(&client->queue, welcome->session, welcome->number, welcome->ids);
     write_connected(client, &(struct zk_connected){.timeout_ms = (int32_t)welcome->timeout_ms,
@@ -365,6 +367,7 @@ static void client_hang_up(struct zk_client *client)
     if (client->state == ENDING)
         return;
     client->state = ENDING;
+    zk_client_set_stranger(client, !client->closing);
     client->queue.ended = true;
     output_free(&client->input);
     set_patience(client);

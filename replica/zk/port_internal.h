@@ -14,14 +14,16 @@ enum client_state { GREETING, CONNECTING, CONNECTED, ENDING };
 struct zk_client {
     struct zk_queue queue;
     struct zk_port *port;
-    struct zk_client *prev, *next;               /* all */
-    struct zk_client *line_prev, *line_next;     /* those that have something to do, while in_line */
-    struct zk_client *tls_prev, *tls_next;       /* those with a step of their handshake to do, while shakes */
-    struct zk_client *sync_prev, *sync_next;     /* those that wait until the replica is level, while syncs */
-    struct zk_client *active_prev, *active_next; /* those that the next tick looks at, while active */
-    uv_tcp_t socket;                             /* for writing; it is read from when port.epoll says so */
+    struct zk_client *prev, *next;                   /* all */
+    struct zk_client *line_prev, *line_next;         /* those that have something to do, while in_line */
+    struct zk_client *tls_prev, *tls_next;           /* those with a step of their handshake to do, while shakes */
+    struct zk_client *sync_prev, *sync_next;         /* those that wait until the replica is level, while syncs */
+    struct zk_client *active_prev, *active_next;     /* those that the next tick looks at, while active */
+    struct zk_client *stranger_prev, *stranger_next; /* those without a session, while is_stranger */
+    uv_tcp_t socket;                                 /* for writing; it is read from when port.epoll says so */
     enum client_state state;
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
+    bool is_stranger;
     bool is_known;         /* the host has been told of it */
     bool spoke;            /* since the last tick */
     bool has_read_only;    /* as its greeting has: the answer must have it, too */
@@ -56,12 +58,13 @@ struct zk_port {
     uv_poll_t poll; /* … and this while somebody can be read from: it stands for all of them */
     int epoll;      /* what it watches, and what watches their sockets */
     struct zk_client *clients, *line, *shaking, *syncing, *active;
-    struct firing *firing;     /* what is still to be told of the newest entry; NULL: nothing */
-    struct zk_client *leaving; /* closed but for their sockets, in a line like that of `line` */
-    size_t count, max;         /* clients, as many as leave descriptors for others */
-    uint64_t told_full_ms;     /* when it was last told that these are too few */
-    uint64_t until_ns;         /* this turn */
-    size_t accepted;           /* in this turn */
+    struct zk_client *strangers; /* the oldest first: a full port ends these to make room */
+    struct firing *firing;       /* what is still to be told of the newest entry; NULL: nothing */
+    struct zk_client *leaving;   /* closed but for their sockets, in a line like that of `line` */
+    size_t count, max;           /* clients, as many as leave descriptors for others */
+    uint64_t told_full_ms;       /* when it was last told that these are too few */
+    uint64_t until_ns;           /* this turn */
+    size_t accepted;             /* in this turn */
     bool closing;
     unsigned handles;      /* open ones of the port itself */
     char input[64 * 1024]; /* of whoever reads */
@@ -69,6 +72,7 @@ struct zk_port {
 
 /* A new connection; closes it if that is all one can do. */
 void zk_client_accept(struct zk_listener *listener);
+void zk_client_set_stranger(struct zk_client *client, bool is_stranger);
 /* It is accepted: waits for its greeting. */
 void zk_client_begin(struct zk_client *client);
 /* One turn of a client. Adds to what was served and sent. True: it has more to do. */

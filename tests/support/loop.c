@@ -63,7 +63,8 @@ void loop_serve_with(struct loop_server *server, const char *const *addresses, s
                      const struct link_keys *keys)
 {
     char text[256] = "";
-    const struct port_events events = {server, server_up, server_down, server_message, server_refused, NULL};
+    const struct port_events events = {
+        .arg = server, .up = server_up, .down = server_down, .message = server_message, .refused = server_refused};
     *server = (struct loop_server){0};
     if (port_open(addresses, count, keys, &events, &server->port, text, sizeof text) != ERR_OK)
         fail_msg("%s", text);

@@ -230,8 +230,8 @@ static void strangers_do_not_disturb(void **state)
     port_close(server.port);
 }
 
-/* One connection can bring many HELLOs, each by a route of its own. */
-static void links_are_limited(void **state)
+/* One connection can bring many HELLOs, each by a route of its own, and never finish one. */
+static void handshakes_keep_nobody_out(void **state)
 {
     (void)state;
     struct loop_server server;
@@ -239,14 +239,14 @@ static void links_are_limited(void **state)
     char text[256];
     struct address address;
     struct sp *sp;
-    unsigned acknowledged = 0, rejected = 0;
+    unsigned acknowledged = 0;
     const uint64_t still_ms = loop_now_ms(); /* to the server no time passes */
     loop_serve(&server, "inproc:crowd");
     loop_watch(&server, NULL);
     assert_int_equal(sp_open(SP_REQ, &sp, text, sizeof text), ERR_OK);
     assert_int_equal(address_resolve("inproc:crowd", &address), ERR_OK);
     sp_connect(sp, &address);
-    for (uint32_t i = 0; i < LIMIT_LINKS + 10; i++) {
+    for (uint32_t i = 0; i < LIMIT_HANDSHAKES + 10; i++) {
         struct route back;
         const struct route route = {{0x80, 0, (uint8_t)(i >> 8), (uint8_t)i}, 4};
         handshake_begin(&handshake, &loop_no_keys);
@@ -261,22 +261,16 @@ static void links_are_limited(void **state)
         while (sp_next(sp, &back, &frame, &len) != SP_FRAME)
             port_run(server.port, still_ms, 0, &more);
         acknowledged += frame[3] == FRAME_HELLO_ACK;
-        rejected += frame[3] == FRAME_REJECT;
     }
-    assert_int_equal(acknowledged, LIMIT_LINKS);
-    assert_int_equal(rejected, 10);
-    assert_int_equal(server.refused, 10); /* it can be logged */
+    assert_int_equal(acknowledged, LIMIT_HANDSHAKES + 10);
     struct loop_client client;
     loop_dial(&client, "inproc:crowd", &loop_no_keys);
-    while (client.downs == 0) {
+    while (server.ups == 0 && client.downs == 0) {
         bool more;
-        dial_run(client.dial, loop_now_ms());
+        dial_run(client.dial, still_ms);
         port_run(server.port, still_ms, 0, &more);
     }
-    assert_int_equal(client.down_code, ERR_TOO_MANY);    /* and who is turned away knows why */
-    loop_turn_for(LINK_HANDSHAKE_MS + 2 * LINK_PING_MS); /* half-open ones make room again */
-    loop_watch(&server, &client);
-    UNTIL(client.ups == 1);
+    assert_int_equal(client.downs, 0);
     dial_close(client.dial);
     sp_close(sp);
     port_close(server.port);
@@ -329,7 +323,7 @@ int main(void)
         cmocka_unit_test(a_mount_that_is_dialed_anew_is_a_new_peer),
         cmocka_unit_test(a_silent_connection_is_replaced),
         cmocka_unit_test(strangers_do_not_disturb),
-        cmocka_unit_test(links_are_limited),
+        cmocka_unit_test(handshakes_keep_nobody_out),
         cmocka_unit_test(nothing_is_lost_under_load),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

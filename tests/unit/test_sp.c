@@ -264,8 +264,8 @@ static void another_process_is_not_let_in(void **state)
     sp_close(sp);
 }
 
-/* Whoever holds many connections and says nothing takes nobody's place. */
-static void the_most_silent_makes_room(void **state)
+/* Connections without a link do not take the place of a link, however old and quiet that is. */
+static void the_oldest_stranger_makes_room(void **state)
 {
     (void)state;
     uint16_t number;
@@ -274,14 +274,16 @@ static void the_most_silent_makes_room(void **state)
     size_t len;
     static int idle[LIMIT_CONNECTIONS + 100];
     struct sp *live, *sp = serve_one(&live, &number);
+    assert_true(sp_send(live, &route_request, "here", 4));
+    assert_int_equal(wait_for(sp, &route, &frame, &len), SP_FRAME);
+    sp_count_link(sp, &route, true);
     for (size_t i = 0; i < sizeof idle / sizeof idle[0]; i++) {
         idle[i] = connect_plain(number);
-        assert_true(sp_send(live, &route_request, "here", 4));
-        expect(sp, SP_FRAME);
+        while (sp_next(sp, &route, &frame, &len) != SP_NOTHING) {
+        }
     }
     assert_true(sp_send(live, &route_request, "still here", 10));
-    assert_int_equal(wait_for(sp, &route, &frame, &len), SP_FRAME);
-    assert_int_equal(len, 10);
+    expect(sp, SP_FRAME);
     char byte;
     size_t ended = 0;
     for (size_t i = 0; i < sizeof idle / sizeof idle[0]; i++) {
@@ -291,7 +293,8 @@ static void the_most_silent_makes_room(void **state)
         ended += recv(idle[i], &byte, 1, MSG_DONTWAIT) == 0;
         close(idle[i]);
     }
-    assert_in_range(ended, 100, 101); /* one for each that came beyond the limit; the last may not be accepted yet */
+    const size_t beyond = sizeof idle / sizeof idle[0] - descriptors_for_mounts();
+    assert_in_range(ended, beyond, beyond + 1); /* The last one may not be accepted yet. */
     sp_close(live);
     sp_close(sp);
 }
@@ -337,7 +340,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_of_nanomsg_is_answered),   cmocka_unit_test(nanomsg_answers_a_request),
         cmocka_unit_test(what_does_not_speak_it_is_cut_off),  cmocka_unit_test(messages_come_in_any_pieces),
-        cmocka_unit_test(another_process_is_not_let_in),      cmocka_unit_test(the_most_silent_makes_room),
+        cmocka_unit_test(another_process_is_not_let_in),      cmocka_unit_test(the_oldest_stranger_makes_room),
         cmocka_unit_test(what_cannot_go_waits_up_to_a_limit),
     };
     char text[256];

@@ -529,7 +529,8 @@ static void test_locks_are_limited(void **arg)
         uint64_t zxid = state_zxid(story->state) + 1;
         struct session_info info;
         assert_true(state_session(story->state, 1, &info));
-        struct entry entry = {zxid, story->now_ns, 1, info.last_number + 1, info.last_number + 1, {.kind = OP_LOCK}};
+        struct entry entry = {.zxid = zxid, .stamp_ns = story->now_ns, .session = 1, .request.kind = OP_LOCK};
+        entry.number = entry.awaited = info.last_number + 1;
         entry.request.lock = op;
         state_apply(story->state, &entry, &story->result, NULL);
         assert_int_equal(story->result.code, ERR_OK);
