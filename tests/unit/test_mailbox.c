@@ -8,9 +8,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -182,8 +185,10 @@ static void crowd_in(size_t most)
 static void the_most_silent_connections_make_room(void **state)
 {
     (void)state;
-    if (usual.rlim_cur < 4 * (rlim_t)LIMIT_CONNECTIONS)
-        skip(); /* A lower bound would apply. */
+    if (usual.rlim_cur < 4 * (rlim_t)LIMIT_CONNECTIONS) {
+        print_message("too few open files are allowed, so a lower bound applies\n");
+        skip();
+    }
     open_at("127.0.0.1:0");
     crowd_in(LIMIT_CONNECTIONS);
 }
@@ -301,6 +306,27 @@ static void a_port_that_is_taken_is_refused(void **state)
     assert_non_null(strstr(text, address));
 }
 
+/* The process stays in the new network namespace, so this test comes last. */
+static void all_addresses_include_ipv4_whatever_the_sysctl_says(void **state)
+{
+    (void)state;
+    const int sysctl = unshare(CLONE_NEWNET) == 0 ? open("/proc/sys/net/ipv6/bindv6only", O_WRONLY) : -1;
+    if (sysctl < 0) {
+        print_message("no network namespace with IPv6: %s\n", strerror(errno));
+        skip();
+    }
+    assert_int_equal(write(sysctl, "1", 1), 1);
+    close(sysctl);
+    int fd = new_socket();
+    assert_int_equal(ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){.ifr_name = "lo", .ifr_flags = IFF_UP}), 0);
+    close(fd);
+    open_at("[::]:0");
+    fd = join();
+    deliver(fd, 4);
+    assert_probed(fd);
+    close(fd);
+}
+
 int main(void)
 {
     char text[256];
@@ -312,6 +338,7 @@ int main(void)
         cmocka_unit_test_teardown(the_kernel_probes_idle_connections, close_mailbox),
         cmocka_unit_test_teardown(connections_that_are_reset_take_bounded_memory, close_mailbox),
         cmocka_unit_test_teardown(a_port_that_is_taken_is_refused, close_mailbox),
+        cmocka_unit_test_teardown(all_addresses_include_ipv4_whatever_the_sysctl_says, close_mailbox),
     };
     descriptors_allow(text, sizeof text);
     getrlimit(RLIMIT_NOFILE, &usual);
