@@ -500,7 +500,7 @@ static void write_result(struct holds *holds, const struct state *state, const s
     if (!entry->session || !holder || holder->must_restart || result->none ||
         !state_session(state, entry->session, &info))
         return;
-    view_write_result(holder_step(holds, holder), entry->number, result);
+    view_write_result(holder_step(holds, holder), entry->number, result, holder->version);
     if (result->code == ERR_OK && result->id)
         write_room(holds, holder, state, result->id);
 }
@@ -536,5 +536,6 @@ void holds_applied(struct holds *holds, const struct state *state, const struct 
 {
     if (holds->holders)
         write_steps(holds, state, entry, result, changes);
+    holds_spread_room(holds, state);
     holds_remember(holds, changes);
 }

@@ -46,10 +46,11 @@ void holds_free(struct holds *holds); /* without holders */
 struct touches *holds_touches(struct holds *holds);
 size_t holds_count(const struct holds *holds); /* of all holders together */
 
-/* Creates a holder that is told the results of the requests of `session` (0: none). `wake`, unless NULL, is called when
+/* Creates a holder that is told the results of the requests of `session` (0: none). `version` is the
+ * newest state version that its client knows. `wake`, unless NULL, is called when
  * the holder gets records to send. */
-struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, void (*wake)(void *arg),
-                          void *arg);
+struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, uint32_t version,
+                          void (*wake)(void *arg), void *arg);
 /* Limits the holder to what the principal may read. With `knows_withheld`, it is also told which files have their
  * content withheld. */
 void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld);

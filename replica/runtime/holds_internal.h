@@ -7,6 +7,7 @@
 
 #include "replica/runtime/holds.h"
 #include "replica/runtime/plant_holds.h"
+#include "replica/state/tree_limit.h"
 
 /* One holder's hold of one node. */
 struct hold {
@@ -50,6 +51,8 @@ struct holder {
     bool limited; /* to what its principal may read: */
     uint64_t principal;
     bool knows_withheld, knows_content;
+    uint32_t version;   /* the newest state version that the client knows */
+    uint64_t told_room; /* state_tree_room, as the client has it */
     bool must_restart;
     void (*wake)(void *arg);
     void *arg;
@@ -90,6 +93,7 @@ struct span {
 };
 
 struct holds {
+    uint64_t spread_room;      /* state_tree_room when all holders were last told of it */
     struct held *nodes;        /* by id */
     struct holder *by_session; /* those that have one */
     size_t holders, count;     /* of holds, of all holders together … */
@@ -265,5 +269,12 @@ void holder_write_sums(struct holds *holds, struct holder *holder, const struct 
 
 /* Replaces a HOLD_ALL by a hold of the names of each directory below it, if there is room for so many holds. */
 void holder_unkeep(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);
+
+/* --- holds_room.c --- */
+
+/* Adds the room below the tree's limit to the holder's step, if the client's figure is too far off. */
+void holder_write_room(struct holder *holder, const struct state *state);
+/* Runs after each entry. While the tree is nearly full, it tells the room to writers that the entry did not concern. */
+void holds_spread_room(struct holds *holds, const struct state *state);
 
 #endif

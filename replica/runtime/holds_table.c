@@ -93,12 +93,14 @@ void hold_remove(struct holds *holds, struct hold *hold)
 
 /* --- holders --- */
 
-struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, void (*wake)(void *arg),
-                          void *arg)
+struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, uint32_t version,
+                          void (*wake)(void *arg), void *arg)
 {
     struct holder *holder = mem_new(sizeof *holder), *before;
     holder->home = holds;
     holder->session = session;
+    holder->version = version;
+    holder->told_room = TREE_ROOM_ANY;
     holder->wake = wake;
     holder->arg = arg;
     HASH_FIND(hh, holds->by_session, &session, sizeof session, before);
@@ -108,7 +110,8 @@ struct holder *holder_new(struct holds *holds, const struct state *state, uint64
         HASH_ADD(hh, holds->by_session, session, sizeof holder->session, holder);
     holds->holders++;
     view_write_globals(&holder->owed, state);
-    view_write_session(&holder->owed, state, session);
+    view_write_session(&holder->owed, state, session, version);
+    holder_write_room(holder, state);
     view_write_position(&holder->owed, state, 0, 0);
     holds->owed += holder->owed.len;
     return holder;
@@ -214,6 +217,7 @@ void holds_end_steps(struct holds *holds, const struct state *state, uint64_t se
 {
     for (size_t i = 0; i < holds->stepping_count; i++) {
         struct holder *holder = holds->stepping[i];
+        holder_write_room(holder, state);
         view_write_position(&holder->owed, state, session, number);
         holder->told_zxid = state_zxid(state);
         holder->stepping = false;

@@ -89,7 +89,7 @@ static void report_use(struct replica *replica)
         room->nearly_full ? limit != 0 && used * 100 >= limit * CALM_PERCENT : tree_is_nearly_full(used, limit);
     if (nearly_full && !room->nearly_full)
         report(REPORT_WARN,
-               "the tree has reached %u %% of its memory limit, with %s of %s: at the limit it cannot grow (see "
+               "the tree has reached %u %% of its memory limit: it takes %s, and cannot grow past %s (see "
                "pactctl limits)",
                TREE_WARNING_PERCENT, size_text(used, used_text), size_text(limit, limit_text));
     if (!nearly_full && room->nearly_full)

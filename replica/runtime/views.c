@@ -22,7 +22,8 @@ static bool is_limited(const struct replica *replica, const struct attachment *a
 
 void views_begin(struct replica *replica, struct attachment *attachment, uint64_t session)
 {
-    attachment->holder = holder_new(replica->holds, replica->state, session, wake_owed, attachment);
+    attachment->holder =
+        holder_new(replica->holds, replica->state, session, attachment->asked.state_version_max, wake_owed, attachment);
     if (is_limited(replica, attachment))
         holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
     if (attachment->asked.knows_content)

@@ -80,6 +80,16 @@ static void block_unref(struct block *block)
         free(block);
 }
 
+/* Replaces a block that nobody shares by a shorter copy. realloc would leave a gap behind it, too small for a block. */
+static struct block *block_shorten(struct block *block, size_t len)
+{
+    struct block *shorter = mem_alloc(sizeof *shorter + len);
+    atomic_init(&shorter->refs, 1);
+    memcpy(shorter->bytes, block->bytes, len);
+    free(block);
+    return shorter;
+}
+
 static struct data *data_blank(size_t size, size_t room)
 {
     struct data *data = mem_alloc(sizeof *data + room);
@@ -248,7 +258,7 @@ static struct block *seal_block(struct draft *draft, size_t index, size_t len)
     }
     struct block *block = fresh_block(draft, index);
     if (len < BLOCK)
-        block = mem_grow(block, sizeof *block + len);
+        block = block_shorten(block, len);
     draft->fresh[index] = NULL;
     block->len = (uint32_t)len;
     block->hash = block_hash(block->bytes, len, index);

@@ -229,6 +229,7 @@ struct state {
     bool view;               /* a part of another state, kept by its records: view.h … */
     uint64_t view_session;   /* … for this session; 0: none */
     uint64_t view_bytes;     /* of data, names and attributes in it, about */
+    uint64_t view_room;      /* state_tree_room of the whole state, as last told */
     struct walk *walks;      /* under way: walk.h */
     struct pager *pager;     /* has the znodes that are not in memory (pager.h); NULL: all are */
 };
@@ -334,6 +335,8 @@ bool quota_below_use(const struct node *directory, const struct op_set_quota *qu
 
 /* Returns the bytes of memory that one name counts for. The result is the same on every replica. */
 uint64_t node_cost(const struct node *node);
+/* Returns what a file counts for after a write that gives it this size. */
+uint64_t node_cost_written(const struct node *file, uint64_t size);
 /* Judges the entry in the journal: ERR_OK, or ERR_TREE_FULL if it grows the tree too far. */
 int tree_limit_check(const struct state *state, const struct entry *entry, uint32_t *failed);
 int tree_limit_set(struct state *state, const struct op_set_limits *op);

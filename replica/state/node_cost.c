@@ -24,7 +24,7 @@ static uint64_t allocation_cost(uint64_t bytes)
     return (bytes + POINTER_BYTES + ALIGNMENT_BYTES - 1) / ALIGNMENT_BYTES * ALIGNMENT_BYTES;
 }
 
-uint64_t data_cost(uint64_t bytes)
+static uint64_t data_cost(uint64_t bytes)
 {
     if (bytes <= LIMIT_BLOCK_BYTES)
         return bytes == 0 ? 0 : allocation_cost(HEAD_BYTES + bytes);
@@ -41,17 +41,28 @@ static uint64_t blob_cost(const struct blob *blob)
 
 /* The cost follows from the node's record in a snapshot alone. A leaf that says nothing may linger in memory, so the
  * attributes decide and not the pointer. */
-uint64_t node_cost(const struct node *node)
+static uint64_t cost_with(const struct node *node, const struct more_attr *more, uint64_t size)
 {
-    const struct more *more = node->more;
-    uint64_t cost = allocation_cost(NODE_BYTES) + TABLE_BYTES + data_cost(data_size(node->attr.data));
+    uint64_t cost = allocation_cost(NODE_BYTES) + TABLE_BYTES + data_cost(size);
     if (node->attr.name_len >= NAME_NEAR_BYTES)
         cost += blob_cost(node->name.far);
     if (node_is_directory(node))
         cost += allocation_cost(DIRECTORY_BYTES) + blob_cost(node_directory(node)->attr.policy);
     else if (node_is_link(node))
         cost += 2 * allocation_cost(LEAF_BYTES); /* its own, and that of its target, which lists the links */
-    else if (more != NULL && !more_is_plain(&more->attr))
+    else if (more != NULL && !more_is_plain(more))
         cost += allocation_cost(LEAF_BYTES);
-    return more == NULL ? cost : cost + blob_cost(more->attr.xattrs) + blob_cost(more->attr.acl);
+    return more == NULL ? cost : cost + blob_cost(more->xattrs) + blob_cost(more->acl);
+}
+
+uint64_t node_cost(const struct node *node)
+{
+    return cost_with(node, node->more == NULL ? NULL : &node->more->attr, data_size(node->attr.data));
+}
+
+uint64_t node_cost_written(const struct node *file, uint64_t size)
+{
+    struct more_attr born = file->more == NULL ? (struct more_attr){0} : file->more->attr;
+    born.unborn_of = 0;
+    return cost_with(file, &born, size);
 }

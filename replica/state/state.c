@@ -17,6 +17,7 @@ struct state *state_blank(void)
     state->version = STATE_VERSION_MIN;
     state->next_id = ROOT_ID + 1;
     state->next_session = 1;
+    state->view_room = TREE_ROOM_ANY;
     return state;
 }
 

@@ -19,6 +19,22 @@ uint64_t state_tree_bytes(const struct state *state)
     return state->tree_bytes;
 }
 
+uint64_t state_tree_room(const struct state *state)
+{
+    const uint64_t limit = state->tree_limit.bytes;
+    if (state->view)
+        return state->view_room;
+    return limit == 0 ? TREE_ROOM_ANY : limit - number_min(limit, state->tree_bytes);
+}
+
+bool tree_has_room_for(const struct state *state, const struct node *file, uint64_t size)
+{
+    const uint64_t before = node_cost(file), after = node_cost_written(file, size);
+    const bool ephemeral = file->more != NULL && file->more->attr.ephemeral_owner != 0;
+    return after <= before || after - before <= state_tree_room(state) ||
+           (ephemeral && after <= LIMIT_RESERVE_NODE_BYTES);
+}
+
 bool tree_is_nearly_full(uint64_t tree_bytes, uint64_t limit_bytes)
 {
     return limit_bytes != 0 && tree_bytes * 100 >= limit_bytes * TREE_WARNING_PERCENT;

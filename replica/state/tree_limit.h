@@ -26,12 +26,15 @@ struct tree_limit {
 struct tree_limit state_tree_limit(const struct state *state);
 /* Returns the bytes of memory that the tree counts for. A view does not know them. */
 uint64_t state_tree_bytes(const struct state *state);
+/* Returns the bytes that are left below the limit, or TREE_ROOM_ANY if there is none. A view has what it was told last.
+ */
+#define TREE_ROOM_ANY UINT64_MAX
+uint64_t state_tree_room(const struct state *state);
+/* Returns false if the limit would refuse a write that gives the file this size. A view can tell that too. */
+bool tree_has_room_for(const struct state *state, const struct node *file, uint64_t size);
 /* Returns the limit that would be in force after `op`. */
 uint64_t tree_limit_after(const struct state *state, const struct op_set_limits *op);
 /* Returns whether the tree has reached TREE_WARNING_PERCENT of a limit, where 0 is no limit. */
 bool tree_is_nearly_full(uint64_t tree_bytes, uint64_t limit_bytes);
-
-/* Returns the memory that so many bytes of a znode's data count for. */
-uint64_t data_cost(uint64_t bytes);
 
 #endif

@@ -40,6 +40,7 @@ enum view_record {
         16,           /* whose view it is, as a snapshot has it but without keys; only to who says that he knows it */
     VIEW_MISSED = 17, /* an entry that the client missed: u64 zxid, session and number, then its VIEW_CHANGE records */
     VIEW_MISSED_END = 18, /* u64 zxid: all entries after this one have been sent as VIEW_MISSED */
+    VIEW_ROOM = 19,       /* u64 state_tree_room; only to a client that knows STATE_VERSION_LIMITS */
 };
 
 #define VIEW_SHELF_ID LIMIT_NODE_ID
@@ -113,7 +114,10 @@ bool node_is_large_file(const struct node *node);
 bool node_is_large_directory(const struct node *directory);
 
 void view_write_globals(struct view_bytes *to, const struct state *state);
-void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id);
+/* `version` is the newest state version that the client knows, here and in view_write_result. An older client gets the
+ * nearest error that it knows. */
+void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id, uint32_t version);
+void view_write_room(struct view_bytes *to, uint64_t room_bytes);
 void view_write_principal(struct view_bytes *to, const struct principal_info *info);
 /* `content`: VIEW_PATCHED needs `before`, and is VIEW_WHOLE where that is shorter. */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
@@ -138,7 +142,7 @@ void view_write_locks(struct view_bytes *to, const struct state *state, uint64_t
 void view_write_change(struct view_bytes *to, const struct change *change);
 /* Writes the changes of one entry as a VIEW_MISSED record. */
 void view_write_missed(struct view_bytes *to, const struct changes *changes);
-void view_write_result(struct view_bytes *to, uint64_t number, const struct result *result);
+void view_write_result(struct view_bytes *to, uint64_t number, const struct result *result, uint32_t version);
 void view_write_position(struct view_bytes *to, const struct state *state, uint64_t session, uint64_t number);
 
 /* --- the mount's side --- */

@@ -470,6 +470,9 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
     case VIEW_MISSED_END:
         step->missed_end = true;
         return ERR_OK;
+    case VIEW_ROOM:
+        view->view_room = get_u64(&in);
+        return in.bad ? ERR_CORRUPT : ERR_OK;
     case VIEW_POSITION:
         return ERR_OK; /* read_position has it */
     }

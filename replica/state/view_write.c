@@ -50,7 +50,21 @@ void view_write_globals(struct view_bytes *to, const struct state *state)
     end_record(to, &out);
 }
 
-void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id)
+static size_t record_known_result(uint64_t number, struct kept_result result, uint32_t version, uint8_t *to)
+{
+    if (result.code == ERR_TREE_FULL && version < STATE_VERSION_LIMITS)
+        result.code = ERR_NO_SPACE;
+    return record_result(number, &result, to);
+}
+
+void view_write_room(struct view_bytes *to, uint64_t room_bytes)
+{
+    struct writer out = begin_record(to, VIEW_ROOM, sizeof room_bytes);
+    put_u64(&out, room_bytes);
+    end_record(to, &out);
+}
+
+void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id, uint32_t version)
 {
     const struct session *session = session_find(state, id);
     if (session == NULL)
@@ -61,7 +75,7 @@ void view_write_session(struct view_bytes *to, const struct state *state, uint64
     out.at += record_session(session, out.at);
     put_bytes(&out, ids.at, ids.len);
     for (uint32_t i = 0; i < session->kept; i++)
-        out.at += record_result(session_kept_number(session, i), session_kept(session, i), out.at);
+        out.at += record_known_result(session_kept_number(session, i), *session_kept(session, i), version, out.at);
     end_record(to, &out);
 }
 
@@ -295,7 +309,7 @@ void view_write_missed(struct view_bytes *to, const struct changes *changes)
     put_u32(&(struct writer){to->at + from}, (uint32_t)(to->len - from - RECORD_FRAME_BYTES));
 }
 
-void view_write_result(struct view_bytes *to, uint64_t number, const struct result *result)
+void view_write_result(struct view_bytes *to, uint64_t number, const struct result *result, uint32_t version)
 {
     struct kept_result kept = {.zxid = result->zxid,
                                .id = result->id,
@@ -303,7 +317,7 @@ void view_write_result(struct view_bytes *to, uint64_t number, const struct resu
                                .failed = result->failed,
                                .name = blob_new(result->name, result->name_len)};
     struct writer out = begin_record(to, VIEW_RESULT, RECORD_RESULT_MAX_BYTES);
-    out.at += record_result(number, &kept, out.at);
+    out.at += record_known_result(number, kept, version, out.at);
     end_record(to, &out);
     blob_unref(kept.name);
 }

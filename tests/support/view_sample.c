@@ -31,7 +31,7 @@ void view_sample(uint64_t seed, struct view_bytes *records)
     struct changes changes = {0};
     for (int i = 0; i < ENTRIES_BEFORE; i++)
         apply_next(&workload, state, holds, &changes);
-    struct holder *holder = holder_new(holds, state, 1, NULL, NULL);
+    struct holder *holder = holder_new(holds, state, 1, STATE_VERSION, NULL, NULL);
     const struct hold_ask all = {.kind = HOLD_ALL, .id = ROOT_ID};
     holder_allow_absent(holder);
     holder_ask(holder, all.kind, all.id, 1);

@@ -213,7 +213,7 @@ static void open_mount(struct run *run, size_t index)
 {
     struct mount *mount = &run->mounts[index];
     *mount = (struct mount){.view = view_new()};
-    mount->holder = holder_new(run->holds, run->state, index == 2 ? 1 : 0, NULL, NULL);
+    mount->holder = holder_new(run->holds, run->state, index == 2 ? 1 : 0, STATE_VERSION, NULL, NULL);
     if (takes_content_at_open(index))
         holder_allow_absent(mount->holder);
     assert_int_equal(holder_ask(mount->holder, index == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID, ++mount->asked), ERR_OK);
@@ -285,8 +285,8 @@ static struct mount *begin_story(struct run *run, const struct story *story, enu
 {
     struct mount *mount = &run->mounts[0];
     *run = (struct run){.state = story->state, .holds = holds_new()};
-    *mount =
-        (struct mount){.view = view_new(), .holder = holder_new(run->holds, run->state, story->session, NULL, NULL)};
+    *mount = (struct mount){.view = view_new(),
+                            .holder = holder_new(run->holds, run->state, story->session, STATE_VERSION, NULL, NULL)};
     assert_int_equal(holder_ask(mount->holder, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
     return mount;
 }

@@ -32,7 +32,7 @@ static int set_up(void **state)
     assert_int_equal(story_make(rig->story, "out/way/team/a/file", KIND_FILE), ERR_OK);
     rig->holds = holds_new();
     rig->view = view_new();
-    rig->holder = holder_new(rig->holds, rig->story->state, 0, NULL, NULL);
+    rig->holder = holder_new(rig->holds, rig->story->state, 0, STATE_VERSION, NULL, NULL);
     holder_allow_absent(rig->holder);
     return 0;
 }

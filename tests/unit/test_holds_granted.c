@@ -142,7 +142,7 @@ static void ask(struct run *run, enum hold_kind kind, uint64_t id)
 static void begin(struct run *run)
 {
     run->view = view_new();
-    run->holder = holder_new(run->holds, run->state, 0, NULL, NULL);
+    run->holder = holder_new(run->holds, run->state, 0, STATE_VERSION, NULL, NULL);
     holder_limit(run->holder, run->principal, true);
     ask(run, run->begun++ % 2 == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID);
 }

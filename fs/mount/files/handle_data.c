@@ -5,6 +5,7 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
 #include "replica/net/clock.h"
+#include "replica/state/tree_limit.h"
 
 /* --- reading --- */
 
@@ -150,6 +151,16 @@ static bool quota_allows(struct handle *handle, uint64_t growth)
     return allowed;
 }
 
+/* Returns whether the limit of the whole tree allows the file this size. */
+static bool tree_allows(struct handle *handle, uint64_t size)
+{
+    const struct state *state = client_lock(handle->mount->client);
+    const struct node *node = state_node(state, handle->id);
+    const bool allowed = !node || tree_has_room_for(state, node, size);
+    client_unlock(handle->mount->client);
+    return allowed;
+}
+
 bool handle_lost(const struct handle *handle)
 {
     if (handle->orphaned)
@@ -179,6 +190,8 @@ int handle_may_stage(struct handle *handle, const struct data *base, uint64_t si
         return ERR_NO_SPACE;
     if (handle_has_data(handle) && size > data_size(base) && !quota_allows(handle, size - data_size(base)))
         return ERR_QUOTA;
+    if (handle_has_data(handle) && size > data_size(base) && !tree_allows(handle, size))
+        return ERR_TREE_FULL;
     return ERR_OK;
 }
 

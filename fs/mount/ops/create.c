@@ -243,6 +243,16 @@ static void finish_create(struct call *call, const struct result *result)
         reply_created(call, result);
 }
 
+/* A file that is created for reading only is there to be locked, as by flock(1). */
+static bool is_lock_file(struct mount *mount, int flags)
+{
+    if ((flags & O_ACCMODE) != O_RDONLY)
+        return false;
+    const bool known = state_version(client_lock(mount->client)) >= STATE_VERSION_LIMITS;
+    client_unlock(mount->client);
+    return known;
+}
+
 void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi)
 {
     struct making making = {.kind = KIND_FILE, .mode = mode, .unborn = true, .open_existing = !(fi->flags & O_EXCL)};
@@ -258,6 +268,7 @@ void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
         reply_code(req, code);
         return;
     }
+    request.create.for_lock = is_lock_file(mount_of(req), fi->flags);
     struct call *call = create_call(req, name, &making, &request.create, finish_create);
     call->fi = *fi;
     path_check_submit(call, &making.trail, &request, 1);

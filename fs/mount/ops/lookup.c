@@ -23,6 +23,7 @@
 #include "fs/mount/ops/rules.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/view/inode_attr.h"
+#include "replica/state/tree_limit.h"
 
 /* Finds a name in a directory. The kernel asks for "." and ".." when it finds a directory again by its file handle. */
 static const struct node *child(const struct mount *mount, const struct state *state, const struct node *parent,
@@ -253,8 +254,8 @@ void op_readlink(fuse_req_t req, fuse_ino_t ino)
     fuse_reply_readlink(req, target);
 }
 
-/* --- statfs: the tree lives in memory, so there is room for the machine's memory, or for what the quotas of the
- * directory and of those above it leave --- */
+/* --- statfs: there is as much room as the limit of the tree and the quotas of the directory and of those above it
+ * leave. Older replicas have no limit, and this machine's memory stands in for it --- */
 
 enum { STATFS_BLOCK_BYTES = 512 }; /* small, for small quotas */
 
@@ -302,6 +303,8 @@ static void stat_space(fuse_req_t req, fuse_ino_t ino)
     const struct node *node = state_node(state, control_is(ino) ? control_id(ino) : znode_of(mount, ino));
     for (; node; node = node_parent(state, node))
         limit_space(node, &bytes, &nodes);
+    if (state_tree_room(state) != TREE_ROOM_ANY)
+        limit(&bytes, bytes.used + state_tree_room(state), bytes.used);
     client_unlock(mount->client);
     struct statvfs answer = {
         .f_bsize = STATFS_BLOCK_BYTES,
