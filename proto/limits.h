@@ -154,6 +154,7 @@
 #define LIMIT_HISTORY_SNAPSHOTS    1024u         /* … and in so many snapshots at most */
 
 /* A directory of the past, while a replica builds it (replica/state/excerpt.h). */
+#define PAST_FIXED_BYTES         (20u * MIB) /* the memory that it takes for any directory: indexes and buffers */
 #define PAST_SWEEP_BYTES         (2u * MIB)  /* other znodes leave the memory whenever they have grown by so much */
 #define PAST_SPARE_CONTENT_BYTES (8u * MIB)  /* content that is kept before it is known to be wanted */
 #define PAST_SCRATCH_TAIL_BYTES  (2u * MIB)  /* the end of the scratch file, which is in memory */

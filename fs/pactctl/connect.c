@@ -92,7 +92,8 @@ int tool_open(struct tool *tool, bool observer)
     return code == EXIT_DONE ? attach(tool, &options) : code;
 }
 
-/* Whether the key opens the root, and all below it: not to who acts as a user, as some of it may be closed to him. */
+/* Whether the key opens the root, and whether it may know the whole state: only a key that may do everything, since the
+ * state has the digests of ACL lists. */
 static int ask_reach(struct tool *tool, bool *root, bool *whole)
 {
     struct reply reply = {0};
@@ -101,7 +102,7 @@ static int ask_reach(struct tool *tool, bool *root, bool *whole)
     if (code == EXIT_DONE)
         code = ask_access(tool, "/", &reply, &told);
     *root = told.access.may.read;
-    *whole = *root && (!told.access.may.fixed || told.access.may.uid == 0);
+    *whole = told.access.may.all;
     reply_free(&reply);
     return code;
 }

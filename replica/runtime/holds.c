@@ -247,6 +247,8 @@ static void write_record(struct holds *holds, const struct state *state, const s
         holder_write_file(holds, holder, state, node, &(struct file_news){touched, told});
     else if (holder_may_not_read(holder, state, node))
         holder_write_whole(holds, holder, state, node);
+    else if (!node_is_further(node) && acl_is_masked(state, holder->principal, node))
+        view_write_file(holder_step(holds, holder), node, &(struct view_form){.masked = true});
     else if (node_is_further(node) || !holder_had_data(holder, state, told))
         holder_write_shared(holds, holder, node, VIEW_WHOLE, touched);
     else

@@ -51,6 +51,8 @@ size_t holds_count(const struct holds *holds); /* of all holders together */
  * the holder gets records to send. */
 struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, uint32_t version,
                           void (*wake)(void *arg), void *arg);
+/* Says whose key the holder has. That decides which digests of ACL lists it is sent. */
+void holder_set_principal(struct holder *holder, uint64_t principal);
 /* Limits the holder to what the principal may read. With `knows_withheld`, it is also told which files have their
  * content withheld. */
 void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld);

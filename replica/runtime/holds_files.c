@@ -179,6 +179,7 @@ void holder_write_file(struct holds *holds, struct holder *holder, const struct 
     struct view_form form = {.before = news ? news->touched->before : NULL,
                              .withheld = holder_withholds(holder, state, file),
                              .says_withheld = holder->knows_withheld,
+                             .masked = acl_is_masked(state, holder->principal, file),
                              .shelved = holder_sight(holder, state, file, true) == SIGHT_SHELF};
     if (form.withheld)
         holder_forget_file(holder, node_own_id(file));
@@ -188,7 +189,7 @@ void holder_write_file(struct holds *holds, struct holder *holder, const struct 
     /* The view drops a record whose directory it lacks, and the table would be wrong then. */
     if (!form.shelved && (name != file || holder_has_file(holder, node_own_id(file))))
         holder_write_way(holds, holder, state, node_parent(state, file));
-    if (news && !form.withheld && !form.shelved)
+    if (news && !form.withheld && !form.masked && !form.shelved)
         holder_write_shared(holds, holder, file, form.content, news->touched);
     else
         view_write_file(holder_step(holds, holder), file, &form);

@@ -7,6 +7,7 @@
 
 #include "replica/runtime/holds.h"
 #include "replica/runtime/plant_holds.h"
+#include "replica/state/acl_mask.h"
 #include "replica/state/tree_limit.h"
 
 /* One holder's hold of one node. */

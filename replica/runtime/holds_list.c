@@ -47,13 +47,25 @@ int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t
 
 /* --- records --- */
 
+static void write_directory(struct holds *holds, struct holder *holder, const struct state *state,
+                            const struct node *directory)
+{
+    if (holder_may_not_read(holder, state, directory))
+        view_write_passage(holder_step(holds, holder), directory);
+    else
+        view_write_file(holder_step(holds, holder), directory,
+                        &(struct view_form){.masked = acl_is_masked(state, holder->principal, directory)});
+}
+
 void holder_write_whole(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
 {
     if (node_has_names(node) && holder_may_not_read(holder, state, node)) {
         view_write_passage(holder_step(holds, holder), node);
         return;
     }
-    if (node_has_names(node) || node_is_further(node))
+    if (node_has_names(node))
+        write_directory(holds, holder, state, node);
+    else if (node_is_further(node))
         view_write_node(holder_step(holds, holder), node, VIEW_WHOLE, NULL);
     else
         holder_write_file(holds, holder, state, node, NULL);
@@ -100,10 +112,7 @@ void holder_write_way(struct holds *holds, struct holder *holder, const struct s
         hold_find(holder, node_own_id(directory)))
         return;
     holder_write_way(holds, holder, state, node_parent(state, directory));
-    if (holder_may_not_read(holder, state, directory))
-        view_write_passage(holder_step(holds, holder), directory);
-    else
-        view_write_node(holder_step(holds, holder), directory, VIEW_WHOLE, NULL);
+    write_directory(holds, holder, state, directory);
     holder->way = node_own_id(directory);
 }
 

@@ -136,6 +136,11 @@ void holder_free(struct holds *holds, struct holder *holder)
     free(holder);
 }
 
+void holder_set_principal(struct holder *holder, uint64_t principal)
+{
+    holder->principal = principal;
+}
+
 void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld)
 {
     holder->home->limited += !holder->limited;

@@ -10,6 +10,7 @@
 #include "replica/runtime/clocks.h"
 #include "replica/runtime/past_scratch.h"
 #include "replica/runtime/pipeline.h"
+#include "replica/runtime/process_memory.h"
 #include "replica/state/excerpt.h"
 
 enum {
@@ -282,6 +283,16 @@ static void go_on(struct past *past)
     replica_wake(past->replica, 0);
 }
 
+/* The other half is for the living tree, which goes on growing, and for errors of the estimates. */
+static uint64_t memory_to_spare(void)
+{
+    const struct process_memory limit = process_memory_limit("");
+    const uint64_t used = process_memory_used(limit.source);
+    if (limit.bytes == 0)
+        return UINT64_MAX;
+    return limit.bytes > used + PAST_FIXED_BYTES ? (limit.bytes - used - PAST_FIXED_BYTES) / 2 : 0;
+}
+
 int past_open(struct replica *replica, const struct query *query, struct past **opened)
 {
     const uint64_t applied = pipeline_applied(replica);
@@ -290,7 +301,7 @@ int past_open(struct replica *replica, const struct query *query, struct past **
     struct past *past = mem_new(sizeof *past);
     past->replica = replica;
     past->path = (struct bytes){mem_copy(query->at.path.at, query->at.path.len), query->at.path.len};
-    past->max_memory = UINT64_MAX / 2;
+    past->max_memory = memory_to_spare();
     past->max_answer = query->max_bytes;
     past->until = (struct moment){query->moment.zxid, clocks_stamp_at(replica, query->moment.ns)};
     if (past->until.zxid == 0 || past->until.zxid > applied)
@@ -309,7 +320,7 @@ int past_open(struct replica *replica, const struct query *query, struct past **
     }
     replica->has_past = true;
     *opened = past;
-    past->code = begin_pass(past);
+    past->code = past->max_memory == 0 ? ERR_TOO_BIG : begin_pass(past);
     go_on(past);
     return ERR_OK;
 }

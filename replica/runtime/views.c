@@ -24,6 +24,7 @@ void views_begin(struct replica *replica, struct attachment *attachment, uint64_
 {
     attachment->holder =
         holder_new(replica->holds, replica->state, session, attachment->asked.state_version_max, wake_owed, attachment);
+    holder_set_principal(attachment->holder, attachment->principal);
     if (is_limited(replica, attachment))
         holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
     if (attachment->asked.knows_content)

@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "proto/memory.h"
+#include "replica/state/acl_mask.h"
 #include "replica/state/internal.h"
 #include "replica/state/principal.h"
+#include "replica/state/tell_past.h"
 #include "replica/state/tell_record.h"
 #include "replica/state/walk.h"
 
@@ -66,7 +68,8 @@ static bool may_read(const struct telling *telling, const struct node *node)
     if (telling->now == NULL)
         return principal_may_read(telling->state, telling->principal, node);
     return may_read_now(telling, find_living(telling, node)) &&
-           principal_modes_allow(telling->now, telling->principal, node) && might_read_then(telling, node);
+           principal_modes_allow(telling->now, telling->principal, node) && might_read_then(telling, node) &&
+           tell_successor_allows(telling->now, telling->principal, node);
 }
 
 /* A file may be read by any of its names, but those outside the grants are neither told nor confirmed. */
@@ -95,9 +98,9 @@ static const struct node *by_seen_name(const struct telling *telling, const stru
 /* Who may not see the directory that something is missing in does not learn that it is. */
 static int code_for(const struct telling *telling, struct where at, int code)
 {
-    if (telling->now != NULL) /* who asks sees what is there now */
-        return code;
     const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(telling->state, at) : NULL;
+    if (telling->now != NULL) /* who asks sees what is there now */
+        return node == NULL || principal_modes_allow(telling->now, telling->principal, node) ? code : ERR_ACCESS;
     return node == NULL || may_see(telling, node) ? code : ERR_ACCESS;
 }
 
@@ -198,7 +201,7 @@ struct telling *tell_begin(struct state *state, uint64_t principal, const struct
 static bool is_too_big(const struct telling *telling)
 {
     struct node_stat stat;
-    if (telling->query.max_bytes == 0 || !principal_may_all(telling->now, telling->principal))
+    if (telling->query.max_bytes == 0 || telling->top == NULL || !principal_may_all(telling->now, telling->principal))
         return false;
     node_stat(telling->walk.top, &stat);
     return stat.subtree_bytes + stat.subtree_nodes * LEAST_BYTES > telling->query.max_bytes;
@@ -240,6 +243,12 @@ struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t 
     old.at = (struct where){ROOT_ID, path};
     asked.top = state_find(then, old.at, code);
     struct telling *telling = begin_answer(&asked, &old, code);
+    if (query->way_from != 0 && asked.top == NULL && (*code == ERR_NO_NODE || *code == ERR_NOT_DIR)) {
+        telling = begin_answer(&asked, query, code);
+        telling->done = true;
+    }
+    if (query->way_from != 0 && telling != NULL)
+        tell_way(&telling->queue, then, now, principal, &old);
     free((void *)(uintptr_t)path.at);
     if (telling == NULL || !is_too_big(telling))
         return telling;
@@ -256,6 +265,16 @@ void tell_end(struct telling *telling)
     free(telling);
 }
 
+/* A digest of the past is for who might change the list then and may change it now. */
+static bool masks_acl(const struct telling *telling, const struct node *node)
+{
+    if (telling->now == NULL)
+        return acl_is_masked(telling->state, telling->principal, node);
+    return !principal_may_all(telling->now, telling->principal) &&
+           !(principal_may(telling->state, telling->principal, node, ACL_ADMIN) &&
+             principal_may(telling->now, telling->principal, find_living(telling, node), ACL_ADMIN));
+}
+
 static bool tell_node(struct telling *telling)
 {
     const struct node *node = walk_next(&telling->walk);
@@ -265,7 +284,7 @@ static bool tell_node(struct telling *telling)
     if (detail == TELL_CONTENT && !may_read(telling, node))
         detail = TELL_STAT;
     if (node == telling->walk.top || (may_read(telling, node->parent) && is_in_reach(telling, node)))
-        tell_add_node(&telling->queue, node, detail);
+        tell_add_node(&telling->queue, node, detail, detail == TELL_CONTENT && masks_acl(telling, node));
     return true;
 }
 
@@ -278,14 +297,27 @@ static bool tell_session(struct telling *telling)
     return found;
 }
 
+/* A path is shown to who could have found it by listing directories, from a grant down. */
+static bool may_list_path(const struct telling *telling, const struct node *name)
+{
+    if (principal_may_read_all(telling->state, telling->principal))
+        return true;
+    for (const struct node *at = name; at->parent != NULL; at = at->parent)
+        if (!may_read(telling, at->parent))
+            return principal_grant(telling->state, telling->principal, at, false) == at;
+    return may_see(telling, name);
+}
+
 /* Those of one znode: about SHARE_TOTAL(LIMIT_NODE_LOCKS) at most. */
 static bool tell_locks(struct telling *telling)
 {
     struct lock_info info;
     if (!state_next_locked(telling->state, &telling->id))
         return false;
-    const struct node *node = by_seen_name(telling, state_node(telling->state, telling->id));
-    if (node == NULL ? !principal_may_all(telling->state, telling->principal) : !may_see(telling, node))
+    const struct node *node = state_node(telling->state, telling->id);
+    while (node != NULL && !may_list_path(telling, node))
+        node = node_next_name(node);
+    if (node == NULL && !principal_may_all(telling->state, telling->principal))
         return true;
     struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};
     tell_add_locked(&telling->queue, telling->id, path);

@@ -8,8 +8,8 @@
 #define PACT_TELL_H
 
 #include "proto/query.h"
+#include "replica/state/principal.h"
 #include "replica/state/room.h"
-#include "replica/state/state.h"
 
 struct telling;
 
@@ -18,7 +18,9 @@ struct telling;
 struct telling *tell_begin(struct state *state, uint64_t principal, const struct query *query, int *code);
 /* The same of a QUERY_PAST: the znode that it names is looked for in the state of `now`, and what stood at its path is
  * told from the state of `then`. A principal sees what it may read now and might read then, as it was; of what has
- * gone since, the directory where it was counts; and if it acts as a user, nothing that the modes of then close to him.
+ * gone since, the directory where it was counts; and if it acts as a user, nothing that the modes of then close to him,
+ * or those of what has the same path now. With query->way_from, a path that led nowhere is no error: the answer then
+ * has the TOLD_WAY records alone.
  * One that may read the whole tree now sees all. TOO_BIG: the answer would be longer than the query allows; tell_read
  * says so as well. */
 struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
@@ -40,7 +42,8 @@ enum told_kind {
     TOLD_ACCESS = 6,
     TOLD_PRINCIPAL = 7,
     TOLD_GRANT = 8,
-    TOLD_MEMBERS = 9
+    TOLD_MEMBERS = 9,
+    TOLD_WAY = 16
 };
 
 /* What a principal may do with a znode, or in the directory where it would be. */
@@ -72,6 +75,7 @@ struct told {
             bool has_content;                       /* it was asked for, and may be read: */
             struct bytes policy, xattrs, acl, data; /* TELL_CONTENT; xattrs: see told_xattr */
         } node;
+        struct directory_place way;  /* of a directory above what a QUERY_PAST tells: its mode, uid and gid */
         struct session_info session; /* without nonce and secret */
         struct {
             uint64_t id;

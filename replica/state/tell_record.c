@@ -3,6 +3,7 @@
 
 #include <stddef.h>
 
+#include "replica/state/acl_mask.h"
 #include "replica/state/internal.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
@@ -58,6 +59,12 @@ static const struct field node_fields[] = {
     FIELD(node_stat, unborn_children),
     FIELD(node_stat, any_kind),
     FIELD(node_stat, no_data),
+};
+
+static const struct field way_fields[] = {
+    FIELD(directory_place, mode),
+    FIELD(directory_place, uid),
+    FIELD(directory_place, gid),
 };
 
 static const struct field session_fields[] = {
@@ -192,9 +199,9 @@ static void add_with_text(struct record_queue *queue, enum told_kind kind, const
                      &(struct payload){.head = {head, (size_t)(end->at - head)}, .first = text, .second = {"", 1}});
 }
 
-void tell_add_node(struct record_queue *queue, const struct node *name, enum query_detail detail)
+void tell_add_node(struct record_queue *queue, const struct node *name, enum query_detail detail, bool masks)
 {
-    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    uint8_t head[RECORD_HEAD_MAX_BYTES], masked[LIMIT_ACL_BYTES];
     struct node_stat stat;
     struct writer out = {head};
     node_stat(name, &stat);
@@ -205,7 +212,8 @@ void tell_add_node(struct record_queue *queue, const struct node *name, enum que
         return;
     }
     const struct more *more = node_target(name)->more;
-    struct payload payload = {.data = node_data(name), .second = node_acl(name)};
+    struct payload payload = {.data = node_data(name),
+                              .second = masks ? acl_mask(node_acl(name), masked) : node_acl(name)};
     if (more != NULL)
         payload.first = blob_bytes(more->attr.xattrs);
     put_text(&out, node_policy(name));
@@ -213,6 +221,16 @@ void tell_add_node(struct record_queue *queue, const struct node *name, enum que
     put_varint(&out, payload.second.len);
     payload.head = (struct bytes){head, (size_t)(out.at - head)};
     record_queue_add(queue, TOLD_NODE, &payload);
+}
+
+void tell_add_way(struct record_queue *queue, const struct node *directory)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    struct directory_place place;
+    directory_place_of(directory, &place);
+    put_fields(&out, &place, way_fields, COUNT(way_fields));
+    add_head(queue, TOLD_WAY, head, &out);
 }
 
 void tell_add_session(struct record_queue *queue, const struct session_info *info)
@@ -318,6 +336,9 @@ static void get_told(struct reader *in, struct told *told)
     switch (told->kind) {
     case TOLD_NODE:
         get_node(in, told);
+        break;
+    case TOLD_WAY:
+        get_fields(in, &told->way, way_fields, COUNT(way_fields));
         break;
     case TOLD_SESSION:
         get_fields(in, &told->session, session_fields, COUNT(session_fields));

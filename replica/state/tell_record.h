@@ -5,7 +5,9 @@
 #include "replica/state/record_queue.h"
 #include "replica/state/tell.h"
 
-void tell_add_node(struct record_queue *queue, const struct node *node, enum query_detail detail);
+/* With `masks`, the ACL list is told without its digests (acl_mask.h). */
+void tell_add_node(struct record_queue *queue, const struct node *node, enum query_detail detail, bool masks);
+void tell_add_way(struct record_queue *queue, const struct node *directory);
 void tell_add_session(struct record_queue *queue, const struct session_info *info);
 void tell_add_locked(struct record_queue *queue, uint64_t id, struct bytes path);
 void tell_add_lock(struct record_queue *queue, const struct lock_info *info, const char *host);

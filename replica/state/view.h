@@ -130,7 +130,8 @@ struct view_form {
     const struct data *before; /* for VIEW_PATCHED */
     bool withheld;             /* it may not be read, so content and extended attributes are left out … */
     bool says_withheld;        /* … and the record says so */
-    bool shelved;              /* it is placed in the shelf, whose record comes first */
+    bool masked;  /* its ACL list has no digests (acl_mask.h); only this and the content apply to a directory too */
+    bool shelved; /* it is placed in the shelf, whose record comes first */
 };
 void view_write_file(struct view_bytes *to, const struct node *file, const struct view_form *form);
 /* A directory of which its holder may know the name alone, as it is on the way to what he may read. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "proto/memory.h"
+#include "replica/state/acl_mask.h"
 #include "replica/state/lock.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
@@ -164,22 +165,32 @@ static void write_shelf(struct view_bytes *to)
 void view_write_file(struct view_bytes *to, const struct node *file, const struct view_form *form)
 {
     struct node shown = *file, shelf = {.id = VIEW_SHELF_ID};
-    struct more more;
+    struct directory copy; /* of a file: only `more` */
+    struct blob *acl = NULL;
+    if (node_is_directory(file))
+        copy = *node_directory(file);
+    else if (file->more != NULL)
+        copy.more = *file->more;
+    if (file->more != NULL)
+        shown.more = &copy.more;
+    if (form->masked) {
+        uint8_t room[LIMIT_ACL_BYTES];
+        const struct bytes masked = acl_mask(node_acl(file), room);
+        copy.more.attr.acl = acl = blob_new(masked.at, masked.len);
+    }
     if (form->withheld) {
         shown.attr.data = NULL;
         shown.attr.flags |= form->says_withheld ? NODE_WITHHELD : 0;
     }
-    if (form->withheld && file->more != NULL) {
-        more = *file->more;
-        more.attr.xattrs = NULL;
-        shown.more = &more;
-    }
+    if (form->withheld)
+        copy.more.attr.xattrs = NULL;
     if (form->shelved) { /* An id has at most 14 hexadecimal digits, so the name fits. */
         write_shelf(to);
         shown.parent = &shelf;
         shown.attr.name_len = (uint8_t)snprintf(shown.name.near, NAME_NEAR_BYTES, "%llx", file->id & LIMIT_NODE_ID);
     }
     view_write_node(to, &shown, form->withheld ? VIEW_WHOLE : form->content, form->before);
+    blob_unref(acl);
 }
 
 void view_write_passage(struct view_bytes *to, const struct node *directory)

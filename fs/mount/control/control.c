@@ -228,7 +228,7 @@ int control_text(struct mount *mount, fuse_ino_t ino, struct data **data)
 /* --- attributes --- */
 
 /* The quota file belongs to root, the others to the directory's owner. The data file has the directory's read and write
- * permissions. */
+ * permissions. The locks file shows names, so it has the directory's read permissions. */
 static void own(enum control kind, const struct stat *directory, struct stat *attr)
 {
     attr->st_uid = kind == CONTROL_QUOTA ? 0 : directory->st_uid;
@@ -237,6 +237,8 @@ static void own(enum control kind, const struct stat *directory, struct stat *at
         attr->st_mode = S_IFDIR | (directory->st_mode & 0555);
     else if (kind == CONTROL_DATA)
         attr->st_mode = S_IFREG | (directory->st_mode & 0666);
+    else if (kind == CONTROL_LOCKS)
+        attr->st_mode = S_IFREG | (directory->st_mode & 0444);
     else
         attr->st_mode = S_IFREG | files[kind].mode;
 }

@@ -25,6 +25,9 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
     const int flags = opening->fi.flags;
     struct node_stat stat = {0};
     *removed = false;
+    if (control_is(ino) && control_kind(ino) == CONTROL_LOCKS && mount_stat(mount, control_id(ino), &stat) == ERR_OK &&
+        access_check(req, &stat, R_OK) != ERR_OK)
+        return ERR_ACCESS; /* It shows the directory's names. */
     if (control_is(ino))
         return control_text(mount, ino, data);
     if (unnamed_is(ino)) { /* via /proc/PID/fd/N: the kernel has checked permission */

@@ -7,12 +7,13 @@
 
 #include "fs/mount/control/control.h"
 #include "fs/mount/ops/access.h"
+#include "fs/mount/ops/past_access.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/view/control_ino.h"
 #include "fs/mount/view/inode_attr.h"
 #include "proto/memory.h"
 
-/* The kernel may cache for this many seconds: a past never changes, but a key may be taken away. */
+/* The kernel may cache attributes for this many seconds: a past never changes, but a key may be taken away. */
 #define KEEP_S 1.0
 
 static const struct fuse_lowlevel_ops *living;
@@ -110,18 +111,19 @@ static fuse_ino_t find_name(const struct past_call *call, const struct past_tree
     return at ? ino_at(call, tree, at) : 0;
 }
 
-static void reply_name(const struct past_call *call, const struct past_tree *tree, fuse_ino_t ino, double keep_s)
+/* No entry is cached. Each caller's lookup needs its own check (past_access.h), and a name such as -10m may mean
+ * another moment next time. */
+static void reply_name(const struct past_call *call, const struct past_tree *tree, fuse_ino_t ino)
 {
-    struct fuse_entry_param entry = {.attr_timeout = KEEP_S, .entry_timeout = keep_s};
+    struct fuse_entry_param entry = {.attr_timeout = KEEP_S};
     get_attr_of(call, tree, ino, &entry.attr);
     entry.ino = entry.attr.st_ino;
     fuse_reply_entry(call->req, &entry);
 }
 
-/* The entry is not cached, because a name such as -10m may mean another moment next time. */
 static void answer_moment(const struct past_call *call, const struct past_tree *tree)
 {
-    reply_name(call, tree, past_sibling(call->ino, 0), 0);
+    reply_name(call, tree, past_sibling(call->ino, 0));
 }
 
 static void answer_lookup(const struct past_call *call, const struct past_tree *tree)
@@ -134,7 +136,7 @@ static void answer_lookup(const struct past_call *call, const struct past_tree *
     if (code != ERR_OK || !ino)
         reply_code(call->req, code != ERR_OK ? code : ERR_NO_NODE);
     else
-        reply_name(call, tree, ino, KEEP_S);
+        reply_name(call, tree, ino);
 }
 
 static void answer_getattr(const struct past_call *call, const struct past_tree *tree)
@@ -262,6 +264,14 @@ static void answer_call(const struct past_call *call)
     pasts_answer(mount_of(call->req)->pasts, call);
 }
 
+/* Has the call checked for this permission of now, unless its caller may read everything. */
+static struct past_call *needing(int mask, struct past_call *call)
+{
+    call->needs = mask;
+    call->check = past_access_is_needed(call->req) ? past_access_check : NULL;
+    return call;
+}
+
 static void set_name(struct past_call *call, const char *name)
 {
     memcpy(call->name, name, strnlen(name, LIMIT_NAME_BYTES));
@@ -281,9 +291,9 @@ static void route_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
     }
     set_name(&call, name);
     if (moment)
-        pasts_look_up(mount_of(req)->pasts, control_id(parent), &call);
+        pasts_look_up(mount_of(req)->pasts, control_id(parent), needing(0, &call));
     else
-        answer_call(&call);
+        answer_call(needing(X_OK, &call));
 }
 
 static void route_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -297,7 +307,8 @@ static void route_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info 
 static void route_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
     if (past_is(ino))
-        answer_call(&(struct past_call){.req = req, .ino = ino, .answer = answer_access, .mask = mask});
+        answer_call(needing(mask & (R_OK | X_OK),
+                            &(struct past_call){.req = req, .ino = ino, .answer = answer_access, .mask = mask}));
     else
         living->access(req, ino, mask);
 }
@@ -317,13 +328,15 @@ static void route_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
     else if ((fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC))
         reply_code(req, ERR_READ_ONLY);
     else
-        answer_call(&(struct past_call){.req = req, .ino = ino, .answer = answer_open, .mask = fi->flags});
+        answer_call(needing(access_of_flags(fi->flags),
+                            &(struct past_call){.req = req, .ino = ino, .answer = answer_open, .mask = fi->flags}));
 }
 
 static void route_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     if (past_is(ino))
-        answer_call(&(struct past_call){.req = req, .ino = ino, .answer = answer_open, .mask = fi->flags});
+        answer_call(needing(access_of_flags(fi->flags),
+                            &(struct past_call){.req = req, .ino = ino, .answer = answer_open, .mask = fi->flags}));
     else
         living->opendir(req, ino, fi);
 }
@@ -350,7 +363,7 @@ static void route_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, siz
     struct past_call call = {.req = req, .ino = ino, .answer = answer_getxattr, .size = size};
     if (past_is(ino)) {
         set_name(&call, name);
-        answer_call(&call);
+        answer_call(needing(R_OK, &call));
     } else {
         living->getxattr(req, ino, name, size);
     }

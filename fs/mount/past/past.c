@@ -33,6 +33,7 @@ struct waiting {
 struct past {
     struct handover_past *left;
     struct past_tree *tree; /* NULL: it is not kept */
+    struct bytes way;       /* as in struct past_look; owned, and only for the thread */
     struct waiting *waiting;
 };
 
@@ -45,12 +46,15 @@ struct pasts {
     bool runs; /* the thread; it is joined before another one is started */
     bool ended, stopping;
     struct past list[LIMIT_PASTS];
+    size_t turn;           /* in the list: the past that was served last */
     struct client *client; /* the thread's own */
     bool fetched;          /* the answer is here: */
     int code;
     uint64_t zxid;
     struct past_tree *tree;
-    uint64_t drops; /* counts calls of pasts_drop */
+    struct bytes way; /* owned */
+    struct told told; /* of pasts_ask */
+    uint64_t drops;   /* counts calls of pasts_drop */
     uint64_t reasons, reason_ms;
 };
 
@@ -255,19 +259,39 @@ static void make_room(struct pasts *pasts, const struct past *newest)
 
 /* --- asking a replica, in the thread --- */
 
-/* This runs in the client's thread. */
-static void take_answer(void *arg, const struct client_answer *answer)
+static void free_way(struct bytes *way)
 {
-    struct pasts *pasts = arg;
-    struct past_tree *tree = NULL;
-    int code = answer->code != ERR_OK ? answer->code : past_tree_new(answer->records, &tree);
+    free((void *)(uintptr_t)way->at);
+    *way = (struct bytes){0};
+}
+
+static void note_answer(struct pasts *pasts, int code)
+{
     pthread_mutex_lock(&pasts->mutex);
     pasts->fetched = true;
     pasts->code = code;
-    pasts->zxid = answer->zxid;
-    pasts->tree = tree;
     pthread_cond_broadcast(&pasts->moved);
     pthread_mutex_unlock(&pasts->mutex);
+}
+
+/* This and the next run in the client's thread, while the thread of the pasts waits for note_answer. */
+static void take_past(void *arg, const struct client_answer *answer)
+{
+    struct pasts *pasts = arg;
+    struct bytes nodes = answer->records, rest = nodes;
+    for (struct told told; answer->code == ERR_OK && told_next(&rest, &told) && told.kind == TOLD_WAY;)
+        nodes = rest;
+    const size_t way_len = answer->records.len - nodes.len;
+    pasts->way = (struct bytes){mem_copy(answer->records.at, way_len), way_len};
+    pasts->zxid = answer->zxid;
+    note_answer(pasts, answer->code != ERR_OK ? answer->code : past_tree_new(nodes, &pasts->tree));
+}
+
+static void take_present(void *arg, const struct client_answer *answer)
+{
+    struct pasts *pasts = arg;
+    struct bytes records = answer->records;
+    note_answer(pasts, answer->code == ERR_OK && !told_next(&records, &pasts->told) ? ERR_CORRUPT : answer->code);
 }
 
 static void close_client(struct pasts *pasts)
@@ -277,16 +301,10 @@ static void close_client(struct pasts *pasts)
     pasts->client = NULL;
 }
 
-/* Asks a replica for a past. The caller holds the mutex, which is released during the wait. On success pasts->tree is
- * set. */
-static int ask_for_past(struct pasts *pasts, const struct handover_past *left)
+/* Asks a replica and returns the code that `take` has noted. The caller holds the mutex, which is released during the
+ * wait. */
+static int ask_replica(struct pasts *pasts, const struct query *query, client_answered take)
 {
-    const struct query query = {.kind = QUERY_PAST,
-                                .at = {.id = left->directory},
-                                .depth = QUERY_ALL_BELOW,
-                                .detail = TELL_CONTENT,
-                                .moment = left->moment,
-                                .max_bytes = LIMIT_PAST_BYTES};
     char text[256];
     int code = ERR_OK;
     pasts->fetched = false;
@@ -294,7 +312,7 @@ static int ask_for_past(struct pasts *pasts, const struct handover_past *left)
     if (!pasts->client)
         code = client_open(&pasts->options, &pasts->client, text, sizeof text);
     if (code == ERR_OK)
-        client_query(pasts->client, &query, take_answer, pasts);
+        client_query(pasts->client, query, take, pasts);
     pthread_mutex_lock(&pasts->mutex);
     while (code == ERR_OK && !pasts->fetched && !pasts->stopping)
         pthread_cond_wait(&pasts->moved, &pasts->mutex);
@@ -306,12 +324,31 @@ static int ask_for_past(struct pasts *pasts, const struct handover_past *left)
     return code != ERR_OK ? code : pasts->code;
 }
 
+int pasts_ask(struct pasts *pasts, const struct query *query, struct told *told)
+{
+    pthread_mutex_lock(&pasts->mutex);
+    const int code = pasts->stopping ? ERR_UNREACHABLE : ask_replica(pasts, query, take_present);
+    pthread_mutex_unlock(&pasts->mutex);
+    *told = pasts->told;
+    return code;
+}
+
 /* Fetches a past's tree. Returns ERR_BUSY if meanwhile its slot was reused or this mount's rights may have changed. */
 static int fetch(struct pasts *pasts, struct past *past)
 {
     struct handover_past *left = past->left;
     const uint64_t number = atomic_load(&left->number), drops = pasts->drops;
-    int code = ask_for_past(pasts, left);
+    const struct query query = {.kind = QUERY_PAST,
+                                .at = {.id = left->directory},
+                                .depth = QUERY_ALL_BELOW,
+                                .detail = TELL_CONTENT,
+                                .moment = left->moment,
+                                .max_bytes = LIMIT_PAST_BYTES,
+                                .way_from = mount_of(past->waiting->call.req)->root};
+    int code = ask_replica(pasts, &query, take_past);
+    free_way(&past->way);
+    past->way = pasts->way;
+    pasts->way = (struct bytes){0};
     struct past_tree *tree = pasts->tree;
     pasts->tree = NULL;
     if (atomic_load(&left->number) != number || pasts->drops != drops) {
@@ -320,10 +357,9 @@ static int fetch(struct pasts *pasts, struct past *past)
     }
     if (code != ERR_OK)
         return code;
-    if (left->sum && left->sum != past_tree_sum(tree)) { /* a rename or new rights renumbered the names */
-        past_tree_unref(tree);
-        return ERR_NO_NODE;
-    }
+    /* A rename or new rights have renumbered the names, so the inodes that the kernel has must end. */
+    if (left->sum && left->sum != past_tree_sum(tree))
+        atomic_store(&left->number, atomic_fetch_add(&pasts->handover->last_past, 1) + 1);
     left->moment = (struct moment){.zxid = pasts->zxid};
     left->sum = past_tree_sum(tree);
     past->tree = tree;
@@ -356,6 +392,18 @@ static void reply_waiting(struct waiting *waiting, const struct past_tree *tree,
     free(waiting);
 }
 
+/* Returns the code for one call. `number` is that of the past now, which a fetch may have changed. A caller who could
+ * not reach the directory then does not learn whether it was there. */
+static int check_call(struct past_call *call, const struct past_look *look, uint64_t number, int code)
+{
+    if (call->is_lookup)
+        call->ino = top_of(number);
+    if (code == ERR_OK && number_of(call->ino) != number)
+        return ERR_NO_NODE;
+    const int refusal = call->check && (code == ERR_OK || code == ERR_NO_NODE) ? call->check(call, look) : ERR_OK;
+    return refusal != ERR_OK ? refusal : code;
+}
+
 /* Answers the calls that wait for a past, fetching it if necessary. The caller holds the mutex, which is released
  * meanwhile. */
 static void serve_waiting(struct pasts *pasts, struct past *past)
@@ -366,6 +414,8 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
         return;
     struct waiting *waiting = past->waiting;
     struct past_tree *tree = code != ERR_OK ? NULL : past_tree_ref(past->tree);
+    const struct past_look look = {pasts, past->left->directory, past->way, tree};
+    const uint64_t number = atomic_load(&past->left->number);
     past->waiting = NULL;
     past->left->used_ms = clock_ms();
     memcpy(name, past->left->name, sizeof name);
@@ -376,18 +426,21 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
         say_why(pasts, name, code);
     while (waiting) {
         struct waiting *next = waiting->next;
-        reply_waiting(waiting, tree, code);
+        reply_waiting(waiting, tree, check_call(&waiting->call, &look, number, code));
         waiting = next;
     }
     past_tree_unref(tree);
     pthread_mutex_lock(&pasts->mutex);
 }
 
+/* The pasts take turns, since calls that need a check come to the thread all the time. */
 static struct past *next_wanted(struct pasts *pasts)
 {
-    for (size_t i = 0; i < LIMIT_PASTS; i++)
-        if (pasts->list[i].waiting)
-            return &pasts->list[i];
+    for (size_t i = 0; i < LIMIT_PASTS; i++) {
+        pasts->turn = (pasts->turn + 1) % LIMIT_PASTS;
+        if (pasts->list[pasts->turn].waiting)
+            return &pasts->list[pasts->turn];
+    }
     return NULL;
 }
 
@@ -478,7 +531,7 @@ void pasts_answer(struct pasts *pasts, const struct past_call *call)
     struct past *past = find_number(pasts, number_of(call->ino));
     if (past) {
         past->left->used_ms = clock_ms();
-        tree = past->tree ? past_tree_ref(past->tree) : NULL;
+        tree = past->tree && !call->check ? past_tree_ref(past->tree) : NULL;
     }
     pthread_mutex_unlock(&pasts->mutex);
     if (tree)
@@ -585,6 +638,8 @@ void pasts_stop(struct pasts *pasts)
 void pasts_free(struct pasts *pasts)
 {
     pasts_drop(pasts);
+    for (size_t i = 0; i < LIMIT_PASTS; i++)
+        free_way(&pasts->list[i].way);
     pthread_cond_destroy(&pasts->moved);
     pthread_mutex_destroy(&pasts->mutex);
     free(pasts);

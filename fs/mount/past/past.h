@@ -24,12 +24,23 @@ fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at); /* another name of the sam
 enum control past_control(fuse_ino_t ino);
 fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
 
+/* What the check of a call may look at. All of it is borrowed. */
+struct past_look {
+    struct pasts *pasts;
+    uint64_t directory;           /* the living one whose past it is */
+    struct bytes way;             /* the TOLD_WAY records of the directories of then above it */
+    const struct past_tree *tree; /* NULL: there was no such directory */
+};
+
 /* A call of the kernel that is answered from a past. */
 struct past_call {
     fuse_req_t req;
     fuse_ino_t ino;
     /* Replies, in the caller's thread or later in another. */
     void (*answer)(const struct past_call *call, const struct past_tree *tree);
+    /* Returns whether the caller may have the answer, as a code. It runs in the thread of the pasts. May be NULL. */
+    int (*check)(const struct past_call *call, const struct past_look *look);
+    int needs;                       /* R_OK or X_OK: the permission that the call needs on its inode; 0: none */
     char name[LIMIT_NAME_BYTES + 1]; /* from here on what `answer` may need */
     size_t size;
     off_t offset;
@@ -47,6 +58,9 @@ void pasts_answer(struct pasts *pasts, const struct past_call *call);
 /* Answers the call from `directory` as it was at the moment call->name; the call's inode becomes that past's top. It
  * replies ENOENT if the directory did not exist then or the moment cannot be shown; the log says which. */
 void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_call *call);
+/* Asks a replica about the present and waits; only for past_call.check. *told gets the numbers of the answer's first
+ * record, whose texts must not be read. Returns ERR_OK or the code of the answer. */
+int pasts_ask(struct pasts *pasts, const struct query *query, struct told *told);
 /* Visits the moments of a directory that are kept. */
 void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg, const char *name, fuse_ino_t ino),
                 void *arg);

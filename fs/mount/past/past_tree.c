@@ -15,6 +15,7 @@ struct name {
     uint32_t record;  /* where that begins */
     uint32_t parent;
     uint32_t node;            /* the first name of the same file */
+    uint32_t next_name;       /* of the same file; 0: none */
     uint32_t first, children; /* in `sorted` */
 };
 
@@ -71,10 +72,12 @@ static void find_same_files(struct past_tree *tree)
 {
     qsort_r(tree->sorted, tree->count - 1, sizeof *tree->sorted, compare_files, tree);
     for (uint32_t i = 1; i < tree->count - 1; i++) {
-        const struct name *before = &tree->names[tree->sorted[i - 1]];
+        struct name *before = &tree->names[tree->sorted[i - 1]];
         struct name *name = &tree->names[tree->sorted[i]];
-        if (name->id == before->id)
-            name->node = before->node;
+        if (name->id != before->id)
+            continue;
+        name->node = before->node;
+        before->next_name = tree->sorted[i];
     }
 }
 
@@ -161,6 +164,27 @@ void past_tree_get(const struct past_tree *tree, uint32_t at, struct told *told)
 uint32_t past_tree_node(const struct past_tree *tree, uint32_t at)
 {
     return tree->names[at].node;
+}
+
+uint32_t past_tree_next_name(const struct past_tree *tree, uint32_t at)
+{
+    return tree->names[at].next_name;
+}
+
+bool past_tree_path(const struct past_tree *tree, uint32_t at, char room[LIMIT_PATH_BYTES], struct bytes *path)
+{
+    size_t from = LIMIT_PATH_BYTES;
+    for (; at != 0; at = tree->names[at].parent) {
+        const size_t len = strlen(tree->names[at].text), slash = from < LIMIT_PATH_BYTES;
+        if (len + slash > from)
+            return false;
+        if (slash)
+            room[--from] = '/';
+        from -= len;
+        memcpy(room + from, tree->names[at].text, len);
+    }
+    *path = (struct bytes){room + from, LIMIT_PATH_BYTES - from};
+    return true;
 }
 
 uint32_t past_tree_parent(const struct past_tree *tree, uint32_t at)

@@ -23,6 +23,10 @@ uint64_t past_tree_sum(const struct past_tree *tree);
 void past_tree_get(const struct past_tree *tree, uint32_t at, struct told *told);
 /* Returns the number of the file's first name, so that hard links share one node. */
 uint32_t past_tree_node(const struct past_tree *tree, uint32_t at);
+/* Returns the number of the file's next name, or 0 after the last. */
+uint32_t past_tree_next_name(const struct past_tree *tree, uint32_t at);
+/* Writes the path of a name from the top into `room`. Returns false if it is too long. */
+bool past_tree_path(const struct past_tree *tree, uint32_t at, char room[LIMIT_PATH_BYTES], struct bytes *path);
 uint32_t past_tree_parent(const struct past_tree *tree, uint32_t at);
 /* Returns the number of a directory's child, or 0 if it has none of that name. */
 uint32_t past_tree_child(const struct past_tree *tree, uint32_t directory, const char *name);
