@@ -48,9 +48,10 @@ static int make_plain_directory(struct import_copy *copy, struct where at, uint6
     return copy_apply(copy, &(struct request){.kind = OP_CREATE, .create = op}, id);
 }
 
-/* A directory of any kind stays a directory only if it has had children. */
+/* A znode of any kind is restored as a directory if it has had children, and as a file only if it has data. */
 static int copy_znode(struct import_copy *copy, struct where at, const struct node_stat *stat, struct bytes acl)
 {
+    const bool is_emptied = stat->any_kind && stat->kind == KIND_FILE && stat->size == 0;
     struct op_restore op = {.create = {.at = at,
                                        .kind = stat->any_kind ? KIND_DIRECTORY : stat->kind,
                                        .any_kind = stat->any_kind,
@@ -58,7 +59,7 @@ static int copy_znode(struct import_copy *copy, struct where at, const struct no
                                        .uid = stat->uid,
                                        .gid = stat->gid,
                                        .lifetime = {.container = stat->container, .ttl_ms = stat->ttl_ms},
-                                       .data = {copy->filler, (size_t)stat->size},
+                                       .data = {copy->filler, is_emptied ? 1 : (size_t)stat->size},
                                        .acl = acl},
                             .replace = at.path.len == 0,
                             .cversion = stat->kind == KIND_DIRECTORY};
@@ -68,6 +69,10 @@ static int copy_znode(struct import_copy *copy, struct where at, const struct no
     const int code = copy_apply(copy, &(struct request){.kind = OP_RESTORE, .restore = op}, &here);
     if (code != ERR_OK)
         return code;
+    const struct op_write empty = {
+        {.id = here}, NO_VERSION_CHECK, &(struct edit){.kind = EDIT_TRUNCATE}, 1, WRITE_WHOLE};
+    if (is_emptied)
+        copy_apply(copy, &(struct request){.kind = OP_WRITE, .write = empty}, NULL);
     struct copied_id *copied = mem_new(sizeof *copied);
     *copied = (struct copied_id){.id = stat->id, .here = here, .names_left = stat->names - 1};
     HASH_ADD(hh, copy->ids, id, sizeof copied->id, copied);
@@ -142,9 +147,8 @@ static void copy_quotas(struct import_copy *copy)
     }
 }
 
-int copy_begin(struct import_copy *copy, uint32_t state_version, const char *path, const struct node_stat *stat)
+int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct told *told)
 {
-    const struct where place = where_of(path);
     const char *name = place.path.at, *end = name + place.path.len;
     uint64_t directory = ROOT_ID;
     copy->state = state_new();
@@ -154,12 +158,16 @@ int copy_begin(struct import_copy *copy, uint32_t state_version, const char *pat
          name = slash + 1)
         code = make_plain_directory(copy, (struct where){directory, {name, (size_t)(slash - name)}}, &directory);
     const struct where at = {directory, {name, (size_t)(end - name)}};
-    return code == ERR_OK ? copy_znode(copy, at, stat, (struct bytes){0}) : code;
+    if (code == ERR_OK)
+        code = copy_znode(copy, at, &told->node.stat, told->node.acl);
+    if (code == ERR_OK)
+        copy_attributes(copy, at, told);
+    return code;
 }
 
-int copy_names(struct import_copy *copy, struct tool *tool, const struct node_stat *top, const struct paths *names,
-               enum query_detail detail)
+int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *names, enum query_detail detail)
 {
+    const struct copied_id *top = copy->ids;
     for (size_t i = 0; i < names->count; i++) {
         const struct where at = {top->id, bytes_of_text(names->list[i])};
         const struct query query = {.kind = QUERY_NODES, .at = at, .depth = QUERY_ALL_BELOW, .detail = detail};
@@ -171,7 +179,7 @@ int copy_names(struct import_copy *copy, struct tool *tool, const struct node_st
         if (code != ERR_OK && code != ERR_NO_NODE) /* A name can have gone meanwhile. */
             return code;
     }
-    keep_other_names(copy, find_copied(copy, top->id)->here);
+    keep_other_names(copy, top->here);
     copy_quotas(copy);
     return ERR_OK;
 }

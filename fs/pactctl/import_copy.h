@@ -20,17 +20,16 @@ struct import_copy {
     uint64_t session, number;  /* who applies requests; 0: somebody who may do everything */
     struct copied_name *names; /* each after its directory */
     size_t count, capacity;
-    struct copied_id *ids;
-    uint8_t *filler; /* LIMIT_DATA_BYTES, in place of data */
+    struct copied_id *ids; /* The first is that of the znode with which the copy began. */
+    uint8_t *filler;       /* LIMIT_DATA_BYTES, in place of data */
 };
 
-/* Begins the copy with the znode at `path`, of which `stat` tells, and plain directories above it. ERR_OK or why not.
- */
-int copy_begin(struct import_copy *copy, uint32_t state_version, const char *path, const struct node_stat *stat);
+/* Begins the copy with the znode that `told` tells of, and plain directories above it. `place` is a path from the root.
+ * ERR_OK or why not. */
+int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct told *told);
 /* Adds the names of that znode, each with all below it. Data has only its size. Attributes, policies and ACL lists are
  * copied with TELL_CONTENT, but not with TELL_STAT. ERR_OK, or why nobody answers. */
-int copy_names(struct import_copy *copy, struct tool *tool, const struct node_stat *top, const struct paths *names,
-               enum query_detail detail);
+int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *names, enum query_detail detail);
 /* From now on requests have only the rights of which the answer to a QUERY_ACCESS tells. ERR_OK or why not. */
 int copy_rights(struct import_copy *copy, const struct told *access);
 /* Returns the result's code. *id is the result's id; it may be NULL. */

@@ -1,6 +1,7 @@
 #include "fs/pactctl/import_trial.h"
 
 #include "proto/memory.h"
+#include "replica/state/tree_limit.h"
 
 /* What the limits count. */
 struct trial_use {
@@ -25,7 +26,9 @@ struct trial {
 static struct trial_use measure_copy(const struct trial *trial)
 {
     const struct state *state = trial->copy->state;
-    struct trial_use use = {.bytes = (int64_t)state_bytes(state), .nodes = (int64_t)state_nodes(state)};
+    struct trial_use use = {.bytes = (int64_t)state_bytes(state),
+                            .nodes = (int64_t)state_nodes(state),
+                            .tree_bytes = (int64_t)state_tree_bytes(state)};
     struct node_stat stat = {0};
     int code;
     const struct node *top = trial->plan->has_top ? state_find(state, where_of(trial->plan->path), &code) : NULL;
@@ -56,7 +59,7 @@ static int check_growth(struct trial *trial)
         outgrows(before.top_nodes, last.top_nodes, now.top_nodes, in_top.nodes))
         return ERR_QUOTA;
     trial->is_over_tree_limit = outgrows(before.tree_bytes, last.tree_bytes, now.tree_bytes, trial->room.tree_bytes);
-    return trial->is_over_tree_limit ? ERR_NO_SPACE : ERR_OK;
+    return trial->is_over_tree_limit ? ERR_TREE_FULL : ERR_OK;
 }
 
 /* A new quota of the import's directory must also hold the names that the copy lacks. */
@@ -143,22 +146,27 @@ static int try_deletions(struct trial *trial)
 /* --- the trial --- */
 
 /* If the import's directory is missing, the copy begins with its parent. */
+static int copy_top(struct trial *trial)
+{
+    const struct where place = where_of(trial->plan->path), at = trial->plan->has_top ? place : parent_of(place);
+    struct reply reply = {0};
+    struct told told = {0};
+    const uint32_t version = state_version(client_lock(trial->tool->client));
+    client_unlock(trial->tool->client);
+    int code = ask(trial->tool, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_CONTENT}, &reply);
+    if (code == ERR_OK && !reply_next(&reply, &told))
+        code = ERR_CORRUPT;
+    if (code == ERR_OK)
+        code = told.node.stat.ephemeral_owner != 0 ? ERR_EPHEMERAL_PARENT : copy_begin(trial->copy, version, at, &told);
+    reply_free(&reply);
+    return code;
+}
+
 static int make_copy(struct trial *trial, enum query_detail detail)
 {
-    const struct trial_plan *plan = trial->plan;
-    struct tool *tool = trial->tool;
-    const struct where at = plan->has_top ? where_of(plan->path) : parent_of(where_of(plan->path));
-    struct node_stat stat = plan->top;
-    int code = plan->has_top ? ERR_OK : ask_stat(tool, at, &stat);
-    if (code != ERR_OK || stat.ephemeral_owner != 0)
-        return code != ERR_OK ? code : ERR_EPHEMERAL_PARENT;
-    const uint32_t version = state_version(client_lock(tool->client));
-    client_unlock(tool->client);
-    char *path = mem_copy(at.path.at, at.path.len);
-    code = copy_begin(trial->copy, version, path, &stat);
-    free(path);
-    if (code == ERR_OK && plan->has_top)
-        code = copy_names(trial->copy, tool, &plan->top, &plan->names, detail);
+    int code = copy_top(trial);
+    if (code == ERR_OK)
+        code = copy_names(trial->copy, trial->tool, &trial->plan->names, detail);
     return code == ERR_OK ? copy_rights(trial->copy, &trial->access) : code;
 }
 

@@ -153,14 +153,19 @@ static bool override_name(struct tar_parser *parser, const char *key, struct tar
     return name->len == value.len;
 }
 
-/* A sparse file has a made-up path for programs that know no holes, and its real name in a record of its own. bsdtar
- * can cut that name to the length of the header's field, but then the path is the whole name. */
-static bool has_cut_sparse_name(const struct tar_parser *parser)
+/* Of the programs that write pax headers, only libarchive ends the mode with a blank. */
+static bool is_by_libarchive(const struct tar_parser *parser)
 {
-    struct bytes name;
-    return pax_find(buffer_bytes(&parser->records), "GNU.sparse.name", &name) &&
-           name.len == sizeof parser->block.path && parser->path.len > name.len &&
-           memcmp(parser->path.at, name.at, name.len) == 0;
+    return parser->block.mode[6] == ' ';
+}
+
+/* A sparse file has a made-up path for programs that know no holes, and its real name in a record of its own.
+ * libarchive shortens a long name in that record, but then its record "path" is the real one. */
+static bool override_path(struct tar_parser *parser)
+{
+    const bool path_wins = is_by_libarchive(parser);
+    return override_name(parser, path_wins ? "GNU.sparse.name" : "path", &parser->path) &&
+           override_name(parser, path_wins ? "path" : "GNU.sparse.name", &parser->path);
 }
 
 static const char *take_names(struct tar_parser *parser, struct tar_member *member)
@@ -175,9 +180,7 @@ static const char *take_names(struct tar_parser *parser, struct tar_member *memb
     }
     if (parser->link.len == 0)
         append_field(&parser->link, block->link, sizeof block->link);
-    const bool is_sound = override_name(parser, "path", &parser->path) &&
-                          (has_cut_sparse_name(parser) || override_name(parser, "GNU.sparse.name", &parser->path)) &&
-                          override_name(parser, "linkpath", &parser->link);
+    const bool is_sound = override_path(parser) && override_name(parser, "linkpath", &parser->link);
     member->path = parser->path.at;
     member->link = parser->link.at;
     return is_sound ? NULL : "its name has a NUL";
@@ -190,12 +193,10 @@ static bool override_number(const struct tar_parser *parser, const char *key, in
     return !pax_find(buffer_bytes(&parser->records), key, &value) || tar_get_decimal(value, number);
 }
 
-/* Only libarchive ends the mode with a blank. */
 static bool override_time(const struct tar_parser *parser, const char *key, int64_t *ns)
 {
     struct bytes value;
-    const bool by_libarchive = parser->block.mode[6] == ' ';
-    return !pax_find(buffer_bytes(&parser->records), key, &value) || pax_time(value, by_libarchive, ns);
+    return !pax_find(buffer_bytes(&parser->records), key, &value) || pax_time(value, is_by_libarchive(parser), ns);
 }
 
 static const char *take_numbers(const struct tar_parser *parser, struct tar_member *member, int64_t *size)

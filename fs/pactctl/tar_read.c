@@ -347,15 +347,19 @@ static bool take_member(struct tar_reader *reader)
     return taken;
 }
 
-/* A znode that was restored counts in no cversion, but one of any kind in a directory that is not; links always do. */
+/* A znode that was restored counts in no cversion, but one of any kind in a directory that is not; links always do.
+ * An export may take another name of a file for the first one. So where the archive has no cversion, all names of such
+ * a file count, and the export comes back the same. */
 static void count_names(const struct tar *tar)
 {
     for (size_t i = 0; i < tar->count; i++) {
         const struct tar_znode *znode = &tar->list[i];
         const char *last = strrchr(znode->path, '/');
         struct tar_znode *parent = tar_find(tar, znode->path, last == NULL ? 0 : (size_t)(last - znode->path));
-        if (parent != NULL && parent != znode)
-            parent->counted += znode->link != NULL || (znode->stat.any_kind && !parent->stat.any_kind);
+        if (parent == NULL || parent == znode)
+            continue;
+        parent->counted += znode->link != NULL || (znode->stat.any_kind && !parent->stat.any_kind);
+        parent->stat.cversion += parent->is_plain && (znode->link != NULL || znode->has_links);
     }
 }
 

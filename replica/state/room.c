@@ -1,5 +1,7 @@
 #include "replica/state/room.h"
 
+#include "replica/state/tree_limit.h"
+
 static void narrow_to_limit(int64_t *room, uint64_t limit, uint64_t used)
 {
     if (limit != 0 && limit <= INT64_MAX && (int64_t)limit - (int64_t)used < *room)
@@ -19,6 +21,7 @@ struct room room_below(const struct state *state, const struct node *node)
 {
     struct room room = ROOM_UNLIMITED;
     struct node_stat stat;
+    narrow_to_limit(&room.tree_bytes, state_tree_limit(state).bytes, state_tree_bytes(state));
     for (; node != NULL; node = node_parent(state, node)) {
         node_stat(node, &stat);
         room_narrow(&room, &stat);

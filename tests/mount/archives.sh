@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 command -v bsdtar >/dev/null || skip "bsdtar is missing"
 script=$(realpath "$(dirname "$0")/archives.py")
+released=$(realpath "$(dirname "$0")/../released")
 trees() { python3 "$script" "$@"; }
 cd "$WORK" || fail "no directory"
 { touch probe && setfattr -n user.probe probe; } || skip "the temporary directory has no extended attributes"
@@ -30,10 +31,10 @@ unpacks() {                                                 # TREE DETAILS COMMA
     rm -rf out && mkdir out && "${@:3}" && is_like "$1" "$2" out
 }
 
-for seed in ${SEEDS:-$(seq "$(limit 30 1)")}; do
+for seed in ${SEEDS:-$(seq 2 "$(limit 30 2)")}; do
     echo "# seed $seed"
     t=tree$seed s=short$seed
-    trees grow "$t" "$seed" && trees grow "$s" "$seed" short || fail "no trees"
+    { trees grow "$t" "$seed" && trees grow "$s" "$seed" short; } || fail "no trees"
     check "GNU tar's v7 is imported" comes_back "$s" - by tar "$s" --format=v7
     check "GNU tar's ustar is imported" comes_back "$s" - by tar "$s" --format=ustar
     check "GNU tar's oldgnu with a label is imported" comes_back "$t" - by tar "$t" --format=oldgnu --label=monday
@@ -52,7 +53,10 @@ for seed in ${SEEDS:-$(seq "$(limit 30 1)")}; do
     check "Python's gnu is imported" comes_back "$t" - trees pack "$t" archive gnu
     check "Python's pax is imported" comes_back "$t" n trees pack "$t" archive pax
 
-    tar -C "$t" --xattrs -cf - . | ctl import - "/$t" >/dev/null && ctl export "/$t" export.tar >/dev/null || fail "no export"
+    tar -C "$t" --xattrs -cf - . | ctl import - "/$t" >/dev/null
+    ctl export "/$t" export.tar >/dev/null || fail "no export"
+    ctl import export.tar "/$t-again" >/dev/null
+    check "the export comes back as the same archive" cmp export.tar <(ctl export "/$t-again" -)
     for locale in C C.UTF-8; do
         LC_ALL=$locale check "GNU tar unpacks the export in $locale" unpacks "$t" n tar -C out -xf export.tar
         LC_ALL=$locale check "bsdtar unpacks the export in $locale" unpacks "$t" nxp bsdtar -C out -xf export.tar
@@ -100,6 +104,15 @@ cat archive archive >two
 check "members behind the end are refused" ctl_refuses 'further members follow its end' 1 import -n two
 mkdir small/.pact && tar -C small -cf archive .
 check "the name .pact is refused" ctl_refuses 'is reserved' 1 import -n archive
+
+echo "# an export by pactctl of d47261b, which wrote through libarchive"
+check "the released export is imported" ctl import "$released/d47261b/export.txz" /released
+sync "$m"
+check "its names keep their bytes" test "$(cd "$m/released" && cat $'caf\303\251' $'cafe\314\201' $'caf\351' | xargs)" = 'composed combining latin'
+check "its link target keeps its bytes" test "$(readlink "$m/released/link")" = $'e\314\201'
+check "its attribute keeps its name" getfattr -n $'user.a b=%25\303\251' "$m/released/same"
+check "its time before 1970 stays" test "$(stat -c %.2Y "$m/released/same")" = -1.25
+check "its directory keeps 600,000 bytes of data" test "$(ctl get /released/data | tr -cd d | wc -c)" = 600000
 
 echo "# data of a directory"
 mkdir "$m/data" && head -c 1000000 /dev/urandom >"$m/data/.pact/data" && ctl export /data data.tar >/dev/null

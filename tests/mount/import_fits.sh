@@ -74,8 +74,27 @@ with tarfile.open("attributes.tar", "a") as archive:
 check "too many attributes on the last file are refused" refused mount /home/last attributes.tar /home
 check "a file is no place for an import" refused mount 'not a directory' big.tar /teams/a/stays
 
+echo "# the limit for the whole tree"
+used() { ctl --json limits | python3 -c 'import json, sys; print(json.load(sys.stdin)["tree"]["used"])'; }
+mkdir -p "$m/tight/d" && echo old >"$m/tight/d/f0" && sync "$m/tight/d/f0"
+ctl grant --key-out "$KEYS/tight.key" tight /tight rw >/dev/null
+ctl limits tree=$(($(used) + 1500000)) >/dev/null
+check "the tree's limit refuses an archive" refused mount 'memory limit' big.tar /tight
+check "the tree's limit refuses a granted key's archive" refused tight 'memory limit' big.tar /tight
+ctl limits tree=default >/dev/null
+ctl import -f big.tar /tight >/dev/null && sync "$m"
+setfattr -n user.note -v "$(printf '%05000d' 0)" "$m/tight" "$m/tight/d/f0"
+ln "$m/tight/d/f1" "$m/tight/d/link" && ln -s f1 "$m/tight/d/symlink"
+ctl export /tight tight.tar >/dev/null
+ctl limits tree="$(used)" >/dev/null
+check "a full tree takes an archive that replaces as much as it adds" with tight import -f tight.tar /tight
+sync "$m" && rm "$m/tight/d/symlink" && ctl limits tree="$(used)" >/dev/null
+check "a full tree refuses one more name" refused tight 'memory limit' tight.tar /tight
+ctl limits tree=default >/dev/null
+
 echo "# ZooKeeper's znodes"
-mkdir version-2 "$m/above" && "$PACT_TESTS/zk_sample" version-2 || fail "zk_sample"
+mkdir version-2 "$m/above"
+"$PACT_TESTS/zk_sample" version-2 || fail "zk_sample"
 quota /above 'nodes 2'
 check "a quota refuses an import from ZooKeeper" refused mount quota version-2 /above/zk
 
