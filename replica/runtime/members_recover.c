@@ -5,13 +5,12 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "proto/little_endian.h"
 #include "replica/runtime/members_internal.h"
 #include "replica/state/hash.h"
 
-enum { DESCENT_BYTES = 8, NS_PER_SECOND = 1000000000 };
+enum { DESCENT_BYTES = 8 };
 
 static uint64_t descent_of(const uint8_t *former)
 {
@@ -25,17 +24,14 @@ bool recover_descends(const uint8_t *cluster, const uint8_t *former)
 
 static void report_losses(const struct replica *replica)
 {
-    const time_t seconds = (time_t)(state_stamp_ns(replica->state) / NS_PER_SECOND);
     struct zab_list voters;
-    struct tm parts;
-    char when[32] = "", lost[8 * LIMIT_REPLICAS] = "";
+    char when[REPORT_TIME_BYTES], lost[8 * LIMIT_REPLICAS] = "";
     size_t len = 0;
     members_voters(replica, &voters);
     for (size_t i = 0; i < voters.count; i++)
         if (voters.voters[i].id != replica->id)
             len += (size_t)snprintf(lost + len, sizeof lost - len, " %u", voters.voters[i].id);
-    if (gmtime_r(&seconds, &parts))
-        strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    report_time(state_stamp_ns(replica->state), when);
     report(REPORT_WARN,
            "--recover: replica %u goes on as an ensemble of one, without the members%s. Its last entry is zxid %" PRIx64
            " of %s: writes that were acknowledged after it may be lost",

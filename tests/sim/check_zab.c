@@ -94,6 +94,8 @@ void check_leads(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t 
     struct check *check = cluster->check;
     const struct term *known = term_of(cluster, epoch);
     cluster->outcome->counts.leaders++;
+    if (cluster->options.script)
+        return;
     if (known && known->leader != id)
         violated(cluster, "Leadership", "replicas %u and %u both lead epoch %u", known->leader, id, epoch);
     if (known)
@@ -112,6 +114,8 @@ void check_leads(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t 
 void check_follows(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t delivered)
 {
     const struct term *term = term_of(cluster, epoch);
+    if (cluster->options.script)
+        return;
     if (!term)
         violated(cluster, "Leadership", "replica %u follows in epoch %u, which nobody leads", id, epoch);
     else if (delivered < term->initial)
@@ -146,6 +150,8 @@ void check_proposes(struct cluster *cluster, uint32_t id, const struct item *ite
 {
     struct check *check = cluster->check;
     struct term *term = term_of(cluster, epoch_of(item->zxid));
+    if (cluster->options.script)
+        return;
     if (!term || term->leader != id) {
         violated(cluster, "Leadership", "replica %u broadcasts " X " without leading its epoch", id, item->zxid);
         return;
@@ -253,7 +259,7 @@ void check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct 
 {
     const struct check *check = cluster->check;
     size_t index = after == 0 ? 0 : place(check, after) + 1;
-    if (cluster->outcome->failed)
+    if (cluster->outcome->failed || cluster->options.script)
         return;
     if (after > check_committed(cluster))
         violated(cluster, "PrefixConsistency", "replica %u stands at " X ", which nobody delivered", id, after);
@@ -271,6 +277,8 @@ void check_applied(struct cluster *cluster, uint32_t who, uint64_t zxid, uint64_
 {
     const struct check *check = cluster->check;
     size_t index = place(check, zxid);
+    if (cluster->options.script)
+        return;
     if (index >= check->count || check->order[index].item->zxid != zxid) {
         violated(cluster, "Agreement", "%u has applied " X ", which nobody delivered", who, zxid);
         return;
@@ -287,7 +295,7 @@ void check_loaded(struct cluster *cluster, uint32_t who, const struct state *sta
 {
     const struct check *check = cluster->check;
     uint64_t zxid = state_zxid(state);
-    if (zxid == 0)
+    if (zxid == 0 || cluster->options.script)
         return;
     size_t index = place(check, zxid);
     if (index >= check->count || check->order[index].item->zxid != zxid)

@@ -228,6 +228,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     *cluster = (struct cluster){.options = *options, .random = mix(options->seed + 1), .outcome = outcome};
     cluster->server_count = options->servers ? options->servers : sizes[pick(cluster, 5)];
     cluster->mount_count = (unsigned)pick_between(cluster, 3, MOUNTS_MAX);
+    if (options->script)
+        cluster->mount_count = 0;
     cluster->options.members |= chance(cluster, 400) && !options->calm;
     cluster->large_files = chance(cluster, 10) || options->large_files;
     cluster->narrowness = cluster->large_files ? 1 : 1u << 4 * pick(cluster, 3);
@@ -247,7 +249,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     for (unsigned i = 0; i < cluster->mount_count; i++)
         cluster->mounts[i] = mount_new(cluster, i);
     cluster->zk = zk_clients_new(cluster);
-    cluster->faults = faults_new(cluster);
+    cluster->faults = options->script ? NULL : faults_new(cluster);
 }
 
 static void take_down(struct cluster *cluster)
@@ -270,15 +272,25 @@ static void take_down(struct cluster *cluster)
     buffer_free(&cluster->encoded);
 }
 
+void cluster_pass(struct cluster *cluster, uint64_t ms)
+{
+    const uint64_t end_us = cluster->now_us + ms * MS;
+    while (!cluster->outcome->failed && step(cluster, end_us))
+        ;
+    if (!cluster->outcome->failed)
+        cluster->now_us = end_us;
+}
+
 /* The simulated disk numbers its choices by its calls, the rest by the seed: the run is a function of the seed. */
 void cluster_run(const struct cluster_options *options, struct outcome *outcome)
 {
     struct cluster cluster;
     build(&cluster, options, outcome);
-    uint64_t end_us = options->duration_ms * MS;
-    while (!outcome->failed && step(&cluster, end_us))
-        ;
-    if (!outcome->failed)
+    if (options->script)
+        options->script(&cluster);
+    else
+        cluster_pass(&cluster, options->duration_ms);
+    if (!outcome->failed && !options->script)
         check_end(&cluster);
     outcome->hash = cluster.hash;
     outcome->at_us = cluster.now_us;

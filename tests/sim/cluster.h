@@ -9,6 +9,7 @@
  *   network.c   links between all of them: FIFO, gapless while up; partitions, loss, clogs, late duplicates
  *   server*.c   a replica's machine: its loop, its links and its disk
  *   members.c   an operator who changes which replicas vote
+ *   operator.c  scripts that start replicas with any command line and any disk
  *   mount*.c    a client and its link; mount_holds.c asks for parts of the tree and lets go of them
  *   workload.c  what programs ask for: registers, lifetimes and locks; tree.c: renames, links, modes and grants
  *   zk.c        ZooKeeper's clients, who change replicas with requests under way
@@ -35,6 +36,8 @@ enum {
     LIVENESS_RUN_MS = 44000,             /* … and of one with the second phase, which is its second half */
 };
 
+struct cluster;
+
 struct cluster_options {
     uint64_t seed;
     unsigned servers;        /* 0: 3, 5 or 7, as the seed says */
@@ -48,6 +51,9 @@ struct cluster_options {
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
     uint64_t duration_ms;
+    /* Takes the place of mounts, clients and faults, and starts the replicas itself. It may found several ensembles, so
+     * the checks of the one order are off. NULL: there is none. */
+    void (*script)(struct cluster *cluster);
 };
 
 struct cluster_counts {
@@ -71,9 +77,10 @@ struct outcome {
 /* Runs one seed to its end, or to the first violation. */
 void cluster_run(const struct cluster_options *options, struct outcome *outcome);
 
-/* --- for the parts --- */
+/* For a script: lets so much simulated time pass. */
+void cluster_pass(struct cluster *cluster, uint64_t ms);
 
-struct cluster;
+/* --- for the parts --- */
 
 struct event {
     uint64_t at_us, order;

@@ -66,6 +66,31 @@ bool members_list(const struct cluster *cluster, uint32_t id)
 
 /* --- the operator --- */
 
+/* An empty replica founds an ensemble if no member reaches it and all others in its list are empty too, so the lists
+ * here have most of the machines. test_members.c has the short ones. */
+void members_choose_list(struct server *server)
+{
+    struct cluster *cluster = server->cluster;
+    struct server_command command = {.id = server->id};
+    struct membership chosen, members;
+    struct entry entry;
+    const struct item *item;
+    uint64_t lists = 1;
+    read_list(cluster, (struct bytes){0}, &chosen);
+    for (size_t i = 0; (item = check_entry(cluster, i)) != NULL; i++) {
+        item_decode(cluster, item, &entry);
+        if (entry.request.kind != OP_SET_MEMBERS || entry.session != 0)
+            continue;
+        read_list(cluster, entry.request.set_members.list, &members);
+        if (membership_find(&members, server->id) && 2 * members.count > cluster->server_count &&
+            pick(cluster, ++lists) == 0)
+            chosen = members;
+    }
+    for (size_t i = 0; i < chosen.count; i++)
+        command.machines[chosen.list[i].id] = (uint8_t)chosen.list[i].id;
+    server_set_command(server, &command);
+}
+
 static bool holds_promises(const struct server *server)
 {
     struct server_view view;
@@ -98,7 +123,7 @@ void __wrap_members_change(struct replica *replica, uint64_t session, const stru
     struct cluster *cluster = server_running()->cluster;
     if (ZAB_BUG(SECOND_CHANGE))
         replica->proposed_zxid = 0;
-    if (!cluster->healed && is_prudent(cluster, replica, &asked->set_members)) {
+    if (cluster->options.script || (!cluster->healed && is_prudent(cluster, replica, &asked->set_members))) {
         __real_members_change(replica, session, asked, judged);
         return;
     }

@@ -7,6 +7,8 @@
 struct mount;
 void members_turn(struct mount *mount);                        /* asks for some changes of the list */
 bool members_list(const struct cluster *cluster, uint32_t id); /* whether the committed list has this replica */
+/* Gives a replica that starts the command line of any list that has been committed. */
+void members_choose_list(struct server *server);
 
 /* The entry, which is committed, is durable on a majority of those that vote. */
 bool members_hold(struct cluster *cluster, const struct item *item);

@@ -205,3 +205,8 @@ void priority_give_way(void)
 void priority_come_forward(void)
 {
 }
+
+void report_time(int64_t ns, char text[REPORT_TIME_BYTES])
+{
+    snprintf(text, REPORT_TIME_BYTES, "%lld", (long long)ns);
+}

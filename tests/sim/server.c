@@ -8,6 +8,7 @@
 #include "proto/number.h"
 #include "replica/runtime/pipeline.h"
 #include "replica/runtime/replica.h"
+#include "tests/sim/members.h"
 
 /* --- running --- */
 
@@ -49,7 +50,9 @@ static void settle(struct server *server)
         watch_turn(server);
     if (!server->dead && failure == ERR_OK)
         return;
-    if (!server->dead && failure != ERR_IO && failure != ERR_NO_SPACE && !server->flipped)
+    server->failure = failure;
+    if (!server->dead && !server->cluster->options.script && failure != ERR_IO && failure != ERR_NO_SPACE &&
+        !server->flipped)
         violated(server->cluster, "Fatal", "replica %u ends itself: %s", server->id, error_name(failure));
     server_crash(server, simdisk_is_off(server->disk) ? POWER_LOST : PROCESS_KILLED);
     restart_later(server);
@@ -75,7 +78,9 @@ struct server *server_new(struct cluster *cluster, unsigned index)
     server->process.boot_ms = pick_between(cluster, 1000, 1000000);
     server->cluster = cluster;
     server->index = index;
-    server->id = index + 1;
+    server->id = server->command.id = index + 1;
+    for (uint8_t id = 1; id <= cluster->server_count; id++)
+        server->command.machines[id] = id;
     server->disk = simdisk_new();
     server->sync_us = pick_between(cluster, 50, 2000);
     server->snapshot_every = cluster->large_files ? pick_between(cluster, 300, 600) : pick_between(cluster, 10, 200);
@@ -135,20 +140,33 @@ void server_jump_clock(struct server *server, int64_t by_ns)
     server->process.wall_ns += by_ns;
 }
 
+void server_set_command(struct server *server, const struct server_command *command)
+{
+    server->command = *command;
+    server->id = command->id;
+}
+
 static int open_replica(struct server *server)
 {
+    const struct server_command *command = &server->command;
     char addresses[SERVERS_MAX][2][32], text[512];
     struct replica_member members[SERVERS_MAX];
-    const struct replica_options options = {.id = server->id,
-                                            .data = "data",
-                                            .members = members,
-                                            .member_count = server->cluster->server_count,
-                                            .snapshot_every_entries = server->snapshot_every,
-                                            .ends_quickly = true};
-    for (uint32_t i = 0; i < options.member_count; i++) {
-        snprintf(addresses[i][0], sizeof addresses[i][0], SERVER_HOST ":%u", CLIENT_PORTS + i + 1);
-        snprintf(addresses[i][1], sizeof addresses[i][1], SERVER_HOST ":%u", i + 1);
-        members[i] = (struct replica_member){i + 1, addresses[i][0], addresses[i][1]};
+    struct replica_options options = {.id = server->id,
+                                      .data = "data",
+                                      .members = members,
+                                      .adopt = command->adopt,
+                                      .recover = command->recover,
+                                      .recover_stays = command->recover_stays,
+                                      .restore = command->restore,
+                                      .snapshot_every_entries = server->snapshot_every,
+                                      .ends_quickly = true};
+    for (uint32_t id = 1; id <= SERVERS_MAX; id++) {
+        const size_t i = options.member_count;
+        if (command->machines[id] == 0)
+            continue;
+        snprintf(addresses[i][0], sizeof addresses[i][0], SERVER_HOST ":%d", CLIENT_PORTS + command->machines[id]);
+        snprintf(addresses[i][1], sizeof addresses[i][1], SERVER_HOST ":%d", command->machines[id]);
+        members[options.member_count++] = (struct replica_member){id, addresses[i][0], addresses[i][1]};
     }
     server->dead = false;
     server->crash_at_effect = 0;
@@ -157,6 +175,7 @@ static int open_replica(struct server *server)
         code = log_read(server);
     else
         trace(server->cluster, "%u does not start: %s", server->id, text);
+    server->failure = code;
     if (code != ERR_OK)
         end_process(server);
     return code;
@@ -177,8 +196,10 @@ void server_start(struct server *server)
 {
     struct process *before = process_enter(&server->process);
     assert(server->life == 0);
+    if (server->cluster->options.members)
+        members_choose_list(server);
     int code = open_replica(server);
-    if (code == ERR_CORRUPT || code == ERR_BAD_FORMAT) {
+    if ((code == ERR_CORRUPT || code == ERR_BAD_FORMAT) && !server->cluster->options.script) {
         if (!server->flipped)
             violated(server->cluster, "Disk", "replica %u finds a disk corrupt that was not damaged", server->id);
         server_wipe(server);

@@ -5,11 +5,20 @@
 #include "replica/zab/zab.h"
 #include "tests/sim/item.h"
 
-/* The replica with id N has the peer port N and the client port CLIENT_PORTS + N. No socket is ever opened for them. */
+/* Machine N has the peer port N and the client port CLIENT_PORTS + N. No socket is ever opened for them. */
 #define SERVER_HOST "127.0.0.1"
 enum { CLIENT_PORTS = 100 };
 
 enum power { PROCESS_KILLED, POWER_LOST };
+
+/* A replica's command line. At first it has the id of its machine, and every machine is a member. */
+struct server_command {
+    uint32_t id;
+    uint8_t machines[SERVERS_MAX + 1]; /* --ensemble: for each id, its machine from 1; 0: it is no member */
+    bool adopt, recover, recover_stays;
+    const char *restore; /* borrowed */
+    bool only_knocks;    /* As an earlier release, it sends no introductions. */
+};
 
 struct server *server_new(struct cluster *cluster, unsigned index); /* not running */
 void server_free(struct server *server);
@@ -18,6 +27,7 @@ uint64_t server_stalled_until(const struct server *server);
 
 /* --- what may happen to it --- */
 
+void server_set_command(struct server *server, const struct server_command *command); /* for its next starts */
 void server_start(struct server *server);
 void server_hold(struct server *server, bool held); /* does not come back by itself */
 void server_crash(struct server *server, enum power power);

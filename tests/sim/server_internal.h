@@ -47,6 +47,8 @@ struct server {
     struct cluster *cluster;
     unsigned index;
     uint32_t id;
+    struct server_command command;
+    int failure; /* why it last ended itself, or did not start */
 
     /* The machine. */
     struct simdisk *disk;

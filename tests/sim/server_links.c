@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "proto/memory.h"
 #include "proto/number.h"
@@ -28,7 +29,7 @@ struct port {
 };
 
 struct mesh_link {
-    bool listed;     /* The replica knows this member. */
+    uint32_t id;     /* of the member that the replica looks for on this machine; 0: none */
     bool up;         /* as the replica was told */
     unsigned untold; /* ups and downs in the mailbox */
 };
@@ -36,8 +37,10 @@ struct mesh_link {
 struct mesh {
     struct server *server;
     struct mesh_events events;
-    struct mesh_link links[SERVERS_MAX];
+    struct mesh_link links[SERVERS_MAX]; /* by machine */
     struct mail *box;
+    introduction_heard *introduced;
+    struct mail *introductions; /* Each is from a struct server. */
 };
 
 static void transmit(struct server *server, unsigned to, const void *message, size_t len, bool urgent)
@@ -178,7 +181,7 @@ void *peer_data(const struct peer *peer)
 
 uint16_t port_number(const struct port *port)
 {
-    return (uint16_t)(CLIENT_PORTS + port->server->id);
+    return (uint16_t)(CLIENT_PORTS + port->server->index + 1);
 }
 
 int port_fd(const struct port *port)
@@ -197,11 +200,23 @@ void port_set_keys(struct port *port, const struct link_keys *keys, uint64_t now
 
 /* --- the mesh --- */
 
+/* Returns NULL if the member's address is taken by another member, so that no link to it comes up. */
+static struct mesh_link *link_to(struct mesh *mesh, uint32_t peer)
+{
+    for (unsigned i = 0; i < SERVERS_MAX; i++)
+        if (mesh->links[i].id == peer)
+            return &mesh->links[i];
+    return NULL;
+}
+
 int mesh_add(struct mesh *mesh, const struct mesh_peer *peer, char *text, size_t text_len)
 {
     (void)text_len;
     *text = '\0';
-    mesh->links[peer->id - 1].listed = true;
+    const unsigned long machine = strtoul(strrchr(peer->address, ':') + 1, NULL, 10) - 1;
+    assert(machine < SERVERS_MAX);
+    if (mesh->links[machine].id == 0 && machine != mesh->server->index)
+        mesh->links[machine].id = peer->id;
     return ERR_OK;
 }
 
@@ -222,24 +237,42 @@ void mesh_close(struct mesh *mesh)
         return;
     for (unsigned i = 0; i < SERVERS_MAX; i++)
         mail_discard(&mesh->box, &mesh->links[i]);
+    for (struct mail mail; mail_take(&mesh->introductions, &mail);)
+        packet_unref(mail.packet);
     mesh->server->mesh = NULL;
     free(mesh);
 }
 
 void mesh_drop(struct mesh *mesh, uint32_t peer, uint64_t now_ms)
 {
-    struct mesh_link *link = &mesh->links[peer - 1];
+    struct mesh_link *link = link_to(mesh, peer);
     (void)now_ms;
+    if (!link)
+        return;
     mail_discard(&mesh->box, link);
-    *link = (struct mesh_link){.listed = link->listed};
+    *link = (struct mesh_link){.id = peer};
     if (!mesh->server->dead)
-        network_drop(mesh->server->cluster, mesh->server->index, peer - 1);
+        network_drop(mesh->server->cluster, mesh->server->index, (unsigned)(link - mesh->links));
 }
 
 void mesh_remove(struct mesh *mesh, uint32_t peer)
 {
+    struct mesh_link *link = link_to(mesh, peer);
     mesh_drop(mesh, peer, 0);
-    mesh->links[peer - 1].listed = false;
+    if (link)
+        link->id = 0;
+}
+
+/* A replica of an earlier release sends no introduction, but the frames with which it tries to open a link show. */
+static void hear_introductions(struct mesh *mesh)
+{
+    for (struct mail mail; mail_take(&mesh->introductions, &mail); packet_unref(mail.packet)) {
+        const struct server *from = mail.from;
+        if (!link_to(mesh, from->id))
+            mesh->events.refused(mesh->events.arg, from->id, ERR_NO_NODE);
+        if (!from->command.only_knocks)
+            mesh->introduced(mesh->events.arg, from->id, mail.packet->bytes, mail.packet->len);
+    }
 }
 
 /* Zab must pass over entries that it has already, which the runtime's own stream hardly ever sends. So some messages
@@ -263,9 +296,10 @@ uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more)
     *more = false;
     if (loop->readable_us <= mesh->server->cluster->now_us)
         loop->readable_us = UINT64_MAX;
+    hear_introductions(mesh);
     for (struct mail mail; mail_take(&mesh->box, &mail); packet_unref(mail.packet)) {
         struct mesh_link *link = mail.from;
-        const uint32_t id = (uint32_t)(link - mesh->links) + 1;
+        const uint32_t id = link->id;
         if (mail.kind == MAIL_MESSAGE) {
             for (int times = is_repeated(mesh->server->cluster, mail.packet) ? 2 : 1; times > 0 && link->up; times--)
                 mesh->events.message(mesh->events.arg, id, mail.packet->bytes, mail.packet->len);
@@ -284,10 +318,12 @@ uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more)
 /* What is meant for a link that has ended must not get onto the next one. */
 static int send_to_member(struct mesh *mesh, uint32_t peer, const void *message, size_t len, bool urgent)
 {
-    const struct mesh_link *link = &mesh->links[peer - 1];
-    if (link->up && link->untold == 0)
-        transmit(mesh->server, peer - 1, message, len, urgent);
-    return link->up ? ERR_OK : ERR_UNREACHABLE;
+    const struct mesh_link *link = link_to(mesh, peer);
+    if (!link || !link->up)
+        return ERR_UNREACHABLE;
+    if (link->untold == 0)
+        transmit(mesh->server, (unsigned)(link - mesh->links), message, len, urgent);
+    return ERR_OK;
 }
 
 int mesh_send(struct mesh *mesh, uint32_t peer, const void *message, size_t len, uint64_t now_ms)
@@ -322,16 +358,21 @@ size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
 
 void introduction_listen(struct mesh *mesh, introduction_heard *heard)
 {
-    (void)mesh;
-    (void)heard;
+    mesh->introduced = heard;
 }
 
+/* An introduction arrives at once, unless the way is cut. */
 void introduction_send(struct mesh *mesh, uint32_t peer, const void *message, size_t len)
 {
-    (void)mesh;
-    (void)peer;
-    (void)message;
-    (void)len;
+    struct server *from = mesh->server;
+    const struct mesh_link *link = link_to(mesh, peer);
+    struct server *to = link ? from->cluster->servers[link - mesh->links] : NULL;
+    if (!to || !to->mesh || to->id != peer || from->dead || network_is_cut(from->cluster, from->index, to->index))
+        return;
+    struct packet *packet = packet_new(message, len, false);
+    mail_add(&to->mesh->introductions, MAIL_MESSAGE, from, packet);
+    packet_unref(packet);
+    loop_readable(to, 0);
 }
 
 bool mesh_is_mute(const struct mesh *mesh, uint32_t peer)
@@ -358,7 +399,7 @@ void mesh_set_keys(struct mesh *mesh, const struct link_keys *keys, uint64_t now
 bool server_accepts(const struct cluster *cluster, unsigned server, unsigned other)
 {
     const struct mesh *mesh = cluster->servers[server]->mesh;
-    return other >= SERVERS_MAX || (mesh && mesh->links[other].listed);
+    return other >= SERVERS_MAX || (mesh && mesh->links[other].id == cluster->servers[other]->id);
 }
 
 static void link_mount(struct port *port, unsigned mount, bool up)
@@ -378,7 +419,7 @@ void server_link(struct cluster *cluster, unsigned server, unsigned other, bool 
     struct server *here = cluster->servers[server];
     if (other >= SERVERS_MAX) {
         link_mount(here->port, other - SERVERS_MAX, up);
-    } else if (!here->mesh->links[other].listed) { /* It was removed during the handshake. */
+    } else if (!server_accepts(cluster, server, other)) { /* It was removed during the handshake. */
         network_drop(cluster, server, other);
     } else {
         here->mesh->links[other].untold++;
