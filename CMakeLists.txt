@@ -87,9 +87,6 @@ pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(SNAPPY REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp>=2.5.2)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl>=1.1.1)
-if(NANOMSG_VERSION VERSION_EQUAL "1.2.1")
-  message(FATAL_ERROR "nanomsg 1.2.1 breaks raw REQ/REP sockets; use another version")
-endif()
 find_program(PROTOC_C protoc-c REQUIRED)
 
 # fuse_lowlevel_notify_expire_entry takes flags as a fifth argument in libfuse 3.14, and none in later versions. The
