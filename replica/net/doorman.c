@@ -114,7 +114,7 @@ static int by_silence(const void *one, const void *other)
 }
 
 /* nanomsg may have closed a descriptor since it was found, so each is checked again. */
-static void make_room(struct doorman *doorman)
+static void end_most_silent(struct doorman *doorman)
 {
     const size_t keep = doorman->most - doorman->most / 8;
     if (doorman->count <= keep)
@@ -144,7 +144,7 @@ static void visit(struct doorman *doorman, int fd)
     }
     doorman->guests[doorman->count++] = (struct guest){fd, info.tcpi_last_data_recv};
     if (doorman->count > doorman->most)
-        make_room(doorman);
+        end_most_silent(doorman);
 }
 
 /* Returns whether the sweep goes on. */
@@ -153,7 +153,7 @@ static bool sweep(struct doorman *doorman)
     for (unsigned i = 0; i < STEP_DESCRIPTORS; i++) {
         const struct dirent *entry = readdir(doorman->descriptors);
         if (entry == NULL) {
-            make_room(doorman); /* The next sweep is then many connections away. */
+            end_most_silent(doorman); /* The next sweep is then many connections away. */
             doorman->first = false;
             return false;
         }
