@@ -18,11 +18,10 @@ bool adopt_is_logged(const struct replica *replica)
 {
     const struct membership *given = &replica->roster->given;
     struct membership logged;
-    if (!read_logged(replica, &logged) || logged.count != given->count)
+    if (!adopt_keeps_ids(replica) || !read_logged(replica, &logged))
         return false;
     for (size_t i = 0; i < given->count; i++)
-        if (logged.list[i].id != given->list[i].id ||
-            !member_is_same_place(&logged.list[i].place, &given->list[i].place))
+        if (!member_is_same_place(&logged.list[i].place, &given->list[i].place))
             return false;
     return members_names(membership_find(&logged, replica->id), store_identity(replica->store));
 }
@@ -45,21 +44,31 @@ void adopt_overriding_list(const struct replica *replica, struct membership *mem
         members->list[i].vote = MEMBER_VOTES;
 }
 
-/* --- the leader --- */
-
-/* Returns whether --ensemble has every member that is connected, at the address that the member gives itself. If not,
- * it is more likely an old list than a new one. */
-static bool has_all_present(struct replica *replica, struct membership *logged)
+uint32_t adopt_left_out(const struct replica *replica)
 {
+    struct membership logged = {0};
+    read_logged(replica, &logged);
     for (size_t i = 0; i < replica->member_count; i++) {
         const struct member *member = replica->members[i];
-        const struct listed *known = membership_find(logged, member->id);
         const struct listed *given = membership_find(&replica->roster->given, member->id);
-        if (member->greeted && known && (!given || !member_is_same_place(&given->place, &member->said.place)))
-            return false;
+        if (member->greeted && member->leaving_ms == 0 && membership_find(&logged, member->id) &&
+            (!given || !member_is_same_place(&given->place, &member->said.place)))
+            return member->id;
     }
-    return true;
+    return 0;
 }
+
+bool adopt_keeps_ids(const struct replica *replica)
+{
+    const struct membership *given = &replica->roster->given;
+    struct membership logged;
+    bool same = read_logged(replica, &logged) && logged.count == given->count;
+    for (size_t i = 0; same && i < given->count; i++)
+        same = logged.list[i].id == given->list[i].id;
+    return same;
+}
+
+/* --- the leader --- */
 
 /* Members that stay keep their vote and their data directory. New ones join as by `pactctl member add`. */
 static bool log_given(struct replica *replica, struct membership *logged)
@@ -116,7 +125,7 @@ bool adopt_lead(struct replica *replica)
         members_name_all(replica, &members);
         return replica->proposed_zxid == 0 && members_log(replica, &members) == ERR_OK;
     }
-    if (replica->roster->adopts && !adopt_is_logged(replica) && has_all_present(replica, &members) &&
+    if (replica->roster->adopts && !adopt_is_logged(replica) && adopt_left_out(replica) == 0 &&
         log_given(replica, &members))
         return true;
     return log_moves(replica, &members);

@@ -12,8 +12,6 @@ enum {
     FORGET_TICKS = 3 * TURNED_AWAY_MS / TICK_MS,
     /* A peer renews a connection that gets no answer twice a second, so it is heard within this time. */
     ANSWER_MS = 1000,
-    /* Founders wait for each other anyway, and only all of them together can found a second ensemble. */
-    TOGETHER_MS = 200,
     RECOVER_MS = 2000,
     RECOVER_SILENCES = 8, /* Members that answer get this many times --silence more to elect a leader. */
 };
@@ -117,15 +115,25 @@ void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len)
     if (!other)
         hear_list(replica, hello);
     /* Over a link, one of two ensembles learns that the other has taken its place. */
-    const bool rivals = is_outgrown(replica, hello) ||
-                        recover_descends(state_cluster(replica->state), hello->cluster) ||
-                        recover_descends(hello->cluster, state_cluster(replica->state));
+    const bool rivals = is_outgrown(replica, hello) || recover_descends(state_cluster(replica->state), hello->cluster);
     caller->wants_link = (rivals || (!other && is_listed(replica, hello))) && find_claim(hello, &caller->place);
+}
+
+/* Returns whether a member of this ensemble was recovered. A copy that was recovered at another address, as for a test,
+ * has not taken the ensemble's place. */
+static bool is_successor(const struct replica *replica, const struct member *member, const struct peer_hello *hello)
+{
+    struct membership members;
+    uint64_t zxid;
+    members_now(replica, &members, &zxid);
+    const struct listed *listed = membership_find(&members, member->id);
+    return listed && members_is_at(member, &listed->place) &&
+           recover_descends(hello->cluster, state_cluster(replica->state));
 }
 
 bool members_greeted(struct replica *replica, struct member *member, const struct peer_hello *hello)
 {
-    if (recover_descends(hello->cluster, state_cluster(replica->state)) || is_outgrown(replica, hello)) {
+    if (is_successor(replica, member, hello) || is_outgrown(replica, hello)) {
         replica->roster->successor = member->id;
         members_decide(replica);
         return false;
@@ -244,7 +252,7 @@ static enum rule_peers sum_for_empty_disk(struct replica *replica)
         if (given->list[i].id != replica->id && (!member || !member->greeted))
             return PEERS_PENDING;
     }
-    uint32_t wait_ms = given->count > 1 ? TOGETHER_MS : members_have_port(replica) ? ANSWER_MS : 0;
+    uint32_t wait_ms = members_have_port(replica) ? ANSWER_MS : 0;
     if (roster->restore.state)
         wait_ms = RESTORE_WAIT_MS;
     return roster->quiet_ticks * TICK_MS >= wait_ms ? PEERS_SILENT : PEERS_PENDING;
@@ -264,5 +272,7 @@ enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk)
         wait_ms = RECOVER_MS + (meets_data(replica) ? RECOVER_SILENCES * replica->silence_ms : 0);
     if (roster->quiet_ticks * TICK_MS < wait_ms)
         return PEERS_PENDING;
-    return (roster->options & ASKS_RECOVER) && answers_ahead(replica) != 0 ? PEERS_AHEAD : PEERS_SILENT;
+    if (roster->options & ASKS_RECOVER)
+        return answers_ahead(replica) != 0 ? PEERS_AHEAD : PEERS_SILENT;
+    return (roster->options & ASKS_ADOPT) && adopt_left_out(replica) != 0 ? PEERS_LEFT_OUT : PEERS_SILENT;
 }

@@ -81,6 +81,11 @@ uint32_t answers_caller(const struct replica *replica);
 
 /* Returns whether the logged list has the ids and addresses of --ensemble, and names this data directory. */
 bool adopt_is_logged(const struct replica *replica);
+/* Returns whether the logged list has the ids of --ensemble. */
+bool adopt_keeps_ids(const struct replica *replica);
+/* Returns a connected member that --ensemble lacks, or has at another address than the member gives itself, or 0. Such
+ * a list is more likely an old one than a new one. */
+uint32_t adopt_left_out(const struct replica *replica);
 /* Reads the list by which an overriding replica counts votes. */
 void adopt_overriding_list(const struct replica *replica, struct membership *members);
 /* On a settled leader, logs what --adopt asks for, here or on a follower. Returns true if it logged a list. */

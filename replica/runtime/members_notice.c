@@ -59,6 +59,19 @@ static bool explain_founding(const struct replica *replica, char *to, size_t to_
     return *to != '\0';
 }
 
+/* Returns true if --adopt or --recover has yet to act, so that other advice would mislead. */
+static bool explain_option(const struct replica *replica, char *to, size_t to_len)
+{
+    const uint32_t left_out = replica->roster->options & ASKS_ADOPT ? adopt_left_out(replica) : 0;
+    if (left_out != 0)
+        snprintf(
+            to, to_len,
+            "--adopt waits: member %u runs, and the --ensemble of replica %u lacks it or has it at another address. "
+            "Bring that list up to date, or stop member %u",
+            left_out, replica->id, left_out);
+    return replica->roster->options != 0;
+}
+
 /* Explains why there is no leader. Enough members may be present and still lack votes: one that lost its data has
  * none. Giving up data is advised only if the silent members could not make a majority. */
 static void explain(const struct replica *replica, char *to, size_t to_len)
@@ -66,6 +79,8 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
     struct zab_peer_status members[MEMBERS_MAX];
     size_t here = 0, votes = 0, len = 0, count = voters_of(replica, members);
     char without[8 * LIMIT_REPLICAS] = "";
+    if (explain_option(replica, to, to_len))
+        return;
     if (members_left(replica)) {
         snprintf(to, to_len, "replica %u is no member of the ensemble any more: it can be stopped", replica->id);
         return;

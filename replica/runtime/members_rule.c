@@ -25,6 +25,7 @@ static const struct row {
     {HAS_FOUNDERS,               LIST_OTHER, ANY,          ANY,                      STEP_REFUSE},
     {HAS_LIST,                   ANY,        ASKS_ADOPT,   PEERS_LEAD,               STEP_PROPOSE},
     {HAS_LIST,                   ANY,        ASKS_ADOPT,   PEERS_SILENT,             STEP_OVERRIDE},
+    {HAS_LIST,                   ANY,        ANY,          ANY,                      STEP_MEMBER},
     /* clang-format on */
 };
 
@@ -41,5 +42,5 @@ enum rule_step members_rule(struct rule_facts facts)
             fits(row->peers, facts.peers))
             return row->step;
     }
-    return STEP_MEMBER;
+    return STEP_REFUSE; /* No replica has these facts. */
 }

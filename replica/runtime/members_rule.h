@@ -25,12 +25,13 @@ enum rule_list {
 enum rule_option { ASKS_ADOPT = 1, ASKS_RECOVER = 2 };
 
 enum rule_peers {
-    PEERS_PENDING = 1,  /* the time for answers is not over */
-    PEERS_SILENT = 2,   /* it is over, and no answer below has come; to found an ensemble, all its members are here */
-    PEERS_EXIST = 4,    /* a replica with the data of an ensemble counts this one as a member */
-    PEERS_AHEAD = 8,    /* a member has later entries than this replica */
-    PEERS_LEAD = 16,    /* the ensemble has a leader */
-    PEERS_WENT_ON = 32, /* another ensemble has taken the place of this replica's */
+    PEERS_PENDING = 1,   /* the time for answers is not over */
+    PEERS_SILENT = 2,    /* it is over, and no answer below has come; to found an ensemble, all its members are here */
+    PEERS_EXIST = 4,     /* a replica with the data of an ensemble counts this one as a member */
+    PEERS_AHEAD = 8,     /* a member has later entries than this replica */
+    PEERS_LEAD = 16,     /* the ensemble has a leader */
+    PEERS_WENT_ON = 32,  /* another ensemble has taken the place of this replica's */
+    PEERS_LEFT_OUT = 64, /* a member answers that --ensemble lacks, or has at another address */
 };
 
 struct rule_facts {

@@ -66,6 +66,11 @@ bool members_may_found(const struct replica *replica)
     return replica->roster->founds;
 }
 
+bool members_overridden(const struct replica *replica)
+{
+    return replica->roster->overrides;
+}
+
 bool members_await_list(const struct replica *replica)
 {
     return replica->roster->step == STEP_AWAIT;
@@ -247,7 +252,13 @@ int members_open(struct replica *replica, const struct replica_options *options,
         restore_read(replica, options->restore, &roster->restore);
     if (roster->options & ASKS_RECOVER)
         report(REPORT_INFO, "--recover: replica %u first waits for answers of the other members", replica->id);
+    restore_keep_pace(replica->store);
     roster->step = next_step(replica);
+    if (roster->step == STEP_AWAIT && !(roster->options & ASKS_RECOVER))
+        report(REPORT_WARN,
+               "the data is of other members than --ensemble has: replica %u waits for a member that knows "
+               "of the change",
+               replica->id);
     return roster->step == STEP_FOUND ? found(replica, text, text_len) : ERR_OK;
 }
 
@@ -305,6 +316,9 @@ static int retire(struct replica *replica, char *text, size_t text_len)
 static int override(struct replica *replica, char *text, size_t text_len)
 {
     report(REPORT_WARN, "--adopt: nobody leads, so the members are now %s", replica->ensemble);
+    const int code = adopt_keeps_ids(replica) ? ERR_OK : restore_skip_epochs(replica->store, replica->state);
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "--adopt failed: %s", store_error(replica->store));
     replica->roster->options &= ~(unsigned)ASKS_ADOPT;
     replica->roster->overrides = true;
     reset_links(replica);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "proto/memory.h"
 #include "proto/number.h"
@@ -17,6 +18,7 @@
 enum {
     EPOCHS_UNSEEN = 1000
 }; /* Where the clock cannot tell, an ensemble is taken to have used at most so many more. */
+enum { PACED_EPOCHS = 20, NS_PER_SECOND = 1000000000 };
 
 bool cluster_is_named(const struct state *state)
 {
@@ -67,7 +69,7 @@ uint32_t restore_epoch(uint32_t epoch, int64_t stamp_ns, int64_t now_ns)
     uint64_t next = number_max(now, epoch);
     if (epoch >= then + EPOCHS_UNSEEN) /* --first-epoch has put the ensemble ahead of the clock. */
         next = unseen + (now > then ? now - then : 0);
-    else if (now < then || now == 0) /* One of the clocks is wrong. */
+    else if (now + EPOCHS_UNSEEN < then || now == 0) /* One of the clocks is wrong. */
         next = number_max(now, unseen);
     return (uint32_t)number_max(epoch, number_min(next, INT32_MAX));
 }
@@ -82,6 +84,16 @@ int restore_skip_epochs(struct store *store, const struct state *state)
     const uint32_t epoch = restore_epoch((uint32_t)(state_zxid(state) >> 32), state_stamp_ns(state), now_ns);
     epochs.accepted = (uint32_t)number_max(epochs.accepted, epoch);
     return store_set_epochs(store, epochs);
+}
+
+/* A restore waits for two epochs, so the next leader may be that far ahead. */
+void restore_keep_pace(const struct store *store)
+{
+    const uint64_t now = epoch_at(clock_wall_ns()), accepted = store_epochs(store).accepted;
+    if (now == 0 || accepted <= now + 1 || accepted > now + PACED_EPOCHS)
+        return;
+    const int64_t ns = (int64_t)(accepted - now - 1) * CLOCK_NS_PER_EPOCH;
+    nanosleep(&(struct timespec){.tv_sec = ns / NS_PER_SECOND, .tv_nsec = ns % NS_PER_SECOND}, NULL);
 }
 
 /* Writes the epoch before the snapshot, because a history must not have a later epoch than the accepted one. */

@@ -34,6 +34,9 @@ void restore_free(struct restore *restore);
 uint32_t restore_epoch(uint32_t epoch, int64_t stamp_ns, int64_t now_ns);
 /* Makes the next leader use an epoch above restore_epoch for this state. Returns ERR_OK or the store's error. */
 int restore_skip_epochs(struct store *store, const struct state *state);
+/* Sleeps, for ten seconds at most, while an epoch that was read from the clock is ahead of the clock. Otherwise quick
+ * restarts would use the epochs of the next restore. */
+void restore_keep_pace(const struct store *store);
 /* Makes a state that is ahead of the log the store's newest snapshot. Returns ERR_OK or the store's error. */
 int restore_write_state(struct store *store, struct state *state);
 

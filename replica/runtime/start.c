@@ -263,6 +263,8 @@ static void start_zab(struct replica *replica, const struct history *history)
         options.list = history->before;
         options.list_zxid = history->before_zxid;
     }
+    if (members_overridden(replica)) /* Members that lack --adopt follow a leader whose list is newer than theirs. */
+        options.list_zxid = store_last_zxid(replica->store);
     randombytes_buf(&options.seed, sizeof options.seed);
     replica->zab = zab_new(&options, clock_ms());
     assert(replica->zab);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "replica/backup/backup.h"
@@ -13,6 +14,7 @@
 #include "tests/sim/wrap.h"
 
 WRAP(members_rule);
+WRAP(nanosleep);
 
 enum { LOOK_MS = 50, STEADY_MS = 3000, CHANGE_MS = 4000 };
 #define YEARS_LATER_NS INT64_C(100000000000000000) /* The epochs of a restore are read from a clock after 2025. */
@@ -93,6 +95,14 @@ void operator_start(struct cluster *cluster, const char *machines, const char *l
         server_start(server);
         started = true;
     }
+}
+
+/* A replica sleeps only at its start, after a restore. */
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+    (void)left;
+    process_block(process_running(), (uint64_t)(time->tv_sec * 1000 * MS + time->tv_nsec / 1000));
+    return 0;
 }
 
 void operator_wipe(struct cluster *cluster, const char *machines)

@@ -274,6 +274,34 @@ static void copies_are_adopted_once(struct cluster *cluster)
     expect_waiting(cluster, "1 2");
 }
 
+static void copy_with_an_old_list_overrides_nothing(struct cluster *cluster)
+{
+    found(cluster, "1 2 5");
+    add(cluster, "3", "1 2 3 5");
+    remove_member(cluster, "5");
+    operator_start(cluster, "6", "1 2@6 3", PLAIN);
+    operator_change(cluster, MEMBER_REPLACE, "2@6");
+    operator_stop(cluster, "2");
+    operator_copy(cluster, 3, 1);
+    operator_copy(cluster, 3, 6);
+    operator_start(cluster, "3", "1 2 3 5", PLAIN);
+    operator_start(cluster, "1", "1 2 5", ADOPT);
+    expect_waiting(cluster, "1 3");
+    operator_start(cluster, "6", "1 2@6 3", ADOPT);
+    expect_ensemble(cluster, "1 3 6", "kept");
+    expect_list(cluster, "1 2@6 3");
+}
+
+static void one_copy_and_the_survivor_are_a_majority(struct cluster *cluster)
+{
+    any_three(cluster);
+    operator_wipe(cluster, "1 2");
+    operator_copy(cluster, 3, 1);
+    operator_start(cluster, "3", "1 2 3", PLAIN);
+    operator_start(cluster, "1", "1 2 3", ADOPT);
+    expect_ensemble(cluster, "1 3", "kept");
+}
+
 /* --- --recover --- */
 
 static void survivor_recovers_once_and_grows(struct cluster *cluster)
@@ -340,7 +368,36 @@ static void survivor_with_later_entries_recovers(struct cluster *cluster)
     expect_ensemble(cluster, "1", "later");
 }
 
+static void copy_that_is_recovered_elsewhere_ends_nobody(struct cluster *cluster)
+{
+    any_three(cluster);
+    add(cluster, "4", "1 2 3 4");
+    operator_copy(cluster, 4, 7);
+    operator_change(cluster, MEMBER_REMOVE, "4");
+    operator_start(cluster, "7", "1 2 3 4@7", RECOVER);
+    cluster_pass(cluster, SETTLE_MS);
+    operator_stop(cluster, "7");
+    expect_ensemble(cluster, "1 2 3", "kept");
+}
+
 /* --- --restore --- */
+
+static void quick_restarts_leave_epochs_for_the_next_restore(struct cluster *cluster)
+{
+    found(cluster, "1");
+    operator_back_up(cluster);
+    operator_wipe(cluster, "1");
+    operator_start(cluster, "1", "1", RESTORE);
+    operator_write(cluster, "first");
+    for (int i = 0; i < 30; i++) {
+        operator_start(cluster, "1", "1", RESTORE);
+        cluster_pass(cluster, (server_stalled_until(cluster->servers[0]) - cluster->now_us) / MS + 20);
+    }
+    const uint64_t last = operator_write(cluster, "last");
+    operator_wipe(cluster, "1");
+    operator_start(cluster, "1", "1", RESTORE);
+    expect_that(cluster, operator_write(cluster, "later") > last, "zxids are above those before the restore");
+}
 
 static void restore_stays_while_its_file_changes(struct cluster *cluster)
 {
@@ -427,10 +484,14 @@ int main(int argc, char **argv)
                                        SCRIPT(founders_adopt_their_first_list),
                                        SCRIPT(lone_founder_adopts_its_first_list),
                                        SCRIPT(copies_are_adopted_once),
+                                       SCRIPT(copy_with_an_old_list_overrides_nothing),
+                                       SCRIPT(one_copy_and_the_survivor_are_a_majority),
                                        SCRIPT(survivor_recovers_once_and_grows),
                                        SCRIPT(survivor_recovers_beside_empty_members),
                                        SCRIPT(nobody_recovers_beside_a_majority),
                                        SCRIPT(survivor_with_later_entries_recovers),
+                                       SCRIPT(copy_that_is_recovered_elsewhere_ends_nobody),
+                                       SCRIPT(quick_restarts_leave_epochs_for_the_next_restore),
                                        SCRIPT(restore_stays_while_its_file_changes),
                                        cmocka_unit_test(every_step_was_taken)};
     if (argc > 1)

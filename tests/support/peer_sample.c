@@ -52,6 +52,10 @@ static void sample_hello(struct peer_sample *sample, struct peer_hello *hello)
     hello->version = random_bytes(sample, LIMIT_TEXT_BYTES);
     hello->list = random_bytes(sample, LIMIT_ENSEMBLE_BYTES);
     hello->list_zxid = random_number(sample);
+    hello->leader = (uint32_t)random_number(sample);
+    hello->last_zxid = random_number(sample);
+    hello->adopts = random_number(sample) % 2 == 1;
+    hello->recovers = random_number(sample) % 2 == 1;
 }
 
 static void sample_entries(struct peer_sample *sample, struct peer_entries *entries)
@@ -154,7 +158,8 @@ static void print_hello(FILE *to, const struct peer_hello *hello)
     print_bytes(to, hello->members);
     print_bytes(to, hello->version);
     print_bytes(to, hello->list);
-    fprintf(to, " %" PRIu64, hello->list_zxid);
+    fprintf(to, " %" PRIu64 " %u %" PRIu64 " %d %d", hello->list_zxid, hello->leader, hello->last_zxid, hello->adopts,
+            hello->recovers);
 }
 
 static void print_entries(FILE *to, const struct peer_entries *entries)
