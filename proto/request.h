@@ -189,13 +189,13 @@ struct host_user {
  * From state version 12 on two more rules hold. A lifetime ends all names of a file, so it needs the right to remove
  * each of them, else ACCESS. A file without an ACL list and with one name that takes the place of a znode with a list
  * becomes that znode to ZooKeeper's clients: it gets the list, is of any kind if the other was, and gets the client's
- * lifetime unless it has its own. */
+ * lifetime unless it has its own. That needs a `user` who owns the file or is root. */
 struct op_rename {
     struct where from, to;
     enum rename_flag flag;
     struct lifetime lifetime; /* added to what the moved znode has (PLAIN and NO_REPLACE only) */
     uint64_t expect_from_id;  /* as op_delete.expect_id */
-    struct host_user user;    /* who gives the lifetime */
+    struct host_user user;    /* who renames; the groups count only for a lifetime */
     uint64_t backup_id;       /* as in op_create, if the new name is free */
 };
 

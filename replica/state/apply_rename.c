@@ -141,7 +141,7 @@ static int rename_plain(struct apply *apply, struct node *node, const struct op_
     if (replaces)
         succeed(apply, node, replaced);
     apply_lifetime(apply, node_target(node), &op->lifetime);
-    inherit(apply, node, &inheritance);
+    inherit_by_rename(apply, node, &inheritance, &op->user);
     apply_result_name(apply, node);
     return ERR_OK;
 }
@@ -204,8 +204,8 @@ static int rename_swap(struct apply *apply, struct node *a, const struct op_rena
     apply_take_place(apply, b, &place_a);
     succeed(apply, a, version_b);
     succeed(apply, b, version_a);
-    inherit(apply, a, &of_b);
-    inherit(apply, b, &of_a);
+    inherit_by_rename(apply, a, &of_b, &op->user);
+    inherit_by_rename(apply, b, &of_a, &op->user);
     if (apply->changes != NULL) {
         note_move(&apply->changes->list[first], a, true);
         note_move(&apply->changes->list[first + 1], b, true);

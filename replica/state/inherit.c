@@ -44,3 +44,12 @@ void inherit(struct apply *apply, struct node *name, const struct inheritance *i
         name->attr.flags |= NODE_ANY_KIND;
     inherit_lifetime(apply, name, inheritance);
 }
+
+/* A rename needs no right to the file. Without this check a user could open another user's file to a client. */
+void inherit_by_rename(struct apply *apply, struct node *name, const struct inheritance *inheritance,
+                       const struct host_user *user)
+{
+    const bool owns = user->root != 0 && (user->uid == 0 || user->uid == node_target(name)->attr.uid);
+    if (inheritance->acl.len > 0 && owns && apply_may(apply, name, ACL_ADMIN) == ERR_OK)
+        inherit(apply, name, inheritance);
+}

@@ -17,5 +17,8 @@ const struct node *inherit_find_backup(const struct apply *apply, const struct n
 struct inheritance inheritance_of(const struct apply *apply, const struct node *name);
 /* Gives an inheritance to the file of this name, if the file can have it. The journal has noted the name. */
 void inherit(struct apply *apply, struct node *name, const struct inheritance *inheritance);
+/* Does the same for a file that `user` has renamed, if the user could change its mode. */
+void inherit_by_rename(struct apply *apply, struct node *name, const struct inheritance *inheritance,
+                       const struct host_user *user);
 
 #endif

@@ -42,6 +42,8 @@ done
 check "nor an owner" denied user sh -c 'mv home/etc "home/new{owner=$$}"'
 check "nor if it is root's in a sticky directory" denied user mv home/tmp 'home/tmp{ttl=1h}'
 check "nor if it is below a closed directory" denied user mv home/closed 'home/closed{ttl=1h}'
+echo 1 >single
+check "a rename that only adds a lifetime replaces nothing" test "$("$PACT_TESTS/op" rename single 'single{ttl=1h}' noreplace)" == OK
 check "a move without a token is allowed" user mv home/etc home/moved
 check "so is a token if a supplementary group may remove the other name" user mv home/group 'home/group{ttl=10ms}'
 check "and both names go" eventually test ! -e group/f -a ! -e home/group

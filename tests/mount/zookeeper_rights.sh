@@ -64,6 +64,12 @@ sync .
 mv taken taken.old
 (umask 077 && echo secret >taken)
 is "a file that another process puts at the name is not an edit" "$refused" anybody get /taken
+chmod 755 "$WORK"
+(umask 077 && echo secret >queue/roots)
+zk anybody create /queue/bait x >/dev/null
+sync .
+check "a user renames root's file over a znode" setpriv --reuid 1234 --regid 1234 --clear-groups mv -f queue/roots queue/bait
+is "which does not open it to clients" "$refused" anybody get /queue/bait
 
 echo "# a hard link in a closed directory"
 mkdir -m 700 board

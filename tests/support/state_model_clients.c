@@ -108,8 +108,11 @@ int model_may_take_all(struct model *model, struct model_node *node)
     return code;
 }
 
-void model_inherit(struct model *model, struct model_node *name, const struct model_node *from)
+void model_inherit(struct model *model, struct model_node *name, const struct model_node *from,
+                   const struct host_user *user)
 {
+    if (user->root == 0 || (user->uid != 0 && user->uid != name->s.uid))
+        return;
     if (model->version < 12 || from->acl.len == 0 || name->target != 0 || name->s.kind != KIND_FILE ||
         name->acl.len > 0 || model_links(model, name->s.id) > 0)
         return;

@@ -117,7 +117,8 @@ int model_may(struct model *model, struct model_node *name, unsigned perm);
 bool model_may_use(struct model *model, struct model_node *name); /* this name, whatever the other names allow */
 int model_may_take(struct model *model, struct model_node *name);
 int model_may_take_all(struct model *model, struct model_node *node);
-void model_inherit(struct model *model, struct model_node *name, const struct model_node *from); /* in its place */
+void model_inherit(struct model *model, struct model_node *name, const struct model_node *from,
+                   const struct host_user *user);
 int model_enter(struct model *model, struct model_node *parent); /* it is to get a child */
 void model_suit_data(struct model *model, struct model_node *node, size_t len);
 int model_set_acl(struct model *model, const struct op_set_acl *op, struct result *result);

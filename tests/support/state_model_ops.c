@@ -296,7 +296,8 @@ static void raise_above(struct model *model, struct model_node *name, uint32_t v
         node->s.version = version + 1;
 }
 
-static int swap(struct model *model, struct model_node *a, struct model_node *b, struct result *result)
+static int swap(struct model *model, struct model_node *a, struct model_node *b, const struct host_user *user,
+                struct result *result)
 {
     model_name_result(result, b, true);
     result->id = model_znode(model, a)->s.id;
@@ -321,8 +322,8 @@ static int swap(struct model *model, struct model_node *a, struct model_node *b,
     raise_above(model, a, version_b);
     raise_above(model, b, version_a);
     const struct model_node was_a = *model_znode(model, a);
-    model_inherit(model, a, model_znode(model, b));
-    model_inherit(model, b, &was_a);
+    model_inherit(model, a, model_znode(model, b), user);
+    model_inherit(model, b, &was_a, user);
     return ERR_OK;
 }
 
@@ -364,7 +365,7 @@ static int move(struct model *model, struct model_node *node, const struct op_re
         arrive(model, node, parent, name, &op->lifetime, sequence);
     }
     set_lifetime(model, model_znode(model, node), &op->lifetime);
-    model_inherit(model, node, &replaced);
+    model_inherit(model, node, &replaced, &op->user);
     model_name_result(result, same ? existing : node, true);
     return ERR_OK;
 }
@@ -382,7 +383,7 @@ static int rename_node(struct model *model, const struct op_rename *op, struct r
     if (op->flag != RENAME_SWAP)
         return move(model, node, op, result);
     struct model_node *other = model_find(model, op->to, &code);
-    return other == NULL ? code : swap(model, node, other, result);
+    return other == NULL ? code : swap(model, node, other, &op->user, result);
 }
 
 static int set_xattr(struct model *model, const struct op_xattr *op, bool remove, struct result *result)

@@ -209,6 +209,10 @@ static void make_rename(struct workload *workload, const struct state *state, st
         chance(workload, 25) ? existing(workload, state, work, false) : workload_fresh(workload, state, work, false);
     if (op->flag != RENAME_SWAP && chance(workload, 30))
         op->lifetime = some_lifetime(workload, KIND_DIRECTORY);
+    if (state_version(state) >= STATE_VERSION_NAME_RIGHTS) /* The model lets only root give a lifetime. */
+        op->user = (struct host_user){
+            .root = ROOT_ID,
+            .uid = op->lifetime.ephemeral || op->lifetime.ttl_ms > 0 ? 0 : (uint32_t)workload_random(workload, 3)};
 }
 
 static void make_link(struct workload *workload, const struct state *state, struct work *work, struct op_link *op)

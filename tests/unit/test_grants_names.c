@@ -187,6 +187,18 @@ static int create_below_file(struct story *story, const char *place)
     return story_make(story, world_path(place, "f/new"), KIND_FILE);
 }
 
+/* The request claims to come from root. Returns ERR_OK if root's file has inherited the ACL list. */
+static int hand_to_clients(struct story *story, const char *place)
+{
+    const char *znode = world_path(place, "new");
+    const struct op_rename op = {.from = story_at("team/in/f"), .to = story_at(znode), .user = {.root = ROOT_ID}};
+    const int code = story_apply(story, (struct request){.kind = OP_RENAME, .rename = op});
+    if (code != ERR_OK || story_acl(story, znode)[0] != '\0')
+        return code;
+    assert_int_equal(story_make(story, "team/in/f", KIND_FILE), ERR_OK); /* A refusal keeps the number of znodes. */
+    return ERR_NOT_PERMITTED;
+}
+
 static int create(struct story *story, const char *place)
 {
     return client_make(story, world_path(place, "new"), "x");
@@ -232,6 +244,7 @@ static void test_ephemerals(void **unused)
         {"delete one's own if owned", delete_if_owned, {"++++", "++++", "++++", "++++", "++++"}, move_own},
         {"write one's own", write_new, {"++++", "----", "++--", "++--", "----"}, move_own},
         {"delete another's", delete_new, {"++++", "----", "++--", "+---", "----"}, move_anothers},
+        {"replace a client's and inherit", hand_to_clients, {"++++", "----", "++--", "p---", "----"}, move_anothers},
         {"delete another's if owned", delete_if_owned, {"nnnn", "nnnn", "nnnn", "nnnn", "nnnn"}, move_anothers},
     };
     world_check(rows, COUNT(rows), MOUNT);

@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "tests/support/state_client.h"
+#include "tests/support/grant_world.h"
 
-enum { CLIENT = 1, MOUNT = 2 }; /* the ids of the two sessions */
+enum { CLIENT = 1, EDITOR = 2 }; /* the ids of the two sessions */
 static const char list[] = "rwcda ip:10.0.0.1";
 
 static void make_znode(struct story *story, const char *path, struct lifetime lifetime)
@@ -28,7 +28,7 @@ static int setup(void **arg)
     make_znode(story, "znode", (struct lifetime){0});
     make_znode(story, "leader", (struct lifetime){.ephemeral = true});
     make_znode(story, "lease", (struct lifetime){.ttl_ms = 5000});
-    assert_int_equal(story_session(story, 2), MOUNT);
+    assert_int_equal(story_session(story, 2), EDITOR);
     assert_int_equal(story_make(story, "draft", KIND_FILE), ERR_OK);
     *arg = story;
     return 0;
@@ -43,9 +43,15 @@ static int teardown(void **arg)
 
 static int rename_with(struct story *story, const char *from, const char *to, struct op_rename op)
 {
+    op.user.root = ROOT_ID;
     op.from = story_at(from);
     op.to = story_at(to);
     return story_apply(story, (struct request){.kind = OP_RENAME, .rename = op});
+}
+
+static int move(struct story *story, const char *from, const char *to)
+{
+    return rename_with(story, from, to, (struct op_rename){0});
 }
 
 static int create_after(struct story *story, const char *path, uint64_t backup_id)
@@ -57,7 +63,7 @@ static int create_after(struct story *story, const char *path, uint64_t backup_i
 static void test_the_client_goes_on(void **arg)
 {
     struct story *story = *arg;
-    assert_int_equal(story_rename(story, "draft", "znode"), ERR_OK);
+    assert_int_equal(move(story, "draft", "znode"), ERR_OK);
     assert_string_equal(story_acl(story, "znode"), list);
     story->session = CLIENT;
     assert_int_equal(story_write(story, "znode", "y"), ERR_OK);
@@ -69,7 +75,7 @@ static void test_the_client_goes_on(void **arg)
 static void test_an_ephemeral_ends_with_its_client(void **arg)
 {
     struct story *story = *arg;
-    assert_int_equal(story_rename(story, "draft", "leader"), ERR_OK);
+    assert_int_equal(move(story, "draft", "leader"), ERR_OK);
     assert_int_equal(story_stat(story, "leader").ephemeral_owner, CLIENT);
     assert_int_equal(story_close(story, CLIENT), ERR_OK);
     assert_int_equal(story_stat(story, "leader").id, 0);
@@ -79,7 +85,7 @@ static void test_a_ttl_begins_anew(void **arg)
 {
     struct story *story = *arg;
     story->now_ns += 4000000000;
-    assert_int_equal(story_rename(story, "draft", "lease"), ERR_OK);
+    assert_int_equal(move(story, "draft", "lease"), ERR_OK);
     assert_int_equal(story_stat(story, "lease").ttl_ms, 5000);
     assert_int_equal(story_stat(story, "lease").ttl_from_ns, state_stamp_ns(story->state));
 }
@@ -90,7 +96,7 @@ static void test_what_the_file_has_stays(void **arg)
     assert_int_equal(rename_with(story, "draft", "leader", (struct op_rename){.lifetime = {.ttl_ms = 7}}), ERR_OK);
     assert_true(story_stat(story, "leader").ephemeral_owner == 0 && story_stat(story, "leader").ttl_ms == 7);
     assert_int_equal(client_set_acl(story, "znode", acl_of("r ip:10.0.0.2"), 0), ERR_OK);
-    assert_int_equal(story_rename(story, "znode", "lease"), ERR_OK);
+    assert_int_equal(move(story, "znode", "lease"), ERR_OK);
     assert_string_equal(story_acl(story, "lease"), "r ip:10.0.0.2");
     assert_int_equal(story_stat(story, "lease").ttl_ms, 0);
 }
@@ -100,10 +106,22 @@ static void test_a_hard_link_inherits_nothing(void **arg)
 {
     struct story *story = *arg;
     assert_int_equal(story_link(story, "draft", "later"), ERR_OK);
-    assert_int_equal(story_rename(story, "later", "znode"), ERR_OK);
-    assert_int_equal(story_rename(story, "draft", "leader"), ERR_OK);
+    assert_int_equal(move(story, "later", "znode"), ERR_OK);
+    assert_int_equal(move(story, "draft", "leader"), ERR_OK);
     assert_string_equal(story_acl(story, "leader"), "");
     assert_int_equal(story_stat(story, "leader").ephemeral_owner, 0);
+}
+
+static void test_only_the_owner_opens_a_file_to_clients(void **arg)
+{
+    struct story *story = *arg;
+    assert_int_equal(rename_with(story, "draft", "znode", (struct op_rename){.user = {.uid = 500}}), ERR_OK);
+    assert_string_equal(story_acl(story, "znode"), "");
+    assert_int_equal(story_rename(story, "znode", "lease"), ERR_OK); /* It names no user. */
+    assert_string_equal(story_acl(story, "lease"), "");
+    assert_int_equal(story_set_attr(story, "lease", ATTR_UID, 0, 500), ERR_OK);
+    assert_int_equal(rename_with(story, "lease", "leader", (struct op_rename){.user = {.uid = 500}}), ERR_OK);
+    assert_string_equal(story_acl(story, "leader"), list);
 }
 
 static void test_an_exchange(void **arg)
@@ -117,8 +135,9 @@ static void test_an_exchange(void **arg)
 static void test_a_refused_multi_leaves_no_trace(void **arg)
 {
     struct story *story = *arg;
-    const struct request ops[] = {{.kind = OP_RENAME, .rename = {.from = story_at("draft"), .to = story_at("leader")}},
-                                  {.kind = OP_CHECK, .check = {.at = story_at("none"), .version = NO_VERSION_CHECK}}};
+    const struct request ops[] = {
+        {.kind = OP_RENAME, .rename = {.from = story_at("draft"), .to = story_at("leader"), .user = {.root = ROOT_ID}}},
+        {.kind = OP_CHECK, .check = {.at = story_at("none"), .version = NO_VERSION_CHECK}}};
     assert_int_equal(story_apply(story, (struct request){.kind = OP_MULTI, .multi = {ops, 2}}), ERR_NO_NODE);
     const struct node_stat draft = story_stat(story, "draft");
     assert_true(draft.ephemeral_owner == 0 && !draft.any_kind);
@@ -128,11 +147,11 @@ static void test_a_refused_multi_leaves_no_trace(void **arg)
 static void test_an_editor_makes_a_backup_first(void **arg)
 {
     struct story *story = *arg;
-    assert_int_equal(story_rename(story, "leader", "leader~"), ERR_OK);
+    assert_int_equal(move(story, "leader", "leader~"), ERR_OK);
     assert_int_equal(create_after(story, "leader", story->result.id), ERR_OK);
     assert_string_equal(story_acl(story, "leader"), list);
     assert_int_equal(story_stat(story, "leader").ephemeral_owner, CLIENT);
-    assert_int_equal(story_rename(story, "znode", "znode.bak"), ERR_OK);
+    assert_int_equal(move(story, "znode", "znode.bak"), ERR_OK);
     assert_int_equal(rename_with(story, "draft", "znode", (struct op_rename){.backup_id = story->result.id}), ERR_OK);
     assert_string_equal(story_acl(story, "znode"), list);
 }
@@ -157,6 +176,7 @@ int main(void)
         story_test(test_a_ttl_begins_anew),
         story_test(test_what_the_file_has_stays),
         story_test(test_a_hard_link_inherits_nothing),
+        story_test(test_only_the_owner_opens_a_file_to_clients),
         story_test(test_an_exchange),
         story_test(test_a_refused_multi_leaves_no_trace),
         story_test(test_an_editor_makes_a_backup_first),

@@ -376,11 +376,16 @@ static int prepare_rename(fuse_req_t req, struct op_rename *rename, const char *
     rename->flag = flags & RENAME_EXCHANGE ? RENAME_SWAP : flags & RENAME_NOREPLACE ? RENAME_NO_REPLACE : RENAME_PLAIN;
     if (!to->any)
         return strlen(to_name) > LIMIT_NAME_BYTES ? ERR_NAME_TOO_LONG : ERR_OK;
+    /* A rename that only adds a lifetime replaces nothing. mv(1) tries RENAME_NOREPLACE first, and fails at random if
+     * that gives EEXIST for a name that it then cannot find. */
+    if (rename->from.id == rename->to.id && bytes_equal(rename->from.path, rename->to.path))
+        rename->flag = RENAME_PLAIN;
     return owner_find(req, &to->tokens, owning);
 }
 
-/* A lifetime ends all names of a file, and this mount may not have them all. So the replicas judge the caller. */
-static void name_user(fuse_req_t req, struct host_user *user, struct packed_groups *groups)
+/* A lifetime ends all names of a file, and a file may inherit an ACL from what it replaces. This mount may not know of
+ * either, so the replicas judge the caller. Only a lifetime depends on the groups. */
+static void name_user(fuse_req_t req, struct op_rename *rename, struct packed_groups *groups)
 {
     struct mount *mount = mount_of(req);
     const struct fuse_ctx *ctx = fuse_req_ctx(req);
@@ -388,8 +393,10 @@ static void name_user(fuse_req_t req, struct host_user *user, struct packed_grou
     client_unlock(mount->client);
     if (version < STATE_VERSION_NAME_RIGHTS)
         return;
-    process_groups(ctx->pid, groups);
-    *user = (struct host_user){mount->root, ctx->uid, ctx->gid, {groups->at, groups->len}};
+    groups->len = 0;
+    if (rename->lifetime.ephemeral || rename->lifetime.ttl_ms)
+        process_groups(ctx->pid, groups);
+    rename->user = (struct host_user){mount->root, ctx->uid, ctx->gid, {groups->at, groups->len}};
 }
 
 static void submit_rename(fuse_req_t req, const struct naming *naming)
@@ -408,8 +415,7 @@ static void submit_rename(fuse_req_t req, const struct naming *naming)
     }
     if (!to.any && replace_directory(req, &request, naming))
         return;
-    if (request.rename.lifetime.ephemeral || request.rename.lifetime.ttl_ms)
-        name_user(req, &request.rename.user, &groups);
+    name_user(req, &request.rename, &groups);
     request.rename.backup_id = backups_find(req, request.rename.to);
     backups_note(req, &request.rename);
     struct call *call = naming_call(req, naming, finish_rename);
