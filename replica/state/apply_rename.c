@@ -98,7 +98,7 @@ static int may_move(struct apply *apply, const struct node *node, const struct o
     return fits(place->parent, tree_common(node->parent, place->parent), node, place->existing);
 }
 
-static bool is_limited(const struct lifetime *lifetime)
+static bool sets_lifetime(const struct lifetime *lifetime)
 {
     return lifetime->ephemeral || lifetime->container || lifetime->ttl_ms > 0;
 }
@@ -106,7 +106,7 @@ static bool is_limited(const struct lifetime *lifetime)
 /* Onto a name of its own: nothing moves, but a token says how it lives from now on. */
 static void rename_to_itself(struct apply *apply, struct node *node, const struct lifetime *lifetime)
 {
-    if (!is_limited(lifetime))
+    if (!sets_lifetime(lifetime))
         return;
     apply_changed(apply, node);
     apply_lifetime(apply, node, lifetime);
@@ -121,7 +121,7 @@ static int rename_plain(struct apply *apply, struct node *node, const struct op_
         code = may_move(apply, node, op, &place);
     if (code == ERR_OK && place.existing != NULL)
         code = apply_may_take(apply, place.existing);
-    if (code == ERR_OK && is_limited(&op->lifetime))
+    if (code == ERR_OK && sets_lifetime(&op->lifetime))
         code = apply_may_take_others(apply, node, op->user.root != 0 ? &op->user : NULL);
     if (code != ERR_OK)
         return code;

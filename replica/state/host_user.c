@@ -1,7 +1,7 @@
 /* host_user.c - what the modes let a user of a mount do with names that the mount's kernel has not seen. */
-#include <sys/stat.h>
-
 #include "replica/state/internal.h"
+
+enum { MODE_WRITE = 02, MODE_SEARCH = 01, MODE_STICKY = 01000 };
 
 /* The search is binary, because it runs for each directory above each name of a file. */
 static bool is_in_group(const struct host_user *user, uint32_t gid)
@@ -19,7 +19,6 @@ static bool is_in_group(const struct host_user *user, uint32_t gid)
     return user->gid == gid;
 }
 
-/* `wanted` has the bits of the others, S_IWOTH and S_IXOTH. */
 static bool mode_allows(const struct host_user *user, const struct node *directory, unsigned wanted)
 {
     const struct node_attr *attr = &directory->attr;
@@ -29,7 +28,7 @@ static bool mode_allows(const struct host_user *user, const struct node *directo
 
 static bool reaches(const struct host_user *user, const struct node *directory)
 {
-    for (; directory != NULL && mode_allows(user, directory, S_IXOTH); directory = directory->parent)
+    for (; directory != NULL && mode_allows(user, directory, MODE_SEARCH); directory = directory->parent)
         if (directory->id == user->root)
             return true;
     return false;
@@ -39,6 +38,6 @@ bool host_user_may_take(const struct host_user *user, const struct node *name)
 {
     const struct node *directory = name->parent;
     const bool owns = user->uid == 0 || user->uid == directory->attr.uid || user->uid == node_target(name)->attr.uid;
-    return reaches(user, directory) && mode_allows(user, directory, S_IWOTH) &&
-           (owns || (directory->attr.mode & S_ISVTX) == 0);
+    return reaches(user, directory) && mode_allows(user, directory, MODE_WRITE) &&
+           (owns || (directory->attr.mode & MODE_STICKY) == 0);
 }
