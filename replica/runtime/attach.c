@@ -15,7 +15,6 @@
 #include "replica/runtime/principals.h"
 #include "replica/runtime/report_applied.h"
 #include "replica/runtime/restore.h"
-#include "replica/runtime/stale_copy.h"
 #include "replica/runtime/views.h"
 #include "replica/runtime/zk.h"
 #include "replica/state/principal.h"
@@ -222,8 +221,8 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
     }
     if (replica_is_alone(replica, clock_ms())) { /* else it waits here for the next leader */
         const uint64_t session = proven_session(replica, attach);
-        if (stale_copy_is_asked(attach))
-            stale_copy_begin(replica, attachment, attach);
+        if (attach_asks_stale(attach))
+            attach_send_stale(replica, attachment, attach);
         else if (!attach->view || !attach->reads || !ensemble_was_up_to_date(replica) ||
                  !replica_is_committed(replica) || !may_read_alone(replica, attachment, session))
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));

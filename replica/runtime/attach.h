@@ -54,4 +54,12 @@ void attach_tell_status(struct replica *replica, struct attachment *attachment);
  * replicas. */
 void attach_tell_members(struct replica *replica, struct attachment *attachment);
 
+/* --- attach_stale.c --- */
+
+/* Returns whether the client asks for the whole tree of now, and takes it from a replica without a leader too. */
+bool attach_asks_stale(const struct message_attach *attach);
+/* Begins to send a snapshot of the tree, or refuses the client. After a start the tree includes the end of the log,
+ * which may not be committed. The client is sent away when a leader comes or the tree is replaced. */
+void attach_send_stale(struct replica *replica, struct attachment *attachment, const struct message_attach *attach);
+
 #endif

@@ -1,12 +1,11 @@
-#include "replica/runtime/stale_copy.h"
-
+/* Gives `pactctl backup --stale` the tree of a replica that has no leader. */
 #include "replica/runtime/attach.h"
 #include "replica/runtime/attachment.h"
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/principals.h"
 #include "replica/state/principal.h"
 
-bool stale_copy_is_asked(const struct message_attach *attach)
+bool attach_asks_stale(const struct message_attach *attach)
 {
     return attach->reads && attach->observer && !attach->view && attach->applied == 0 && attach->past_zxid == 0 &&
            attach->past_ns == 0;
@@ -32,7 +31,7 @@ static int check_copy(const struct replica *replica, const struct attachment *at
     return replica->cursors < STREAM_CURSORS ? ERR_OK : ERR_TOO_MANY;
 }
 
-void stale_copy_begin(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
+void attach_send_stale(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
 {
     const char *why;
     const int code = check_copy(replica, attachment, attach, &why);
