@@ -31,6 +31,7 @@
 #define LIMIT_RESERVE_NODE_BYTES (2u * KIB)   /* a larger znode gets nothing of that reserve */
 #define LIMIT_RESERVE_EPHEMERALS 64u          /* a session with more gets only the first half of it */
 #define TREE_WARNING_PERCENT     80u          /* of the limit: the log and the metrics warn from here on */
+#define TREE_FULL_LOG_MS         10000u       /* replicas and mounts log refused writes at most this often */
 
 /* Requests and entries. */
 #define LIMIT_ENTRY_BYTES       (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */

@@ -1,4 +1,5 @@
 #include "replica/net/port.h"
+#include "proto/hash_table.h"
 #include "replica/net/frame.h"
 #include "replica/net/seal.h"
 #include "replica/net/sp.h"
@@ -6,7 +7,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <uthash.h>
 
 /* A peer is known by the route its frames come by, so by its connection. It is made by a HELLO and freed in `tend`
  * once its link is CLOSED: never while a function of its link runs. */

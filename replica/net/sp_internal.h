@@ -2,10 +2,10 @@
 #ifndef PACT_SP_INTERNAL_H
 #define PACT_SP_INTERNAL_H
 
+#include "proto/hash_table.h"
 #include "replica/net/sp.h"
 
 #include <sys/epoll.h>
-#include <uthash.h>
 
 enum {
     SP_GREETING_BYTES = 8,

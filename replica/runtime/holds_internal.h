@@ -2,9 +2,9 @@
 #ifndef PACT_HOLDS_INTERNAL_H
 #define PACT_HOLDS_INTERNAL_H
 
-#include <uthash.h>
 #include <utlist.h>
 
+#include "proto/hash_table.h"
 #include "replica/runtime/holds.h"
 #include "replica/runtime/plant_holds.h"
 #include "replica/state/acl_mask.h"

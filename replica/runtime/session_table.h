@@ -5,7 +5,8 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <uthash.h>
+
+#include "proto/hash_table.h"
 
 struct attachment;
 struct session_info;

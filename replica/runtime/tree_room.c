@@ -8,9 +8,8 @@
 #include "replica/runtime/pipeline.h"
 
 enum {
-    RECENT_SHARE = 16,        /* the log in memory takes at most this part of the memory */
-    CALM_PERCENT = 75,        /* of the limit: below this the warning is withdrawn, so that it does not flap */
-    REFUSAL_REPORT_MS = 10000 /* refusals are logged at most this often */
+    RECENT_SHARE = 16, /* the log in memory takes at most this part of the memory */
+    CALM_PERCENT = 75, /* of the limit: below this the warning is withdrawn, so that it does not flap */
 };
 
 /* --- this replica's memory --- */
@@ -133,7 +132,7 @@ static void report_refusal(struct replica *replica, uint64_t session)
     room->refusals++;
     if (clock_ms() < room->refusal_due_ms)
         return;
-    room->refusal_due_ms = clock_ms() + REFUSAL_REPORT_MS;
+    room->refusal_due_ms = clock_ms() + TREE_FULL_LOG_MS;
     state_session(replica->state, session, &info);
     report(REPORT_WARN,
            "a write of session %" PRIu64

@@ -55,6 +55,7 @@ for command in 'touch new' 'mkdir new' 'ln config new' 'ln -s config new' 'setfa
 done
 check "pactctl says why" ctl_refuses 'the tree is at its memory limit' 1 create /new value
 check "the log says so too" logged 'is refused: the tree is at its memory limit'
+check "and the mount's log" grep -q 'the tree is at its memory limit' "$other.log"
 check "the metrics count the refusals" test "$(metric tree_full_total)" -gt 0
 check "a file can be read and overwritten" eval '[[ $(<"$mnt/config") == old ]] && printf new >"$mnt/config"'
 check "flock works on an old file and on a new one" flock "$mnt/config" flock "$mnt/locks/new" true
@@ -80,6 +81,7 @@ stop_mount "$mnt"
 stop_mount "$other"
 stop_pactd
 DATA=$WORK/restored start --restore "$WORK/backup"
+eventually ctl health || fail "the restored ensemble does not serve"
 check "a restored ensemble has the limit of the backup" test "$(tree source) $(tree limit)" == "set 1048576"
 check "and the tree that exceeds it" test "$(ctl get /team/1 | wc -c)" == 1000000
 finish

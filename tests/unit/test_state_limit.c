@@ -3,12 +3,14 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
 #include "replica/state/principal.h"
 #include "replica/state/tree_limit.h"
 #include "tests/support/state_client.h"
+#include "tests/support/state_workload.h"
 
 static const char filler[4096];
 static const struct lifetime lock_entry = {.sequential = true, .ephemeral = true};
@@ -278,6 +280,36 @@ static void an_older_state_version_has_no_limit(void **state)
     assert_int_equal(limit_of(story), 0);
 }
 
+/* One of two states goes through a snapshot now and then, which changes what it shares in memory. */
+static void a_loaded_state_refuses_the_same_entries(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 6; seed++) {
+        struct story *stories[] = {story_new(), story_new()};
+        struct workload workload = {.random = seed, .zxid = 2, .clients = seed % 2 == 0};
+        unsigned refusals = 0;
+        for (size_t i = 0; i < 2; i++) {
+            story_version(stories[i], STATE_VERSION);
+            assert_int_equal(set_limit(stories[i], 20000), ERR_OK);
+        }
+        for (unsigned entries = 1; entries <= 2000; entries++) {
+            struct work *work = workload_next(&workload, stories[0]->state);
+            for (size_t i = 0; i < 2; i++)
+                state_apply(stories[i]->state, &work->entry, &stories[i]->result, NULL);
+            assert_int_equal(stories[0]->result.code, stories[1]->result.code);
+            assert_int_equal(state_tree_bytes(stories[0]->state), state_tree_bytes(stories[1]->state));
+            refusals += stories[0]->result.code == ERR_TREE_FULL;
+            assert_false(stories[0]->result.code == ERR_TREE_FULL && work->entry.request.kind == OP_DELETE);
+            if (entries % 50 == 0)
+                story_reload(stories[1]);
+            free(work);
+        }
+        assert_true(refusals > 0);
+        story_free(stories[0]);
+        story_free(stories[1]);
+    }
+}
+
 #define FULL_TREE_TEST(test) cmocka_unit_test_setup_teardown(test, fill_tree, free_tree)
 
 int main(void)
@@ -295,6 +327,7 @@ int main(void)
         FULL_TREE_TEST(malformed_limits_are_refused),
         FULL_TREE_TEST(the_limit_is_in_the_digest_in_snapshots_and_in_backups),
         cmocka_unit_test_teardown(an_older_state_version_has_no_limit, free_tree),
+        cmocka_unit_test(a_loaded_state_refuses_the_same_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

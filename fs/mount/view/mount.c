@@ -3,6 +3,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "fs/mount/view/log.h"
+#include "replica/net/clock.h"
+
 struct mount *mount_of(fuse_req_t req)
 {
     return fuse_req_userdata(req);
@@ -42,8 +45,20 @@ bool mount_child(struct mount *mount, uint64_t parent, const char *name, struct 
     return node;
 }
 
+/* ENOSPC alone would send the user to look at the disks. */
+static void explain_full_tree(void)
+{
+    static _Atomic uint64_t due_ms;
+    uint64_t due = atomic_load(&due_ms);
+    const uint64_t now_ms = clock_ms();
+    if (now_ms >= due && atomic_compare_exchange_strong(&due_ms, &due, now_ms + TREE_FULL_LOG_MS))
+        log_line("a write is refused: %s", error_text(ERR_TREE_FULL));
+}
+
 void reply_code(fuse_req_t req, int code)
 {
+    if (code == ERR_TREE_FULL)
+        explain_full_tree();
     fuse_reply_err(req, code != ERR_OK ? error_errno(code) : 0);
 }
 

@@ -1,0 +1,125 @@
+/* What views learn of the limit of the tree: the room that is left, and an error that their release knows. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "replica/runtime/holds.h"
+#include "replica/state/tree_limit.h"
+#include "tests/support/state_story.h"
+
+enum { OLDER_VERSION = STATE_VERSION_LIMITS - 1 };
+
+struct viewer {
+    struct holder *holder;
+    struct state *view;
+    struct view_step step;
+};
+
+/* Installs all that the viewer is owed. Returns how many bytes that were. */
+static size_t catch_up(struct holds *holds, struct viewer *viewer)
+{
+    const struct bytes owed = holder_owed(viewer->holder);
+    for (size_t done = 0, len; done < owed.len; done += len) {
+        const uint8_t *at = (const uint8_t *)owed.at + done;
+        assert_int_equal(view_step_len((struct bytes){at, owed.len - done}, &len), ERR_OK);
+        assert_int_equal(view_install(viewer->view, (struct bytes){at, len}, &viewer->step), ERR_OK);
+    }
+    holder_sent(holds, viewer->holder, owed.len);
+    return owed.len;
+}
+
+static struct viewer open_viewer(struct holds *holds, const struct story *story, uint32_t version)
+{
+    struct viewer viewer = {holder_new(holds, story->state, story->session, version, NULL, NULL), .view = view_new()};
+    catch_up(holds, &viewer);
+    return viewer;
+}
+
+static void close_viewer(struct holds *holds, struct viewer *viewer)
+{
+    holder_free(holds, viewer->holder);
+    view_step_free(&viewer->step);
+    state_free(viewer->view);
+}
+
+static void apply_held(struct story *story, struct holds *holds, struct request request)
+{
+    state_watch(story->state, holds_touches(holds));
+    story_apply(story, request);
+    const struct entry entry = {story->result.zxid, .session = story->session, .number = story->changes.number};
+    holds_applied(holds, story->state, &entry, &story->result, &story->changes);
+}
+
+static struct request limit_request(uint64_t bytes)
+{
+    return (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE, bytes, 0}};
+}
+
+static struct request create_request(const char *path)
+{
+    return (struct request){.kind = OP_CREATE, .create = {.at = story_at(path), .kind = KIND_FILE}};
+}
+
+static void expect_refusal(uint32_t version, int code, uint64_t room)
+{
+    struct story *story = story_new();
+    struct holds *holds = holds_new();
+    struct result kept;
+    story_version(story, STATE_VERSION);
+    story_session(story, 1);
+    struct viewer viewer = open_viewer(holds, story, version);
+    apply_held(story, holds, limit_request(1));
+    apply_held(story, holds, create_request("f"));
+    catch_up(holds, &viewer);
+    assert_int_equal(viewer.step.result.code, code);
+    assert_int_equal(state_tree_room(viewer.view), room);
+    close_viewer(holds, &viewer);
+    viewer = open_viewer(holds, story, version); /* The result also comes with the session, after a reconnect. */
+    assert_true(state_result(viewer.view, story->session, story->changes.number, &kept));
+    assert_int_equal(kept.code, code);
+    assert_int_equal(state_tree_room(viewer.view), room);
+    close_viewer(holds, &viewer);
+    holds_free(holds);
+    story_free(story);
+}
+
+static void each_release_gets_what_it_knows(void **state)
+{
+    (void)state;
+    expect_refusal(STATE_VERSION, ERR_TREE_FULL, 0);
+    expect_refusal(OLDER_VERSION, ERR_NO_SPACE, TREE_ROOM_ANY);
+}
+
+static void an_idle_mount_is_told_only_when_room_is_short(void **state)
+{
+    (void)state;
+    struct story *story = story_new();
+    struct holds *holds = holds_new();
+    story_version(story, STATE_VERSION);
+    apply_held(story, holds, limit_request(100 * (uint64_t)MIB));
+    story_session(story, 1);
+    struct viewer idle = open_viewer(holds, story, STATE_VERSION);
+    story_session(story, 2);
+    apply_held(story, holds, create_request("f"));
+    assert_int_equal(catch_up(holds, &idle), 0);
+    apply_held(story, holds, limit_request(state_tree_bytes(story->state)));
+    catch_up(holds, &idle);
+    assert_int_equal(state_tree_room(idle.view), 0);
+    apply_held(story, holds,
+               (struct request){.kind = OP_DELETE, .delete = {story_at("f"), .version = NO_VERSION_CHECK}});
+    catch_up(holds, &idle);
+    assert_true(state_tree_room(idle.view) > 0);
+    assert_int_equal(state_tree_room(idle.view), state_tree_room(story->state));
+    close_viewer(holds, &idle);
+    holds_free(holds);
+    story_free(story);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_release_gets_what_it_knows),
+                                       cmocka_unit_test(an_idle_mount_is_told_only_when_room_is_short)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
