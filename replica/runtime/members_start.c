@@ -176,7 +176,7 @@ static void say_ids(char text[IDS_TEXT_BYTES], struct member_ids ids)
         len += (size_t)snprintf(text + len, IDS_TEXT_BYTES - len, "%s %u", i ? "," : "", ids.members[i]);
 }
 
-static int refuse(const struct replica *replica, char *text, size_t text_len)
+static int refuse_disk(const struct replica *replica, char *text, size_t text_len)
 {
     const struct member_ids kept = store_member_ids(replica->store), given = replica->roster->ids;
     char here[IDS_TEXT_BYTES], there[IDS_TEXT_BYTES];
@@ -235,7 +235,7 @@ int members_open(struct replica *replica, const struct replica_options *options,
     if (takes_over)
         code = take_over(replica);
     if (code == ERR_OK && next_step(replica) == STEP_REFUSE)
-        return refuse(replica, text, text_len);
+        return refuse_disk(replica, text, text_len);
     const struct member_ids before = store_member_ids(replica->store);
     if (code == ERR_OK)
         code = keep_founders(replica);
@@ -335,7 +335,7 @@ static int take_step(struct replica *replica, enum rule_step step, char *text, s
         return roster->quiet_ticks * TICK_MS < RESTORE_WAIT_MS ? ERR_OK
                                                                : restore_check(&roster->restore, text, text_len);
     case STEP_REFUSE:
-        return refuse(replica, text, text_len);
+        return refuse_disk(replica, text, text_len);
     case STEP_RETIRE:
         return retire(replica, text, text_len);
     case STEP_PROPOSE:

@@ -37,9 +37,16 @@ static bool is_among(const char *machines, const struct server *server)
     return strchr(machines, (int)('1' + server->index)) != NULL;
 }
 
-#define FOR_MACHINES(cluster, machines, server)                                                                        \
-    for (struct server **at = (cluster)->servers, *server; at < (cluster)->servers + (cluster)->server_count; at++)    \
-        if (server = *at, is_among(machines, server))
+/* Moves *server, which is NULL at first, on to the next of the machines. Returns false after the last. */
+static bool next_machine(const struct cluster *cluster, const char *machines, struct server **server)
+{
+    for (unsigned i = *server ? (*server)->index + 1 : 0; i < cluster->server_count; i++) {
+        *server = cluster->servers[i];
+        if (is_among(machines, *server))
+            return true;
+    }
+    return false;
+}
 
 static const char all[] = "1234567";
 
@@ -63,8 +70,8 @@ static const char *backup_path(void)
 
 void operator_stop(struct cluster *cluster, const char *machines)
 {
-    FOR_MACHINES(cluster, machines, server)
-    server_crash(server, POWER_LOST);
+    for (struct server *server = NULL; next_machine(cluster, machines, &server);)
+        server_crash(server, POWER_LOST);
 }
 
 /* The machines start in an order and with pauses that the seed chooses. */
@@ -108,8 +115,8 @@ int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
 void operator_wipe(struct cluster *cluster, const char *machines)
 {
     operator_stop(cluster, machines);
-    FOR_MACHINES(cluster, machines, server)
-    server_wipe(server);
+    for (struct server *server = NULL; next_machine(cluster, machines, &server);)
+        server_wipe(server);
 }
 
 void operator_copy(struct cluster *cluster, unsigned from, unsigned to)
@@ -135,9 +142,9 @@ void operator_cut(struct cluster *cluster, const char *machines, bool cut)
 static struct server *await_leader(struct cluster *cluster)
 {
     for (unsigned waited = 0; waited < SETTLE_MS && !cluster->outcome->failed; waited += LOOK_MS) {
-        FOR_MACHINES(cluster, all, server)
-        if (server->life != 0 && replica_leads(server->replica) && !server->replica->taking_over)
-            return server;
+        for (struct server *server = NULL; next_machine(cluster, all, &server);)
+            if (server->life != 0 && replica_leads(server->replica) && !server->replica->taking_over)
+                return server;
         cluster_pass(cluster, LOOK_MS);
     }
     expect_that(cluster, false, "somebody leads");
@@ -225,8 +232,7 @@ static bool votes(const struct server *server)
 static uint32_t ensemble_epoch(const struct cluster *cluster, const char *machines)
 {
     const struct replica *first = NULL;
-    FOR_MACHINES((struct cluster *)cluster, all, server)
-    {
+    for (struct server *server = NULL; next_machine(cluster, all, &server);) {
         if (votes(server) != is_among(machines, server))
             return 0;
         if (!votes(server))
@@ -257,9 +263,10 @@ void expect_ensemble(struct cluster *cluster, const char *machines, const char *
         violated(cluster, "Script", "the machines %s are no steady ensemble", machines);
         return;
     }
-    FOR_MACHINES(cluster, machines, server)
-    if (name && !node_child(server->replica->state, state_node(server->replica->state, ROOT_ID), name, strlen(name)))
-        violated(cluster, "Script", "machine %u lacks the znode %s", server->index + 1, name);
+    for (struct server *server = NULL; next_machine(cluster, machines, &server);)
+        if (name &&
+            !node_child(server->replica->state, state_node(server->replica->state, ROOT_ID), name, strlen(name)))
+            violated(cluster, "Script", "machine %u lacks the znode %s", server->index + 1, name);
 }
 
 void expect_list(struct cluster *cluster, const char *list)
@@ -280,9 +287,9 @@ void expect_list(struct cluster *cluster, const char *list)
 void expect_waiting(struct cluster *cluster, const char *machines)
 {
     cluster_pass(cluster, SETTLE_MS);
-    FOR_MACHINES(cluster, machines, server)
-    if (server->life == 0 || server->replica->elections > 0)
-        violated(cluster, "Script", "machine %u does not wait", server->index + 1);
+    for (struct server *server = NULL; next_machine(cluster, machines, &server);)
+        if (server->life == 0 || server->replica->elections > 0)
+            violated(cluster, "Script", "machine %u does not wait", server->index + 1);
 }
 
 void expect_ended(struct cluster *cluster, unsigned machine, int code)
