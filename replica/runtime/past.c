@@ -84,7 +84,7 @@ static int load_slice(struct past *past)
     return past->excerpt ? excerpt_load(past->excerpt, (struct bytes){past->slice, past->slice_len}) : load_whole(past);
 }
 
-static int apply_entry(struct past *past, const struct entry *entry, size_t len)
+static int replay_entry(struct past *past, const struct entry *entry, size_t len)
 {
     struct result result;
     if (past->excerpt)
@@ -132,7 +132,7 @@ static int apply_slice(struct past *past)
         if (code == ERR_OK && past->until.ns != 0 && entry.stamp_ns > past->until.ns)
             return end_entries(past);
         if (code == ERR_OK)
-            code = apply_entry(past, &entry, len);
+            code = replay_entry(past, &entry, len);
     }
     return code;
 }

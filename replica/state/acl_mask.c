@@ -1,6 +1,5 @@
 #include "replica/state/acl_mask.h"
 
-#include "proto/bytes.h"
 #include "replica/state/principal.h"
 #include "replica/state/wire.h"
 

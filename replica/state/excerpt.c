@@ -54,7 +54,7 @@ static uint8_t *lost_byte(const struct excerpt *excerpt, const struct node *node
     return &excerpt->lost[index / 8];
 }
 
-static bool is_wanted(void *arg, const struct node *node)
+static bool is_in_directory(void *arg, const struct node *node)
 {
     const struct excerpt *excerpt = arg;
     return excerpt->is_second && numbers_have(&excerpt->ids, node->id);
@@ -68,8 +68,7 @@ static bool keeps_content(void *arg, const struct node *node)
     if (size <= SMALL_BYTES)
         return true;
     if (excerpt->is_second)
-        return is_wanted(excerpt, node) ||
-               ((node->attr.flags & NODE_ANY_KIND) != 0 && numbers_have(&excerpt->czxids, node->attr.czxid));
+        return numbers_have(&excerpt->czxids, node->attr.czxid);
     excerpt->kept += size;
     if (excerpt->kept <= excerpt->options.spare_content)
         return true;
@@ -88,7 +87,7 @@ static void begin_pass(struct excerpt *excerpt)
                                                        .max_memory = excerpt->options.max_memory,
                                                        .arg = excerpt,
                                                        .keeps_content = keeps_content,
-                                                       .stays = is_wanted});
+                                                       .stays = is_in_directory});
 }
 
 static void end_pass(struct excerpt *excerpt)
@@ -155,13 +154,14 @@ static uint64_t growth_of(const struct request *request)
     return bytes;
 }
 
-/* A sweep visits all that stays in memory, so sweeps are rarer when that is much. */
+/* A sweep visits all that stays in memory, so sweeps are rarer when that is much. What was paged in counts half, or
+ * each entry at the end of the deepest path would page that whole path in and out. */
 int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len)
 {
     struct result result;
     state_apply(excerpt->state, entry, &result, NULL);
     excerpt->grown += len + growth_of(&entry->request);
-    const uint64_t growth = excerpt->grown + pager_memory(excerpt->pager) - excerpt->swept;
+    const uint64_t growth = excerpt->grown + (pager_memory(excerpt->pager) - excerpt->swept) / 2;
     if (growth >= excerpt->options.sweep_bytes && (excerpt->options.sweep_bytes == 0 || growth >= excerpt->swept / 4)) {
         pager_sweep(excerpt->pager);
         excerpt->swept = pager_memory(excerpt->pager);
@@ -178,7 +178,7 @@ static bool is_too_much(const struct excerpt *excerpt, uint64_t answer, uint64_t
     return (options->max_answer != 0 && answer > options->max_answer) || memory > options->max_memory;
 }
 
-static int compare_ids(const void *one, const void *other)
+static int compare_node_ids(const void *one, const void *other)
 {
     return number_compare(&(*(struct node *const *)one)->id, &(*(struct node *const *)other)->id);
 }
@@ -192,7 +192,7 @@ static void sort_children(struct directory *directory)
     struct node **children = mem_array(directory->children, sizeof(struct node *));
     for (struct node *child = directory->first; child != NULL; child = child->next)
         children[count++] = child;
-    qsort(children, count, sizeof(struct node *), compare_ids);
+    qsort(children, count, sizeof(struct node *), compare_node_ids);
     for (size_t i = 0; i < count; i++) {
         children[i]->prev = i == 0 ? NULL : children[i - 1];
         children[i]->next = i + 1 == count ? NULL : children[i + 1];

@@ -165,7 +165,7 @@ static void any_history_gives_the_same_directory(void **unused)
 {
     (void)unused;
     int second_passes = 0;
-    for (uint64_t seed = 1; seed <= (getenv("PACT_SOAK") ? 200u : 10u); seed++) {
+    for (uint64_t seed = 1; seed <= (getenv("PACT_SOAK") ? 300u : 30u); seed++) {
         struct history *history = history_new(seed);
         const struct node *child = node_first_child(state_node(history->state, ROOT_ID));
         second_passes += check_path(history, options_for((struct bytes){"", 0})) == 2;
