@@ -5,6 +5,7 @@
 #define UTHASH_FATAL(text) abort()
 #include <uthash.h>
 
+#include "fs/pactctl/tar.h"
 #include "proto/memory.h"
 
 /* The copy's own directory. No program chooses such a name. */
@@ -76,15 +77,8 @@ static int copy_znode(struct import_copy *copy, struct where at, const struct no
     struct copied_id *copied = mem_new(sizeof *copied);
     *copied = (struct copied_id){.id = stat->id, .here = here, .names_left = stat->names - 1};
     HASH_ADD(hh, copy->ids, id, sizeof copied->id, copied);
-    const struct op_set_attr attr = {.at = {.id = here},
-                                     .aversion = NO_VERSION_CHECK,
-                                     .mask = ATTR_MODE | ATTR_UID | ATTR_GID | ATTR_MTIME | ATTR_ATIME,
-                                     .mode = stat->mode,
-                                     .uid = stat->uid,
-                                     .gid = stat->gid,
-                                     .atime_ns = stat->atime_ns,
-                                     .mtime_ns = stat->mtime_ns};
-    return copy_apply(copy, &(struct request){.kind = OP_SET_ATTR, .set_attr = attr}, NULL);
+    const struct request attributes = tar_attributes_request((struct where){.id = here}, stat);
+    return copy_apply(copy, &attributes, NULL);
 }
 
 static void copy_attributes(struct import_copy *copy, struct where at, const struct told *told)

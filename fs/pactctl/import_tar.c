@@ -26,6 +26,7 @@ struct tar_job {
     struct tar tar;
     struct tar_maker maker; /* without its functions */
     uint64_t replaced;
+    bool has_fitted; /* in a trial */
 
     /* What is sent together. */
     struct request ops[LIMIT_MULTI_OPS];
@@ -110,6 +111,7 @@ static int find_in_trial(void *arg, const char *place, struct where at, uint64_t
     return trial_find(arg, at, id);
 }
 
+/* A further attempt tries only the deletions, so that others have little time to change the names again. */
 static int play_archive(void *arg, struct trial *trial)
 {
     struct tar_job *job = arg;
@@ -117,7 +119,7 @@ static int play_archive(void *arg, struct trial *trial)
     maker.take = take_in_trial;
     maker.find = find_in_trial;
     maker.arg = trial;
-    return tar_make(&job->tar, &maker);
+    return job->has_fitted ? ERR_OK : tar_make(&job->tar, &maker);
 }
 
 static bool is_in_archive(const void *arg, const char *name)
@@ -142,6 +144,7 @@ static int try_and_send(struct tar_job *job)
                     *plan.names.list);
     if (code == EXIT_DONE)
         code = trial_run(job->tool, &plan, &copy);
+    job->has_fitted = code == EXIT_DONE;
     state_free(copy.state); /* It is as large as the archive, and only the names are still needed. */
     copy.state = NULL;
     if (code == EXIT_DONE)

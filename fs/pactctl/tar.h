@@ -101,6 +101,8 @@ struct tar_maker {
     int (*find)(void *arg, const char *place, struct where at, uint64_t *id);
     void *arg;
 };
+/* Returns the request that gives a znode the mode, owner and times of `stat`. */
+struct request tar_attributes_request(struct where at, const struct node_stat *stat);
 /* Sets where each znode goes: below "", the root, or "/a/b". The archive borrows `below`. */
 void tar_place(struct tar *tar, const char *below);
 /* Gives the requests that make the znodes where they were placed, in their order, and the top if it is not there. */

@@ -65,7 +65,8 @@ bool tar_is_header(const struct tar_block *block)
 bool tar_is_zeros(const struct tar_block *block)
 {
     static const uint8_t zeros[TAR_BLOCK_BYTES];
-    return memcmp(block, zeros, sizeof zeros) == 0;
+    const void *bytes = block;
+    return memcmp(bytes, zeros, sizeof zeros) == 0;
 }
 
 size_t tar_padding(uint64_t len)

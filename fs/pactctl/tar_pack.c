@@ -28,7 +28,7 @@ static void append_record(struct records *records, const char *prefix, const cha
 {
     const size_t rest = strlen(prefix) + strlen(key) + value.len + strlen(" =\n");
     const size_t len = rest + count_digits(rest + count_digits(rest));
-    records->at = mem_reserve(records->at, &records->capacity, records->len + len, 1);
+    records->at = mem_check(mem_reserve(records->at, &records->capacity, records->len + len, 1));
     char *to = records->at + records->len;
     to += snprintf(to, len, "%zu %s%s=", len, prefix, key);
     if (value.len > 0)

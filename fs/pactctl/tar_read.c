@@ -1,4 +1,5 @@
 /* Turns the members of an archive into the znodes that they leave when they are unpacked in order. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -310,6 +311,7 @@ static bool take_link(const struct tar_reader *reader, const char *path)
     free(to);
     if (target == NULL || target->stat.kind == KIND_DIRECTORY)
         return refuse_member(reader, path, "a hard link to a file that is not in the archive before it");
+    assert(tar->list != NULL);
     const size_t first = (size_t)(tar_first_name(tar, target) - tar->list); /* The list moves when it grows. */
     if (strcmp(tar->list[first].path, path) == 0)
         return true;

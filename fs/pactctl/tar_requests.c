@@ -87,10 +87,9 @@ static struct request restore_of(const struct tar_znode *znode, bool replaces)
     return request;
 }
 
-static int make_attributes(const struct tar_maker *maker, const struct tar_znode *znode)
+struct request tar_attributes_request(struct where at, const struct node_stat *stat)
 {
-    const struct node_stat *stat = &znode->stat;
-    const struct op_set_attr op = {.at = znode->at,
+    const struct op_set_attr op = {.at = at,
                                    .aversion = NO_VERSION_CHECK,
                                    .mask = ATTR_MODE | ATTR_UID | ATTR_GID | ATTR_MTIME | ATTR_ATIME,
                                    .mode = stat->mode,
@@ -98,7 +97,13 @@ static int make_attributes(const struct tar_maker *maker, const struct tar_znode
                                    .gid = stat->gid,
                                    .atime_ns = stat->atime_ns,
                                    .mtime_ns = stat->mtime_ns};
-    return give(maker, znode, &(struct request){.kind = OP_SET_ATTR, .set_attr = op}, 0);
+    return (struct request){.kind = OP_SET_ATTR, .set_attr = op};
+}
+
+static int make_attributes(const struct tar_maker *maker, const struct tar_znode *znode)
+{
+    const struct request request = tar_attributes_request(znode->at, &znode->stat);
+    return give(maker, znode, &request, 0);
 }
 
 /* What can be set while a directory is still empty, and all of anything else. */
