@@ -94,14 +94,16 @@ int ask(struct tool *tool, const struct query *query, struct reply *reply)
 int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct reply *reply)
 {
     const struct query query = {.kind = kind};
-    int code = ask(tool, &query, reply);
-    if (code == ERR_NOT_SUPPORTED) {
-        reply_free(reply);
+    int code = ask_replica(tool, &query, reply);
+    if (code == ERR_NOT_SUPPORTED && !has_whole_tree(tool)) {
         tool_close(tool);
         const int exit_code = tool_open(tool, observer);
         if (exit_code != EXIT_DONE)
             return exit_code;
-        code = ask(tool, &query, reply);
+    }
+    if (code == ERR_NOT_SUPPORTED) {
+        reply_free(reply);
+        code = ask_copy(tool, &query, reply);
     }
     return code == ERR_OK ? EXIT_DONE : fail_to_ask(tool, NULL, code);
 }
