@@ -48,8 +48,9 @@
 #define LIMIT_EDITOR_BACKUP_MS  30000u                   /* … and for how long */
 #define LIMIT_ACL_BYTES         16384u                   /* a znode's ACL list */
 #define LIMIT_SESSIONS          65536u                   /* of one principal */
-#define LIMIT_RESULTS           256u                     /* results a session may still be waiting for */
-#define LIMIT_IN_FLIGHT         256u                     /* unanswered requests of one session */
+#define LIMIT_CLOSE_NAMES       2048u /* that go with a session in one entry; more are deleted in entries of their own */
+#define LIMIT_RESULTS           256u  /* results a session may still be waiting for */
+#define LIMIT_IN_FLIGHT         256u  /* unanswered requests of one session */
 #define LIMIT_HOST_BYTES        64u
 #define LIMIT_COMMAND_BYTES     64u     /* the command that asked for a lock, for people */
 #define LIMIT_SESSION_LOCKS     16384u  /* locks held and waited for, of one session */

@@ -281,7 +281,7 @@ static void session_created(struct replica *replica, const struct entry *entry, 
 static void session_closed(struct replica *replica, const struct op_close_session *close)
 {
     struct live_session *session = session_table_find(&replica->session_table, close->session);
-    if (!session)
+    if (!session || session_table_note_leftovers(&replica->session_table, replica->state, close->session))
         return;
     struct attachment *attachment = session->attachment;
     session->attachment = NULL;

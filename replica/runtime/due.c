@@ -86,3 +86,34 @@ void due_expire(struct replica *replica)
     if (replica->full) /* the sessions that could not be expired need another scan */
         table->expiry_ms = table->now_ms;
 }
+
+struct sweep {
+    struct replica *replica;
+    size_t left; /* entries that may be proposed in this round */
+};
+
+static bool propose_leftover(void *arg, const struct op_delete *op)
+{
+    struct sweep *sweep = arg;
+    const int code = pipeline_propose_own(sweep->replica, &(struct request){.kind = OP_DELETE, .delete = *op});
+    sweep->left = code == ERR_OK ? sweep->left - 1 : 0;
+    return sweep->left > 0;
+}
+
+/* A round begins when the last one is applied, so that the requests of others wait for one round at most. */
+void due_sweep(struct replica *replica)
+{
+    struct session_table *table = &replica->session_table;
+    struct sweep sweep = {replica, DUE_AT_ONCE};
+    if (!table->sweeps || !replica_leads(replica) || replica->taking_over || replica->full ||
+        state_zxid(replica->state) < table->sweep_zxid)
+        return;
+    struct live_session *session = table->sessions;
+    while (session && !session->has_leftovers)
+        session = session->hh.next;
+    table->sweeps = session != NULL;
+    if (session && !state_each_leftover(replica->state, session->id, propose_leftover, &sweep))
+        pipeline_propose_own(
+            replica, &(struct request){.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}});
+    table->sweep_zxid = store_last_zxid(replica->store);
+}

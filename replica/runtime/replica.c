@@ -60,6 +60,7 @@ static void turn(struct replica *replica)
     else
         ensemble_caught_up(replica);
     principals_settle(replica);
+    due_sweep(replica);
     tree_room_begin(replica);
     ensemble_mind_others(replica);
     if (replica->failure != ERR_OK)

@@ -342,6 +342,8 @@ int checkpoint_write(struct store *store, struct snapshot_cursor *cursor);
 void due_run(struct replica *replica, uint64_t now_ms);
 /* Proposes the close of each session that was silent for its timeout. */
 void due_expire(struct replica *replica);
+/* Proposes the next deletions for a session that owned too much to end in one entry, and at last its close. */
+void due_sweep(struct replica *replica);
 
 /* status.c: fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message);

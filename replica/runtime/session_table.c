@@ -14,8 +14,11 @@ void session_table_load(struct session_table *table, const struct state *state)
 {
     struct session_info info;
     uint64_t id = 0;
-    while (state_next_session(state, &id, &info))
+    while (state_next_session(state, &id, &info)) {
         session_table_add(table, info.id, info.timeout_ms)->number = info.last_number;
+        if (info.closing)
+            session_table_note_leftovers(table, state, info.id);
+    }
 }
 
 void session_table_free(struct session_table *table)
@@ -92,6 +95,16 @@ void session_table_taken(struct session_table *table, const struct state *state,
     session_table_heard(table, session);
 }
 
+bool session_table_note_leftovers(struct session_table *table, const struct state *state, uint64_t id)
+{
+    struct live_session *session = session_table_find(table, id);
+    struct session_info info;
+    if (!session || !state_session(state, id, &info))
+        return false;
+    session->closing = session->has_leftovers = table->sweeps = true;
+    return true;
+}
+
 void session_table_number(struct session_table *table, const struct state *state)
 {
     struct session_info info;
@@ -107,7 +120,8 @@ void session_table_withdraw(struct session_table *table, const struct state *sta
 {
     session_table_number(table, state);
     for (struct live_session *session = table->sessions; session; session = session->hh.next)
-        session->closing = false;
+        session->closing = session->has_leftovers;
+    table->sweep_zxid = 0;
 }
 
 void session_hash_secret(const uint8_t *secret, uint8_t *hash)

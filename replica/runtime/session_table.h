@@ -18,6 +18,7 @@ struct live_session {
     uint64_t heard;  /* the table's now_ms of the last sign of life */
     uint32_t timeout_ms;
     bool closing;                  /* its close is proposed: no acknowledgement any more */
+    bool has_leftovers;            /* that close is applied, and has left znodes for the leader to delete */
     bool asked_resend;             /* after a gap in its numbers, once */
     struct attachment *attachment; /* NULL: no link carries it */
     UT_hash_handle hh;
@@ -25,9 +26,11 @@ struct live_session {
 
 struct session_table {
     struct live_session *sessions;
-    uint64_t now_ms;    /* running time: pauses of this process do not count against the sessions */
-    uint64_t clock_ms;  /* when it was that */
-    uint64_t expiry_ms; /* no session expires before this running time */
+    uint64_t now_ms;     /* running time: pauses of this process do not count against the sessions */
+    uint64_t clock_ms;   /* when it was that */
+    uint64_t expiry_ms;  /* no session expires before this running time */
+    bool sweeps;         /* a session may have leftovers */
+    uint64_t sweep_zxid; /* the last entry that this replica has proposed for them */
 };
 
 /* Adds all sessions of the state, each with its full timeout from now on. */
@@ -43,6 +46,8 @@ void session_table_hear_all(struct session_table *table);
  * function when that entry is proposed, the second when it is applied. */
 void session_table_take(struct live_session *session);
 void session_table_taken(struct session_table *table, const struct state *state, uint64_t id);
+/* Call it when OP_CLOSE_SESSION is applied. Returns true if the state still has the session, with leftovers. */
+bool session_table_note_leftovers(struct session_table *table, const struct state *state, uint64_t id);
 /* Resets each session's request number from the state. No proposal may be outstanding. */
 void session_table_number(struct session_table *table, const struct state *state);
 /* Forgets all proposals that were not applied. */

@@ -304,6 +304,6 @@ void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct 
         session_created(zk, &entry->request.create_session, result);
     else if (entry->request.kind == OP_TAKE_SESSION)
         session_taken(zk, &entry->request.take_session, result);
-    else if (entry->request.kind == OP_CLOSE_SESSION && result->code == ERR_OK)
+    else if (entry->request.kind == OP_CLOSE_SESSION && changes_have(&zk->replica->changes, CHANGE_SESSION_CLOSE))
         session_ended(zk, entry->request.close_session.session);
 }

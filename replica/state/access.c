@@ -69,22 +69,9 @@ static bool any_is_super(struct bytes ids)
     return false;
 }
 
-static bool any_matches(struct bytes ids, struct bytes granted)
+static bool list_allows(struct bytes acl, const struct session *client, unsigned perms)
 {
-    struct bytes id;
-    while (ids_next(&ids, &id))
-        if (id_matches(id, granted))
-            return true;
-    return false;
-}
-
-static bool list_allows(struct bytes acl, struct bytes ids, unsigned perms)
-{
-    struct acl_item item;
-    while (acl_next(&acl, &item))
-        if ((item.perms & perms) != 0 && any_matches(ids, item.id))
-            return true;
-    return false;
+    return acl_allows(&client->account->verdicts, acl, blob_bytes(client->ids), perms);
 }
 
 /* Returns whether lists and modes hold the actor back. */
@@ -124,7 +111,7 @@ static bool client_may(const struct actor *actor, const struct node *name, unsig
     const struct node *node = node_target(name);
     struct bytes acl = node_acl(node);
     if (acl.len > 0)
-        return list_allows(acl, blob_bytes(actor->client->ids), perms);
+        return list_allows(acl, actor->client, perms);
     return (perms_of_others(node->attr.mode) & perms) != 0 && others_reach_any_name(actor, node);
 }
 
@@ -304,7 +291,7 @@ bool change_allows(const struct state *state, const struct change *change, uint6
     if (client == NULL || access == NULL || any_is_super(blob_bytes(client->ids)))
         return client == NULL || access != NULL;
     if (access->len > 0)
-        return list_allows((struct bytes){access->acl, access->len}, blob_bytes(client->ids), perms);
+        return list_allows((struct bytes){access->acl, access->len}, client, perms);
     return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(&actor, parent);
 }
 

@@ -35,6 +35,20 @@ int ids_check(struct bytes ids);
 /* Who has the id `id` also has what a list grants to `granted`: the same text, everybody for "world:anyone", and for
  * the scheme "ip" an address within the given network ("ip:10.0.0.0/8", "ip:fd00::/16"). */
 bool id_matches(struct bytes id, struct bytes granted);
+
+/* The last verdicts on long lists. The operations of a multi, and the watchers of a znode, mostly ask the same. It
+ * begins zeroed. */
+struct acl_verdicts {
+    struct acl_verdict {
+        struct blob *acl, *ids; /* copies; acl NULL: the slot is free */
+        unsigned perms;
+        bool allowed;
+    } slots[4];
+    unsigned next;
+};
+void acl_verdicts_free(struct acl_verdicts *verdicts);
+/* Returns whether the list gives any of `perms` to any of the ids. Both are well formed. The time is linear in both. */
+bool acl_allows(struct acl_verdicts *verdicts, struct bytes acl, struct bytes ids, unsigned perms);
 /* The permissions that the list gives to "world:anyone". */
 unsigned acl_of_everybody(struct bytes acl);
 

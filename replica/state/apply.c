@@ -335,7 +335,7 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
         return;
     }
     struct session *session = session_find(state, entry->session);
-    if (session == NULL) {
+    if (session == NULL || session->info.closing) {
         result->code = ERR_NO_SESSION;
         return;
     }

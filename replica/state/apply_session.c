@@ -1,9 +1,6 @@
-#include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
-#include "proto/number.h"
-#include "replica/state/lock.h"
+#include "replica/state/internal.h"
 #include "replica/state/plant.h"
 #include "replica/state/share.h"
 
@@ -26,6 +23,8 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
             return ERR_ACCESS; /* nonces are no secret: every mount sees them */
         if (session->info.principal != op->principal)
             return ERR_ACCESS;
+        if (session->info.closing)
+            return ERR_SESSION_EXPIRED;
         apply->result->id = session->info.id;
         return ERR_OK;
     }
@@ -64,7 +63,7 @@ uint64_t session_number_taken(uint64_t last_number)
 int apply_take_session(struct apply *apply, const struct op_take_session *op)
 {
     struct session *session = session_find(apply->state, op->session);
-    if (session == NULL)
+    if (session == NULL || session->info.closing)
         return ERR_NO_SESSION;
     if (session->ids == NULL)
         return ERR_NOT_PERMITTED;
@@ -111,53 +110,5 @@ int apply_add_id(struct apply *apply, const struct op_add_id *op)
     blob_unref(session->ids);
     session->ids = blob_new(ids, len);
     session_after_change(apply->state, session);
-    return ERR_OK;
-}
-
-/* --- its end --- */
-
-/* The ids of what goes with a session, each once, in order: the same on every replica. */
-static size_t owned_ids(const struct session *session, uint64_t **ids)
-{
-    size_t count = 0;
-    *ids = mem_new((session->info.ephemerals + 1) * sizeof **ids);
-    for (const struct hook *hook = session->owned.next; hook != &session->owned; hook = hook->next)
-        (*ids)[count++] = CONTAINER_OF(hook, struct more, owned)->node->id;
-    for (const struct hook *hook = session->unborn.next; hook != &session->unborn; hook = hook->next) {
-        const struct more *more = CONTAINER_OF(hook, struct more, unborn);
-        if (more->attr.ephemeral_owner != session->info.id)
-            (*ids)[count++] = more->node->id;
-    }
-    qsort(*ids, count, sizeof **ids, number_compare);
-    return count;
-}
-
-/* None of them has children, so no deletion can be refused: each is committed by itself, as the journal of a million
- * would be large. */
-static void delete_owned(struct apply *apply, struct session *session)
-{
-    uint64_t *ids;
-    size_t count = owned_ids(session, &ids);
-    for (size_t i = 0; i < count; i++) {
-        struct node *node = tree_node(apply->state, ids[i]);
-        if (STATE_BUG(EPHEMERAL_LEFT) && i == count - 1)
-            plant_keep(apply->state, node);
-        else
-            apply_remove(apply, node);
-        journal_commit(apply->state);
-    }
-    free(ids);
-}
-
-int apply_close_session(struct apply *apply, const struct op_close_session *op)
-{
-    struct session *session = session_find(apply->state, op->session);
-    if (session == NULL)
-        return ERR_NO_SESSION;
-    delete_owned(apply, session);
-    apply_drop_locks(apply, session);
-    session_remove(apply->state, session);
-    apply->result->id = op->session;
-    changes_add_nameless(apply->changes, CHANGE_SESSION_CLOSE, op->session);
     return ERR_OK;
 }

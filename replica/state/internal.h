@@ -88,7 +88,7 @@ struct more {
     struct more_attr attr;
     struct node *node;
     struct hook owned, unborn; /* in its sessions' lists */
-    struct hook due;           /* in state.due */
+    struct branch due;         /* in state.due, by id; else its key is 0 */
 };
 
 /* Of what is no directory. */
@@ -133,6 +133,7 @@ struct kept_result {
 struct account {
     struct branch by_key;
     uint64_t sessions, locks;
+    struct acl_verdicts verdicts;
 };
 
 struct session {
@@ -203,7 +204,7 @@ struct state {
     struct treap accounts; /* of those principals that have sessions */
     struct node *root;
     struct hook sessions; /* all, by id */
-    struct hook due;      /* znodes with a TTL and containers, by id */
+    struct treap due;     /* znodes with a TTL and containers, by id */
     uint64_t unborn;      /* how many files are in their sessions' lists of unborn ones */
     struct treap named;   /* znodes that took a further name's place, by the id of that */
     uint64_t zxid;

@@ -20,12 +20,12 @@ bool state_leave_ensemble(struct state *state)
     uint32_t version = state->version > STATE_VERSION_BACKUPS ? state->version : STATE_VERSION_BACKUPS;
     if (epoch > LAST_EPOCH)
         return false;
+    memset(state->cluster, 0, sizeof state->cluster); /* first, so that one entry closes any session */
     for (uint64_t id = 0, zxid = (epoch - 1) << 32; state_next_session(state, &id, &session);)
         apply_own(state, ++zxid,
                   &(struct request){.kind = OP_CLOSE_SESSION, .close_session = {session.id, CLOSE_EXPIRED}});
     apply_own(state, epoch << 32 | (uint32_t)before,
               &(struct request){.kind = OP_SET_STATE_VERSION, .state_version = version});
-    memset(state->cluster, 0, sizeof state->cluster);
     state->member_count = 0;
     blob_unref(state->membership);
     state->membership = NULL;

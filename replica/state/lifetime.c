@@ -12,7 +12,7 @@ static bool may_become_due(const struct node *node)
     return node->more->attr.ttl_ms > 0 || (node_is_directory(node) && node_directory(node)->attr.container);
 }
 
-static struct node *node_of_due(const struct hook *due)
+static struct node *node_of_due(const struct branch *due)
 {
     return CONTAINER_OF(due, struct more, due)->node;
 }
@@ -60,20 +60,24 @@ void lifetime_unindex(struct state *state, struct node *node)
     hook_remove(&more->unborn);
 }
 
+static void index_due(struct state *state, struct more *more, bool due)
+{
+    if (due == (more->due.key != 0))
+        return;
+    if (due) {
+        more->due.key = more->node->id;
+        treap_insert(&state->due, &more->due);
+    } else {
+        treap_remove(&state->due, &more->due);
+        more->due.key = 0;
+    }
+}
+
 void lifetime_forget(struct state *state, struct node *node)
 {
     lifetime_unindex(state, node);
     if (node->more != NULL)
-        hook_remove(&node->more->due);
-}
-
-/* What gets a TTL is mostly new and has the highest id, so the place is near the end. */
-static void index_due(struct state *state, struct more *more)
-{
-    struct hook *before = &state->due;
-    while (before->prev != &state->due && node_of_due(before->prev)->id > more->node->id)
-        before = before->prev;
-    hook_insert(&more->due, before);
+        index_due(state, node->more, false);
 }
 
 void lifetime_index(struct state *state, struct node *node)
@@ -90,11 +94,7 @@ void lifetime_index(struct state *state, struct node *node)
         hook_insert(&more->unborn, &session_find(state, more->attr.unborn_of)->unborn);
     state->unborn += more->attr.unborn_of != 0;
     count_owned(state, &more->attr, true);
-    bool listed = !hook_alone(&more->due), due = may_become_due(node);
-    if (listed && !due)
-        hook_remove(&more->due);
-    if (due && !listed)
-        index_due(state, more);
+    index_due(state, more, may_become_due(node));
 }
 
 int lifetime_check(const struct lifetime *lifetime, const struct node *node, uint64_t session)
@@ -113,8 +113,8 @@ int lifetime_check(const struct lifetime *lifetime, const struct node *node, uin
 
 void lifetime_go_on(struct state *state, int64_t stood_ns)
 {
-    for (struct hook *hook = state->due.next; hook != &state->due; hook = hook->next) {
-        struct node *node = node_of_due(hook);
+    for (struct branch *due = treap_from(&state->due, 0); due != NULL; due = treap_from(&state->due, due->key + 1)) {
+        struct node *node = node_of_due(due);
         if (node->more->attr.ttl_ms == 0)
             continue;
         journal_touch(state, node);
@@ -150,13 +150,20 @@ static bool is_due(const struct state *state, const struct node *node, int64_t n
     return left || ttl_over(node->more, now_ns);
 }
 
-/* Where a scan that has done `after_id` goes on: behind it if it is still there, else from the start. */
-static const struct hook *resume(const struct state *state, uint64_t after_id)
+/* Returns the due znode with the lowest id above `after_id`, of this branch and those below it; or NULL. */
+static const struct node *find_due(const struct state *state, const struct branch *branch, int64_t now_ns,
+                                   uint64_t after_id)
 {
-    const struct node *node = after_id == 0 ? NULL : tree_node(state, after_id);
-    if (node != NULL && node->more != NULL && !hook_alone(&node->more->due))
-        return node->more->due.next;
-    return state->due.next;
+    for (; branch != NULL; branch = branch->right) {
+        if (branch->key <= after_id)
+            continue;
+        const struct node *found = find_due(state, branch->left, now_ns, after_id);
+        if (found != NULL)
+            return found;
+        if (is_due(state, node_of_due(branch), now_ns))
+            return node_of_due(branch);
+    }
+    return NULL;
 }
 
 bool state_has_unborn(const struct state *state)
@@ -186,14 +193,11 @@ void state_each_ephemeral(const struct state *state, uint64_t session, bool (*vi
 
 bool state_next_due(const struct state *state, int64_t now_ns, uint64_t after_id, struct op_delete *del)
 {
-    for (const struct hook *hook = resume(state, after_id); hook != &state->due; hook = hook->next) {
-        const struct node *node = node_of_due(hook);
-        if (node->id <= after_id || !is_due(state, node, now_ns))
-            continue;
-        *del = (struct op_delete){.at = {node->id, {"", 0}}, .type = DELETE_ANY, .version = NO_VERSION_CHECK};
-        del->expect_id = node->id;
-        del->expect_zxid = node_last_change(node);
-        return true;
-    }
-    return false;
+    const struct node *node = find_due(state, state->due.top, now_ns, after_id);
+    if (node == NULL)
+        return false;
+    *del = (struct op_delete){.at = {node->id, {"", 0}}, .type = DELETE_ANY, .version = NO_VERSION_CHECK};
+    del->expect_id = node->id;
+    del->expect_zxid = node_last_change(node);
+    return true;
 }

@@ -71,7 +71,6 @@ struct more *node_need_more(struct node *node)
     node->more->node = node;
     hook_init(&node->more->owned);
     hook_init(&node->more->unborn);
-    hook_init(&node->more->due);
     return node->more;
 }
 

@@ -96,7 +96,8 @@ size_t record_session(const struct session *session, uint8_t to[RECORD_HEAD_MAX_
     const struct session_info *info = &session->info;
     uint8_t host_len = (uint8_t)strlen(info->host);
     put_u64(&out, info->id);
-    put_u32(&out, info->timeout_ms | (info->principal == PRINCIPAL_MOUNT ? 0 : RECORD_PRINCIPAL_SET));
+    put_u32(&out, info->timeout_ms | (info->closing ? RECORD_CLOSING : 0) |
+                      (info->principal == PRINCIPAL_MOUNT ? 0 : RECORD_PRINCIPAL_SET));
     if (info->principal != PRINCIPAL_MOUNT)
         put_u64(&out, info->principal);
     put_u64(&out, info->last_number);

@@ -14,6 +14,7 @@ enum { RECORD_FLAGS_SHIFT = 4 };
 enum { RECORD_CLIENT = 0x80 };
 /* In a session's record, beside its timeout: it has another principal than PRINCIPAL_MOUNT, which follows. */
 #define RECORD_PRINCIPAL_SET 0x80000000u
+#define RECORD_CLOSING       0x40000000u /* likewise: session_info.closing */
 
 /* Each writes and returns how many bytes it wrote. A znode's head names its data and xattrs by size and hash; in a
  * snapshot the bytes of the xattrs, the ACL list and the data follow it. A session's head is followed by its ids and

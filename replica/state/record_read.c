@@ -277,7 +277,8 @@ int record_read_session(struct bytes from, struct state *state)
     info.id = get_u64(&in);
     info.timeout_ms = get_u32(&in);
     bool has_principal = (info.timeout_ms & RECORD_PRINCIPAL_SET) != 0;
-    info.timeout_ms &= ~RECORD_PRINCIPAL_SET;
+    info.closing = state->version >= STATE_VERSION_LONG_CLOSES && (info.timeout_ms & RECORD_CLOSING) != 0;
+    info.timeout_ms &= ~(RECORD_PRINCIPAL_SET | (info.closing ? RECORD_CLOSING : 0));
     info.principal = has_principal ? get_u64(&in) : PRINCIPAL_MOUNT;
     info.last_number = get_u64(&in);
     info.opened_ns = get_i64(&in);

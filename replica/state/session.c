@@ -129,8 +129,10 @@ void session_free(struct session *session)
     for (uint32_t i = 0; i < session->kept; i++)
         blob_unref(session_kept(session, i)->name);
     blob_unref(session->ids);
-    if (--session->account->sessions == 0)
+    if (--session->account->sessions == 0) {
+        acl_verdicts_free(&session->account->verdicts);
         free(session->account);
+    }
     free(session->results);
     free(session);
 }

@@ -13,7 +13,6 @@ struct state *state_blank(void)
     table_init(&state->by_name, tree_hash_name);
     session_init(state);
     lock_owner_init(&state->locks);
-    hook_init(&state->due);
     state->version = STATE_VERSION_MIN;
     state->next_id = ROOT_ID + 1;
     state->next_session = 1;

@@ -43,6 +43,7 @@ enum {
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
+    STATE_VERSION_LONG_CLOSES = 12, /* a session that owns much is closed in several entries */
     STATE_VERSION_DEADLOCKS = 4,
     STATE_VERSION_CIRCLES = 5,
     STATE_VERSION_DELETED_LOCKS = 6,
@@ -310,6 +311,7 @@ struct session_info {
     uint8_t secret_hash[SESSION_HASH_BYTES];
     char host[LIMIT_HOST_BYTES + 1];
     bool client;        /* of ZooKeeper's: it has ids */
+    bool closing;       /* it has ended, and its znodes are being deleted: state_each_leftover */
     uint64_t principal; /* whose key its link was made with (principal.h) */
 };
 
@@ -395,6 +397,10 @@ void state_each_unborn(const struct state *state, uint64_t session, bool (*visit
 /* The same of its ephemerals, in no order that is the same everywhere. */
 void state_each_ephemeral(const struct state *state, uint64_t session, bool (*visit)(void *arg, uint64_t id),
                           void *arg);
+/* For the leader: shows deletions of what a closing session still owns, until one visit returns false. Returns false,
+ * and shows none, if so little is left that OP_CLOSE_SESSION would remove the session. */
+bool state_each_leftover(const struct state *state, uint64_t id, bool (*visit)(void *arg, const struct op_delete *op),
+                         void *arg);
 
 /* --- snapshots --- */
 

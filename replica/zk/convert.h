@@ -13,6 +13,8 @@ enum { SHOWN_NAME_BYTES = 3 * LIMIT_NAME_BYTES + 1 };
 bool convert_is_text(struct bytes name);
 /* A name as clients see it: what is no text has %XX in place of such bytes. Returns the length. */
 size_t convert_name(struct bytes name, char to[SHOWN_NAME_BYTES]);
+/* The name that is shown like this; false: there can be none. */
+bool convert_shown_name(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_t *len);
 
 /* Whether a path can be a znode's: absolute, no empty part, no "." or "..", no control characters, UTF-8, and nothing
  * over our limits. `sequential`: a number will follow it, so that it may end in '/'. */

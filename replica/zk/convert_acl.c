@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "replica/state/address.h"
+#include "replica/state/text_set.h"
 #include "replica/zk/convert.h"
 
 struct zk_id convert_id(struct bytes id)
@@ -41,47 +42,63 @@ static bool is_known(const struct zk_id *who)
     return bytes_are(convert_jute(who->scheme), "digest") && is_digest(who->id);
 }
 
-/* One that the list has already is passed over. */
-static bool add_item(uint8_t *to, size_t *len, unsigned perms, struct zk_id who)
+struct packing {
+    uint8_t *to;
+    size_t len;
+    struct text_set items;
+    uint32_t own_perms; /* a bit for each set of permissions that the client's own ids have got */
+};
+
+/* An item that the list has already is ignored. */
+static bool add_item(struct packing *list, unsigned perms, struct zk_id who)
 {
-    const size_t before = *len;
-    struct bytes list = {to, before};
-    struct acl_item item;
-    if (!acl_add(to, len, perms, convert_jute(who.scheme), convert_jute(who.id)))
+    const size_t before = list->len;
+    if (!acl_add(list->to, &list->len, perms, convert_jute(who.scheme), convert_jute(who.id)))
         return false;
-    const size_t added = *len - before;
-    while (acl_next(&list, &item))
-        if (item.perms == perms && item.id.len + 2 == added && memcmp(item.id.at, to + before + 1, item.id.len) == 0)
-            *len = before;
+    if (!text_set_add(&list->items, (struct bytes){list->to + before, list->len - before}))
+        list->len = before;
     return true;
 }
 
 /* False: this client has not said who it is. */
-static bool add_own(uint8_t *to, size_t *len, unsigned perms, struct bytes ids)
+static bool add_own(struct packing *list, unsigned perms, struct bytes ids)
 {
-    bool any = false;
+    if (list->own_perms & 1u << perms)
+        return true;
     for (struct bytes id; ids_next(&ids, &id);) {
         struct zk_id own = convert_id(id);
         if (bytes_are(convert_jute(own.scheme), "ip"))
             continue;
-        any = true;
-        if (!add_item(to, len, perms, own))
+        list->own_perms |= 1u << perms;
+        if (!add_item(list, perms, own))
             return false;
     }
-    return any;
+    return list->own_perms & 1u << perms;
+}
+
+/* Each item of the request gives one item, or one for each id. A packed item takes at least 4 bytes. */
+static size_t most_items(struct jute_list from, struct bytes ids)
+{
+    const size_t most = from.count > 0 ? (size_t)from.count * (1 + ids.len / sizeof "a:") : 0;
+    return most < LIMIT_ACL_BYTES / 4 ? most : LIMIT_ACL_BYTES / 4;
 }
 
 enum zk_error convert_acl(struct jute_list from, struct bytes ids, uint8_t to[LIMIT_ACL_BYTES], size_t *len)
 {
     struct zk_acl item;
-    *len = 0;
+    struct packing list; /* not zeroed, since the set is large */
+    list.to = to;
+    list.len = *len = 0;
+    list.own_perms = 0;
+    text_set_init(&list.items, to, most_items(from, ids));
     while (jute_next_acl(&from, &item)) {
         const unsigned perms = (unsigned)item.perms & ZK_ALL;
         if (bytes_are(convert_jute(item.who.scheme), "auth")
-                ? !add_own(to, len, perms, ids)
-                : !is_known(&item.who) || !add_item(to, len, perms, item.who))
+                ? !add_own(&list, perms, ids)
+                : !is_known(&item.who) || !add_item(&list, perms, item.who))
             return ZK_INVALIDACL;
     }
+    *len = list.len;
     return *len > 0 ? ZK_OK : ZK_INVALIDACL;
 }
 

@@ -49,8 +49,7 @@ size_t convert_name(struct bytes name, char to[SHOWN_NAME_BYTES])
 
 /* --- from clients --- */
 
-/* The name that is shown like this; false: there can be none. */
-static bool read_shown(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_t *len)
+bool convert_shown_name(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_t *len)
 {
     const char *at = shown.at;
     char again[SHOWN_NAME_BYTES];
@@ -73,7 +72,7 @@ static struct bytes real_name(const struct state *state, const struct node *pare
 {
     size_t len;
     const bool other = parent && memchr(shown.at, '%', shown.len) && !node_child(state, parent, shown.at, shown.len) &&
-                       read_shown(shown, name, &len) && node_child(state, parent, name, len);
+                       convert_shown_name(shown, name, &len) && node_child(state, parent, name, len);
     return other ? (struct bytes){name, len} : shown;
 }
 

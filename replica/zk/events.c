@@ -1,3 +1,5 @@
+/* One change can mean any number of events: a directory that moves may have a million watches below it. So the work is
+ * a list of small tasks. A task that is too large for one step puts smaller tasks in its own place in the list. */
 #include "replica/zk/events.h"
 
 #include <stdlib.h>
@@ -7,17 +9,6 @@
 #include "replica/zk/convert.h"
 #include "replica/zk/names.h"
 #include "replica/zk/past.h"
-
-struct firing {
-    struct watches *watches;
-    const struct state *state;
-    const struct changes *changes;
-    struct past past;
-    events_tell tell;
-    void *arg;
-    struct watch_event event; /* the one being told */
-    size_t at;                /* the change that is next */
-};
 
 /* A path that grows and shrinks with a walk. The root's has no bytes. */
 struct path {
@@ -29,6 +20,41 @@ struct path {
 struct view {
     uint64_t id; /* 0: there is nothing */
     size_t moment;
+};
+
+enum task_kind {
+    TASK_EVENT,   /* finds the watchers of one event */
+    TASK_WATCHED, /* goes through the watched paths below a place */
+    TASK_OLD,     /* goes through the children that a place had … */
+    TASK_NEW,     /* … and those that it has got */
+    TASK_NAMES,   /* goes through the other names of a file */
+};
+
+struct task {
+    struct task *next;
+    enum task_kind kind;
+    enum zk_event_type type;       /* EVENT */
+    struct view before, after;     /* EVENT: after.id is the znode; NAMES: before.moment is the change */
+    struct past_children children; /* OLD, NEW */
+    const struct node *name;       /* NAMES: the next one */
+    size_t len;
+    char path[]; /* as in struct path, NUL-terminated */
+};
+
+struct firing {
+    struct watches *watches;
+    const struct state *state;
+    const struct changes *changes;
+    struct past past;
+    events_tell tell;
+    void *arg;
+    size_t at;                  /* the change that is next */
+    struct task *tasks, **slot; /* what is left of the last change, and where the next new task goes */
+    struct listing *listing;    /* of the TASK_WATCHED that has begun; NULL: none has */
+    struct task *telling;       /* owns the path of … */
+    struct watch_event event;   /* … the event being told, … */
+    struct watcher **watchers;  /* … to these, from `told` on */
+    size_t told, watcher_count, watcher_capacity;
 };
 
 /* --- paths --- */
@@ -53,12 +79,38 @@ static bool path_of(const struct firing *firing, size_t moment, uint64_t parent,
            path_push(path, (struct bytes){name, strlen(name)});
 }
 
+/* --- tasks --- */
+
+static void put_task(struct firing *firing, struct task *task)
+{
+    task->next = *firing->slot;
+    *firing->slot = task;
+    firing->slot = &task->next;
+}
+
+static struct task *add_task(struct firing *firing, enum task_kind kind, const struct path *path, struct view before,
+                             struct view after)
+{
+    struct task *task = mem_new(sizeof *task + (path ? path->len : 0) + 1);
+    task->kind = kind;
+    task->before = before;
+    task->after = after;
+    if (path) {
+        task->len = path->len;
+        memcpy(task->path, path->text, path->len);
+    }
+    put_task(firing, task);
+    return task;
+}
+
 /* --- one event --- */
 
-static void tell_watcher(void *arg, struct watcher *watcher)
+static void note_watcher(void *arg, struct watcher *watcher)
 {
-    const struct firing *firing = arg;
-    firing->tell(firing->arg, watcher, &firing->event);
+    struct firing *firing = arg;
+    firing->watchers = (struct watcher **)mem_reserve((void *)firing->watchers, &firing->watcher_capacity,
+                                                      firing->watcher_count + 1, sizeof *firing->watchers);
+    firing->watchers[firing->watcher_count++] = watcher;
 }
 
 /* The znode as it is now; NULL: it is gone, and *deleted has taken it away. One that changed its kind has another id.
@@ -76,16 +128,22 @@ static const struct node *node_now(const struct firing *firing, uint64_t id, con
     return node;
 }
 
-static void tell(struct firing *firing, struct path *path, enum zk_event_type type, uint64_t id)
+static void tell(struct firing *firing, const struct path *path, enum zk_event_type type, uint64_t id)
 {
-    if (path->len == 0)
-        path->text[0] = '/';
-    const size_t len = path->len == 0 ? 1 : path->len;
-    path->text[len] = '\0';
-    firing->event =
-        (struct watch_event){.type = (int32_t)type, .path = {path->text, len}, .zxid = firing->changes->zxid};
-    firing->event.node = node_now(firing, id, &firing->event.deleted);
-    watches_tell(firing->watches, firing->event.path, type, tell_watcher, firing);
+    add_task(firing, TASK_EVENT, path, (struct view){0, 0}, (struct view){id, 0})->type = type;
+}
+
+/* The watchers are told in the next steps, since each needs a look at the ACL list. */
+static void find_watchers(struct firing *firing, struct task *task)
+{
+    free(firing->telling);
+    firing->telling = task;
+    firing->event = (struct watch_event){.type = (int32_t)task->type,
+                                         .path = task->len ? (struct bytes){task->path, task->len} : bytes_of_text("/"),
+                                         .zxid = firing->changes->zxid};
+    firing->event.node = node_now(firing, task->after.id, &firing->event.deleted);
+    firing->told = firing->watcher_count = 0;
+    watches_tell(firing->watches, firing->event.path, task->type, note_watcher, firing);
 }
 
 static void tell_children(struct firing *firing, size_t moment, uint64_t parent)
@@ -97,20 +155,12 @@ static void tell_children(struct firing *firing, size_t moment, uint64_t parent)
 
 /* --- a place that has another znode than before --- */
 
-static bool note_child(void *arg, uint64_t id, struct bytes name)
-{
-    (void)id;
-    (void)name;
-    *(bool *)arg = true;
-    return false;
-}
-
 static bool view_has_children(const struct firing *firing, struct view view)
 {
-    bool found = false;
-    if (view.id != 0)
-        past_children(&firing->past, view.moment, view.id, note_child, &found);
-    return found;
+    struct past_children children = past_children(&firing->past, view.moment, view.id);
+    struct bytes name;
+    uint64_t id;
+    return past_next_child(&firing->past, &children, &id, &name);
 }
 
 static struct view view_child(const struct firing *firing, struct view view, struct bytes name)
@@ -119,28 +169,14 @@ static struct view view_child(const struct firing *firing, struct view view, str
 }
 
 /* A child by the name that clients see. */
-struct search {
-    struct bytes shown;
-    uint64_t found;
-};
-
-static bool search_visit(void *arg, uint64_t id, struct bytes name)
-{
-    struct search *search = arg;
-    char shown[SHOWN_NAME_BYTES];
-    if (convert_name(name, shown) == search->shown.len && memcmp(shown, search->shown.at, search->shown.len) == 0)
-        search->found = id;
-    return search->found == 0;
-}
-
 static struct view view_shown_child(const struct firing *firing, struct view view, struct bytes shown)
 {
-    struct view child = view_child(firing, view, shown);
-    struct search search = {.shown = shown};
-    if (view.id != 0 && child.id == 0 && memchr(shown.at, '%', shown.len) != NULL)
-        past_children(&firing->past, view.moment, view.id, search_visit, &search);
-    child.id += search.found;
-    return child;
+    const struct view child = view_child(firing, view, shown);
+    uint8_t name[LIMIT_NAME_BYTES];
+    size_t len;
+    if (child.id != 0 || memchr(shown.at, '%', shown.len) == NULL || !convert_shown_name(shown, name, &len))
+        return child;
+    return view_child(firing, view, (struct bytes){name, len});
 }
 
 static void tell_place(struct firing *firing, struct path *path, struct view before, struct view after)
@@ -156,83 +192,66 @@ static void tell_place(struct firing *firing, struct path *path, struct view bef
         tell(firing, path, ZK_EVENT_CHILDREN_CHANGED, after.id);
 }
 
-/* What is watched below such a place. */
-struct below {
-    struct firing *firing;
-    size_t len; /* of the place's own path */
-    struct view before, after;
-};
-
-static void below_tell(void *arg, struct bytes watched)
-{
-    const struct below *below = arg;
-    struct view before = below->before, after = below->after;
-    struct path path = {.len = below->len};
-    memcpy(path.text, watched.at, watched.len);
-    struct bytes rest = {path.text + below->len, watched.len - below->len}, name;
-    while (name_take(&rest, &name)) {
-        before = view_shown_child(below->firing, before, name);
-        after = view_shown_child(below->firing, after, name);
-    }
-    path.len = watched.len;
-    tell_place(below->firing, &path, before, after);
-}
-
-/* All that is below such a place, where somebody watches whatever there is. */
-struct walk {
-    struct firing *firing;
-    struct path *path;
-    struct view before, after;
-};
-
-static void tell_tree(struct firing *firing, struct path *path, struct view before, struct view after,
-                      bool is_recursive);
-
-static void walk_child(const struct walk *walk, struct bytes name, struct view before, struct view after)
-{
-    const size_t len = walk->path->len;
-    if (path_push(walk->path, name))
-        tell_tree(walk->firing, walk->path, before, after, true);
-    walk->path->len = len;
-}
-
-static bool walk_old(void *arg, uint64_t id, struct bytes name)
-{
-    const struct walk *walk = arg;
-    walk_child(walk, name, (struct view){id, walk->before.moment}, view_child(walk->firing, walk->after, name));
-    return true;
-}
-
-static bool walk_new(void *arg, uint64_t id, struct bytes name)
-{
-    const struct walk *walk = arg;
-    if (view_child(walk->firing, walk->before, name).id == 0)
-        walk_child(walk, name, (struct view){0, 0}, (struct view){id, walk->after.moment});
-    return true;
-}
-
-static void walk_below(struct firing *firing, struct path *path, struct view before, struct view after)
-{
-    struct walk walk = {firing, path, before, after};
-    if (before.id != 0)
-        past_children(&firing->past, before.moment, before.id, walk_old, &walk);
-    if (after.id != 0)
-        past_children(&firing->past, after.moment, after.id, walk_new, &walk);
-}
-
 /* A directory is told of before what is in it, and when it goes after that. */
 static void tell_tree(struct firing *firing, struct path *path, struct view before, struct view after,
                       bool is_recursive)
 {
-    struct below below = {firing, path->len, before, after};
     if (after.id != 0)
         tell_place(firing, path, before, after);
-    if (is_recursive)
-        walk_below(firing, path, before, after);
-    else
-        watches_below(firing->watches, (struct bytes){path->text, path->len}, below_tell, &below);
+    if (!is_recursive)
+        add_task(firing, TASK_WATCHED, path, before, after);
+    if (is_recursive && view_has_children(firing, before))
+        add_task(firing, TASK_OLD, path, before, after)->children =
+            past_children(&firing->past, before.moment, before.id);
+    if (is_recursive && view_has_children(firing, after))
+        add_task(firing, TASK_NEW, path, before, after)->children =
+            past_children(&firing->past, after.moment, after.id);
     if (after.id == 0)
         tell_place(firing, path, before, after);
+}
+
+/* Handles the next watched path below such a place. Returns false if there is none. */
+static bool next_watched(struct firing *firing, const struct task *task)
+{
+    struct view before = task->before, after = task->after;
+    struct bytes watched, name;
+    struct path path;
+    if (!firing->listing) {
+        firing->listing = mem_alloc(sizeof *firing->listing);
+        watches_list_below(firing->watches, (struct bytes){task->path, task->len}, firing->listing);
+    }
+    if (!listing_next(firing->listing, &watched)) {
+        free(firing->listing);
+        firing->listing = NULL;
+        return false;
+    }
+    memcpy(path.text, watched.at, watched.len);
+    path.len = watched.len;
+    for (struct bytes rest = {path.text + task->len, watched.len - task->len}; name_take(&rest, &name);) {
+        before = view_shown_child(firing, before, name);
+        after = view_shown_child(firing, after, name);
+    }
+    tell_place(firing, &path, before, after);
+    return true;
+}
+
+/* Handles the next child of such a place, where somebody watches whatever there is. Returns false if there is none. */
+static bool next_child(struct firing *firing, struct task *task)
+{
+    struct path path;
+    struct bytes name;
+    uint64_t id;
+    if (!past_next_child(&firing->past, &task->children, &id, &name))
+        return false;
+    memcpy(path.text, task->path, task->len);
+    path.len = task->len;
+    if (!path_push(&path, name))
+        return true;
+    if (task->kind == TASK_OLD)
+        tell_tree(firing, &path, (struct view){id, task->before.moment}, view_child(firing, task->after, name), true);
+    else if (view_child(firing, task->before, name).id == 0)
+        tell_tree(firing, &path, (struct view){0, 0}, (struct view){id, task->after.moment}, true);
+    return true;
 }
 
 static void tell_move(struct firing *firing, size_t moment, const struct change *at, struct view before,
@@ -297,17 +316,25 @@ static void fire_name(struct firing *firing, size_t at, enum zk_event_type type)
 /* Data are the file's, whatever its names: who watches by another one hears of it as well. */
 static void fire_other_names(struct firing *firing, size_t at)
 {
+    const struct node *name = state_node(firing->state, firing->changes->list[at].id);
+    if (name != NULL)
+        add_task(firing, TASK_NAMES, NULL, (struct view){0, at}, (struct view){0, 0})->name = name;
+}
+
+/* Returns false after the last name. */
+static bool next_name(struct firing *firing, struct task *task)
+{
+    const size_t at = task->before.moment;
     const struct change *change = &firing->changes->list[at];
-    const struct node *name = state_node(firing->state, change->id);
-    for (; name != NULL; name = node_next_name(name)) {
-        const uint64_t parent = node_parent_id(name);
-        struct path path;
-        if (parent == 0 || node_name_id(name) == change->name_id)
-            continue;
-        if (past_child(&firing->past, at, parent, node_name(name)) == change->id &&
-            path_of(firing, at, parent, node_name(name).at, &path))
-            tell(firing, &path, ZK_EVENT_DATA_CHANGED, change->id);
-    }
+    const struct node *name = task->name;
+    const uint64_t parent = node_parent_id(name);
+    struct path path;
+    if (parent != 0 && node_name_id(name) != change->name_id &&
+        past_child(&firing->past, at, parent, node_name(name)) == change->id &&
+        path_of(firing, at, parent, node_name(name).at, &path))
+        tell(firing, &path, ZK_EVENT_DATA_CHANGED, change->id);
+    task->name = node_next_name(name);
+    return task->name != NULL;
 }
 
 /* A file is born with its first data: that is one event. */
@@ -358,16 +385,38 @@ struct firing *events_begin(struct watches *watches, const struct state *state, 
     return firing;
 }
 
+/* A task that has more to do goes behind the tasks that it has added. */
+static void run_task(struct firing *firing)
+{
+    struct task *task = firing->tasks;
+    firing->tasks = task->next;
+    if (task->kind == TASK_EVENT)
+        find_watchers(firing, task);
+    else if (task->kind == TASK_WATCHED ? next_watched(firing, task)
+             : task->kind == TASK_NAMES ? next_name(firing, task)
+                                        : next_child(firing, task))
+        put_task(firing, task);
+    else
+        free(task);
+}
+
 bool events_step(struct firing *firing)
 {
     const size_t at = firing->at;
-    if (at == firing->changes->count || watches_count(firing->watches).watches == 0)
+    firing->slot = &firing->tasks;
+    if (firing->told < firing->watcher_count) {
+        firing->tell(firing->arg, firing->watchers[firing->told++], &firing->event);
+    } else if (firing->tasks) {
+        run_task(firing);
+    } else if (at == firing->changes->count || watches_count(firing->watches).watches == 0) {
         return false;
-    firing->at += firing->changes->list[at].exchange ? 2 : 1;
-    if (firing->changes->list[at].exchange)
+    } else if (firing->changes->list[at].exchange) {
+        firing->at += 2;
         fire_exchange(firing, at);
-    else
+    } else {
+        firing->at++;
         fire_change(firing, at);
+    }
     return true;
 }
 
@@ -375,6 +424,15 @@ void events_end(struct firing *firing)
 {
     if (!firing)
         return;
+    for (struct bytes path; firing->listing && listing_next(firing->listing, &path);)
+        continue; /* The listing frees the names that have lost their watches. */
+    for (struct task *task = firing->tasks, *next; task; task = next) {
+        next = task->next;
+        free(task);
+    }
     past_free(&firing->past);
+    free(firing->listing);
+    free(firing->telling);
+    free((void *)firing->watchers);
     free(firing);
 }

@@ -23,11 +23,11 @@ typedef void (*events_tell)(void *arg, struct watcher *watcher, const struct wat
 /* Tells what `changes` mean, in their order, to each who watches; what one change means is told to a connection once
  * for each path. The state is as the entry has left it, and the changes were made with `for_clients`. `tell` must not
  * call any function of watches.h. It goes in steps, as thousands may watch each of many znodes that go with a session.
- * In between state and changes stay as they are. */
+ * In between state and changes stay as they are, no watch is added or removed, and no watcher is freed. */
 struct firing;
 struct firing *events_begin(struct watches *watches, const struct state *state, const struct changes *changes,
                             events_tell tell, void *arg);
-/* What one change means. False: there is nothing more to tell. */
+/* Does a small part of the work, and calls `tell` at most once. False: there is nothing more to tell. */
 bool events_step(struct firing *firing);
 void events_end(struct firing *firing); /* NULL is allowed */
 

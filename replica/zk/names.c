@@ -130,13 +130,6 @@ uint32_t name_need(struct names *names, struct bytes path)
 
 /* --- listing --- */
 
-/* The path of the name that is being shown, as a text that grows and shrinks with it. */
-struct listing {
-    struct names *names;
-    char path[LIMIT_PATH_BYTES + LIMIT_NAME_BYTES + 2];
-    size_t len;
-};
-
 static void listing_enter(struct listing *listing, uint32_t number)
 {
     const char *text = name_at(listing->names, number)->text;
@@ -149,7 +142,7 @@ static void listing_enter(struct listing *listing, uint32_t number)
 
 /* Goes to the next name in order, each before those below it; 0: that was the last one below `top`. A name that is left
  * for good goes if nothing needs it. */
-static uint32_t listing_next(struct listing *listing, uint32_t top, uint32_t number)
+static uint32_t listing_advance(struct listing *listing, uint32_t top, uint32_t number)
 {
     const struct name *name = name_at(listing->names, number);
     uint32_t next = name->child;
@@ -167,18 +160,27 @@ static uint32_t listing_next(struct listing *listing, uint32_t top, uint32_t num
     return next;
 }
 
-void names_below(struct names *names, struct bytes path, void (*visit)(void *arg, uint32_t name, struct bytes path),
-                 void *arg)
+void listing_begin(struct listing *listing, struct names *names, struct bytes path)
 {
-    const uint32_t top = name_find(names, path);
-    if (top == 0)
-        return;
-    struct listing listing = {.names = names, .len = path.len == 1 ? 0 : path.len};
-    memcpy(listing.path, path.at, listing.len);
-    names->is_listing = true;
-    for (uint32_t number = top; (number = listing_next(&listing, top, number)) != 0;)
-        if (name_is_watched(name_at(names, number)))
-            visit(arg, number, (struct bytes){listing.path, listing.len});
-    names->is_listing = false;
-    name_release(names, top);
+    assert(!names->is_listing);
+    listing->names = names;
+    listing->top = listing->at = name_find(names, path);
+    listing->len = path.len == 1 ? 0 : path.len;
+    memcpy(listing->path, path.at, listing->len);
+    names->is_listing = listing->top != 0;
+}
+
+bool listing_next(struct listing *listing, struct bytes *path)
+{
+    if (listing->at == 0)
+        return false;
+    do
+        listing->at = listing_advance(listing, listing->top, listing->at);
+    while (listing->at != 0 && !name_is_watched(name_at(listing->names, listing->at)));
+    *path = (struct bytes){listing->path, listing->len};
+    if (listing->at != 0)
+        return true;
+    listing->names->is_listing = false;
+    name_release(listing->names, listing->top);
+    return false;
 }

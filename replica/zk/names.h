@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "proto/limits.h"
 #include "proto/request.h"
 #include "replica/zk/pool.h"
 
@@ -20,12 +21,13 @@ struct name {
     uint32_t child;      /* the first */
     uint32_t next, prev; /* below the same parent */
     uint32_t watches[NAME_LISTS];
+    uint32_t recursive_within; /* watches of NAME_RECURSIVE, here and below */
     char *text;
 };
 
 struct names {
     struct pool pool;
-    bool is_listing; /* names_below is at work: names stay, even without a watch */
+    bool is_listing; /* a listing is under way: names stay, even without a watch */
 };
 
 void names_init(struct names *names);
@@ -45,8 +47,15 @@ uint32_t name_need(struct names *names, struct bytes path);
 /* To be called when a name may have lost its last watch: removes it, and those above it, if nothing needs them. */
 void name_release(struct names *names, uint32_t number);
 
-/* Shows each watched name below a path, not the path's own. `visit` may take watches away. */
-void names_below(struct names *names, struct bytes path, void (*visit)(void *arg, uint32_t name, struct bytes path),
-                 void *arg);
+/* Lists the watched names below a path, not the path's own, each before those below it. Meanwhile watches may be taken
+ * away, but none added. There is one listing at a time, and it must be read to its end. */
+struct listing {
+    struct names *names;
+    uint32_t top, at; /* `at` 0: it has ended */
+    size_t len;
+    char path[LIMIT_PATH_BYTES + LIMIT_NAME_BYTES + 2]; /* of `at` */
+};
+void listing_begin(struct listing *listing, struct names *names, struct bytes path);
+bool listing_next(struct listing *listing, struct bytes *path); /* *path is borrowed until the next call */
 
 #endif

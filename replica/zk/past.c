@@ -180,32 +180,37 @@ uint64_t past_child(const struct past *past, size_t moment, uint64_t parent, str
     return child == NULL ? 0 : visible_id(child);
 }
 
-void past_children(const struct past *past, size_t moment, uint64_t parent,
-                   bool (*visit)(void *arg, uint64_t id, struct bytes name), void *arg)
+struct past_children past_children(const struct past *past, size_t moment, uint64_t parent)
 {
     const struct past_move key = {.parent = parent, .name = ""};
-    const struct past_move *move = past->by_place;
-    size_t left = past->count;
-    if (left > 0) {
-        move = move_from(past, move, &key, compare_places);
-        left -= (size_t)(move - past->by_place);
-    }
-    for (const char *last = NULL; left > 0 && move->parent == parent; left--, move++) {
-        if (move->at < moment || (last != NULL && strcmp(last, move->name) == 0))
-            continue; /* only what happened next to each name says whether it was there */
-        last = move->name;
-        if (!move->arrives && !visit(arg, move->id, (struct bytes){move->name, strlen(move->name)}))
-            return;
-    }
     const struct node *directory = state_node(past->state, parent);
-    const struct node *child = directory == NULL ? NULL : node_first_child(directory);
-    for (; child != NULL; child = node_next_sibling(child)) {
-        const struct bytes name = node_name(child);
-        const uint64_t id = visible_id(child);
-        if (id != 0 && (past->count == 0 || next_at_place(past, moment, parent, name.at) == NULL) &&
-            !visit(arg, id, name))
-            return;
+    struct past_children children = {.moment = moment, .parent = parent};
+    if (past->count > 0)
+        children.move = (size_t)(move_from(past, past->by_place, &key, compare_places) - past->by_place);
+    children.child = directory == NULL ? NULL : node_first_child(directory);
+    return children;
+}
+
+bool past_next_child(const struct past *past, struct past_children *children, uint64_t *id, struct bytes *name)
+{
+    while (children->move < past->count && past->by_place[children->move].parent == children->parent) {
+        const struct past_move *move = &past->by_place[children->move++];
+        if (move->at < children->moment || (children->last != NULL && strcmp(children->last, move->name) == 0))
+            continue; /* only what happened next to each name says whether it was there */
+        children->last = move->name;
+        *id = move->id;
+        *name = bytes_of_text(move->name);
+        if (!move->arrives)
+            return true;
     }
+    while (children->child != NULL) {
+        *name = node_name(children->child);
+        *id = visible_id(children->child);
+        children->child = node_next_sibling(children->child);
+        if (*id != 0 && (past->count == 0 || next_at_place(past, children->moment, children->parent, name->at) == NULL))
+            return true;
+    }
+    return false;
 }
 
 const struct change *past_deletion(const struct past *past, uint64_t id)

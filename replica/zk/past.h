@@ -26,9 +26,16 @@ void past_free(struct past *past);
 bool past_path(const struct past *past, size_t moment, uint64_t id, char *path, size_t *len);
 /* The znode of that name; 0: there was none. */
 uint64_t past_child(const struct past *past, size_t moment, uint64_t parent, struct bytes name);
-/* Shows all children, until one visit returns false. */
-void past_children(const struct past *past, size_t moment, uint64_t parent,
-                   bool (*visit)(void *arg, uint64_t id, struct bytes name), void *arg);
+/* Lists the children of a directory: call past_next_child until it returns false. Names are borrowed. */
+struct past_children {
+    size_t moment;
+    uint64_t parent;
+    size_t move;              /* the next of `by_place` to look at */
+    const char *last;         /* the name of the last move that counted */
+    const struct node *child; /* the next of those that are there now */
+};
+struct past_children past_children(const struct past *past, size_t moment, uint64_t parent);
+bool past_next_child(const struct past *past, struct past_children *children, uint64_t *id, struct bytes *name);
 /* The change that took a znode away that is gone by now; NULL: there is none. */
 const struct change *past_deletion(const struct past *past, uint64_t id);
 

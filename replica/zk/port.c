@@ -74,15 +74,16 @@ static void accept_more(struct zk_port *port)
 
 static bool turn_goes_on(const struct zk_port *port)
 {
-    return uv_hrtime() < port->until_ns;
+    return !port->firing && uv_hrtime() < port->until_ns;
 }
 
-/* Those who stay come first, but some leave in each turn. */
+/* Those who stay come first, but some leave in each turn. Nobody leaves while events wait, since those name
+ * their watchers. */
 static void let_leave(struct zk_port *port)
 {
     do {
         struct zk_client *client = port->leaving;
-        if (!client)
+        if (!client || port->firing)
             return;
         if (zk_client_leave(client))
             DL_DELETE2(port->leaving, client, line_prev, line_next);

@@ -29,7 +29,7 @@ struct seat {
 struct watches {
     struct names names;
     struct pool watches, seats;
-    uint32_t paths, recursive;
+    uint32_t paths;
     uint64_t told; /* the number of the newest event */
 };
 
@@ -94,13 +94,21 @@ static enum name_list watch_list(const struct watch *watch)
     return watch->kinds & WATCH_RECURSIVE ? NAME_RECURSIVE : NAME_PLAIN;
 }
 
+static void count_recursive(struct watches *watches, const struct watch *watch, bool enters)
+{
+    if (watch_list(watch) != NAME_RECURSIVE)
+        return;
+    for (uint32_t number = watch->name; number != 0; number = name_at(&watches->names, number)->parent)
+        name_at(&watches->names, number)->recursive_within += enters ? 1 : UINT32_MAX;
+}
+
 static void watch_enter_name(struct watches *watches, uint32_t number)
 {
     struct watch *watch = watch_at(watches, number);
     struct name *name = name_at(&watches->names, watch->name);
     uint32_t *list = &name->watches[watch_list(watch)];
     watches->paths += !name_is_watched(name);
-    watches->recursive += watch_list(watch) == NAME_RECURSIVE;
+    count_recursive(watches, watch, true);
     watch->name_prev = 0;
     watch->name_next = *list;
     if (*list != 0)
@@ -118,7 +126,7 @@ static void watch_leave_name(struct watches *watches, uint32_t number)
         watch_at(watches, watch->name_prev)->name_next = watch->name_next;
     if (watch->name_next != 0)
         watch_at(watches, watch->name_next)->name_prev = watch->name_prev;
-    watches->recursive -= watch_list(watch) == NAME_RECURSIVE;
+    count_recursive(watches, watch, false);
     watches->paths -= !name_is_watched(name);
 }
 
@@ -233,7 +241,8 @@ void watches_free(struct watches *watches)
 
 struct watches_count watches_count(const struct watches *watches)
 {
-    return (struct watches_count){watches->seats.count, watches->paths, watches->watches.count, watches->recursive};
+    return (struct watches_count){watches->seats.count, watches->paths, watches->watches.count,
+                                  name_at(&watches->names, NAME_ROOT)->recursive_within};
 }
 
 /* --- events --- */
@@ -308,45 +317,20 @@ void watches_tell(struct watches *watches, struct bytes path, enum zk_event_type
     name_release(&watches->names, name);
 }
 
-struct below {
-    struct watches *watches;
-    bool recursive; /* one of them is */
-    void (*visit)(void *arg, struct bytes path);
-    void *arg;
-};
-
-static void below_note_recursive(void *arg, uint32_t name, struct bytes path)
-{
-    struct below *below = arg;
-    (void)path;
-    below->recursive |= name_at(&below->watches->names, name)->watches[NAME_RECURSIVE] != 0;
-}
-
 bool watches_are_recursive(struct watches *watches, struct bytes path)
 {
-    struct below below = {.watches = watches};
     uint32_t number = NAME_ROOT;
-    if (watches->recursive == 0)
-        return false;
-    struct bytes rest = path;
     for (struct bytes text; number != 0; number = name_child(&watches->names, number, text)) {
-        if (name_at(&watches->names, number)->watches[NAME_RECURSIVE] != 0)
+        const struct name *name = name_at(&watches->names, number);
+        if (name->watches[NAME_RECURSIVE] != 0)
             return true;
-        if (!name_take(&rest, &text))
-            break;
+        if (name->recursive_within == 0 || !name_take(&path, &text))
+            return name->recursive_within != 0;
     }
-    names_below(&watches->names, path, below_note_recursive, &below);
-    return below.recursive;
+    return false;
 }
 
-static void below_visit(void *arg, uint32_t name, struct bytes path)
+void watches_list_below(struct watches *watches, struct bytes path, struct listing *listing)
 {
-    const struct below *below = arg;
-    (void)name;
-    below->visit(below->arg, path);
-}
-
-void watches_below(struct watches *watches, struct bytes path, void (*visit)(void *arg, struct bytes path), void *arg)
-{
-    names_below(&watches->names, path, below_visit, &(struct below){.visit = visit, .arg = arg});
+    listing_begin(listing, &watches->names, path);
 }

@@ -63,7 +63,9 @@ void watches_tell(struct watches *watches, struct bytes path, enum zk_event_type
 
 /* Whether there is a recursive watch on the path, above it or below it. */
 bool watches_are_recursive(struct watches *watches, struct bytes path);
-/* Shows each watched path below this one. `visit` may call watches_tell, for the path that it is shown and no other. */
-void watches_below(struct watches *watches, struct bytes path, void (*visit)(void *arg, struct bytes path), void *arg);
+/* Begins a listing (names.h) of the watched paths below this one. Until it ends, watches_tell may be called only for
+ * the path that was listed last. */
+struct listing;
+void watches_list_below(struct watches *watches, struct bytes path, struct listing *listing);
 
 #endif

@@ -56,7 +56,7 @@ static const char *check_more(const struct state *state, const struct node *node
         (more->attr.unborn_of != 0 && session_find(state, more->attr.unborn_of) == NULL))
         return "an owner is no session";
     bool due = more->attr.ttl_ms > 0 || (node_is_directory(node) && node_directory(node)->attr.container);
-    return due == hook_alone(&more->due) ? "the list of what may become due is wrong" : NULL;
+    return due != (more->due.key != 0) ? "the list of what may become due is wrong" : NULL;
 }
 
 static const char *check_link(const struct state *state, const struct node *link)

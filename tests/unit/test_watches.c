@@ -1,5 +1,6 @@
 /* Watches of ZooKeeper's clients: each kind by itself, then random operations beside a model that is nothing but a
  * table, then what a million of them cost. */
+#include "replica/zk/names.h"
 #include "replica/zk/watches.h"
 
 #include <malloc.h>
@@ -193,7 +194,10 @@ static void model_below(struct model *model, size_t top, bool deletes)
             if (model->kinds[i][path] != 0 && is_below(paths[path], paths[top]))
                 expected |= 1u << path;
     struct shown shown = {.model = model, .top = paths[top], .deletes = deletes};
-    watches_below(model->watches, bytes(paths[top]), show, &shown);
+    struct listing listing;
+    watches_list_below(model->watches, bytes(paths[top]), &listing);
+    for (struct bytes path; listing_next(&listing, &path);)
+        show(&shown, path);
     assert_int_equal(shown.seen, expected);
 }
 

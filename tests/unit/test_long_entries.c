@@ -1,0 +1,251 @@
+/* What it shows: entries that could hold a replica's loop for long are split into steps, or take linear time.
+ *
+ * How: steps are counted. Processor time is compared with that of a plain entry of the same size, so that the limits
+ * hold in every build. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "replica/zk/convert_acl.h"
+#include "replica/zk/events.h"
+#include "tests/support/state_client.h"
+#include "tests/support/timed.h"
+
+enum { OPS = 1000, ACL_ITEMS = 1000, NAME_BYTES = 32, MANY = 2 * LIMIT_CLOSE_NAMES };
+
+static double processor_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
+}
+
+/* Applies a request of the story's session without the checks of story_apply. Returns the time that it took. */
+static double apply(struct story *story, const struct request *request, int expected)
+{
+    struct session_info info = {0};
+    state_session(story->state, story->session, &info);
+    const uint64_t number = story->session == 0 ? 0 : info.last_number + 1;
+    const struct entry entry = {.zxid = state_zxid(story->state) + 1,
+                                .session = story->session,
+                                .number = number,
+                                .awaited = number,
+                                .request = *request};
+    const double from_ms = processor_ms();
+    state_apply(story->state, &entry, &story->result, &story->changes);
+    assert_int_equal(story->result.code, expected);
+    return processor_ms() - from_ms;
+}
+
+static const char *numbered(char to[NAME_BYTES], const char *prefix, int number)
+{
+    snprintf(to, NAME_BYTES, "%s%d", prefix, number);
+    return to;
+}
+
+static void make_files(struct story *story, const char *prefix, int count, struct lifetime lifetime)
+{
+    char name[NAME_BYTES];
+    for (int i = 0; i < count; i++) {
+        const struct op_create create = {
+            .at = story_at(numbered(name, prefix, i)), .kind = KIND_FILE, .lifetime = lifetime};
+        apply(story, &(struct request){.kind = OP_CREATE, .create = create}, ERR_OK);
+    }
+}
+
+static int setup(void **arg)
+{
+    struct story *story = *arg = story_new();
+    story->changes.for_clients = true;
+    story_apply(story, (struct request){.kind = OP_SET_CLUSTER, .set_cluster = {{1}}});
+    story_version(story, STATE_VERSION_LONG_CLOSES);
+    story_session(story, 1);
+    return 0;
+}
+
+static int teardown(void **arg)
+{
+    story_free(*arg);
+    return 0;
+}
+
+/* --- the end of a session --- */
+
+static bool take_first(void *arg, const struct op_delete *op)
+{
+    *(struct op_delete *)arg = *op;
+    return false;
+}
+
+static void a_session_that_owns_much_ends_in_steps(void **arg)
+{
+    struct story *story = *arg;
+    const uint64_t owner = story->session;
+    const struct op_lock lock = {.id = ROOT_ID, .space = LOCK_FLOCK, .exclusive = true, .end = UINT64_MAX};
+    struct request request = {.kind = OP_DELETE};
+    struct session_info info;
+    make_files(story, "e", MANY, (struct lifetime){.ephemeral = true});
+    apply(story, &(struct request){.kind = OP_LOCK, .lock = lock}, ERR_OK);
+    assert_int_equal(story_close(story, owner), ERR_OK);
+    assert_int_equal(story->changes.count, 0);
+    story_reload(story);
+    story->session = owner;
+    apply(story, &(struct request){.kind = OP_NOOP}, ERR_NO_SESSION);
+    story->session = 0;
+    while (state_each_leftover(story->state, owner, take_first, &request.delete))
+        apply(story, &request, ERR_OK);
+    assert_true(state_session(story->state, owner, &info) && info.closing && info.locks == 1);
+    assert_int_equal(info.ephemerals, LIMIT_CLOSE_NAMES);
+    assert_int_equal(story_close(story, owner), ERR_OK);
+    assert_false(state_session(story->state, owner, &info));
+    assert_true(state_nodes(story->state) == 1 && state_locks(story->state) == 0);
+}
+
+static void hard_links_count_as_names_and_a_backup_loses_all_at_once(void **arg)
+{
+    struct story *story = *arg;
+    char name[NAME_BYTES];
+    make_files(story, "e", 1, (struct lifetime){.ephemeral = true});
+    for (int i = 1; i < MANY; i++)
+        apply(story, &(struct request){.kind = OP_LINK, .link = {story_at("e0"), story_at(numbered(name, "e", i))}},
+              ERR_OK);
+    assert_int_equal(story_close(story, story->session), ERR_OK);
+    assert_int_equal(state_nodes(story->state), 1 + MANY);
+    assert_true(state_leave_ensemble(story->state));
+    assert_int_equal(state_nodes(story->state), 1);
+}
+
+/* --- events --- */
+
+static void count_event(void *arg, struct watcher *watcher, const struct watch_event *event)
+{
+    (void)watcher;
+    (void)event;
+    ++*(size_t *)arg;
+}
+
+/* Returns how many events the last entry means. It stops after `most`, as a replica does that loses its leader. */
+static size_t tell_in_steps(struct story *story, struct watches *watches, size_t most)
+{
+    size_t told = 0;
+    struct firing *firing = events_begin(watches, story->state, &story->changes, count_event, &told);
+    for (size_t before = 0; told < most && events_step(firing); before = told)
+        assert_in_range(told, before, before + 1);
+    events_end(firing);
+    return told;
+}
+
+static void a_move_is_told_in_steps(void **arg)
+{
+    struct story *story = *arg;
+    struct watches *watches = watches_new();
+    struct watcher one = {0}, all = {0};
+    char name[NAME_BYTES];
+    story_make(story, "a", KIND_DIRECTORY);
+    make_files(story, "a/f", OPS, (struct lifetime){0});
+    for (int i = 0; i < OPS; i++)
+        watches_add(watches, &one, bytes_of_text(numbered(name, "/a/f", i)), WATCH_DATA);
+    assert_int_equal(story_rename(story, "a", "b"), ERR_OK);
+    assert_int_equal(tell_in_steps(story, watches, OPS / 2), OPS / 2);
+    assert_int_equal(tell_in_steps(story, watches, SIZE_MAX), OPS / 2);
+    assert_int_equal(watches_count(watches).watches, 0);
+    watches_add(watches, &all, bytes_of_text("/"), WATCH_RECURSIVE);
+    assert_int_equal(tell_in_steps(story, watches, SIZE_MAX), 2 * (OPS + 1));
+    watches_free(watches);
+}
+
+/* --- linear time --- */
+
+static double convert_items(int32_t count, size_t *len)
+{
+    static uint8_t wire[ACL_ITEMS * NAME_BYTES], packed[LIMIT_ACL_BYTES];
+    struct jute_writer writer = {.at = wire, .size = sizeof wire};
+    char name[NAME_BYTES];
+    for (int i = 0; i < count; i++) {
+        numbered(name, "u", i);
+        jute_write_acl(&writer, &(struct zk_acl){ZK_ALL, {{"sasl", 4}, {name, (int32_t)strlen(name)}}});
+    }
+    const double from_ms = processor_ms();
+    for (int i = 0; i < 50 * ACL_ITEMS / count; i++)
+        assert_int_equal(convert_acl((struct jute_list){count, wire, writer.len}, (struct bytes){0}, packed, len),
+                         ZK_OK);
+    return processor_ms() - from_ms;
+}
+
+static void a_long_acl_is_converted_in_linear_time(void **arg)
+{
+    size_t len;
+    (void)arg;
+    const double short_ms = convert_items(10, &len), long_ms = convert_items(ACL_ITEMS, &len);
+    assert_int_equal(len, ACL_ITEMS * sizeof "\037sasl:u999" - 110);
+    assert_timed(long_ms < 5 * short_ms);
+}
+
+static double create_below(struct story *story, const char *prefix, int expected)
+{
+    static struct request ops[OPS];
+    static char names[OPS][NAME_BYTES];
+    for (int i = 0; i < OPS; i++)
+        ops[i] = client_create(numbered(names[i], prefix, i), NULL, acl_of("r world:anyone"));
+    return apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, OPS}}, expected);
+}
+
+static void a_long_acl_costs_a_multi_little(void **arg)
+{
+    struct story *story = *arg;
+    uint8_t acl[LIMIT_ACL_BYTES];
+    char name[NAME_BYTES];
+    size_t len = 0;
+    for (int i = 0; i < ACL_ITEMS; i++)
+        assert_true(acl_add(acl, &len, ACL_ALL, bytes_of_text("sasl"), bytes_of_text(numbered(name, "u", i))));
+    story->session = 0;
+    assert_int_equal(client_make_for(story, "long", NULL, (struct bytes){acl, len}), ERR_OK);
+    assert_int_equal(client_make(story, "open", NULL), ERR_OK);
+    client_session(story, 2, "sasl:u999");
+    const double open_ms = create_below(story, "open/", ERR_OK), long_ms = create_below(story, "long/", ERR_OK);
+    assert_timed(long_ms < 3 * open_ms);
+    client_session(story, 3, "sasl:u1000"); /* The verdict that is remembered is another client's. */
+    create_below(story, "long/more", ERR_ACCESS);
+}
+
+/* The last operation fails, so that the deleted znodes come back. */
+static double delete_in_vain(struct story *story, const char *prefix)
+{
+    static struct request ops[OPS];
+    static char names[OPS][NAME_BYTES];
+    for (int i = 0; i < OPS; i++)
+        ops[i] = (struct request){
+            .kind = OP_DELETE,
+            .delete = {.at = story_at(numbered(names[i], prefix, OPS - 2 - i)), .version = NO_VERSION_CHECK}};
+    return apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, OPS}}, ERR_NO_NODE);
+}
+
+static void old_znodes_with_a_ttl_come_back_quickly(void **arg)
+{
+    struct story *story = *arg;
+    make_files(story, "plain", OPS, (struct lifetime){0});
+    make_files(story, "timed", 20 * OPS, (struct lifetime){.ttl_ms = 1000});
+    const double plain_ms = delete_in_vain(story, "plain"), timed_ms = delete_in_vain(story, "timed");
+    assert_timed(timed_ms < 10 * plain_ms);
+}
+
+#define STORY_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(a_session_that_owns_much_ends_in_steps),
+        STORY_TEST(hard_links_count_as_names_and_a_backup_loses_all_at_once),
+        STORY_TEST(a_move_is_told_in_steps),
+        cmocka_unit_test(a_long_acl_is_converted_in_linear_time),
+        STORY_TEST(a_long_acl_costs_a_multi_little),
+        STORY_TEST(old_znodes_with_a_ttl_come_back_quickly),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
