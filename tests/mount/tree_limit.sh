@@ -12,7 +12,7 @@ tree() { ctl --json limits | python3 -c 'import json, sys; print(json.load(sys.s
 metric() { curl -sS -m 20 "http://127.0.0.1:$http/metrics" | awk -v name="pactfs_$1" '$1 == name { print $2 }'; }
 logged() { grep -q "$1" "$WORK/pactd.log"; }
 no_space() { local said && ! said=$(eval "$1" 2>&1) && echo "$said" && [[ $said == *'No space left on device'* ]]; }
-available() { (($(df -B1 --output=avail "$other" | tail -1) $1)); }
+available() { test "$(df -B1 --output=avail "$other" | tail -1)" "$@"; } # COMPARISON BYTES
 team() { "$PACT_BIN/pactctl" -s "$SERVERS" --key "$WORK/team.key" "$@"; }
 start() { start_pactd --key "$KEYS/replica.key" --http "$http" --zookeeper "$zookeeper" "$@"; }
 
@@ -41,14 +41,14 @@ check "at a half there is no warning" eval '[[ $(metric tree_nearly_full) == 0 ]
 head -c 800000 /dev/urandom >"$mnt/team/2"
 check "at 80 % the log warns" logged 'warn the tree has reached 80 % of its memory limit'
 check "and so do the metrics" test "$(metric tree_nearly_full) $(metric tree_bytes)" == "1 $(tree used)"
-check "df on another host shows what is left" eventually available '< 300000'
+check "df on another host shows what is left" eventually available -lt 300000
 check "a shell sees write(2) fail" no_space 'printf "%400000s" x >"$mnt/team/3"'
 mkdir "$WORK/files" && head -c 400000 /dev/urandom >"$WORK/files/large" && tar -C "$WORK/files" -cf "$WORK/files.tar" .
 check "an import says why it fails" ctl_refuses 'limit' 1 import "$WORK/files.tar" /locks
 
 echo "# past the limit"
 check "a limit below the use is set with a warning" ctl_refuses 'cannot grow' 0 limits tree=1M
-check "another host knows" eventually available '== 0'
+check "another host knows" eventually available -eq 0
 for command in 'touch new' 'mkdir new' 'ln config new' 'ln -s config new' 'setfattr -n user.a -v b config' \
     'printf "%100s" x >>config' 'truncate -s 1M config' 'mv config a-name-that-needs-more-memory'; do
     check "ENOSPC: $command" no_space "cd '$other' && $command"
@@ -74,7 +74,7 @@ kill_hard "$PACTD_PID"
 start
 check "the limit is still there" eventually ctl_refuses 'at its memory limit' 1 create /new value
 check "deletions make room" rm "$mnt"/team/[12]
-check "for another host too" eval 'eventually available "> 500000" && head -c 500000 /dev/zero >"$other/config"'
+check "for another host too" eval 'eventually available -gt 500000 && head -c 500000 /dev/zero >"$other/config"'
 check "the log withdraws its warning" logged 'well below its memory limit again'
 check "the default can be had back" eval 'ctl limits tree=default | grep "the default$"'
 stop_mount "$mnt"

@@ -35,8 +35,8 @@ static void put_file(const char *root, const char *name, const char *text)
 /* The machine has 512 MiB. */
 static int make_root(void **state)
 {
-    *state = mkdtemp(mem_text("/tmp/pact-memory-XXXXXX"));
-    assert_non_null(*state);
+    *state = mem_text("/tmp/pact-memory-XXXXXX");
+    assert_non_null(mkdtemp(*state));
     put_file(*state, "proc/meminfo", "MemTotal:         524288 kB\nMemFree:          1 kB\n");
     return 0;
 }
