@@ -115,14 +115,18 @@ static bool had_content(const struct client *client, uint64_t id)
     return view->open_count > 0 && bsearch(&id, view->open, view->open_count, sizeof id, number_compare) != NULL;
 }
 
-/* What the old view had below a kept path may have been too much to ask for by itself, and may have left that path. */
+/* What the old view had below a kept path may have been too much to ask for by itself, and may have left that path. A file
+ * whose directory has left the key's grants may be open, and still readable by another name. */
 static void ask_for_lost(const struct client *client, struct asks *asks)
 {
     const struct state *old = client->tree.state;
     const struct node *node;
     for (uint64_t cursor = 0; asks->count < LIMIT_HOLDS / 4 && (node = state_each_name(old, &cursor)) != NULL;) {
         const struct node *now = state_entry(client->view.loading, node_own_id(node));
-        if ((now == NULL || node_is_partial(now)) && keeps_cover(client->view.keeps, old, node))
+        if (now == NULL && !node_has_names(node) && !node_is_further(node) &&
+            state_node(client->view.loading, node_parent_id(node)) == NULL)
+            asks_add(asks, HOLD_NODE, node_own_id(node), "");
+        else if ((now == NULL || node_is_partial(now)) && keeps_cover(client->view.keeps, old, node))
             ask_for_node(asks, old, node);
     }
 }
