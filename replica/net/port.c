@@ -41,7 +41,7 @@ static void on_port_send(void *arg, const void *frame, size_t len)
     sp_send(peer->port->sp, &peer->route, frame, len);
 }
 
-static bool has_room(const struct port *port, uint64_t key)
+static bool admits_key(const struct port *port, uint64_t key)
 {
     return port->events.room != NULL ? port->events.room(port->events.arg, key) : port->up_count < LIMIT_LINKS;
 }
@@ -58,7 +58,7 @@ static void set_up(struct peer *peer, bool up)
 static void on_port_up(void *arg)
 {
     struct peer *peer = arg;
-    if (!has_room(peer->port, link_key(peer->link))) {
+    if (!admits_key(peer->port, link_key(peer->link))) {
         link_close(peer->link, peer->port->now_ms);
         peer->port->untidy = true;
         return;
@@ -213,7 +213,7 @@ static void limit_handshakes(struct port *port, const struct route *route)
 static struct peer *admit(struct port *port, const struct route *route, const void *hello, size_t len)
 {
     uint64_t key;
-    if (hello_read(hello, len, &key) == ERR_OK && !has_room(port, key))
+    if (hello_read(hello, len, &key) == ERR_OK && !admits_key(port, key))
         return NULL;
     limit_handshakes(port, route);
     return new_peer(port, route);

@@ -1,5 +1,6 @@
 #include <inttypes.h>
 
+#include "replica/runtime/clocks.h"
 #include "replica/runtime/pipeline.h"
 
 /* A scan visits every znode that may become due. With a million of them it is slow, and then runs less often. */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "replica/runtime/clocks.h"
 #include "replica/runtime/tree_room.h"
 #include "replica/runtime/zk.h"
 #include "replica/zk/words.h"

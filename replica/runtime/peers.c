@@ -11,6 +11,7 @@
 #include "replica/net/introduction.h"
 #include "replica/runtime/attach.h"
 #include "replica/runtime/attachment.h"
+#include "replica/runtime/clocks.h"
 #include "replica/runtime/compare.h"
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/leader_query.h"

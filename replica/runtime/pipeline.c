@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "replica/runtime/clocks.h"
 #include "replica/runtime/priority.h"
 #include "replica/state/time_math.h"
 

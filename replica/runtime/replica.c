@@ -13,6 +13,7 @@
 #include "proto/number.h"
 #include "replica/net/descriptors.h"
 #include "replica/runtime/attach.h"
+#include "replica/runtime/clocks.h"
 #include "replica/runtime/compare.h"
 #include "replica/runtime/ensemble.h"
 #include "replica/runtime/http.h"

@@ -22,7 +22,7 @@
 #include "replica/net/clock.h"
 #include "replica/net/mesh.h"
 #include "replica/net/port.h"
-#include "replica/runtime/clocks.h"
+#include "replica/runtime/clocks_state.h"
 #include "replica/runtime/holds.h"
 #include "replica/runtime/recent.h"
 #include "replica/runtime/report.h"
@@ -166,6 +166,7 @@ struct tree_room {
     struct memory_watch *watch; /* NULL: this replica does not know its memory */
     uint64_t memory_bytes;      /* that the process may use; 0: not known */
     uint64_t own_bytes;         /* the largest tree that fits into that memory; 0: not known */
+    uint64_t reported_bytes;    /* own_bytes as the log has told it */
     uint64_t proposed_zxid;     /* the default that this replica proposed last is at or before this entry */
     uint64_t refusals;          /* entries that ended with ERR_TREE_FULL … */
     uint64_t refusal_due_ms;    /* … and when the log may tell of the next */

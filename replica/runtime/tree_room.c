@@ -14,16 +14,17 @@ enum {
 
 /* --- this replica's memory --- */
 
-static void follow_memory(struct replica *replica)
+static void follow_memory(struct replica *replica, bool reports)
 {
     struct tree_room *room = &replica->tree_room;
     char memory_text[SIZE_TEXT_BYTES], room_text[SIZE_TEXT_BYTES];
     const struct process_memory memory = memory_watch_limit(room->watch);
     const uint64_t own_bytes = process_memory_tree_room(&memory);
-    if (own_bytes != room->own_bytes)
+    if (reports && own_bytes != room->reported_bytes)
         report(REPORT_INFO, "replica %u: %s allows %s of memory, which is room for a tree of %s", replica->id,
                memory_source_text(memory.source), size_text(memory.bytes, memory_text),
                size_text(own_bytes, room_text));
+    room->reported_bytes = reports ? own_bytes : 0;
     room->memory_bytes = memory.bytes;
     room->own_bytes = own_bytes;
     if (memory.bytes != 0)
@@ -33,7 +34,7 @@ static void follow_memory(struct replica *replica)
 void tree_room_open(struct replica *replica)
 {
     replica->tree_room.watch = memory_watch_start();
-    follow_memory(replica);
+    follow_memory(replica, false); /* A start that is refused prints only its reason. */
 }
 
 void tree_room_close(struct replica *replica)
@@ -149,7 +150,7 @@ void tree_room_begin(struct replica *replica)
 void tree_room_look(struct replica *replica)
 {
     if (replica->tree_room.watch)
-        follow_memory(replica);
+        follow_memory(replica, true);
     propose_default(replica);
     report_use(replica);
     report_outgrown(replica);

@@ -5,7 +5,7 @@
 #include "replica/state/share.h"
 
 /* ZooKeeper's clients cannot administer anything, so the reserve is not for them. */
-static bool has_room(const struct state *state, const struct session_info *info)
+static bool admits_session(const struct state *state, const struct session_info *info)
 {
     if (state->version < STATE_VERSION_SHARES)
         return state->sessions_by_id.count < LIMIT_SESSIONS;
@@ -36,7 +36,7 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
                                 .pid = op->pid,
                                 .client = op->ids.len > 0,
                                 .principal = op->principal};
-    if (!has_room(state, &info))
+    if (!admits_session(state, &info))
         return ERR_TOO_MANY;
     state->next_session++;
     memcpy(info.nonce, op->nonce, sizeof info.nonce);
