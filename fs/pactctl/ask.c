@@ -17,7 +17,7 @@ void reply_free(struct reply *reply)
     *reply = (struct reply){0};
 }
 
-/* --- of a replica --- */
+/* --- queries to a replica --- */
 
 struct waiting {
     sem_t answered;
@@ -42,12 +42,12 @@ static int ask_replica(struct tool *tool, const struct query *query, struct repl
     sem_init(&waiting.answered, 0, 0);
     client_query(tool->client, query, take_answer, &waiting);
     while (sem_wait(&waiting.answered) != 0)
-        continue; /* a signal */
+        continue; /* A signal has interrupted the wait. */
     sem_destroy(&waiting.answered);
     return waiting.code;
 }
 
-/* --- of our own copy --- */
+/* --- queries to the local copy --- */
 
 enum { PART_BYTES = 1024 * 1024 };
 
@@ -57,7 +57,8 @@ static int ask_copy(struct tool *tool, const struct query *query, struct reply *
     size_t len = 0, part = 0;
     int code;
     bool last = false;
-    struct state *state = (struct state *)client_lock(tool->client); /* it notes who reads, and is not changed */
+    /* A query registers itself as a reader in the state, but does not change the tree. */
+    struct state *state = (struct state *)client_lock(tool->client);
     struct telling *telling = tell_begin(state, PRINCIPAL_REPLICA, query, &code);
     while (telling != NULL && !last && code == ERR_OK) {
         records = mem_grow(records, len + PART_BYTES);
@@ -71,7 +72,7 @@ static int ask_copy(struct tool *tool, const struct query *query, struct reply *
     return code;
 }
 
-/* --- of whom there is --- */
+/* --- queries to whichever can answer --- */
 
 static bool has_whole_tree(struct tool *tool)
 {
@@ -132,7 +133,7 @@ int fail_to_ask(const struct tool *tool, const char *path, int code)
     return fail("%s: %s", tool->address, refusal_text(tool, code));
 }
 
-/* Of a znode whose name may be seen, and no more, the answer has no data. */
+/* If the key may see only a znode's name, the answer lacks the data. */
 static bool is_withheld(const struct query *query, const struct told *told)
 {
     return query->kind == QUERY_NODES && query->detail == TELL_CONTENT && told->node.data.len < told->node.stat.size;
@@ -173,7 +174,8 @@ int ask_past(struct tool *tool, const char *path, const struct moment *moment, s
         .kind = QUERY_PAST, .at = where_of(path), .depth = QUERY_ALL_BELOW, .detail = TELL_CONTENT, .moment = *moment};
     struct reply reply = {0};
     int code = ask_replica(tool, &query, &reply);
-    if (code == ERR_TOO_LATE) { /* as with --at of the whole tree, that is now */
+    /* A moment in the future means the current tree, as it does when the whole tree is fetched. */
+    if (code == ERR_TOO_LATE) {
         reply_free(&reply);
         query.moment = (struct moment){.ns = INT64_MAX};
         code = ask_replica(tool, &query, &reply);

@@ -1,44 +1,44 @@
-/* ask.h - what the replicas say of the tree, asked for when it is needed: pactctl has no copy. Only one that is older
- * than this way of asking is followed as a mount would, and answers come from the copy that it sends. */
+/* ask.h - queries about the tree. Normally pactctl has no copy of the tree, and a replica answers each query. A replica
+ * that is too old for queries sends the whole tree instead, and pactctl answers from that copy.
+ *
+ * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
 #ifndef PACT_ASK_TREE_H
 #define PACT_ASK_TREE_H
 
 #include "fs/pactctl/pactctl.h"
 #include "replica/state/tell.h"
 
-/* An answer, read from the front. Begins as {0}; reply_free in any case. */
+/* The result of a query, read record by record. Initialise it to {0}, and call reply_free even after an error. */
 struct reply {
     struct bytes left;
-    uint8_t *records; /* owned: what the texts of its records borrow from */
-    uint64_t zxid;    /* of the state that it is about; 0: it is our own copy */
+    uint8_t *records; /* The reply owns this buffer. The strings of its records point into it. */
+    uint64_t zxid;    /* The zxid of the state that was queried, or 0 if the local copy answered. */
 };
 bool reply_next(struct reply *reply, struct told *told);
 void reply_free(struct reply *reply);
 
-/* tool_find, then finds a replica that answers. EXIT_DONE, or the exit code after a message. */
+/* Calls tool_find, then connects to a replica that answers. Returns an exit code. */
 int tool_reach(struct tool *tool);
-/* With a client of any kind. ERR_OK, or why there is no answer. */
+/* Runs a query, with any kind of client. Returns ERR_OK or an error code. */
 int ask(struct tool *tool, const struct query *query, struct reply *reply);
-/* Runs a query that takes no path. If the replica is too old for that kind, the client is replaced by one of tool_open,
- * which copies the whole tree. EXIT_DONE, or the exit code after a message. */
+/* Runs a query that takes no path. If the replica is too old for that kind, the client is replaced by one from
+ * tool_open, which copies the whole tree. Returns an exit code. */
 int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct reply *reply);
-/* What is at a place. As ask. */
+/* Gets the stat of the znode at `at`. Returns ERR_OK or an error code. */
 int ask_stat(struct tool *tool, struct where at, struct node_stat *stat);
-/* The same of a znode by its path, which is *told; depth as in struct query. EXIT_DONE or, after a message,
- * EXIT_FAILED.
- */
+/* Queries a path, and puts the record of its znode in *told. `depth` is as in struct query. Returns an exit code. */
 int ask_path(struct tool *tool, const char *path, uint32_t depth, enum query_detail detail, struct reply *reply,
              struct told *told);
-/* What the key lets one do at a path, in *told. As ask_path. */
+/* Puts the key's permissions for a path in *told. Returns an exit code. */
 int ask_access(struct tool *tool, const char *path, struct reply *reply, struct told *told);
-/* tool_reach, and all that there is of a kind that needs no path. As ask_path. */
+/* Calls tool_reach, then runs a query that takes no path. Returns an exit code. */
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply);
-/* What stood at a path at a moment, with all below it, as a view (told_view), which is the caller's. As ask_path.
- * *state stays as it is if the replicas can only show the whole tree of then. */
+/* Fetches the subtree at a path as it was at `moment`, as a view (told_view) that the caller owns. Leaves *state
+ * unchanged if the replicas can show the past only for the whole tree. Returns an exit code. */
 int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state);
-/* Whether that says something of the path, not of the replicas. */
+/* Returns whether an error code is about the path rather than about the replicas. */
 bool is_of_path(int code);
-/* Says why there is no answer; of a path, if it is because of that. */
+/* Prints why a query failed, and returns EXIT_FAILED. The message names the path if the path is the cause. */
 int fail_to_ask(const struct tool *tool, const char *path, int code);
 
 #endif

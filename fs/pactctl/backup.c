@@ -1,4 +1,4 @@
-/* backup: all of the tree, as it is at one zxid, in a file that `pactd --restore` takes. */
+/* backup: writes the whole tree, as it is at one zxid, to a file that `pactd --restore` reads. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -45,7 +45,7 @@ static int check_backup(const struct tool *tool, const char *name)
     return EXIT_DONE;
 }
 
-/* The tree is fetched first and written then: whatever the file is on, no replica waits for it. */
+/* The whole tree is fetched before any of it is written, so a slow output never keeps a replica waiting. */
 static int write_backup(struct tool *tool, struct output *output, bool *stale, struct backup_info *info)
 {
     const int64_t now_ns = clock_wall_ns();

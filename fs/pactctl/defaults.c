@@ -1,4 +1,4 @@
-/* Where the servers and the key come from if no option names them: the environment, then /etc/pactfs. */
+/* Finds the servers and the key if no option names them: first in the environment, then in /etc/pactfs. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #define SERVERS_FILE "/etc/pactfs/servers"
 #define KEY_FILE     "/etc/pactfs/mount.key"
 
-/* Makes one list of the lines, in place; those that begin with # are comments. */
+/* Joins the lines into one comma-separated list, in place. Lines that begin with # are comments. */
 static void join_lines(char *text)
 {
     char *to = text, *rest = NULL;
@@ -51,7 +51,7 @@ int find_servers(struct tool *tool)
     if (tool->servers != NULL)
         return EXIT_DONE;
     FILE *file = fopen(SERVERS_FILE, "re");
-    if (file == NULL) { /* the file is for those who may read it */
+    if (file == NULL) { /* A user who may not read the file gets the default. */
         tool->servers = DEFAULT_SERVERS;
         return EXIT_DONE;
     }
@@ -75,7 +75,7 @@ int find_key(struct tool *tool)
         return EXIT_DONE;
     }
     tool->keys = (struct link_keys){0};
-    if (tool->key_is_default) /* it may not be needed */
+    if (tool->key_is_default) /* The replicas may not need a key, so an unusable default key is not an error. */
         return EXIT_DONE;
     fail("%s", text);
     return EXIT_USAGE;

@@ -1,5 +1,5 @@
-/* edit: a znode's data in the user's editor. What the user has written is never lost: if it cannot be written back, the
- * copy stays, and its place is told. */
+/* edit: opens a znode's data in the user's editor. The user's text is never lost: if it cannot be written back, the
+ * temporary file stays and its path is printed. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,10 +19,10 @@ struct text {
 struct editing {
     struct tool *tool;
     const char *path;
-    uint64_t id; /* the znode that was read: another one of that name is not the one that was edited */
+    uint64_t id; /* The write goes to this id, so it cannot hit another znode that has taken the name. */
     int64_t version;
     struct text before;
-    char *directory, *copy; /* paths, outside of the tree */
+    char *directory, *copy; /* The local paths of the temporary directory and file. */
 };
 
 static int read_node(struct editing *editing)
@@ -32,7 +32,7 @@ static int read_node(struct editing *editing)
     int code = tool_reach(editing->tool);
     if (code == EXIT_DONE)
         code = ask_path(editing->tool, editing->path, 0, TELL_CONTENT, &reply, &told);
-    tool_close(editing->tool); /* an editor may be open for days */
+    tool_close(editing->tool); /* The editor may stay open for days. */
     if (code == EXIT_DONE) {
         editing->id = told.node.stat.id;
         editing->version = told.node.stat.version;
@@ -47,7 +47,7 @@ static int read_node(struct editing *editing)
 
 /* --- the copy --- */
 
-/* In a directory of its own, by the znode's name: editors go by the suffix. */
+/* The copy gets a private directory and the znode's own name, because editors choose their mode by the suffix. */
 static int make_copy(struct editing *editing)
 {
     struct where at = where_of(editing->path);
@@ -65,12 +65,13 @@ static int make_copy(struct editing *editing)
     return written ? EXIT_DONE : fail("%s: %s", editing->copy, strerror(errno));
 }
 
-/* Most editors end a text with a newline that they were not given: it is taken away again. */
+/* Reads the edited file. Most editors add a final newline, which is removed if the original had none. */
 static bool read_copy(const struct editing *editing, struct text *text)
 {
     const struct text *before = &editing->before;
     FILE *file = fopen(editing->copy, "re");
-    text->at = file != NULL ? read_input(file, LIMIT_DATA_BYTES + 2, &text->len) : NULL; /* more is refused */
+    /* Reading just past the limit is enough for the write to be refused. */
+    text->at = file != NULL ? read_input(file, LIMIT_DATA_BYTES + 2, &text->len) : NULL;
     bool whole = text->at != NULL && !ferror(file);
     if (!whole)
         fail("%s: %s", editing->copy, strerror(errno));
@@ -88,7 +89,7 @@ static void remove_copy(const struct editing *editing)
     if (editing->copy != NULL)
         unlink(editing->copy);
     if (editing->directory != NULL)
-        rmdir(editing->directory); /* unless the editor has left something there */
+        rmdir(editing->directory); /* This fails if the editor has left a file there. */
 }
 
 /* --- editing --- */
@@ -99,7 +100,7 @@ static const char *editor(void)
     return visual != NULL && *visual != '\0' ? visual : plain != NULL && *plain != '\0' ? plain : "vi";
 }
 
-/* It may be several words, as in "code --wait". */
+/* The editor runs through the shell, because its command may have several words, as in "code --wait". */
 static int run_editor(struct runner *runner, const struct editing *editing)
 {
     char shell[] = "sh", option[] = "-c", *script;
@@ -135,7 +136,7 @@ static int write_back(const struct editing *editing, const struct text *text)
     return EXIT_DONE;
 }
 
-/* `code` is the editor's. */
+/* Writes the edited copy back if it has changed. `code` is the editor's exit code. */
 static int take_back(const struct editing *editing, int code)
 {
     struct text text = {0};

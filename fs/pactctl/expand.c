@@ -1,4 +1,5 @@
-/* Paths with wildcards, as a shell has them: *, ? and […] within a name, and a dot at its beginning only for a dot. */
+/* Expands the wildcards *, ? and […] in paths, as a shell does. A wildcard matches within one name, and does not match
+ * a leading dot. */
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,17 +31,17 @@ int list_names(struct tool *tool, const char *path, const char *pattern, struct 
     struct reply reply = {0};
     struct told told;
     int code = ask(tool, &query, &reply);
-    reply_next(&reply, &told); /* the directory */
+    reply_next(&reply, &told); /* The first record is the directory itself. */
     while (reply_next(&reply, &told))
         if (pattern == NULL || (told.node.stat.unborn_of == 0 && fnmatch(pattern, told.node.name.at, FNM_PERIOD) == 0))
             add_path(names, strdup(told.node.name.at));
     reply_free(&reply);
     if (names->count > 0)
         qsort(names->list, names->count, sizeof *names->list, by_name);
-    return is_of_path(code) ? ERR_OK : code; /* it has gone */
+    return is_of_path(code) ? ERR_OK : code; /* A directory that has disappeared has no names. */
 }
 
-/* What the names of `pattern` match below a path, one name for each level. */
+/* Adds the paths below `path` that match `pattern`, one component of the pattern for each level. */
 static int match_below(struct tool *tool, const char *path, const char *pattern, struct paths *paths)
 {
     struct paths names = {0};
@@ -61,7 +62,7 @@ static int match_below(struct tool *tool, const char *path, const char *pattern,
     return code;
 }
 
-/* The directories that a pattern names before its first wildcard need not be looked for. */
+/* The search starts at the last directory before the first wildcard, so the directories above it are not listed. */
 static int match(struct tool *tool, const char *pattern, struct paths *paths)
 {
     size_t end = strcspn(pattern, WILDCARDS "\\"), len = 0;
@@ -85,7 +86,7 @@ int expand_path(struct tool *tool, const char *path, struct paths *paths)
     *paths = (struct paths){0};
     if (check_path(path) != EXIT_DONE)
         return EXIT_FAILED;
-    if (strpbrk(path, WILDCARDS) != NULL) { /* a name may have such characters itself */
+    if (strpbrk(path, WILDCARDS) != NULL) { /* A znode whose name contains these characters wins over the pattern. */
         code = ask(tool, &query, &reply);
         reply_free(&reply);
         paths->by_pattern = code != ERR_OK;

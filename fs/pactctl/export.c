@@ -1,4 +1,4 @@
-/* export: a directory with all below it as a tar archive. */
+/* export: writes a directory with everything below it as a tar archive. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@ static void print_written(const struct tool *tool, const struct tar_written *wri
                written->left_out);
 }
 
-/* What a key may not read is not here: an archive without it would pass for a whole one. */
+/* Fails if the key may not read some znode, because an archive without that znode would look complete. */
 static int check_whole(const struct state *state)
 {
     const struct node *node;

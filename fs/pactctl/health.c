@@ -1,4 +1,4 @@
-/* health: one question with an exit status for an answer, for monitors and scripts. */
+/* health: reports by its exit status whether the ensemble has a working leader, for monitors and scripts. */
 #include <stdio.h>
 
 #include "fs/pactctl/pactctl.h"
@@ -12,7 +12,8 @@ static size_t count_reachable(const struct message_status *status)
     return count;
 }
 
-/* Replicas hear from their leader every few milliseconds: who knows one that it can reach has just had an answer. */
+/* A replica hears from its leader every few milliseconds, so a leader that is reported as reachable has just
+ * answered. */
 static bool leader_answers(const struct message_status *status)
 {
     for (size_t i = 0; i < status->member_count; i++)

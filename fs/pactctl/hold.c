@@ -63,14 +63,14 @@ int hold_watch(struct hold *hold, enum hold_kind kind, uint64_t id)
     struct client *client = hold->tool->client;
     struct awaited awaited = {.code = ERR_OK};
     atomic_store(&hold->node, id);
-    bool is_view = state_is_view(client_lock(client)); /* else it has everything */
+    bool is_view = state_is_view(client_lock(client)); /* A full copy of the tree needs no subscription. */
     client_unlock(client);
     if (!is_view)
         return ERR_OK;
     sem_init(&awaited.here, 0, 0);
     client_hold(client, kind, id, on_held, &awaited);
     while (sem_wait(&awaited.here) != 0)
-        continue; /* a signal */
+        continue; /* A signal has interrupted the wait. */
     sem_destroy(&awaited.here);
     return awaited.code;
 }
@@ -116,7 +116,7 @@ int hold_run(struct hold *hold, char *const *command, int (*look)(void *arg), vo
 int hold_close(struct hold *hold, int code)
 {
     if (hold->runner.told_to_end)
-        runner_stop(&hold->runner); /* what the command has left behind does not outlive the lock */
-    tool_close(hold->tool);         /* ends the callbacks before what they use goes */
+        runner_stop(&hold->runner); /* Processes that the command has left behind must not outlive the lock. */
+    tool_close(hold->tool);         /* The callbacks use the runner, so they must stop first. */
     return runner_end(&hold->runner, code);
 }

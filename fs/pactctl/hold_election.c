@@ -1,5 +1,5 @@
-/* elect: runs a command while it leads. Who stands for election has an ephemeral entry in a directory, and the one with
- * the lowest number leads: that is ZooKeeper's recipe, and others read there who it is. */
+/* elect: runs a command while this process is the leader. It follows ZooKeeper's recipe: each candidate creates an
+ * ephemeral, sequential entry in a directory, and the lowest number leads. Other programs can read the leader there. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,9 +13,9 @@
 
 struct election {
     struct hold hold;
-    const char *data; /* of the entry; NULL: the host's name */
+    const char *data; /* The entry's content. NULL means the host's name. */
     char *const *command;
-    uint64_t directory, entry; /* znodes */
+    uint64_t directory, entry; /* These are ids of znodes. */
     char name[LIMIT_NAME_BYTES + 1];
 };
 
@@ -34,7 +34,7 @@ static int parse_elect(struct election *election, int count, char **words)
     return check_path(election->hold.path);
 }
 
-/* The znode of the directory, which is made if it is missing. */
+/* Finds the election's directory, creates it if it is missing, and subscribes to its names. */
 static int open_directory(struct election *election)
 {
     struct where at = where_of(election->hold.path);
@@ -46,7 +46,7 @@ static int open_directory(struct election *election)
     return code == ERR_OK ? hold_watch(&election->hold, HOLD_NAMES, stat.id) : code;
 }
 
-/* 0000000007-HOST: a listing is in the order in which they will lead. */
+/* Creates our entry. It is named like 0000000007-HOST, so a listing shows the order of succession. */
 static int stand(struct election *election)
 {
     char name[LIMIT_HOST_BYTES + 2] = "-";
@@ -74,7 +74,7 @@ static bool is_entry(const struct node *node)
     return stat.ephemeral_owner != 0 && strspn(node_name(node).at, "0123456789") >= SEQUENCE_DIGITS;
 }
 
-/* The entry with the lowest number, which is never another's again once it is one's own: numbers only grow. */
+/* Returns the entry with the lowest number. Numbers only grow, so no later entry can displace a leader. */
 static const struct node *find_leader(const struct state *state, uint64_t directory)
 {
     const struct node *leader = NULL, *node = state_node(state, directory);
@@ -95,7 +95,7 @@ static int look_at_election(void *arg)
     return code;
 }
 
-/* For people who wonder why nothing happens. */
+/* Names the current leader on a terminal, so that the user knows why the command has not started. */
 static void tell_leader(struct election *election)
 {
     struct client *client = election->hold.tool->client;
@@ -116,7 +116,7 @@ static void export_entry(const struct election *election)
     free(path);
 }
 
-/* Stands for election and waits for it. ERR_OK: it leads. */
+/* Becomes a candidate and waits. Returns ERR_OK once this process leads. */
 static int win(struct election *election)
 {
     int code = open_directory(election);
@@ -141,7 +141,7 @@ int command_elect(struct tool *tool, int count, char **words)
     int refusal = win(&election);
     if (refusal == ERR_OK)
         code = hold_run(&election.hold, election.command, look_at_election, &election);
-    else if (refusal == ERR_INTERRUPTED) /* by a signal, which is how this ends */
+    else if (refusal == ERR_INTERRUPTED) /* hold_close ends the process with the same signal. */
         code = EXIT_FAILED;
     else
         code = fail("%s: %s", election.hold.path, error_text(refusal));

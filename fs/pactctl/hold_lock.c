@@ -1,4 +1,4 @@
-/* lock: runs a command while it holds a lock, the one that flock(2) on a mount takes. */
+/* lock: runs a command while holding a lock. It is the same lock that flock(2) takes on a mount. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,12 +13,12 @@
 struct lock_call {
     struct hold hold;
     bool shared, at_once;
-    int conflict_code; /* the exit code if it cannot be had in time */
+    int conflict_code; /* The exit code if the lock is not acquired in time. */
     char *const *command;
-    uint64_t id, lock; /* the znode, and the lock's name */
+    uint64_t id, lock; /* The znode's id, and the zxid that identifies the lock. */
 };
 
-/* --- the words --- */
+/* --- arguments --- */
 
 static bool parse_seconds(const char *text, uint64_t *ms)
 {
@@ -71,7 +71,8 @@ static int parse_lock(struct lock_call *call, int count, char **words)
 
 /* --- the file --- */
 
-/* An empty file of that name, unless there is one. What another is just making becomes visible: it is locked now. */
+/* Creates an empty file unless one exists. The empty write commits a file that another client is still creating, so
+ * that the locked file is visible. */
 static int make_lock_file(struct tool *tool, struct where at, uint64_t *id)
 {
     struct request ops[] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
@@ -85,8 +86,8 @@ static int make_lock_file(struct tool *tool, struct where at, uint64_t *id)
     return result.code;
 }
 
-/* The znode of the path; 0: there is none that can be seen. NOT_SUPPORTED: a mount would follow it, and where to is
- * known there alone. */
+/* Sets *id to the znode at the path, or to 0 if none is visible. Returns NOT_SUPPORTED for a symlink, because only a
+ * mount can resolve its target. */
 static int find_lockable(struct tool *tool, struct where at, uint64_t *id)
 {
     struct node_stat stat = {0};
@@ -107,7 +108,8 @@ static int open_lock_file(struct lock_call *call)
     code = make_lock_directories(tool, parent_of(at));
     if (code == ERR_OK)
         code = make_lock_file(tool, at, &call->id);
-    if (code == ERR_EXISTS || code == ERR_IS_DIR) /* another was first, with something else */
+    /* Another client has just created something other than a file there. */
+    if (code == ERR_EXISTS || code == ERR_IS_DIR)
         code = find_lockable(tool, at, &call->id);
     return code;
 }
@@ -124,7 +126,7 @@ static int look_at_lock(void *arg)
     return !there ? ERR_SESSION_EXPIRED : info.waiting ? ERR_LOCK_WAITS : ERR_OK;
 }
 
-/* For people who wonder why nothing happens. */
+/* Names the lock's holder on a terminal, so that the user knows why the command has not started. */
 static void tell_holder(const struct lock_call *call)
 {
     struct lock_walk walk = {.id = call->id};
@@ -167,7 +169,7 @@ static int ask_for_lock(struct lock_call *call)
     return hold_wait(&call->hold, look_at_lock, call);
 }
 
-/* Whether the path still leads to what is locked: it may have been removed, or replaced, by who held the lock. */
+/* Returns whether the path still leads to the locked znode. The previous holder may have removed or replaced it. */
 static bool is_current(struct lock_call *call)
 {
     uint64_t id;
@@ -198,14 +200,14 @@ static int tell_refusal(const struct lock_call *call, int code)
 {
     if (code == ERR_LOCKED)
         return call->conflict_code;
-    if (code == ERR_INTERRUPTED) /* by a signal, which is how this ends */
+    if (code == ERR_INTERRUPTED) /* hold_close ends the process with the same signal. */
         return EXIT_FAILED;
     if (code == ERR_NOT_SUPPORTED)
         return fail("%s is a symbolic link: lock what it leads to", call->hold.path);
     return fail("%s: %s", call->hold.path, error_text(code));
 }
 
-/* What the command can show to others, who then refuse it once another has had the lock. */
+/* Exports the fencing token. Other services can use it to reject the command once the lock has a later holder. */
 static void export_token(struct lock_call *call)
 {
     char text[24];

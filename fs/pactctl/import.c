@@ -1,4 +1,4 @@
-/* import: the znodes of a ZooKeeper, from its files or while it runs. */
+/* import: copies the znodes of a ZooKeeper ensemble, from its data files or from a running server. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -15,24 +15,27 @@
 #include "fs/pactctl/zk_restore.h"
 #include "proto/memory.h"
 
-enum { TEXT_BYTES = 8192, AROUND_BYTES = 256 /* of an encoded request, beside its path, data and ACL list */ };
+enum {
+    TEXT_BYTES = 8192,
+    AROUND_BYTES = 256 /* The allowance for an encoded request without its path, data and ACL. */
+};
 
 struct import {
     struct tool *tool;
     const char *source, *auth_file;
-    const char *below; /* where it goes: "" or "/a/b" */
+    const char *below; /* The destination: "" or "/a/b". */
     char auth[1024];
     bool is_live, replace, only_look;
     struct zk_tree tree;
     struct zk_files files;
-    uint64_t znodes, left_out; /* of the tree: to be made here, and not */
-    uint64_t sent, deleted;    /* by the last pass */
+    uint64_t znodes, left_out; /* How many source znodes are imported, and how many ephemerals are skipped. */
+    uint64_t sent, deleted;    /* These count the last pass only. */
 };
 
-/* What is sent together. */
+/* The requests of one transaction. */
 struct batch {
     struct request ops[LIMIT_MULTI_OPS];
-    char *paths[LIMIT_MULTI_OPS]; /* what the requests borrow */
+    char *paths[LIMIT_MULTI_OPS]; /* The requests point into these strings. */
     size_t count, bytes;
 };
 
@@ -43,7 +46,7 @@ static int fail_at(const struct import *import, const struct zk_znode *znode, co
 
 /* --- reading --- */
 
-/* The first line of a file: nobody else sees it among the words of a running program. */
+/* Reads the credentials from the first line of a file. On the command line, other users could see them. */
 static int read_auth(struct import *import)
 {
     if (import->auth_file == NULL)
@@ -72,7 +75,8 @@ static int read_source(struct import *import)
 
 /* --- requests --- */
 
-/* NULL, or why there can be no such znode here. The caller frees the path and the request. */
+/* Builds the request that restores a znode. Returns NULL, and the caller frees the path and the request. Otherwise
+ * returns why pactfs cannot store the znode. */
 static const char *restore_at(const struct import *import, const struct zk_znode *znode, bool replace, char **path,
                               struct request *request)
 {
@@ -85,7 +89,7 @@ static const char *restore_at(const struct import *import, const struct zk_znode
     return wrong;
 }
 
-/* Whether all of it can be made, before anything is. */
+/* Checks that every znode can be stored, before any is created. */
 static int check_all(struct import *import)
 {
     struct zk_znode *znode = NULL;
@@ -153,7 +157,7 @@ static int batch_add(struct import *import, struct batch *batch, const struct zk
 
 /* --- passes --- */
 
-/* Makes what is new, and replaces what has changed. */
+/* Creates the new znodes and replaces the changed ones. */
 static int send_changes(struct import *import, bool is_first)
 {
     struct batch *batch = mem_new(sizeof *batch);
@@ -183,7 +187,8 @@ static int delete_one(struct import *import, const struct zk_znode *znode)
                                                                : fail_at(import, znode, error_text(result.code));
 }
 
-/* Those that went, children first, and an ephemeral that has taken the place of one that was none. */
+/* Deletes the znodes that have left the source, children first. A znode that an ephemeral has replaced is deleted too,
+ * because ephemerals are not imported. */
 static int send_deletions(struct import *import)
 {
     int code = EXIT_DONE;
@@ -198,8 +203,8 @@ static int send_deletions(struct import *import)
     return code;
 }
 
-/* What is asked may be a replica of the very ensemble that gets the copy: then each pass finds what the last one made.
- */
+/* Fails if the source is a replica of the destination ensemble. Each pass would then find the output of the previous
+ * pass, and the import would never end. */
 static int check_elsewhere(const struct import *import)
 {
     struct node_stat made;
@@ -211,7 +216,7 @@ static int check_elsewhere(const struct import *import)
     return fail("%s belongs to the ensemble that it is copied to: remove %s", import->source, import->below);
 }
 
-/* Goes on until the old ensemble's clients have stopped writing. */
+/* Repeats the passes until the old ensemble's clients have stopped writing. */
 static int import_follow(struct import *import)
 {
     for (;;) {
@@ -237,7 +242,7 @@ static int import_follow(struct import *import)
 
 /* --- the command --- */
 
-/* Gives the requests of the first pass. check_all has found that each can be made. */
+/* Plays the requests of the first pass in the trial. check_all has verified that each of them can be built. */
 static int play_znodes(void *arg, struct trial *trial)
 {
     const struct import *import = arg;
@@ -265,7 +270,8 @@ static bool has_top_name(const void *arg, const char *name)
     return znode != NULL && !zk_is_left_out(znode);
 }
 
-/* Without -f nothing that is here may be in its way. With it, all must fit before anything is replaced. */
+/* Without -f, no imported name may exist at the destination. With -f, the trial must succeed before anything is
+ * replaced. */
 static int check_place(struct import *import)
 {
     struct trial_plan plan = {.path = *import->below == '\0' ? "/" : import->below, .play = play_znodes, .arg = import};
@@ -333,7 +339,7 @@ static int import_run(struct import *import)
     return code;
 }
 
-/* A directory or a snapshot, if there is one of that name; else HOST:PORT. */
+/* The source is HOST:PORT only if no directory or snapshot has that name. */
 static bool is_server(const char *source)
 {
     struct stat stat_of;

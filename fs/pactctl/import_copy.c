@@ -8,13 +8,13 @@
 #include "fs/pactctl/tar.h"
 #include "proto/memory.h"
 
-/* The copy's own directory. No program chooses such a name. */
+/* This directory exists only in the copy. No program chooses such a name. */
 #define OTHER_NAMES "\001other names"
 
-/* A znode's id on the replicas and in the copy. */
+/* Maps a znode's id on the replicas (`id`) to its id in the copy (`here`). */
 struct copied_id {
     uint64_t id, here;
-    uint32_t names_left; /* of a file: those that have not been copied */
+    uint32_t names_left; /* How many hard links of the file have not been copied. */
     UT_hash_handle hh;
 };
 
@@ -49,7 +49,8 @@ static int make_plain_directory(struct import_copy *copy, struct where at, uint6
     return copy_apply(copy, &(struct request){.kind = OP_CREATE, .create = op}, id);
 }
 
-/* A znode of any kind is restored as a directory if it has had children, and as a file only if it has data. */
+/* A znode with any_kind, as ZooKeeper clients create it, is restored as a directory if it has had children, and as a
+ * file only if it has data. An empty file is therefore restored with one byte and then truncated. */
 static int copy_znode(struct import_copy *copy, struct where at, const struct node_stat *stat, struct bytes acl)
 {
     const bool is_emptied = stat->any_kind && stat->kind == KIND_FILE && stat->size == 0;
@@ -96,7 +97,7 @@ static int copy_link(struct import_copy *copy, struct copied_id *file, struct wh
     return copy_apply(copy, &(struct request){.kind = OP_LINK, .link = {.of = {.id = file->here}, .at = at}}, NULL);
 }
 
-/* A name that moves while the answer is made can be told twice. It is copied where it was told first. */
+/* A name that moves while the query runs can appear twice in the result. Its first appearance is copied. */
 static void copy_told(struct import_copy *copy, const struct told *told)
 {
     const struct node_stat *stat = &told->node.stat;
@@ -113,8 +114,8 @@ static void copy_told(struct import_copy *copy, const struct told *told)
     copy->names[copy->count++] = (struct copied_name){stat->parent, at.id, mem_copy(at.path.at, at.path.len), *stat};
 }
 
-/* A file that has a name elsewhere frees nothing when its names here are deleted. That name may be under the same
- * quotas, so the copy has it inside the import's directory. */
+/* Deleting a file frees nothing if the file has a hard link elsewhere. That link may count against the same quotas, so
+ * the copy has it inside the import's directory. */
 static void keep_other_names(struct import_copy *copy, uint64_t top)
 {
     uint64_t directory = 0;
@@ -146,7 +147,8 @@ int copy_begin(struct import_copy *copy, uint32_t state_version, struct where pl
     const char *name = place.path.at, *end = name + place.path.len;
     uint64_t directory = ROOT_ID;
     copy->state = state_new();
-    copy->filler = memset(mem_alloc(LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES); /* A symlink cannot have zeros. */
+    /* A symlink's target cannot contain zeros. */
+    copy->filler = memset(mem_alloc(LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES);
     int code = copy_apply(copy, &(struct request){.kind = OP_SET_STATE_VERSION, .state_version = state_version}, NULL);
     for (const char *slash; code == ERR_OK && (slash = memchr(name, '/', (size_t)(end - name))) != NULL;
          name = slash + 1)

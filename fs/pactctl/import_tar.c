@@ -14,21 +14,21 @@
 
 enum {
     TEXT_BYTES = 8192,
-    AROUND_BYTES = 256, /* of an encoded request, beside its path and what it carries */
-    ATTEMPTS = 5,       /* while others change what is to be deleted */
-    TRY_AGAIN = -1      /* in place of an exit code: they have done so */
+    AROUND_BYTES = 256, /* The allowance for an encoded request without its path and payload. */
+    ATTEMPTS = 5,       /* The import is retried if other clients change what it must delete. */
+    TRY_AGAIN = -1      /* Returned instead of an exit code when they have done so. */
 };
 
 struct tar_job {
     struct tool *tool;
     const struct tar_import *options;
-    const char *path; /* where it goes */
+    const char *path; /* The destination. */
     struct tar tar;
-    struct tar_maker maker; /* without its functions */
+    struct tar_maker maker; /* Only its settings are used, not its callbacks. */
     uint64_t replaced;
-    bool has_fitted; /* in a trial */
+    bool has_fitted; /* A trial has succeeded. */
 
-    /* What is sent together. */
+    /* The requests of one transaction. */
     struct request ops[LIMIT_MULTI_OPS];
     const char *paths_of_ops[LIMIT_MULTI_OPS];
     size_t count, bytes;
@@ -111,7 +111,7 @@ static int find_in_trial(void *arg, const char *place, struct where at, uint64_t
     return trial_find(arg, at, id);
 }
 
-/* A further attempt tries only the deletions, so that others have little time to change the names again. */
+/* A retry plays only the deletions, so that other clients have little time to change the names again. */
 static int play_archive(void *arg, struct trial *trial)
 {
     struct tar_job *job = arg;
@@ -187,7 +187,7 @@ static int find_any_id(void *arg, const char *place, struct where at, uint64_t *
     return EXIT_DONE;
 }
 
-/* This needs no replica, so it is all that -n does. */
+/* Reads and checks the archive. This needs no replica, and it is all that -n does. */
 static int read_archive(struct tar_job *job)
 {
     char text[TEXT_BYTES];
@@ -201,7 +201,7 @@ static int read_archive(struct tar_job *job)
                                                    .find = find_any_id});
 }
 
-/* A key that may not change an ACL list is told "digest:USER:x", which no password matches. */
+/* A key that may not change an ACL reads its entries as "digest:USER:x", which no password matches. */
 static void warn_of_hidden_digests(const struct tar *tar)
 {
     for (size_t i = 0; i < tar->count; i++) {

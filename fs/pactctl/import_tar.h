@@ -5,15 +5,15 @@
 #include "fs/pactctl/pactctl.h"
 
 struct tar_import {
-    const char *source; /* a file; "-": standard input */
-    const char *below;  /* where it goes: "" or "/a/b" */
-    bool replace;       /* what is in the way is deleted first; else it is refused */
-    bool only_look;     /* nothing is changed */
+    const char *source; /* A file, or "-" for standard input. */
+    const char *below;  /* The destination: "" or "/a/b". */
+    bool replace;       /* Existing names are deleted first. Otherwise they make the import fail. */
+    bool only_look;     /* Only check the archive, and change nothing. */
 };
 
-/* Whether a SOURCE is an archive: by its name, or by what it begins with. */
+/* Returns whether the source is an archive, judging by its name or its first bytes. */
 bool import_is_tar(const char *source);
-/* An exit code, after a message or the summary. */
+/* Runs the import, prints the summary or an error, and returns the exit code. */
 int import_tar(struct tool *tool, const struct tar_import *import);
 
 #endif

@@ -3,10 +3,10 @@
 #include "proto/memory.h"
 #include "replica/state/tree_limit.h"
 
-/* What the limits count. */
+/* The usage that quotas and the tree's limit count. */
 struct trial_use {
-    int64_t bytes, nodes, tree_bytes; /* of the whole copy */
-    int64_t top_bytes, top_nodes;     /* below the import's directory */
+    int64_t bytes, nodes, tree_bytes; /* These count the whole copy. */
+    int64_t top_bytes, top_nodes;     /* These count what is below the import's directory. */
 };
 
 struct trial {
@@ -14,7 +14,7 @@ struct trial {
     const struct trial_plan *plan;
     struct import_copy *copy;
     struct told access;
-    struct room room; /* for the import's directory as a whole */
+    struct room room; /* The room left for the import's directory as a whole. */
     struct trial_use before, last;
     bool is_over_tree_limit;
     char *refused_place;
@@ -22,7 +22,8 @@ struct trial {
 
 /* --- limits --- */
 
-/* The copy has only a part of the tree, so it cannot apply the limits itself. Their use changes as the copy's does. */
+/* The copy has only a part of the tree, so it cannot enforce the limits itself. The real usage would grow by as much as
+ * the copy's usage, so the trial measures that. */
 static struct trial_use measure_copy(const struct trial *trial)
 {
     const struct state *state = trial->copy->state;
@@ -41,7 +42,7 @@ static struct trial_use measure_copy(const struct trial *trial)
     return use;
 }
 
-/* A limit refuses only a request that makes its use grow. */
+/* A limit refuses only a request that increases the usage. */
 static bool outgrows(int64_t before, int64_t last, int64_t now, int64_t room)
 {
     return now > last && now - before > room;
@@ -78,7 +79,8 @@ static int check_new_quota(const struct trial *trial, const struct op_set_quota 
     return fits ? ERR_OK : ERR_QUOTA;
 }
 
-/* A replica of an earlier release does not tell the room. The key can then see only the quotas that it may read. */
+/* A replica of an earlier release does not report the remaining room. It is then computed from the quotas that the key
+ * may read. */
 static struct room find_room(const struct trial *trial)
 {
     struct room room = ROOM_UNLIMITED;
@@ -119,7 +121,7 @@ int trial_find(const struct trial *trial, struct where at, uint64_t *id)
     return ERR_OK;
 }
 
-/* The replicas tell no names of a directory that the key's user may not read, so these could not be deleted. */
+/* Returns whether a directory has children that the key's user may not list. The import could not delete them. */
 static bool hides_names(const struct trial *trial, size_t index)
 {
     const struct import_copy *copy = trial->copy;
@@ -184,8 +186,8 @@ static int try_import(struct trial *trial, enum query_detail detail)
     return code == ERR_OK ? trial->plan->play(trial->plan->arg, trial) : code;
 }
 
-/* The attributes of what is replaced free memory too. They come only with the data, so they are asked for only if the
- * import does not fit without them. */
+/* The attributes of replaced znodes free memory too. A query returns them only together with the data, so they are
+ * fetched only if the import does not fit without them. */
 static int try_and_report(struct trial *trial)
 {
     int code = try_import(trial, TELL_STAT);

@@ -126,7 +126,7 @@ static void print_limits_text(const struct message_status *status)
     }
 }
 
-/* A limit that is unsafe, or below the use, is set all the same: the operator may know better. */
+/* A limit that is unsafe, or below the current usage, is still set, because the operator may know better. */
 static void warn_of_limit(const struct message_status *status)
 {
     char size[SIZE_TEXT_BYTES];

@@ -1,5 +1,4 @@
-/* ls: what is below a path, in order of name. The replicas tell it in their own order, each znode after its directory.
- */
+/* ls: lists what is below a path, sorted by name. The replicas return the znodes unsorted, each after its directory. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,9 +8,9 @@
 #include "proto/memory.h"
 
 struct listed {
-    size_t at, parent; /* places in the answer, of itself and its directory; that of the path asked for is 0 */
+    size_t at, parent; /* The indexes of the znode and its directory in the answer. The requested path has index 0. */
     uint64_t id, size;
-    const char *name; /* borrowed from the answer */
+    const char *name; /* Points into the answer. */
     uint32_t version;
     enum node_kind kind;
 };
@@ -19,13 +18,13 @@ struct listed {
 struct listing {
     const struct tool *tool;
     bool deep;
-    char *path; /* of what is being listed: owned, as long as the longest so far */
+    char *path; /* The path that is being listed. The listing owns the buffer, which only grows. */
     size_t path_capacity;
     struct listed *list;
     size_t count, capacity;
 };
 
-/* --- as it was told --- */
+/* --- reading the answer --- */
 
 static void add_listed(struct listing *listing, const struct listed *listed)
 {
@@ -33,10 +32,10 @@ static void add_listed(struct listing *listing, const struct listed *listed)
     listing->list[listing->count++] = *listed;
 }
 
-/* An unborn file is there for its own host alone. */
+/* Skips files whose creation is not committed yet (unborn files), because only their own host sees them. */
 static void read_listing(struct listing *listing, struct reply *reply, uint64_t top)
 {
-    size_t above = 0; /* the last one told, or a directory above it */
+    size_t above = 0; /* The index of the previous znode, or of a directory above it. */
     add_listed(listing, &(struct listed){.parent = SIZE_MAX, .id = top, .name = ""});
     for (struct told told; reply_next(reply, &told);) {
         const struct node_stat *stat = &told.node.stat;
@@ -64,7 +63,7 @@ static int by_directory_and_name(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* The first that is in this directory. */
+/* Returns the index of a directory's first child in the sorted list. */
 static size_t find_children(const struct listing *listing, size_t parent)
 {
     size_t from = 0, to = listing->count;
@@ -78,7 +77,7 @@ static size_t find_children(const struct listing *listing, size_t parent)
     return from;
 }
 
-/* --- as it is shown --- */
+/* --- printing --- */
 
 static void print_listed(const struct tool *tool, const struct node_stat *stat, const char *path, const char *shown)
 {
@@ -89,7 +88,7 @@ static void print_listed(const struct tool *tool, const struct node_stat *stat, 
         print_path(shown, NULL);
 }
 
-/* Puts a name behind the path, and gives back the path's length with it. */
+/* Appends a name to the first `len` bytes of the path, and returns the new length. */
 static size_t extend_path(struct listing *listing, size_t len, const char *name)
 {
     size_t name_len = strlen(name), end = len + 1 + name_len;
@@ -101,7 +100,7 @@ static size_t extend_path(struct listing *listing, size_t len, const char *name)
 
 /* A directory whose children are being printed. */
 struct open_directory {
-    size_t at, next; /* its place in the answer; its next child in the sorted list */
+    size_t at, next; /* Its index in the answer, and the index of its next child in the sorted list. */
     size_t path_len;
 };
 
@@ -119,7 +118,7 @@ static void print_below(struct listing *listing, size_t path_len)
         }
         const struct listed *listed = &listing->list[directory->next++];
         if (listed > listing->list && by_directory_and_name(listed - 1, listed) == 0)
-            continue; /* it was told twice, as it went away and came back meanwhile */
+            continue; /* The name was removed and created again during the query, so it appears twice. */
         size_t end = extend_path(listing, directory->path_len, listed->name);
         const struct node_stat stat = {.kind = listed->kind, .size = listed->size, .version = listed->version};
         print_listed(listing->tool, &stat, listing->path, listing->deep ? listing->path : listed->name);
@@ -131,7 +130,7 @@ static void print_below(struct listing *listing, size_t path_len)
     free(open);
 }
 
-/* Puts the path that was asked for at the beginning, without the slashes that it may end with. */
+/* Starts the path buffer with the requested path, without trailing slashes. Returns its length. */
 static size_t begin_path(struct listing *listing, const char *path)
 {
     const struct where at = where_of(path);
@@ -143,9 +142,9 @@ static size_t begin_path(struct listing *listing, const char *path)
     return len;
 }
 
-static bool list_all; /* -R */
+static bool list_all; /* Set by -R. */
 
-/* What a pattern means is told with its path, as ls(1) does; a path that was given has only its children told. */
+/* A path that a pattern has matched is printed itself, as in ls(1). Of a literal path only the children are printed. */
 static int list_path(struct tool *tool, const char *path, bool by_pattern)
 {
     struct listing listing = {.tool = tool, .deep = list_all};

@@ -1,5 +1,5 @@
-/* member: changes who the replicas of an ensemble are, and waits until the change has taken effect: a new replica has
- * to be fed before it can take its place. */
+/* member: changes the members of an ensemble, and waits until the change has taken effect. A new replica must copy the
+ * data before it can take part. */
 #include <semaphore.h>
 #include <string.h>
 #include <time.h>
@@ -11,13 +11,13 @@
 enum {
     AGAIN_MS = 200,
     SETTLING_MS = 5,
-    BUSY_MS = 10000,   /* another change is under way */
-    ABSENT_MS = 30000, /* the new replica has made no progress for so long */
+    BUSY_MS = 10000,   /* How long to retry while another change is pending. */
+    ABSENT_MS = 30000, /* How long to wait for a new replica that makes no progress. */
 };
 
 struct wish {
     struct op_set_members op;
-    const char *spec; /* as it was given */
+    const char *spec; /* The member as the user wrote it. */
     struct member_place place;
 };
 
@@ -26,7 +26,7 @@ static void pause_ms(unsigned ms)
     nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000}, NULL);
 }
 
-/* --- words --- */
+/* --- arguments --- */
 
 static int read_place(struct wish *wish, const char *place)
 {
@@ -84,7 +84,7 @@ static int read_words(int count, char **words, struct wish *wish)
 
 /* --- the change --- */
 
-/* What a code means here. */
+/* Explains an error code in terms of a change of members. */
 static const char *reason(const struct wish *wish, int code)
 {
     switch (code) {
@@ -131,9 +131,9 @@ static int submit(struct tool *tool, const struct wish *wish)
     return code == ERR_OK ? EXIT_DONE : fail("member %s: %s", wish->spec, reason(wish, code));
 }
 
-/* A replica that restarts may need the former members until all know that the change is committed. The leader answers
- * BUSY to every other change until then. The change that asks for this answer is invalid, since its two ports are the
- * same: repeating our own change could undo another operator's. */
+/* Waits until all replicas know that the change is committed, because a replica that restarts may need the former
+ * members until then. The leader answers BUSY to every other change during that time, so a probe is sent. The probe is
+ * invalid on purpose (its two ports are the same), since repeating our own change could undo another operator's. */
 static int await_settled(struct tool *tool, const struct wish *wish)
 {
     const struct op_set_members probe = {.change = MEMBER_ADD, .id = wish->op.id, .place = bytes_of_text("none:1:1")};
@@ -143,15 +143,15 @@ static int await_settled(struct tool *tool, const struct wish *wish)
     return fail("member %s: it is changed, but not known to all yet: %s", wish->spec, error_text(code));
 }
 
-/* --- its effect --- */
+/* --- waiting for the change --- */
 
 /* What the replica of our session reports of the new member. */
 struct sighting {
     const struct wish *wish;
     sem_t answered;
-    bool takes_part; /* at its new place, and in the role that it is to have */
+    bool takes_part; /* It runs at its new address, in its intended role. */
     bool catches_up;
-    char role[16]; /* as last reported */
+    char role[16]; /* The role that was last reported. */
 };
 
 static bool is_at_place(const struct message_member *member, const struct member_place *place)
@@ -190,7 +190,7 @@ static void look_at_status(struct tool *tool, struct sighting *seen)
     sem_init(&seen->answered, 0, 0);
     client_ask(tool->client, take_status, seen);
     while (sem_wait(&seen->answered) != 0)
-        continue; /* a signal */
+        continue; /* A signal has interrupted the wait. */
     sem_destroy(&seen->answered);
 }
 

@@ -31,7 +31,8 @@ static bool is_same_file(int fd, const char *path)
            opened.st_ino == named.st_ino;
 }
 
-/* What a killed process left is written over. Who has the lock may have given the file its name meanwhile. */
+/* Opens PATH.partial, and overwrites what a killed process has left there. The previous holder of the lock may have
+ * renamed the file since our open, so the name is checked again. */
 static int open_partial(struct output *output)
 {
     int fd = open(output->partial, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, PRIVATE_MODE);
@@ -61,7 +62,7 @@ int output_open(struct output *output, const char *name)
 {
     struct stat there;
     *output = (struct output){0};
-    signal(SIGXFSZ, SIG_IGN); /* a limit on the size of files is an error like any other */
+    signal(SIGXFSZ, SIG_IGN); /* Exceeding the file size limit then fails like any other write. */
     if (strcmp(name, "-") == 0) {
         output->file = stdout;
         return isatty(STDOUT_FILENO) ? usage("standard output is a terminal: it takes no such file") : EXIT_DONE;
@@ -69,7 +70,7 @@ int output_open(struct output *output, const char *name)
     bool exists = stat(name, &there) == 0;
     if (exists && !S_ISREG(there.st_mode))
         return open_in_place(output, name);
-    output->path = exists ? realpath(name, NULL) : strdup(name); /* of a symlink, what it leads to */
+    output->path = exists ? realpath(name, NULL) : strdup(name); /* For a symlink, its target is replaced. */
     if (output->path == NULL)
         return fail("%s: %s", name, strerror(errno));
     output->partial = mem_format("%s.partial", output->path);
@@ -79,14 +80,14 @@ int output_open(struct output *output, const char *name)
     return code;
 }
 
-/* False: errno says why. */
+/* Returns false and sets errno on failure. */
 static bool sync_directory_of(const char *path)
 {
     char *copy = mem_text(path);
     int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     free(copy);
     if (fd < 0)
-        return errno == EACCES; /* a directory that can be written, but not read */
+        return errno == EACCES; /* A directory that is writable but not readable cannot be synced. */
     bool synced = fsync(fd) == 0 || errno == EINVAL;
     close(fd);
     return synced;

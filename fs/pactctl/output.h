@@ -1,20 +1,22 @@
-/* output.h - a file that is there whole or not at all. */
+/* output.h - writes a file atomically: it appears complete or not at all. */
 #ifndef PACT_OUTPUT_H
 #define PACT_OUTPUT_H
 
 #include <stdio.h>
 
 struct output {
-    FILE *file;           /* to write to */
-    char *path, *partial; /* where it goes, and where it grows: PATH.partial. NULL: it is written in place */
-    int fd;               /* of `partial`; `file` owns it */
+    FILE *file; /* The caller writes to this stream. */
+    /* The final path, and the temporary PATH.partial. Both are NULL if the output is written in place. */
+    char *path, *partial;
+    int fd; /* The descriptor of `partial`, which `file` owns. */
 };
 
-/* "-" is standard output, which may not be a terminal. A pipe or a device is written in place, anything else takes the
- * place of what had the name in output_keep. Mode 0600: it may have secrets. EXIT_DONE, or the exit code after a
- * message; then there is nothing to end. */
+/* Opens an output. "-" is standard output, which must not be a terminal. A pipe or a device is written in place. Any
+ * other file is replaced by output_keep, and has mode 0600 because it may contain secrets. Returns EXIT_DONE, or prints
+ * a message and returns another exit code. After a failure there is nothing to close. */
 int output_open(struct output *output, const char *name);
-/* Each ends it. Kept it is durable under its name on EXIT_DONE; else a message says why not, and it is dropped. */
+/* Each of these closes the output. output_keep returns EXIT_DONE once the file is durable under its name. Otherwise it
+ * prints why, and discards the file as output_drop does. */
 int output_keep(struct output *output);
 void output_drop(struct output *output);
 

@@ -1,4 +1,4 @@
-/* Directories that are made on the way. */
+/* Creates the missing directories of a path, as mkdir -p does. */
 #include <string.h>
 
 #include "fs/pactctl/ask.h"
@@ -36,7 +36,7 @@ static int make_way(struct tool *tool, struct where at, bool for_lock)
                 code = make_directory(tool, (struct where){at.id, {path, len}}, for_lock);
         if (code == ERR_OK)
             code = ask_stat(tool, at, &stat);
-        if (code == ERR_NO_NODE) /* who has removed it meanwhile wanted that */
+        if (code == ERR_NO_NODE) /* Another client has removed it meanwhile, which is not our failure. */
             return ERR_OK;
     }
     return code == ERR_OK && stat.kind != KIND_DIRECTORY ? ERR_NOT_DIR : code;

@@ -1,4 +1,4 @@
-/* grant, revoke, rekey and principals: who may do what, and with which keys. */
+/* grant, revoke, rekey and principals: manage the principals, their permissions and their keys. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "fs/client/escape.h"
 #include "fs/pactctl/ask.h"
 
-/* --- the table --- */
+/* --- listing principals --- */
 
 /* Takes the next record off the reply if it is a grant. */
 static bool next_grant(struct reply *reply, struct told *grant)
@@ -78,7 +78,7 @@ int command_principals(struct tool *tool, int count, char **words)
     return code;
 }
 
-/* --- oneself --- */
+/* --- whoami --- */
 
 static void print_access_json(const struct told *told, const char *path)
 {
@@ -130,7 +130,7 @@ int command_whoami(struct tool *tool, int count, char **words)
     return code;
 }
 
-/* --- changing it --- */
+/* --- changing principals --- */
 
 static bool find_principal(struct reply *reply, const char *name, struct told_principal *info)
 {
@@ -143,7 +143,7 @@ static bool find_principal(struct reply *reply, const char *name, struct told_pr
     return false;
 }
 
-/* Opens a session. `known`: whether the principal is there. */
+/* Opens a session and looks up a principal. *known says whether the principal exists. */
 static int open_for(struct tool *tool, const char *name, bool *known, struct told_principal *info)
 {
     struct reply reply = {0};
@@ -180,7 +180,7 @@ static int submit_change(struct tool *tool, const struct request *request, const
     }
 }
 
-/* With the public half of a new key, whose file is there only if the request is carried out. */
+/* Generates a key file and submits the request with the public key. The file is removed if the request fails. */
 static int submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
                            const char *path)
 {
@@ -192,7 +192,7 @@ static int submit_with_key(struct tool *tool, const struct request *request, str
         return fail("%s", text);
     *key = (struct bytes){public_key, sizeof public_key};
     int code = submit_change(tool, request, name);
-    *key = (struct bytes){0}; /* it was ours */
+    *key = (struct bytes){0}; /* It pointed into this function's stack. */
     if (code != EXIT_DONE)
         unlink(path);
     return code;
@@ -223,7 +223,7 @@ static int check_directory(struct tool *tool, const char *path)
     return stat.kind == KIND_DIRECTORY ? EXIT_DONE : fail("%s: only directories can be granted", path);
 }
 
-/* grant NAME PATH r|rw, optind being at NAME. */
+/* Runs grant. `words` are NAME, PATH, and r or rw. */
 static int run_grant(struct tool *tool, char **words, struct request *request, const char *key_path)
 {
     const char *name = words[0], *path = words[1];

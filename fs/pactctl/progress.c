@@ -1,4 +1,4 @@
-/* A line on a terminal that is written over, for people who wait. Logs and pipes get none. */
+/* Shows progress on a terminal, in one line that is overwritten. Nothing is shown in a log or a pipe. */
 #include <stdio.h>
 #include <unistd.h>
 

@@ -1,5 +1,5 @@
-/* rm. With -r: leaves first, in transactions of LIMIT_MULTI_OPS, so all or nothing as far as one transaction reaches.
- */
+/* rm: deletes znodes. With -r the leaves go first, in transactions of LIMIT_MULTI_OPS deletions. The removal is
+ * therefore atomic only if it fits into one transaction. */
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,9 +8,11 @@
 #include "proto/memory.h"
 
 struct deletion {
-    size_t at; /* its place in the answer: after its directory's */
+    size_t at; /* Its index in the answer, which is greater than its directory's. */
     uint64_t id, parent;
-    struct bytes name; /* of a file with other names, which stay; else empty: it goes by its id. Borrowed */
+    /* A file with several hard links is deleted by this name, which points into the answer. For any other znode the
+     * name is empty, and the id is used. */
+    struct bytes name;
 };
 
 struct deletions {
@@ -41,7 +43,7 @@ static int by_place(const void *a, const void *b)
     return x->at < y->at ? -1 : 1;
 }
 
-/* What was moved while the answer was made may be in it twice: it is where it was told last. */
+/* A znode that moved while the query ran can appear twice in the answer. Only its last appearance is kept. */
 static void forget_doubles(struct deletions *deletions)
 {
     size_t count = 0;
@@ -92,7 +94,8 @@ int delete_tree(struct tool *tool, const char *path, uint64_t *zxid)
             add_deletion(&deletions, &told);
         while (reply_next(&reply, &told));
         forget_doubles(&deletions);
-        code = delete_all(tool, &deletions, where_of(path).path.len == 0 ? 1 : 0, path, zxid); /* the root stays */
+        /* The root itself cannot be deleted. */
+        code = delete_all(tool, &deletions, where_of(path).path.len == 0 ? 1 : 0, path, zxid);
     }
     reply_free(&reply);
     free(deletions.list);
@@ -109,7 +112,7 @@ static int remove_tree(struct tool *tool, const char *path, bool by_pattern)
     return code;
 }
 
-/* With the version that the command asks for. */
+/* The version that the znode must have, from the command line. */
 static int64_t removed_version;
 
 static int remove_one(struct tool *tool, const char *path, bool by_pattern)

@@ -17,9 +17,11 @@
 #include "fs/pactctl/pactctl.h"
 #include "replica/net/clock.h"
 
-enum { GRACE_MS = 1000 }; /* less than the eighth of session_timeout that is left when a client gives up its session */
+/* The time between SIGTERM and SIGKILL. It is less than the eighth of session_timeout that remains when a client gives
+ * up its session. */
+enum { GRACE_MS = 1000 };
 
-/* What is ignored stays so: a shell starts a job in the background like that. */
+/* An ignored signal stays ignored, because a shell relies on that for background jobs. */
 static void add_unless_ignored(sigset_t *set, int number)
 {
     struct sigaction action;
@@ -32,7 +34,7 @@ void runner_begin(struct runner *runner)
     sigset_t set;
     *runner = (struct runner){0};
     getrlimit(RLIMIT_NOFILE, &runner->files);
-    signal(SIGCHLD, SIG_DFL); /* else the kernel keeps no status */
+    signal(SIGCHLD, SIG_DFL); /* If SIGCHLD were ignored, the kernel would keep no exit status. */
     sigemptyset(&set);
     sigaddset(&set, SIGCHLD);
     add_unless_ignored(&set, SIGTERM);
@@ -44,7 +46,7 @@ void runner_begin(struct runner *runner)
     runner->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     runner->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     assert(runner->signals >= 0 && runner->wake >= 0);
-    prctl(PR_SET_CHILD_SUBREAPER, 1); /* what the command leaves behind is still found below this process */
+    prctl(PR_SET_CHILD_SUBREAPER, 1); /* The command's orphans become our children, so they can still be found. */
 }
 
 int runner_end(struct runner *runner, int code)
@@ -66,14 +68,14 @@ void runner_wake(struct runner *runner)
 {
     const uint64_t one = 1;
     if (write(runner->wake, &one, sizeof one) < 0)
-        return; /* it is full: it wakes */
+        return; /* The counter is full, so a wakeup is pending anyway. */
 }
 
 /* --- processes --- */
 
 static void signal_below(pid_t top, int number);
 
-/* Of one thread, by the file that lists them. */
+/* Signals the children of one thread, and their descendants. `path` is the file in /proc that lists them. */
 static void signal_children(const char *path, int number)
 {
     FILE *file = fopen(path, "re");
@@ -86,7 +88,7 @@ static void signal_children(const char *path, int number)
     fclose(file);
 }
 
-/* Those below a process, the lowest first. */
+/* Signals all descendants of a process, the deepest first. */
 static void signal_below(pid_t top, int number)
 {
     char path[64];
@@ -105,10 +107,10 @@ static void note_end(struct runner *runner, int status)
     runner->child = 0;
     runner->status = WIFSIGNALED(status) ? EXIT_SIGNAL + WTERMSIG(status) : WEXITSTATUS(status);
     if (!WIFSIGNALED(status) || WTERMSIG(status) != runner->signal)
-        runner->signal = 0; /* the command has dealt with it */
+        runner->signal = 0; /* The command has handled the signal. */
 }
 
-/* Whether there are any children left. */
+/* Collects the children that have exited. Returns whether any are still running. */
 static bool reap(struct runner *runner)
 {
     int status;
@@ -119,7 +121,8 @@ static bool reap(struct runner *runner)
     return pid == 0;
 }
 
-/* A terminal sends its signals to the command as well, and twice is another thing than once. */
+/* A signal from the terminal is not forwarded. The command has received it too, and may treat a second one
+ * differently. */
 static enum runner_event take_signal(struct runner *runner, const struct signalfd_siginfo *info)
 {
     if (info->ssi_signo == SIGCHLD) {
@@ -130,7 +133,8 @@ static enum runner_event take_signal(struct runner *runner, const struct signalf
     runner->signal = (int)info->ssi_signo;
     runner->told_to_end = true;
     if (runner->child != 0 && info->ssi_code != SI_KERNEL)
-        signal_below(getpid(), runner->signal); /* a shell that ends leaves behind what it waits for */
+        /* All descendants get it, because a shell would exit and leave its child running. */
+        signal_below(getpid(), runner->signal);
     return RUNNER_SIGNAL;
 }
 
@@ -154,7 +158,7 @@ enum runner_event runner_wait(struct runner *runner, uint64_t until_ms)
 
 /* --- the command --- */
 
-/* In the new process. It must not outlive this one, which holds what it relies on. */
+/* Executes the command in the child process. The child must not outlive pactctl, whose session it relies on. */
 _Noreturn static void become(const struct runner *runner, char *const *command, pid_t parent, int failure)
 {
     prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -197,7 +201,7 @@ void runner_stop(struct runner *runner)
     signal_below(getpid(), SIGTERM);
     while (reap(runner) && runner_wait(runner, until_ms) != RUNNER_LATE)
         ;
-    do /* what has come anew meanwhile, too */
+    do /* The loop also kills processes that were started meanwhile. */
         signal_below(getpid(), SIGKILL);
     while (waitpid(-1, NULL, 0) > 0);
     runner->child = 0;

@@ -1,5 +1,5 @@
-/* runner.h - a user's command that pactctl runs, and what it waits for meanwhile: signals, the command's end, and what
- * the client thread tells. One runner a process, used by the main thread alone but for runner_wake. */
+/* runner.h - runs a user's command, and waits for signals, for the command's exit and for wakeups from the client
+ * thread. A process has one runner. Only the main thread uses it, except for runner_wake. */
 #ifndef PACT_RUNNER_H
 #define PACT_RUNNER_H
 
@@ -9,41 +9,42 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 
-enum { EXIT_NOT_RUNNABLE = 126, EXIT_NOT_FOUND = 127, EXIT_SIGNAL = 128 }; /* as a shell has them; 128 + the signal */
+/* These are a shell's exit codes. The signal's number is added to EXIT_SIGNAL. */
+enum { EXIT_NOT_RUNNABLE = 126, EXIT_NOT_FOUND = 127, EXIT_SIGNAL = 128 };
 #define NO_LIMIT_MS UINT64_MAX
 
 struct runner {
-    int signals, wake; /* descriptors to poll */
-    sigset_t mask;     /* this and the next: as the command gets them */
+    int signals, wake; /* A signalfd and an eventfd. */
+    sigset_t mask;     /* The command gets this signal mask, and the limit in `files`. */
     struct rlimit files;
-    pid_t child;      /* 0: none runs */
-    int status;       /* of the last one, as an exit code */
-    int signal;       /* what told this program to end; 0: nothing did, or the command has dealt with it */
-    bool told_to_end; /* even so */
+    pid_t child;      /* 0 if no command runs. */
+    int status;       /* The exit code of the last command. */
+    int signal;       /* The signal that asked pactctl to end. It is 0 if none came, or if the command handled it. */
+    bool told_to_end; /* Such a signal came, even if the command handled it. */
 };
 
-/* Before tool_open, which starts threads. */
+/* Call it before tool_open, so that the client's threads inherit the blocked signals. */
 void runner_begin(struct runner *runner);
-/* To be called last, the session closed: returns `code`, or ends this program by the signal that ended its work, so
- * that a shell learns of it. */
+/* Call it last, after the session is closed. If runner->signal is set, the process ends with that signal, so that a
+ * shell sees it. Otherwise returns `code`. */
 int runner_end(struct runner *runner, int code);
-/* From any thread: ends a runner_wait. */
+/* Makes runner_wait return. Any thread may call it. */
 void runner_wake(struct runner *runner);
 
 enum runner_event {
     RUNNER_WOKEN,
-    RUNNER_SIGNAL, /* runner->signal; a command that runs has it, too */
-    RUNNER_CHILD,  /* the command has ended: runner->status */
+    RUNNER_SIGNAL, /* runner->signal has arrived. A running command has received it too. */
+    RUNNER_CHILD,  /* The command has ended with runner->status. */
     RUNNER_LATE
 };
-/* `until_ms`: as clock_boot_ms, or NO_LIMIT_MS. */
+/* Waits for the next event. `until_ms` is a deadline on clock_boot_ms, or NO_LIMIT_MS. */
 enum runner_event runner_wait(struct runner *runner, uint64_t until_ms);
 
-/* Starts the command. EXIT_DONE, or EXIT_NOT_RUNNABLE or EXIT_NOT_FOUND after a message. */
+/* Starts the command. Returns EXIT_DONE, or prints a message and returns EXIT_NOT_RUNNABLE or EXIT_NOT_FOUND. */
 int runner_start(struct runner *runner, char *const *command);
-/* Ends it, if it runs, with all that it has started: SIGTERM, and SIGKILL a second later. */
+/* Terminates the command and all its descendants: SIGTERM first, and SIGKILL a second later. */
 void runner_stop(struct runner *runner);
-/* Waits for its end: its exit code. */
+/* Waits for the command to end, and returns its exit code. */
 int runner_finish(struct runner *runner);
 
 #endif

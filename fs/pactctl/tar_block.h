@@ -26,7 +26,7 @@ enum tar_type {
     TAR_TYPE_PAX = 'x',
     TAR_TYPE_PAX_GLOBAL = 'g',
     TAR_TYPE_PAX_SOLARIS = 'X',
-    TAR_TYPE_GNU_LISTED_DIRECTORY = 'D', /* of an incremental archive */
+    TAR_TYPE_GNU_LISTED_DIRECTORY = 'D', /* An incremental archive has these. */
     TAR_TYPE_GNU_LONG_LINK = 'K',
     TAR_TYPE_GNU_LONG_PATH = 'L',
     TAR_TYPE_GNU_SPARSE = 'S',
@@ -43,7 +43,7 @@ struct tar_block {
     char path[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type, link[100], magic[6], version[2];
     char user[32], group[32], major[8], minor[8];
     union {
-        char prefix[155]; /* of the path, if the magic is POSIX's */
+        char prefix[155]; /* The start of the path, if the magic is POSIX's. */
         struct {
             char unused[41];
             struct tar_extent extents[4];
@@ -62,10 +62,10 @@ _Static_assert(sizeof(struct tar_block) == TAR_BLOCK_BYTES, "a header is one blo
 struct tar_member {
     enum tar_type type; /* FILE, HARD_LINK, SYMLINK or DIRECTORY */
     const char *path;
-    const char *link; /* where a link leads; else "" */
+    const char *link; /* A link's target, or "". */
     uint32_t mode, uid, gid;
     int64_t mtime_ns, atime_ns; /* since 1970 */
-    struct bytes data;          /* of a file */
+    struct bytes data;          /* A file's content. */
     const struct tar_xattr *xattrs;
     size_t xattr_count;
 };
@@ -74,7 +74,7 @@ struct tar_member {
 
 /* Returns false if the field holds no number, or one beyond int64_t. An empty field is 0. */
 bool tar_get_number(const char *field, size_t len, int64_t *number);
-/* The same of a pax record's decimal number, which has no sign. */
+/* Works like tar_get_number for the unsigned decimal number of a pax record. */
 bool tar_get_decimal(struct bytes text, int64_t *number);
 void tar_set_checksum(struct tar_block *block);
 bool tar_is_header(const struct tar_block *block); /* Its checksum is right. */

@@ -12,7 +12,7 @@
 enum { READ_BYTES = 64 * 1024, ERROR_BYTES = 256, GZIP_WINDOW = 16 + MAX_WBITS };
 static const uint8_t gzip_magic[] = {0x1f, 0x8b}, zstd_magic[] = {0x28, 0xb5, 0x2f, 0xfd};
 
-/* Where the input is among zstd's frames. */
+/* The position of the input within zstd's frames. */
 struct zstd_place {
     bool is_followed; /* The input is zstd, and all its frames so far were ordinary ones. */
     bool is_in_frame, has_checksum;
@@ -169,7 +169,7 @@ static void begin_other(struct tar_input *input)
         note_error(input, archive_error_string(input->archive));
 }
 
-/* A header counts first, because the first name in an archive can begin like a compressed file. */
+/* The test for a tar header comes first, because the first name in an archive can begin like a compressed file. */
 static void choose_decoder(struct tar_input *input)
 {
     struct tar_block first;

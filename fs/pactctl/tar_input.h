@@ -1,4 +1,4 @@
-/* tar_input.h - the bytes of an archive from a file or a pipe, decompressed if the content asks for it. */
+/* tar_input.h - reads the bytes of an archive from a file or a pipe, and decompresses them if they are compressed. */
 #ifndef PACT_TAR_INPUT_H
 #define PACT_TAR_INPUT_H
 

@@ -7,7 +7,7 @@
 #include "proto/memory.h"
 #include "proto/text.h"
 
-#define MOST_SECONDS INT64_C(077777777777) /* What a header's own fields can hold. */
+#define MOST_SECONDS INT64_C(077777777777) /* These are the largest values that fit into a header's fields. */
 #define MOST_ID      07777777u
 
 /* The content of a pax header. */

@@ -38,7 +38,7 @@ static struct bytes buffer_bytes(const struct tar_buffer *buffer)
     return (struct bytes){buffer->at, buffer->len};
 }
 
-/* Returns the place of `len` further bytes. */
+/* Grows the buffer by `len` bytes, and returns a pointer to them. */
 static char *extend_buffer(struct tar_buffer *buffer, size_t len)
 {
     buffer->at = mem_reserve(buffer->at, &buffer->capacity, buffer->len + len + 1, 1);
@@ -142,7 +142,7 @@ static const char *read_headers(struct tar_parser *parser, int64_t *size)
 
 /* --- what a member is --- */
 
-/* False if the record's name has a '\0'. */
+/* Replaces *name with the value of a pax record, if there is one. Returns false if the value contains a '\0'. */
 static bool override_name(struct tar_parser *parser, const char *key, struct tar_buffer *name)
 {
     struct bytes value;
@@ -186,7 +186,7 @@ static const char *take_names(struct tar_parser *parser, struct tar_member *memb
     return is_sound ? NULL : "its name has a NUL";
 }
 
-/* False if there is such a record, and it has no number. */
+/* Replaces *number with the value of a pax record, if there is one. Returns false if the value is not a number. */
 static bool override_number(const struct tar_parser *parser, const char *key, int64_t *number)
 {
     struct bytes value;

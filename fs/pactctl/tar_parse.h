@@ -8,10 +8,11 @@
 
 struct tar_parser;
 
-/* "-" is standard input. Never NULL: what is wrong shows at the first member. */
+/* Opens an archive. "-" is standard input. Never returns NULL: tar_parse_next reports an error of the open. */
 struct tar_parser *tar_parse_open(const char *path);
-/* Fills *member, which borrows from the parser until the next call. False at the archive's end, with *wrong NULL, or if
- * *wrong says why it cannot go on. member->path is then the name of the member at fault, or NULL. */
+/* Fills *member, which borrows from the parser until the next call. At the archive's end, returns false and sets *wrong
+ * to NULL. On an error, returns false and sets *wrong to a message. member->path is then the name of the faulty member,
+ * or NULL. */
 bool tar_parse_next(struct tar_parser *parser, struct tar_member *member, const char **wrong);
 void tar_parse_close(struct tar_parser *parser);
 

@@ -91,7 +91,8 @@ bool pax_time(struct bytes text, bool counts_forward, int64_t *ns)
 
 /* --- extended attributes --- */
 
-/* GNU tar escapes only '%' and '=' in a name, bsdtar and pactctl any byte as %XX. NULL: the name has a '\0'. */
+/* GNU tar escapes only '%' and '=' in a name, whereas bsdtar and pactctl may escape any byte as %XX. Returns NULL if
+ * the name contains a '\0'. */
 static char *unescape_key(struct bytes key, bool any_byte)
 {
     char *name = mem_copy(key.at, key.len), *to = name;

@@ -14,7 +14,7 @@ bool pax_find(struct bytes records, const char *key, struct bytes *value);
 /* Reads "SECONDS[.FRACTION]". A time beyond int64_t becomes the nearest one that fits. Before 1970 libarchive writes a
  * fraction that counts forward from the seconds: `counts_forward`. False if the text is no time. */
 bool pax_time(struct bytes text, bool counts_forward, int64_t *ns);
-/* The same limit for a time in seconds and nanoseconds. */
+/* Converts seconds and nanoseconds to nanoseconds, and clamps the result as pax_time does. */
 int64_t pax_ns(int64_t seconds, int64_t ns);
 
 /* Appends the extended attributes of the records to *xattrs, which the caller frees with tar_free_xattrs in any case.

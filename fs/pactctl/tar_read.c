@@ -16,7 +16,7 @@
 enum { IMPLIED_MODE = 0755, TOLD_PATH_BYTES = 512 };
 
 struct tar_place {
-    const char *path; /* the znode's */
+    const char *path; /* The znode owns the string. */
     size_t index;
     UT_hash_handle hh;
 };
@@ -24,7 +24,7 @@ struct tar_place {
 struct tar_reader {
     struct tar *tar;
     struct tar_member member;
-    uint64_t members, told; /* read so far; how many there are, if the archive says so */
+    uint64_t members, told; /* How many members were read, and how many the archive declares (0 if it does not). */
     char *text;
     size_t text_len;
 };
@@ -90,7 +90,7 @@ const struct tar_znode *tar_first_name(const struct tar *tar, const struct tar_z
     return znode->link != NULL ? tar_find(tar, znode->link, strlen(znode->link)) : znode;
 }
 
-/* Takes the path. */
+/* The new znode takes ownership of `path`. */
 static struct tar_znode *add_znode(struct tar *tar, char *path)
 {
     struct tar_place *place = mem_new(sizeof *place);
@@ -126,7 +126,8 @@ static bool need_parents(const struct tar_reader *reader, const char *path)
     return true;
 }
 
-/* "./a//b/" → "a/b". NULL: it leads elsewhere, and text says so. */
+/* Normalises a name: "./a//b/" becomes "a/b". Returns NULL with a message if the name is too long or leads out of the
+ * archive. */
 static char *clean_path(const struct tar_reader *reader, const char *name)
 {
     if (*name == '/' || strlen(name) > LIMIT_TAR_PATH_BYTES) {
@@ -153,7 +154,7 @@ static char *clean_path(const struct tar_reader *reader, const char *name)
     return path;
 }
 
-/* --- what a member has --- */
+/* --- attributes and content --- */
 
 static bool find_xattr(const struct tar_reader *reader, const char *name, struct bytes *value)
 {
@@ -165,7 +166,8 @@ static bool find_xattr(const struct tar_reader *reader, const char *name, struct
     return false;
 }
 
-/* Of a filesystem, as SELinux's, or computed, as another program has read them on a mount. */
+/* Ignores attributes outside "user.", such as SELinux's. Also ignores the computed "user.pact." attributes that another
+ * program has archived from a mount. */
 static bool is_passed_over(const struct tar_znode *znode, const char *name)
 {
     return strncmp(name, "user.", 5) != 0 || (znode->is_plain && strncmp(name, "user.pact.", 10) == 0);
@@ -246,7 +248,7 @@ static bool take_znode(const struct tar_reader *reader, struct tar_znode *znode)
 
 /* --- members --- */
 
-/* The rest of a directory's data. */
+/* Appends the next piece of a directory's data. */
 static bool take_more(const struct tar_reader *reader, struct tar_znode *znode, struct bytes more)
 {
     const size_t len = znode->data.len + more.len;
@@ -279,7 +281,8 @@ static void leave_to_links(const struct tar *tar, struct tar_znode *znode)
     }
 }
 
-/* Where a member belongs. A later one of the same name counts, as tar has it. NULL: it is refused. */
+/* Returns the empty znode for a member, or NULL if the member is refused. A later member replaces an earlier one of the
+ * same name, as in tar. */
 static struct tar_znode *make_place(const struct tar_reader *reader, const char *path)
 {
     const bool is_directory = reader->member.type == TAR_TYPE_DIRECTORY;
@@ -349,9 +352,10 @@ static bool take_member(struct tar_reader *reader)
     return taken;
 }
 
-/* A znode that was restored counts in no cversion, but one of any kind in a directory that is not; links always do.
- * An export may take another name of a file for the first one. So where the archive has no cversion, all names of such
- * a file count, and the export comes back the same. */
+/* Counts the names that will increase their directory's cversion during the import. A restored znode does not, unless
+ * it has any_kind and its directory has not. A hard link always does. An export may choose another name of a file as
+ * the first one. So if the archive has no cversion, all names of such a file count, and an export of the result imports
+ * unchanged. */
 static void count_names(const struct tar *tar)
 {
     for (size_t i = 0; i < tar->count; i++) {

@@ -1,5 +1,5 @@
-/* What makes the znodes of an archive. Each is made with the versions, counters and times that it had; a directory gets
- * its times and its quota when all that is in it is there. */
+/* Builds the requests that create the znodes of an archive, with their original versions, counters and times. A
+ * directory gets its times and its quota after all its content has been created. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,8 +60,8 @@ static uint32_t smaller(uint32_t a, uint32_t b)
     return a < b ? a : b;
 }
 
-/* What follows counts in versions as well: a change of attributes, and some names. A directory gets its mode at
- * the end, since a key that acts as its owner could not fill one that is read-only. */
+/* Later requests increase aversion and cversion, so the restored values are lower by that much. A directory gets its
+ * mode at the end, since a key that acts as its owner could not fill one that is read-only. */
 static struct request restore_of(const struct tar_znode *znode, bool replaces)
 {
     const struct node_stat *stat = &znode->stat;
@@ -106,7 +106,7 @@ static int make_attributes(const struct tar_maker *maker, const struct tar_znode
     return give(maker, znode, &request, 0);
 }
 
-/* What can be set while a directory is still empty, and all of anything else. */
+/* Creates a znode with its extended attributes. end_directory later sets the rest of a directory's properties. */
 static int make_znode(const struct tar_maker *maker, const struct tar_znode *znode)
 {
     const struct request request = restore_of(znode, *znode->path == '\0' && maker->top_is_there);
@@ -154,7 +154,7 @@ static int make_name(struct tar *tar, const struct tar_maker *maker, struct tar_
     return code != 0 ? code : znode->link != NULL ? make_link(maker, tar, znode) : make_znode(maker, znode);
 }
 
-/* The top's own attributes are taken over if it is new or to be replaced. */
+/* The top gets the archive's attributes only if it is new or is to be replaced. */
 int tar_make(struct tar *tar, const struct tar_maker *maker)
 {
     struct tar_znode *top = tar_find(tar, "", 0);

@@ -1,4 +1,4 @@
-/* A znode's numbers as text. */
+/* Converts a znode's versions, counters and times to and from the text of user.pact.stat. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +26,8 @@ static const struct field {
     {"any_kind", FIELD_BOOL, offsetof(struct node_stat, any_kind)},
     {"no_data", FIELD_BOOL, offsetof(struct node_stat, no_data)},
     {"members", FIELD_U64, offsetof(struct node_stat, subtree_nodes)},
-    {"data_bytes", FIELD_U64, offsetof(struct node_stat, size)}, /* of a directory whose data is in comments */
+    /* Set only for a directory whose data is in comments. */
+    {"data_bytes", FIELD_U64, offsetof(struct node_stat, size)},
 };
 enum { FIELDS = sizeof fields / sizeof *fields };
 

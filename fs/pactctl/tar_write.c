@@ -13,7 +13,7 @@
 /* ext4 has 4 KiB for all attributes of a file, and bsdtar fails if it cannot set one. */
 enum { DATA_XATTR_BYTES = 2048 };
 
-/* Where a file with several names was written: the others lead there. */
+/* The path at which a file with several names was written. Its other names become hard links to that path. */
 struct first_name {
     uint64_t id;
     char *path;
@@ -23,17 +23,17 @@ struct first_name {
 /* A name that is still to be visited. */
 struct waiting_name {
     const struct node *node;
-    size_t directory_len; /* of the path of its directory */
+    size_t directory_len; /* The length of its directory's path. */
 };
 
 struct tar_writer {
     FILE *to;
     struct first_name *first_names;
     struct tar_written counted;
-    uint8_t *data; /* LIMIT_DATA_BYTES + 1 */
-    char *path;    /* of the name that is visited; a directory's ends in '/' */
+    uint8_t *data; /* A buffer of LIMIT_DATA_BYTES + 1 bytes. */
+    char *path;    /* The path of the current name. A directory's path ends in '/'. */
     size_t path_capacity;
-    struct tar_xattr *xattrs; /* of the member that is written; owns their names */
+    struct tar_xattr *xattrs; /* The attributes of the current member. The writer owns their names. */
     size_t xattr_count, xattr_capacity;
     char *text;
     size_t text_len;
@@ -139,7 +139,7 @@ static bool put_name(struct tar_writer *writer, const struct node *node, const s
     return first != NULL ? put_noted(writer, member) : put_znode(writer, node, *stat, member, is_top);
 }
 
-/* Of a directory that the key does not open a view has the name alone. */
+/* Returns whether this is a directory that the key may not read. A view has only the name of such a directory. */
 static bool is_closed(const struct node_stat *stat)
 {
     return stat->kind == KIND_DIRECTORY && stat->czxid == 0 && stat->id != ROOT_ID;

@@ -19,8 +19,8 @@ static bool is_in(const struct gap *gap, const struct node *directory)
     return false;
 }
 
-/* How often its names have changed. 0 also of a directory that came into sight or was opened meanwhile: nobody here
- * knows what its count was. */
+/* Returns how often a directory's names changed between the two trees. Returns 0 for a directory that became visible or
+ * readable meanwhile, because its earlier count is unknown. */
 static uint32_t count_changes(const struct gap *gap, const struct node *directory)
 {
     struct node_stat was = {0}, is;

@@ -1,4 +1,4 @@
-/* watch_gap.h - what the difference between two trees does not tell of the time between them. */
+/* watch_gap.h - detects changes between two trees that a comparison of the trees does not show. */
 #ifndef PACT_WATCH_GAP_H
 #define PACT_WATCH_GAP_H
 
@@ -8,9 +8,9 @@
 struct changes;
 struct state;
 
-/* Whether names have come and gone in a directory, or with `deep` anywhere below it, that are not among the changes
- * which lead from `before` to `after`. Each directory counts how often its names change. It may say so of an import,
- * too, which brings such counts along. */
+/* Returns whether names were created and removed again in the directory `top`, or with `deep` anywhere below it.
+ * `changes` is the difference between `before` and `after`, and is compared with each directory's count of changes
+ * (cversion). An import restores such counts, so it can cause a false positive. */
 bool gap_has_more(const struct state *before, const struct state *after, const struct changes *changes, uint64_t top,
                   bool deep);
 

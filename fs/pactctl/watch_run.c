@@ -1,5 +1,5 @@
-/* watch PATH -- COMMAND: runs a command for what has changed. One run at a time: what changes meanwhile makes one more.
- */
+/* watch PATH -- COMMAND: runs a command after changes. Runs never overlap, and all changes during a run cause one more
+ * run. */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,12 +12,12 @@
 struct watch_run {
     struct runner runner;
     char *const *command;
-    pthread_mutex_t mutex; /* of what follows: the client thread notes, the main thread takes */
-    uint64_t changes;      /* since the last run began */
-    uint64_t zxid;         /* this and the rest: the last change */
+    pthread_mutex_t mutex; /* Protects the fields below, which the client thread writes and the main thread reads. */
+    uint64_t changes;      /* The number of changes since the last run began. */
+    uint64_t zxid;         /* This field, `event`, `path` and `to` describe the last change. */
     const char *event;
-    char *path, *to; /* `to`: NULL unless it was renamed */
-    bool gone;       /* the watched znode: there will be no more */
+    char *path, *to; /* `to` is NULL unless the change is a rename. */
+    bool gone;       /* The watched znode is gone, so no more changes will come. */
 };
 
 struct watch_run *watch_run_new(struct tool *tool, char *const *command)
@@ -57,7 +57,8 @@ void watch_run_finish(struct watch_run *run)
     runner_wake(&run->runner);
 }
 
-/* A path can be longer than the kernel lets a variable be; then there is none, and the command still runs. */
+/* A path can exceed the kernel's limit for a variable. The variable is then unset, so that the command can still
+ * run. */
 static void export_text(const char *name, const char *text)
 {
     enum { LIMIT_VARIABLE_BYTES = 100000 };
@@ -74,7 +75,7 @@ static void export_number(const char *name, uint64_t number)
     setenv(name, text, 1);
 }
 
-/* Puts what has changed into the environment. False: nothing has. */
+/* Describes the pending changes in the environment. Returns false if there are none. */
 static bool take_changes(struct watch_run *run, bool *gone)
 {
     pthread_mutex_lock(&run->mutex);
@@ -114,7 +115,7 @@ int watch_run_loop(struct watch_run *run)
 
 int watch_run_free(struct watch_run *run, int code)
 {
-    run->runner.signal = 0; /* it is the way to end a watch, and no failure */
+    run->runner.signal = 0; /* A signal is the normal way to end a watch, not a failure. */
     code = runner_end(&run->runner, code);
     pthread_mutex_destroy(&run->mutex);
     free(run->path);

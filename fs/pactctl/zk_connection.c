@@ -12,9 +12,9 @@
 #include "replica/net/address.h"
 
 enum {
-    TIMEOUT_MS = 30000,       /* of the session, and of each answer */
-    OUTPUT_BYTES = 64 * 1024, /* requests are sent together */
-    FRAME_BYTES = 512 * MIB,  /* of an answer: the list of a huge directory's children */
+    TIMEOUT_MS = 30000,       /* The timeout of the session, and of each answer. */
+    OUTPUT_BYTES = 64 * 1024, /* Requests are buffered and sent together. */
+    FRAME_BYTES = 512 * MIB,  /* The largest answer, which must fit the listing of a huge directory. */
 };
 
 struct zk_connection {
@@ -22,7 +22,7 @@ struct zk_connection {
     int32_t asked, heard; /* the xids of the newest request and answer */
     int64_t zxid;
     uint8_t *frame;
-    size_t capacity; /* of the frame */
+    size_t capacity; /* The size of the buffer `frame`. */
     uint8_t output[OUTPUT_BYTES];
     size_t output_len;
 };
@@ -64,7 +64,7 @@ static bool output_flush(struct zk_connection *connection)
     return socket_send_all(connection->socket, connection->output, len);
 }
 
-/* The next frame, without its length. */
+/* Sends the buffered requests, then points *reader at the payload of the next frame. */
 static bool receive_frame(struct zk_connection *connection, struct jute_reader *reader)
 {
     uint8_t head[4];
@@ -82,7 +82,7 @@ static bool receive_frame(struct zk_connection *connection, struct jute_reader *
     return socket_receive_all(connection->socket, connection->frame, (size_t)len);
 }
 
-/* Adds a request to what will be sent: its fields are as `request` has them. */
+/* Appends a request to the output buffer, and flushes the buffer first if the request does not fit. */
 static bool send_request(struct zk_connection *connection, int32_t xid, const struct zk_request *request)
 {
     for (int attempt = 0; attempt < 2; attempt++) {
@@ -98,7 +98,7 @@ static bool send_request(struct zk_connection *connection, int32_t xid, const st
         if (!output_flush(connection))
             return false;
     }
-    return false; /* a path longer than any */
+    return false; /* The request is larger than the whole buffer. */
 }
 
 /* --- connecting --- */
@@ -171,13 +171,13 @@ void zk_connection_close(struct zk_connection *connection)
     if (connection == NULL)
         return;
     if (send_request(connection, connection->asked + 1, &(struct zk_request){.op = ZK_OP_CLOSE_SESSION}))
-        output_flush(connection); /* no matter if it fails: the session ends by itself */
+        output_flush(connection); /* A failure is harmless, because the session then expires. */
     close(connection->socket);
     free(connection->frame);
     free(connection);
 }
 
-/* --- asking --- */
+/* --- requests --- */
 
 bool zk_connection_ask(struct zk_connection *connection, int32_t op, struct jute_bytes path)
 {

@@ -6,19 +6,21 @@
 
 struct zk_connection;
 
-/* HOST:PORT; `auth`: "SCHEME CREDENTIALS" to be known by, such as "digest bob:secret", or NULL. NULL: it failed, and
- * `text` says why. */
+/* Connects to HOST:PORT. `auth` is NULL or "SCHEME CREDENTIALS", such as "digest bob:secret". On failure, returns NULL
+ * with a message in `text`. */
 struct zk_connection *zk_connect_to(const char *server, const char *auth, char *text, size_t text_len);
 /* Also ends the session. NULL is allowed. */
 void zk_connection_close(struct zk_connection *connection);
 
-/* Sends a request of one path; many may be under way, and are answered in order. False: the connection is lost. */
+/* Sends a request that takes one path. Many may be in flight, and they are answered in order. Returns false if the
+ * connection is lost. */
 bool zk_connection_ask(struct zk_connection *connection, int32_t op, struct jute_bytes path);
-/* The answer to the oldest request of that operation; it borrows from the connection until the next call. *error: of
- * the answer. False: the connection is lost, or what came is no answer. */
+/* Reads the answer to the oldest pending request, whose opcode is `op`. *reply borrows from the connection until the
+ * next call, and *error is ZooKeeper's error code. Returns false if the connection is lost or the answer is
+ * malformed. */
 bool zk_connection_hear(struct zk_connection *connection, int32_t op, struct zk_reply *reply, int32_t *error);
 
-/* The newest transaction that the server has named. */
+/* Returns the highest zxid that the server has reported. */
 int64_t zk_connection_zxid(const struct zk_connection *connection);
 
 #endif

@@ -47,7 +47,7 @@ static void entries_add(struct entries *entries, const char *name, uint64_t zxid
     snprintf(entry->name, sizeof entry->name, "%s", name);
 }
 
-/* Those whose names begin with the prefix, the oldest first. */
+/* Collects the files whose names begin with the prefix, oldest first. */
 static void entries_read(DIR *directory, const char *prefix, struct entries *entries)
 {
     uint64_t zxid;
@@ -65,7 +65,7 @@ struct reading {
     const char *path;
     struct zk_files *files;
     struct zk_tree *tree;
-    char *text; /* what is wrong */
+    char *text; /* Receives the error message. */
     size_t text_len;
 };
 
@@ -83,7 +83,7 @@ void zk_files_free(struct zk_files *files)
     *files = (struct zk_files){0};
 }
 
-/* Reads a file and passes it on; what was read stays, as the tree borrows from it. */
+/* Reads a file and passes it to `take`. The content stays in memory, because the tree points into it. */
 static bool file_take(const struct reading *reading, const char *name,
                       const char *(*take)(const struct zk_file *file, struct zk_tree *tree))
 {
@@ -102,7 +102,7 @@ static bool file_take(const struct reading *reading, const char *name,
     return wrong == NULL || reading_fail(reading, name, wrong);
 }
 
-/* The newest snapshot that is whole: the last one may have been under way when the server ended. */
+/* Loads the newest complete snapshot. The server may have stopped while it was writing the last one. */
 static bool snapshots_take(const struct reading *reading, const struct entries *snapshots)
 {
     if (snapshots->count == 0)
@@ -118,7 +118,8 @@ static bool snapshots_take(const struct reading *reading, const struct entries *
     return false;
 }
 
-/* The log that goes on from the snapshot is the last one that begins before it, or with the next transaction. */
+/* Replays the logs after the snapshot. The first log to read is the last one that begins at or before the snapshot's
+ * zxid + 1. */
 static bool logs_take(const struct reading *reading, const struct entries *logs)
 {
     const uint64_t zxid = (uint64_t)reading->tree->zxid;

@@ -18,11 +18,11 @@ struct question {
 struct pass {
     struct zk_connection *connection;
     struct zk_tree *tree;
-    struct zk_znode **found; /* in the order in which they are looked at */
+    struct zk_znode **found; /* The queue of znodes to visit. */
     size_t found_count, found_capacity, looked_at;
-    struct question questions[UNDER_WAY]; /* a ring */
+    struct question questions[UNDER_WAY]; /* A ring of the requests in flight. */
     size_t first, count;
-    char *text; /* what is wrong */
+    char *text; /* Receives the error message. */
     size_t text_len;
 };
 
@@ -48,7 +48,7 @@ static void znode_queue(struct pass *pass, struct zk_znode *znode)
 
 /* --- answers --- */
 
-/* False: it is as it was. */
+/* Copies the stat into the znode. Returns whether the znode has changed. */
 static bool take_stat(struct zk_tree *tree, struct zk_znode *znode, const struct zk_stat *stat)
 {
     const int32_t creations = (int32_t)(((int64_t)stat->cversion + stat->children) / 2);
@@ -72,7 +72,7 @@ static bool find_children(struct pass *pass, struct zk_znode *znode, struct jute
     char path[LIMIT_PATH_BYTES * 4];
     for (struct jute_bytes name; jute_next_text(&names, &name);) {
         if (znode->path_len == 0 && name.len == 9 && memcmp(name.at, "zookeeper", 9) == 0)
-            continue; /* its own */
+            continue; /* /zookeeper holds the server's own data. */
         if (name.len <= 0 || memchr(name.at, '\0', (size_t)name.len) != NULL)
             return pass_fail(pass, znode, "it has a child without a name");
         const int len = snprintf(path, sizeof path, "%s/%.*s", znode->path, name.len, (const char *)name.at);
@@ -94,13 +94,13 @@ static bool take_children(struct pass *pass, struct zk_znode *znode, const struc
     if (!is_new)
         znode->fate = changed ? ZK_CHANGED : ZK_SAME;
     if (znode->owner != 0)
-        return true; /* an ephemeral stays with its ensemble */
+        return true; /* Ephemerals are not imported. */
     return find_children(pass, znode, reply->texts) &&
            ((!is_new && !changed) ||
             (question_ask(pass, ZK_OP_GET_DATA, znode) && question_ask(pass, ZK_OP_GET_ACL, znode)));
 }
 
-/* Who may not administer a znode is shown ":x" for the hash of a password. */
+/* ZooKeeper shows ":x" instead of a password's hash to a client that may not administer the znode. */
 static bool is_hidden(struct jute_list acls)
 {
     for (struct zk_acl acl; jute_next_acl(&acls, &acl);) {
@@ -131,7 +131,7 @@ static bool answer_take(struct pass *pass, const struct question *question, cons
     }
 }
 
-/* Takes the next answer. A znode that went meanwhile is gone; so is what was below it. */
+/* Handles the next answer. A znode that was deleted meanwhile is marked ZK_GONE, as is everything below it. */
 static bool answer_hear(struct pass *pass)
 {
     const struct question question = pass->questions[pass->first];
@@ -169,7 +169,7 @@ bool zk_live_read(const char *server, const char *auth, struct zk_tree *tree, ch
     struct zk_znode *znode = NULL;
     *pass = (struct pass){.tree = tree, .text = text, .text_len = text_len};
     while ((znode = zk_tree_next(tree, znode)) != NULL)
-        znode->fate = ZK_GONE; /* until it is seen */
+        znode->fate = ZK_GONE; /* The pass resets this for each znode that it finds. */
     znode = zk_tree_find(tree, (struct jute_bytes){"", 0});
     znode_queue(pass, znode != NULL ? znode : zk_tree_add(tree, (struct jute_bytes){"", 0}));
     pass->connection = zk_connect_to(server, auth, text, text_len);

@@ -5,8 +5,8 @@
 
 #include "fs/pactctl/zk_tree.h"
 
-/* One pass: brings the tree to what the server has, and marks each znode with its `fate`. True; or false and what is
- * wrong. */
+/* Runs one pass, which updates the tree from the server and sets each znode's `fate`. On failure, returns false with a
+ * message in `text`. */
 bool zk_live_read(const char *server, const char *auth, struct zk_tree *tree, char *text, size_t text_len);
 
 #endif

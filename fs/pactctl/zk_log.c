@@ -1,6 +1,6 @@
-/* ZooKeeper's transaction log, played on a tree as ZooKeeper itself does when it starts. A snapshot is written while
- * the tree changes, and may have some of what follows in the log: what is there is not created, what is gone not
- * deleted, and counters never go back. */
+/* Replays ZooKeeper's transaction log on a tree, as ZooKeeper does when it starts. A snapshot is written while the tree
+ * changes, so it may already contain later transactions. Replay is therefore idempotent: existing znodes are not
+ * created again, missing ones are not deleted, and counters never decrease. */
 #include <string.h>
 #include <zlib.h>
 
@@ -16,7 +16,7 @@ struct txn {
     int32_t type;
 };
 
-/* `creations` as the transaction has it; -1: it was written by a server before 3.4 and does not say. */
+/* `creations` is the parent's count from the transaction, or -1 if a server before 3.4 has left it out. */
 static void count_creation(struct zk_znode *parent, int32_t creations, int64_t zxid)
 {
     if (creations == -1)
@@ -88,7 +88,7 @@ static void play_set_acl(struct zk_tree *tree, struct jute_reader *reader)
     znode->aversion = version;
 }
 
-/* Since 3.6 the transaction lists what goes with the session. Servers before it leave that to who plays it. */
+/* Since 3.6 the transaction lists the session's ephemerals. With older logs they must be found in the tree. */
 static void play_close_session(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
 {
     struct jute_list paths = {.count = 0};
@@ -177,7 +177,7 @@ static const char *record_play(struct zk_tree *tree, struct jute_bytes record)
     if (reader.bad)
         return "a transaction ends too early";
     if (txn.zxid <= tree->zxid)
-        return NULL; /* the snapshot has it */
+        return NULL; /* The snapshot already contains it. */
     const char *wrong = txn_play(tree, &txn, &reader);
     tree->zxid = txn.zxid;
     return wrong;
@@ -187,7 +187,7 @@ const char *zk_log_read(const struct zk_file *file, struct zk_tree *tree)
 {
     struct jute_reader reader = {file->at, file->len, false};
     if (file->len == 0)
-        return NULL; /* the server ended just when it had made it */
+        return NULL; /* The server stopped just after creating the file. */
     if (jute_read_int(&reader) != MAGIC)
         return "it is no transaction log";
     jute_read_int(&reader);
@@ -198,7 +198,7 @@ const char *zk_log_read(const struct zk_file *file, struct zk_tree *tree)
         const uint8_t *end = reader.at;
         jute_read_flag(&reader);
         if (reader.bad || record.len <= 0 || *end != RECORD_END)
-            return NULL; /* the log is longer than what is in it */
+            return NULL; /* The records end here, before the end of the file. */
         if ((uint64_t)sum != adler32_z(1, record.at, (size_t)record.len))
             return "a transaction's checksum does not match";
         wrong = record_play(tree, record);

@@ -22,7 +22,7 @@ static struct bytes bytes_of(struct jute_bytes bytes)
     return (struct bytes){bytes.at, bytes.len > 0 ? (size_t)bytes.len : 0};
 }
 
-/* False: it has too many entries, or one that is none. */
+/* Returns false if the ACL is too long or has an invalid entry. */
 static bool pack_acl(struct jute_list list, uint8_t acl[LIMIT_ACL_BYTES], size_t *len)
 {
     *len = 0;
@@ -32,7 +32,7 @@ static bool pack_acl(struct jute_list list, uint8_t acl[LIMIT_ACL_BYTES], size_t
     return true;
 }
 
-/* The mode that mounts see: the list's word for everybody, and nobody but the owner may write. */
+/* Returns the mode that mounts see. Others may read if the ACL lets everybody read. Only the owner may write. */
 static uint32_t mode_of_acl(struct bytes acl)
 {
     return acl_of_everybody(acl) & ACL_READ ? 0755 : 0750;
@@ -47,14 +47,14 @@ static struct lifetime lifetime_of(const struct zk_znode *znode)
     return lifetime;
 }
 
-/* A time that no clock has told becomes the nearest one that fits. */
+/* Converts to nanoseconds, and clamps a time that would overflow. */
 static int64_t ns_of(int64_t ms)
 {
     const int64_t most = INT64_MAX / NS_PER_MS;
     return (ms > most ? most : ms < -most ? -most : ms) * NS_PER_MS;
 }
 
-/* ZooKeeper keeps the creations of children, and shows creations and deletions. */
+/* ZooKeeper stores only the number of children created, but the cversion that it shows also counts deletions. */
 static uint32_t shown_cversion(const struct zk_znode *znode)
 {
     return 2 * (uint32_t)znode->creations - znode->child_count;

@@ -1,16 +1,17 @@
-/* zk_restore.h - a znode of a ZooKeeper as the request that makes it anew, with its versions, times, counter and ACL
- * list. */
+/* zk_restore.h - builds the request that recreates a ZooKeeper znode with its versions, times, sequence counter and
+ * ACL. */
 #ifndef PACT_ZK_RESTORE_H
 #define PACT_ZK_RESTORE_H
 
 #include "fs/pactctl/zk_tree.h"
 #include "proto/request.h"
 
-/* Whether it stays behind: an ephemeral, whose session is the old ensemble's, and ZooKeeper's own /zookeeper. */
+/* Returns whether the import skips this znode. It skips ephemerals, whose sessions belong to the old ensemble, and
+ * ZooKeeper's own /zookeeper. */
 bool zk_is_left_out(const struct zk_znode *znode);
 
-/* Fills an OP_RESTORE of `path`. It borrows the data from the znode, and the ACL list is the caller's to free
- * (zk_restore_free). NULL, or why no znode can be like this one; *request is then nothing to free. */
+/* Fills in an OP_RESTORE for `path`, which borrows the znode's data. Returns NULL, and the caller calls
+ * zk_restore_free. Otherwise returns why pactfs cannot store the znode, and there is nothing to free. */
 const char *zk_restore(const struct zk_znode *znode, struct where path, bool replace, struct request *request);
 void zk_restore_free(struct request *request);
 

@@ -9,7 +9,7 @@ enum { MAGIC = 0x5a4b534e /* "ZKSN" */, OPEN_ACL = -1 };
 
 static const char ends_early[] = "it ends too early";
 
-/* ACL lists stand apart, and znodes name them by numbers. */
+/* A snapshot stores each ACL once, and znodes refer to it by number. */
 struct acl {
     int64_t number;
     struct jute_list list;
@@ -30,14 +30,14 @@ static void acls_read(struct jute_reader *reader, struct acl **acls)
 static void acls_free(struct acl *acls)
 {
     struct acl *acl = acls, *next;
-    HASH_CLEAR(hh, acls); /* its table; the lists stay linked */
+    HASH_CLEAR(hh, acls); /* This frees only the table. The items stay linked. */
     for (; acl != NULL; acl = next) {
         next = acl->hh.next;
         free(acl);
     }
 }
 
-/* False: there is no list of that number. */
+/* Returns false if no ACL has that number. */
 static bool acl_find(struct acl *acls, int64_t number, struct jute_list *list)
 {
     static const uint8_t everybody[] = "\0\0\0\x1f\0\0\0\5world\0\0\0\6anyone";
@@ -78,7 +78,7 @@ static const char *znodes_read(struct jute_reader *reader, struct acl *acls, str
     return reader->bad ? ends_early : NULL;
 }
 
-/* Adler-32 of all before it. */
+/* Verifies the Adler-32 checksum of all bytes before it. */
 static const char *seal_check(struct jute_reader *reader, const struct zk_file *file)
 {
     const size_t len = (size_t)(reader->at - file->at);
@@ -94,7 +94,7 @@ const char *zk_snapshot_read(const struct zk_file *file, struct zk_tree *tree)
     struct acl *acls = NULL;
     if (jute_read_int(&reader) != MAGIC)
         return "it is no snapshot";
-    jute_read_int(&reader); /* version and database: all have the same */
+    jute_read_int(&reader); /* The format version and the database id are the same in all snapshots. */
     jute_read_long(&reader);
     for (int32_t sessions = jute_read_int(&reader); sessions > 0 && !reader.bad; sessions--) {
         jute_read_long(&reader);

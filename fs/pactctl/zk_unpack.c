@@ -25,7 +25,7 @@ const char *snappy_unpack(const uint8_t *from, size_t len, struct zk_file *to)
 {
     size_t size;
     *to = (struct zk_file){0};
-    /* Snappy needs at least three bytes for 64, so a damaged size cannot take much more memory than the file. */
+    /* Snappy needs at least three bytes to encode 64, so a damaged size cannot take much more memory than the file. */
     if (snappy_uncompressed_length((const char *)from, len, &size) != SNAPPY_OK || size / 64 > len)
         return not_packed_so;
     to->at = malloc(size + 1);
@@ -37,7 +37,7 @@ const char *snappy_unpack(const uint8_t *from, size_t len, struct zk_file *to)
     return NULL;
 }
 
-/* A stream of such blocks, as Java's library writes it: a head of 16 bytes, then each with its length. */
+/* Decompresses the stream format of Java's Snappy library: a header of 16 bytes, then blocks with a length prefix. */
 static const char *unpack_blocks(const struct zk_file *packed, struct zk_file *file)
 {
     static const uint8_t magic[8] = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
@@ -77,7 +77,7 @@ static const char *read_all(const char *path, struct zk_file *file)
         got = gzread(from, file->at + file->len, MIB);
         file->len += got > 0 ? (size_t)got : 0;
     } while (got > 0);
-    const int closed = gzclose(from); /* says that a packed one ends too early */
+    const int closed = gzclose(from); /* Z_BUF_ERROR means that a compressed file is truncated. */
     if (got < 0 || closed == Z_BUF_ERROR)
         return not_packed_so;
     return closed == Z_OK ? NULL : "cannot be read";

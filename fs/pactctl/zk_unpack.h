@@ -1,4 +1,5 @@
-/* zk_unpack.h - whole files of a ZooKeeper, which writes its snapshots plain, with gzip or with Snappy. */
+/* zk_unpack.h - reads a whole ZooKeeper file into memory. A snapshot may be plain, or compressed with gzip or
+ * Snappy. */
 #ifndef PACT_ZK_UNPACK_H
 #define PACT_ZK_UNPACK_H
 
@@ -6,15 +7,15 @@
 #include <stdint.h>
 
 struct zk_file {
-    uint8_t *at; /* zk_file_free */
+    uint8_t *at; /* zk_file_free frees it. */
     size_t len;
 };
 
-/* Reads the file, and unpacks it if its name ends in ".gz" or ".snappy". NULL, or what is wrong. */
+/* Reads the file, and decompresses it if its name ends in ".gz" or ".snappy". Returns NULL or an error message. */
 const char *zk_file_read(const char *path, struct zk_file *file);
 void zk_file_free(struct zk_file *file);
 
-/* A block as Snappy packs it. NULL, or what is wrong; `to` is the caller's to free in either case. */
+/* Decompresses one Snappy block. Returns NULL or an error message. The caller frees `to` in either case. */
 const char *snappy_unpack(const uint8_t *from, size_t len, struct zk_file *to);
 
 #endif
