@@ -1,8 +1,11 @@
-/* client.h - the learner: a session with the replicas, a copy of the tree fed by one replica's stream of committed
- * entries, and numbered requests whose results are learnt by applying them.
+/* client.h - the client of the replicas: a session, a local copy of the tree, and numbered requests.
  *
- * One thread of its own (the client thread) does all receiving and applying. The other functions may be called from
- * any thread, callbacks included. The protocol half is pure and stands in learner.h. */
+ * Normally the copy is a view (replica/state/view.h). The client subscribes to the directories that it uses, and one
+ * replica sends it their changes and the results of its requests. A client that asks for no view, or whose replica is
+ * too old to serve views, loads a snapshot of the whole tree and applies each committed entry itself.
+ *
+ * The client's own thread (the client thread) does all receiving and updates the copy. The other functions may be
+ * called from any thread, callbacks included. The protocol logic is pure and is in learner.h. */
 #ifndef PACT_CLIENT_H
 #define PACT_CLIENT_H
 

@@ -12,10 +12,10 @@
 /* A tree that changes faster than it is loaded must not keep the new view back for ever. */
 enum { LOAD_ROUNDS = 256 };
 
-/* --- the first asks --- */
+/* --- the first round --- */
 
-/* Asks for a directory of which all names are here, and for a znode that no listing brings. A directory above such a
- * znode is asked for too, because what is below it may be gone by now. */
+/* Subscribes to a directory that the old view has listed in full, or to a znode that no such listing includes. A
+ * directory above such a znode gets its own subscription, because the znodes below it may be gone by now. */
 static void ask_for_node(struct asks *asks, const struct state *state, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
@@ -26,7 +26,8 @@ static void ask_for_node(struct asks *asks, const struct state *state, const str
         asks_add(asks, HOLD_NODE, node_own_id(node), "");
 }
 
-/* A user's view can have a znode below a kept path, but also below a directory that it may not list. */
+/* Returns whether keeping a path also lists this znode. That is not so if a directory between the kept path and the
+ * znode is one that the key's user may not list. */
 static bool is_listed_by_keep(const struct client_view *view, const struct state *state, const struct node *node)
 {
     if (!keeps_cover(view->keeps, state, node))
@@ -44,8 +45,9 @@ static void append_asks(struct asks *to, const struct asks *from)
         to->list[to->count++] = from->list[i];
 }
 
-/* A directory below a kept path may have left that path, so it is asked for by itself too, if there is room. Those asks
- * follow the keeps, and the replica lists no directory twice for them. */
+/* Collects the subscriptions for a new link. A directory below a kept path may have been moved away meanwhile, so it
+ * gets its own subscription if there is room. Those subscriptions come after the kept paths, so the replica lists no
+ * directory twice. */
 static void find_asks(struct client *client, struct asks *asks)
 {
     struct client_view *view = &client->view;
@@ -69,7 +71,8 @@ static void find_asks(struct client *client, struct asks *asks)
     free(below.list);
 }
 
-/* Ends a round with an ask whose answer follows all others. The caller holds the mutex. */
+/* Sends a round of asks. The last ask is numbered, so its answer marks the end of the round. The caller holds the
+ * mutex. */
 static void send_round(struct client *client, struct asks *asks, enum hold_kind kind, uint64_t id)
 {
     struct client_view *view = &client->view;
@@ -105,7 +108,7 @@ void client_view_begin(struct client *client, bool knows_content)
 
 /* --- further rounds --- */
 
-/* Any file whose content the old view has may be open. */
+/* Returns whether the new view needs this file's content. Any file whose content the old view has may be open. */
 static bool had_content(const struct client *client, uint64_t id)
 {
     const struct client_view *view = &client->view;
@@ -115,8 +118,8 @@ static bool had_content(const struct client *client, uint64_t id)
     return view->open_count > 0 && bsearch(&id, view->open, view->open_count, sizeof id, number_compare) != NULL;
 }
 
-/* What the old view had below a kept path may have been too much to ask for by itself, and may have left that path. A file
- * whose directory has left the key's grants may be open, and still readable by another name. */
+/* What the old view had below a kept path may have been too much to ask for by itself, and may have left that path. A
+ * file whose directory has left the key's grants may be open, and still readable by another name. */
 static void ask_for_lost(const struct client *client, struct asks *asks)
 {
     const struct state *old = client->tree.state;

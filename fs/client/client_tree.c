@@ -1,4 +1,4 @@
-/* The client's tree: entries, and snapshots that take its place, with what the callbacks are told of both. */
+/* Updates the client's tree by applying entries or by replacing it with a loaded tree, and runs the callbacks. */
 #include "fs/client/client_internal.h"
 
 #include "replica/net/clock.h"
@@ -62,7 +62,7 @@ void client_load_chunk(struct client *client, struct bytes chunk)
         client_note_progress(client, loader_nodes(client->tree.loader), client->tree.nodes);
 }
 
-/* The first tree is no news: there was none before. */
+/* The first tree causes no resync callback, because there is no earlier tree to compare it with. */
 void client_show(struct client *client, struct state *loaded)
 {
     if (client->events.changing != NULL)

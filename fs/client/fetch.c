@@ -10,23 +10,23 @@
 #include "replica/net/clock.h"
 
 enum {
-    SERVER_QUIET_MS = 2500, /* that says nothing for so long is left for the next */
+    SERVER_QUIET_MS = 2500, /* After this much silence the next replica is tried. */
     ANOTHER_TRY_MS = 50,
-    LEAST_ATTEMPTS = 3 /* also if each of them took long before it failed */
+    LEAST_ATTEMPTS = 3 /* This many attempts are made even if they use up patience_ms. */
 };
 
-/* What one replica sends. */
+/* One attempt to fetch the tree from one replica. */
 struct fetch {
     const struct fetch_options *options;
     struct dial *dial;
     struct arena *arena;
     struct snapshot_loader *loader;
-    uint64_t commit; /* what the tree must have at least */
-    uint64_t nodes;  /* it will have */
+    uint64_t commit; /* The tree must include this zxid. */
+    uint64_t nodes;  /* How many znodes the complete tree has. */
     uint64_t heard_ms;
-    bool over; /* all of the tree is here, or `code` says why not */
+    bool over; /* The tree is complete, or `code` says why the attempt failed. */
     int code;
-    char *text; /* what a replica says of that */
+    char *text; /* The replica's explanation of a refusal. */
     size_t text_len;
 };
 
@@ -70,7 +70,7 @@ static bool is_past(const struct moment *moment)
     return moment->zxid != 0 || moment->ns != 0;
 }
 
-/* Just after a start a replica may have an older tree to give than was asked for. */
+/* A replica that has just started may offer a tree that is older than the commit point. That tree is refused. */
 static void begin_tree(struct fetch *fetch, const struct message_snapshot_begin *begin)
 {
     const bool is_old = begin->zxid < fetch->commit && !is_past(&fetch->options->moment);
@@ -146,7 +146,7 @@ static void converse_until_over(struct fetch *fetch)
     }
 }
 
-/* A replica that does not know of it sends the tree of now. */
+/* An older replica ignores the requested moment and sends the current tree, which is refused here. */
 static int check_moment(const struct moment *moment, struct state **state)
 {
     const bool is_later =
@@ -159,7 +159,7 @@ static int check_moment(const struct moment *moment, struct state **state)
     return ERR_NOT_SUPPORTED;
 }
 
-/* The link is closed before the tree is put together: that takes longer than a link may be silent. */
+/* The link is closed before the tree is assembled, because assembling can take longer than a link may be silent. */
 static int fetch_from(const struct fetch_options *options, const char *address, struct state **state, char *text,
                       size_t text_len)
 {
@@ -196,7 +196,7 @@ int client_fetch(const struct fetch_options *options, struct state **state, char
     int code = servers_parse(&servers, options->servers, seed, text, text_len);
     if (code != ERR_OK)
         return code;
-    *text = '\0'; /* one unknown host of several is no error */
+    *text = '\0'; /* One unknown host among several is not an error. */
     uint64_t until_ms = clock_boot_ms() + options->patience_ms;
     size_t refusals = 0, attempts = 0;
     bool leaderless = false;
@@ -212,5 +212,6 @@ int client_fetch(const struct fetch_options *options, struct state **state, char
         servers_next(&servers, clock_boot_ms());
         poll(NULL, 0, ANOTHER_TRY_MS);
     }
-    return code == ERR_UNREACHABLE && leaderless ? ERR_NO_QUORUM : code; /* An answer says more than silence. */
+    /* NO_QUORUM is the more useful of the two errors. */
+    return code == ERR_UNREACHABLE && leaderless ? ERR_NO_QUORUM : code;
 }

@@ -1,5 +1,5 @@
-/* fetch.h - the tree as it is at one zxid, and no more: for who copies it. No session is made, and no entry after it is
- * followed, so that the replica is done with it as soon as it is here. */
+/* fetch.h - copies the whole tree as it is at one zxid. No session is opened and no later entry is followed, so the
+ * replica has no more work once the tree has arrived. */
 #ifndef PACT_FETCH_H
 #define PACT_FETCH_H
 
@@ -8,22 +8,23 @@
 #include "replica/state/state.h"
 
 struct fetch_options {
-    const char *servers; /* as client_options */
+    const char *servers; /* The format is that of client_options.servers. */
     struct link_keys keys;
     struct moment moment;
-    /* NULL: only a replica with a leader will do. Else one without a leader gives its own tree, and this says whether
-     * that has happened. */
+    /* If NULL, only a replica with a leader is accepted. Otherwise a replica without a leader may send its own tree,
+     * and *stale says whether that has happened. */
     bool *stale;
-    uint32_t patience_ms; /* without any progress */
+    uint32_t patience_ms; /* The fetch gives up after this long without progress. */
     void *arg;
-    void (*progress)(void *arg, uint64_t nodes, uint64_t of); /* znodes so far and in all; may be NULL */
+    /* Reports the number of znodes received and their total. May be NULL. */
+    void (*progress)(void *arg, uint64_t nodes, uint64_t of);
 };
 
-/* Everything that was committed anywhere before this call is in the tree of now. ERR_OK, and the state is the caller's;
- * else a code as client_wait_ready has them, or of servers_parse. For that, and where a replica does not know the past,
- * there is a text, too, as for a stale tree that is refused; else it is "". NO_NODE: the log does not go back so far;
- * NOT_SUPPORTED: the replica is too old.
- */
+/* Fetches the tree. The current tree contains every write that was committed before this call.
+ *
+ * Returns ERR_OK, and the caller owns *state. Otherwise returns an error of client_wait_ready or servers_parse, NO_NODE
+ * if the log does not go back to the moment, or NOT_SUPPORTED if the replica is too old. `text` explains an error of
+ * servers_parse, NO_NODE, and the refusal of a stale tree. In other cases `text` is empty. */
 int client_fetch(const struct fetch_options *options, struct state **state, char *text, size_t text_len);
 
 #endif

@@ -1,4 +1,4 @@
-/* Writing down what is to be left, and taking it over. */
+/* Records the learner's state in the handover memory, and restores it in the next process. */
 #include "fs/client/learner_handover.h"
 
 #include <assert.h>
@@ -11,7 +11,7 @@ static struct handover_request *slot_of(struct client_handover *handover, uint64
     return &handover->requests[number % HANDOVER_REQUESTS];
 }
 
-/* The session is named last: without it nothing counts. */
+/* The session id is written last, because the other fields are valid only while it is not 0. */
 void handover_begin(const struct learner *learner)
 {
     struct client_handover *handover = learner->handover;
@@ -55,7 +55,8 @@ void handover_applied(const struct learner *learner)
 
 /* --- requests --- */
 
-/* Numbers are answered in their order: so the oldest bytes are free first. */
+/* Copies a request into the ring and returns its offset. Requests are answered in order, so the oldest bytes become
+ * free first. */
 static size_t keep_bytes(struct client_handover *handover, struct bytes request)
 {
     size_t at = handover->next_byte + request.len <= HANDOVER_BYTES ? handover->next_byte : 0;
@@ -65,7 +66,7 @@ static size_t keep_bytes(struct client_handover *handover, struct bytes request)
     return at;
 }
 
-/* Before it is sent. */
+/* Must be called before the request is sent. */
 void handover_sent(const struct learner *learner, const struct pending *pending)
 {
     struct client_handover *handover = learner->handover;
@@ -99,7 +100,7 @@ void handover_answered(const struct learner *learner, uint64_t number, const str
     atomic_store(&handover->answered, number);
 }
 
-/* One whose number was not made known before the end was not sent. */
+/* If the process died before it stored a request's number in last_number, the request was not sent. */
 static bool was_sent(const struct client_handover *handover, const struct handover_request *slot)
 {
     bool current = slot->session == atomic_load(&handover->session);

@@ -1,10 +1,10 @@
-/* learner_handover.h - what a learner leaves to the next one, if its process is killed: its session, and the requests
- * it had under way. In memory that outlives the process, written as things happen: whoever finds it may find it between
- * any two writes.
+/* learner_handover.h - the state that a learner leaves to its successor if its process is killed: the session and the
+ * requests in flight. The state is in memory that outlives the process. The process can die between any two writes, so
+ * the state must be valid after each write.
  *
- * The next learner goes on under the same session: what was sent and not answered is sent again under its own number
- * (learner.c, invariant 2), and its result is learnt. It follows the same cluster, and nothing older than was shown.
- * Each request carries a tag, by which whoever had asked finds what became of it. */
+ * The next learner continues the same session. It sends each unanswered request again under its original number
+ * (learner.c, invariant 2), and so learns the result. It accepts only the same cluster, and no tree older than one that
+ * was shown before. Each request carries a tag, by which the caller can look up the outcome. */
 #ifndef PACT_LEARNER_HANDOVER_H
 #define PACT_LEARNER_HANDOVER_H
 
@@ -14,43 +14,45 @@
 #include "fs/client/servers.h"
 
 enum {
-    HANDOVER_REQUESTS = 2 * LIMIT_IN_FLIGHT, /* numbers, answered ones included: some are not yet told to who asked */
-    HANDOVER_BYTES = 2 * LIMIT_IN_FLIGHT_BYTES, /* what is in flight, the gap at the end of the ring, and more */
+    /* Answered requests need slots too, because their callers may not have the result yet. */
+    HANDOVER_REQUESTS = 2 * LIMIT_IN_FLIGHT,
+    /* The ring holds the requests in flight and the unused gap at its end, with room to spare. */
+    HANDOVER_BYTES = 2 * LIMIT_IN_FLIGHT_BYTES,
 };
 
 struct handover_request {
     uint64_t session, number, tag;
-    size_t at, len; /* the request, in `bytes`; len 0: it was abandoned */
+    size_t at, len; /* The request's place in `bytes`. `len` is 0 if it was abandoned. */
     _Atomic bool done;
     struct result result;
 };
 
-/* The newest entry that the tree has shown: no replica that is behind it, or has another one there, is followed. */
+/* The newest entry that the tree has shown. A replica that lacks it, or has another entry at that zxid, is rejected. */
 struct handover_shown {
     uint64_t zxid;
     int64_t stamp_ns;
 };
 
-/* Zeroed: nothing was left. */
+/* All zeros means that there was no earlier learner. */
 struct client_handover {
-    _Atomic uint64_t session; /* 0: none */
+    _Atomic uint64_t session; /* 0 if there is no session. */
     uint8_t nonce[SESSION_NONCE_BYTES], secret[SESSION_SECRET_BYTES];
-    uint8_t cluster[CLUSTER_ID_BYTES]; /* stays, as the next, when the session ends */
-    struct handover_shown shown[2];    /* written in turns: the newest is that of shown_count % 2 */
+    uint8_t cluster[CLUSTER_ID_BYTES]; /* This field and `shown` remain valid after the session ends. */
+    struct handover_shown shown[2]; /* The two slots are written alternately. The newest is shown[shown_count % 2]. */
     _Atomic uint64_t shown_count;
     uint32_t timeout_ms;
-    _Atomic uint64_t renewed_ms;  /* CLOCK_BOOTTIME: as learner.renewed_ms */
-    _Atomic uint64_t last_number; /* given */
-    _Atomic uint64_t answered;    /* all numbers up to this */
+    _Atomic uint64_t renewed_ms;  /* A copy of learner.renewed_ms, on CLOCK_BOOTTIME. */
+    _Atomic uint64_t last_number; /* The number of the newest request. */
+    _Atomic uint64_t answered;    /* All requests up to this number are answered. */
     size_t next_byte;
-    struct handover_request requests[HANDOVER_REQUESTS]; /* at number % HANDOVER_REQUESTS */
+    struct handover_request requests[HANDOVER_REQUESTS]; /* The index is number % HANDOVER_REQUESTS. */
     uint8_t bytes[HANDOVER_BYTES];
-    _Atomic uint64_t members_zxid; /* of `servers`, which have changed; 0: they have not */
+    _Atomic uint64_t members_zxid; /* The zxid of the member list in `servers`, or 0 if the members have not changed. */
     struct servers servers;
 };
 
-/* What became of the last request with a tag. False: none was sent. OUTCOME_UNKNOWN: its session ended first. Call it
- * when the client is ready, before anything new is submitted. */
+/* Looks up the result of the last request with this tag. Returns false if no such request was sent. The result is
+ * OUTCOME_UNKNOWN if the session ended before the answer. Call it once the client is ready, before any new request. */
 bool handover_find(const struct client_handover *handover, uint64_t tag, struct result *result);
 
 #endif

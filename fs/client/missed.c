@@ -50,12 +50,12 @@ static bool places_name(const struct change *change)
     return change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
-/* The names that the missed changes place, and the znodes that they concern. */
+/* The ids of the names that the missed changes create, delete or rename, and of the znodes that they affect. */
 struct mentioned {
     struct ids names, znodes;
 };
 
-/* A removal that no missed change explains has only taken the name out of sight. */
+/* A deletion that no missed change explains is marked as hidden: the name has only left the view. */
 static bool is_unexplained(const void *arg, struct change *change)
 {
     const struct mentioned *mentioned = arg;

@@ -1,4 +1,4 @@
-/* moment.h - a moment of the past, as people write it. */
+/* moment.h - parses a point in the tree's history, as a user writes it. */
 #ifndef PACT_CLIENT_MOMENT_H
 #define PACT_CLIENT_MOMENT_H
 
@@ -6,9 +6,10 @@
 
 #include "proto/query.h"
 
-/* A zxid, "21474836498" or "0x500000012", or how long ago, "-10m" (proto/quantity.h). ERR_OK or ERR_INVALID. */
+/* Accepts a zxid ("21474836498" or "0x500000012") or an age ("-10m", see proto/quantity.h). Returns ERR_OK or
+ * ERR_INVALID. */
 int moment_parse(const char *text, struct moment *moment);
-/* Whether such a text means another moment each time. */
+/* Returns whether the text is an age, which means a different moment each time it is parsed. */
 bool moment_is_relative(const char *text);
 
 #endif

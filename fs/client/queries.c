@@ -76,7 +76,7 @@ static void append_records(struct buffer *to, struct bytes from)
     to->len += from.len;
 }
 
-/* Whoever reads it need not look at what is malformed. */
+/* Validates all records once, so that the readers of an answer need not handle malformed ones. */
 static int check(const struct buffer *records)
 {
     struct bytes rest = {records->at, records->len};
@@ -91,7 +91,7 @@ int queries_hear(struct queries *queries, const struct message_answer *part, uin
     struct inquiry *inquiry;
     LL_SEARCH_SCALAR(queries->list, inquiry, asked.id, part->id);
     if (inquiry == NULL || !inquiry->sent)
-        return ERR_OK; /* its time was over */
+        return ERR_OK; /* The query has timed out. */
     if (part->code == ERR_BUSY || part->code == ERR_NO_QUORUM) {
         begin_anew(inquiry);
         return part->code == ERR_BUSY ? ERR_OK : ERR_NO_QUORUM;

@@ -1,5 +1,5 @@
-/* queries.h - what this client has asked of the tree on its link, and not heard yet. Outside the learner: it needs no
- * session. On a new link all is asked anew, from the beginning. Only client*.c include it. */
+/* queries.h - the queries that this client has not had answered yet. Queries need no session, so they are kept outside
+ * the learner. On a new link each query starts again from the beginning. Only client*.c include it. */
 #ifndef PACT_CLIENT_QUERIES_H
 #define PACT_CLIENT_QUERIES_H
 
@@ -8,38 +8,38 @@
 
 struct inquiry {
     struct inquiry *next;
-    bool sent;         /* on the link that there is now */
-    uint64_t until_ms; /* if nothing has come by then, nobody answers */
+    bool sent;         /* It was sent on the current link. */
+    uint64_t until_ms; /* The query fails if no part of the answer arrives by then. */
     struct client_answer answer;
-    struct buffer records; /* what has come of it */
+    struct buffer records; /* The records received so far. */
     client_answered answered;
     void *arg;
     struct message_query asked; /* at.path borrows from `path` */
     char path[];
 };
 
-/* The client's, under its mutex. */
+/* The client owns this structure, and its mutex protects it. */
 struct queries {
-    struct inquiry *list; /* in the order in which they were asked */
-    struct inquiry *done; /* to be told */
+    struct inquiry *list; /* The unanswered queries, oldest first. */
+    struct inquiry *done; /* Finished queries whose callbacks have not run yet. */
     uint64_t last_id;
-    bool known;       /* the replica has said … */
-    uint32_t kinds;   /* … up to which kind it answers them */
-    uint32_t wait_ms; /* for the next part of an answer */
+    bool known;       /* The replica has reported which kinds of query it answers. */
+    uint32_t kinds;   /* The highest of those kinds. */
+    uint32_t wait_ms; /* The timeout for the next part of an answer. */
 };
 
 void queries_add(struct queries *queries, const struct query *query, uint64_t now_ms, client_answered answered,
                  void *arg);
-/* The next to be sent; NULL: none, or too many are under way. It counts as sent then. */
+/* Returns the next query to send, and marks it as sent. Returns NULL if there is none or too many are in flight. */
 const struct message_query *queries_next(struct queries *queries);
-void queries_link(struct queries *queries); /* another one is up */
+void queries_link(struct queries *queries); /* Call it when a new link is up. */
 void queries_known(struct queries *queries, uint32_t kinds);
-/* Takes in a part. Returns ERR_NO_QUORUM if this replica cannot answer and another one is to be asked; else ERR_OK. */
+/* Adds a part of an answer. Returns ERR_NO_QUORUM if the caller should try another replica, and otherwise ERR_OK. */
 int queries_hear(struct queries *queries, const struct message_answer *part, uint64_t now_ms);
-/* Ends those whose time is over, with this code; now_ms UINT64_MAX: all. */
+/* Fails the queries that have timed out, with `code`. A now_ms of UINT64_MAX fails all of them. */
 void queries_expire(struct queries *queries, uint64_t now_ms, int code);
-uint64_t queries_deadline(const struct queries *queries); /* UINT64_MAX: none */
-struct inquiry *queries_done(struct queries *queries);    /* takes them out */
-void queries_tell(struct inquiry *done);                  /* without the mutex; frees them */
+uint64_t queries_deadline(const struct queries *queries); /* Returns UINT64_MAX if nothing is pending. */
+struct inquiry *queries_done(struct queries *queries);    /* Removes and returns the finished queries. */
+void queries_tell(struct inquiry *done); /* Runs their callbacks and frees them. The mutex is not held. */
 
 #endif
