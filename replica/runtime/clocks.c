@@ -172,7 +172,7 @@ static void look_at_clock(struct clocks *clocks, const struct difference *clock)
              span_text(clock->ahead_ns, span), clock->ahead_ns > 0 ? "ahead of" : "behind");
     add_notice(clocks, text);
     if (!was_off)
-        report(REPORT_WARN, "%s: see TIME in pactd(8)", text);
+        report(REPORT_WARN, "%s: see TIME in pactfs-operations(7)", text);
 }
 
 /* Returns whether this host's clock has jumped since the last look. */

@@ -102,8 +102,8 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
              "nobody can lead: %zu votes are needed, %zu here. Without a vote, as their data are new:%s. %s",
              count / 2 + 1, votes, without,
              votes == 0 ? "An ensemble begins when all its members are here"
-             : lost     ? "If their data is lost for good, see --recover and --adopt in pactd(8)"
-                        : "Start the members that do not answer: their state is unknown");
+             : lost ? "If their data is lost for good, see --recover and --adopt under FAILURES in pactfs-operations(7)"
+                    : "Start the members that do not answer: their state is unknown");
 }
 
 /* Reports a notice only if it is the same twice in a row, because it is not known at once whether a member that has

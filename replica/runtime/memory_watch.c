@@ -40,7 +40,7 @@ static void on_abort(int number)
 {
     if (errno == ENOMEM)
         report(REPORT_ERROR, "out of memory: the replica ends. Give it more memory before it starts again; "
-                             "see MEMORY in pactd(8)");
+                             "see MEMORY in pactfs-operations(7)");
     raise(number);
 }
 

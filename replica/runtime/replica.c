@@ -301,7 +301,7 @@ static const char *remedy(const struct replica *replica)
 {
     return replica->member_count > 0
                ? ". The other members have what was here: move the directory away, and start again with an empty one"
-               : ". Put a copy of the directory back, or see DAMAGE in pactd(8)";
+               : ". Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)";
 }
 
 static int open_parts(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)

@@ -108,7 +108,8 @@ static void report_outgrown(struct replica *replica)
     const bool in_reserve = limit.bytes != 0 && limit.bytes <= room->own_bytes;
     const bool outgrown = room->own_bytes != 0 && reach > room->own_bytes && !in_reserve;
     if (outgrown && !room->outgrown)
-        report(REPORT_WARN, "the tree %s %s, but the memory of replica %u is only safe for %s: see MEMORY in pactd(8)",
+        report(REPORT_WARN,
+               "the tree %s %s, but the memory of replica %u is only safe for %s: see MEMORY in pactfs-operations(7)",
                reach == used ? "takes" : "may grow to", size_text(reach, size), replica->id,
                size_text(room->own_bytes, room_text));
     room->outgrown = outgrown;

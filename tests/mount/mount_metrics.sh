@@ -3,7 +3,7 @@
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/lib.sh"
 
-m=$WORK/m manual=$(realpath "$(dirname "$0")/../../replica/man/pactd.8")
+m=$WORK/m manual=$(realpath "$(dirname "$0")/../../replica/man/pactfs-operations.7")
 metric() { awk -v name="pactfs_mount_$1" '$1 == name { print $2 }' "$m/.pact/metrics"; }
 start_pactd
 start_mount "$m"

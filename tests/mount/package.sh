@@ -23,7 +23,9 @@ echo "# installed"
 check "dpkg installs it" inside dpkg -i /pactfs.deb
 check "with a user of its own, who has the data directory" \
     test "$(inside stat -c '%U %a' /var/lib/pactfs)" == 'pactfs 700'
-check "manual pages are there" inside test -e /usr/share/man/man8/pactd.8.gz -a -e /usr/share/man/man7/pactfs-semantics.7.gz
+for page in man8/pactd.8 man7/pactfs-{semantics,operations,zookeeper}.7; do
+    check "the manual page $page is there" inside test -e "/usr/share/man/$page.gz"
+done
 if inside sh -c 'command -v systemd-analyze' >/dev/null; then
     check "systemd takes the units" \
         inside systemd-analyze verify --man=no /lib/systemd/system/{pactd,pactfs,pactfs@mnt-pact}.service

@@ -310,7 +310,7 @@ cp -a "$DATA" "$WORK/damaged"
 log=$(find "$WORK/damaged" -name 'log-*' | sort | head -1)
 printf X | dd of="$log" bs=1 seek="$(grep -abo 'value 2' "$log" | head -1 | cut -d: -f1)" conv=notrunc status=none
 refuses 1 "$(basename "$log").* [0-9]+" --id 1 --data "$WORK/damaged" --ensemble $one
-check "and what brings a replica back that is alone" grep -q 'Put a copy of the directory back, or see DAMAGE in pactd(8)' "$WORK/err"
+check "and what brings a replica back that is alone" grep -q 'Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)' "$WORK/err"
 check "a damaged directory is left as it is" cmp <(printf X) <(grep -ao 'Xalue 2' "$log" | head -c 1)
 offset=$(sed -n 's/.* at offset \([0-9]*\):.*/\1/p' "$WORK/err")
 truncate -s "$offset" "$log" && truncate -s 8M "$log"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The procedures of pactd(8) work as written on an ensemble whose members and keys have changed. Each host still has the
-# list of members of its first day, as the page allows.
+# The procedures of pactfs-operations(7) work as written on an ensemble whose members and keys have changed. Each host
+# still has the list of members of its first day, as the page allows.
 # shellcheck source=tests/mount/procedures.common
 . "$(dirname "$0")/procedures.common"
 

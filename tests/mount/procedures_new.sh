@@ -1,5 +1,5 @@
 #!/bin/bash
-# The procedures of pactd(8) work as written on a new ensemble.
+# The procedures of pactfs-operations(7) work as written on a new ensemble.
 # shellcheck source=tests/mount/procedures.common
 . "$(dirname "$0")/procedures.common"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The manual pages are well formed and tell every option and command that the programs' --help tells, and no other
-# long option; and they list the errors of the one table. Usage: manual.sh BUILD-DIRECTORY
+# long option. They list every error and every metric, and have the sections that messages refer to.
+# Usage: manual.sh BUILD-DIRECTORY
 set -euo pipefail
 build=${1:?usage: manual.sh BUILD-DIRECTORY}
 cd "$(dirname "$0")/../.."
@@ -27,9 +28,11 @@ for page in replica/man/pactd.8 fs/man/pactfs.8 fs/man/pactctl.1; do
     while read -r option; do
         grep -qF -- "$option" <<<"$text" || fault "$page does not tell $option"
     done < <("$build/$(basename "${page%.*}")" --help | options)
+done
+for page in replica/man/* fs/man/pactfs.8 fs/man/pactctl.1; do
     while read -r option; do
         grep -qF -- "$option" <<<"$helps" || fault "$page tells $option, which no --help knows"
-    done < <(options <<<"$text")
+    done < <(text_of "$page" | options)
 done
 # pactctl's commands, and the mount's -o options
 while read -r command; do
@@ -44,5 +47,21 @@ internal='EBUSY|ECANCELED|EIO|EPROTO|EXDEV'
 difference=$(diff <(grep -oE ', E[A-Z]+,' proto/errors.h | tr -d ' ,' | grep -vxE "$internal" | sort -u) \
     <(grep '^\.It Bq Er' fs/man/pactfs-semantics.7 | grep -oE '\bE[A-Z]{3,}' | sort)) ||
     fault "pactfs-semantics.7 (>) and proto/errors.h (<) differ in their errors: $difference"
+# The metrics of replicas and mounts.
+metrics_in_code() {
+    grep -rhoE 'figures_[a-z]+\(to, "[a-z_]+' replica fs | sed 's/.*"/pactfs_/'
+    grep -rhoE '# TYPE pactfs_[a-z_]+' replica fs | cut -d' ' -f3
+    find replica -name words.c -exec sed -nE '/^void words_metrics/,/^}/ s/^ *\{"([a-z_]+)".*/\1/p' {} +
+}
+metrics_in_page() {
+    sed -n '/^\.Sh MONITORING/,/^\.Sh / s/^\.It Sy //p' replica/man/pactfs-operations.7 | grep -oE '[a-z_]+'
+}
+difference=$(diff <(metrics_in_code | sort -u) <(metrics_in_page | sort)) ||
+    fault "pactfs-operations.7 (>) and the code (<) differ in their metrics: $difference"
+# References such as "see MEMORY in pactfs-operations(7)", in messages, comments and the package's files.
+while read -r section _ name; do
+    page=$(find fs/man replica/man -name "$(tr '(' . <<<"${name%)}")")
+    grep -qsE "^\.Sh (.* )?$section\$" "$page" || fault "$name has no section $section"
+done < <(grep -rhoE '\b[A-Z]{3,} (in|of) pact[a-z-]+\([0-9]\)' replica fs proto .package | sort -u)
 ((status)) || echo "manual: the pages are well formed and agree with --help"
 exit $status

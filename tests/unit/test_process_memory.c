@@ -110,7 +110,7 @@ static void files_that_make_no_sense_are_ignored(void **state)
     expect_limit(*state, 512 * mib, MEMORY_MACHINE);
 }
 
-/* The first three are in the table of pactd(8). */
+/* The first three are in the table of pactfs-operations(7). */
 static void the_tree_gets_a_part_of_the_memory(void **state)
 {
     (void)state;
