@@ -475,6 +475,7 @@ enum node_special xattr_special(struct bytes packed); /* of a file: what they ma
 /* --- request_check.c --- */
 
 /* As request_check; of a multi, *failed is the index of the malformed operation (else untouched). */
+bool request_fits_multi(enum op_kind kind);
 int request_check_all(const struct request *request, uint32_t *failed);
 /* Parts of requests that snapshots hold as well: */
 int target_check(struct bytes target); /* of a symlink */
@@ -507,6 +508,7 @@ struct apply {
 };
 
 /* Each gives ERR_OK, or an error: then whatever it changed is rolled back by the caller. */
+int apply_request(struct apply *apply, const struct request *request); /* checks any request, and calls its handler */
 int apply_create(struct apply *apply, const struct op_create *op);
 int apply_create_as(struct apply *apply, const struct op_create *op, enum node_kind kind);
 int apply_delete(struct apply *apply, const struct op_delete *op);

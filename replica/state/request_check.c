@@ -297,40 +297,6 @@ static int rekey_check(const struct op_rekey *op)
     return code == ERR_OK && op->key.len > 0 ? principal_key_check(op->key) : code;
 }
 
-/* Whatever a multi may hold, which is what changes or checks one znode. */
-static int simple_check(const struct request *request)
-{
-    switch (request->kind) {
-    case OP_CREATE:
-        return create_check(&request->create);
-    case OP_DELETE:
-        return delete_check(&request->delete);
-    case OP_WRITE:
-        return write_check(&request->write);
-    case OP_SET_ATTR:
-        return set_attr_check(&request->set_attr);
-    case OP_RENAME:
-        return rename_check(&request->rename);
-    case OP_SET_XATTR:
-    case OP_REMOVE_XATTR:
-        return xattr_check(&request->xattr);
-    case OP_SET_POLICY:
-        return policy_check(&request->set_policy);
-    case OP_SET_QUOTA:
-        return where_check(request->set_quota.at);
-    case OP_LINK:
-        return link_check(&request->link);
-    case OP_SET_ACL:
-        return set_acl_check(&request->set_acl);
-    case OP_RESTORE:
-        return restore_check(&request->restore);
-    case OP_CHECK:
-        return condition_check(&request->check);
-    default:
-        return ERR_INVALID;
-    }
-}
-
 static int multi_check(const struct op_multi *op, uint32_t *failed)
 {
     if (op->count > LIMIT_LARGE_MULTI)
@@ -338,7 +304,7 @@ static int multi_check(const struct op_multi *op, uint32_t *failed)
     size_t closes = 0;
     for (size_t i = 0; i < op->count; i++) {
         closes += op->ops[i].kind == OP_WRITE && op->ops[i].write.end == WRITE_CLOSES;
-        int code = closes > 1 ? ERR_INVALID : simple_check(&op->ops[i]);
+        int code = closes > 1 || !request_fits_multi(op->ops[i].kind) ? ERR_INVALID : request_check(&op->ops[i]);
         *failed = (uint32_t)i;
         if (code != ERR_OK)
             return code;
@@ -382,9 +348,33 @@ int request_check_all(const struct request *request, uint32_t *failed)
         return revoke_check(&request->revoke);
     case OP_REKEY:
         return rekey_check(&request->rekey);
-    default:
-        return simple_check(request);
+    case OP_CREATE:
+        return create_check(&request->create);
+    case OP_DELETE:
+        return delete_check(&request->delete);
+    case OP_WRITE:
+        return write_check(&request->write);
+    case OP_SET_ATTR:
+        return set_attr_check(&request->set_attr);
+    case OP_RENAME:
+        return rename_check(&request->rename);
+    case OP_SET_XATTR:
+    case OP_REMOVE_XATTR:
+        return xattr_check(&request->xattr);
+    case OP_SET_POLICY:
+        return policy_check(&request->set_policy);
+    case OP_SET_QUOTA:
+        return where_check(request->set_quota.at);
+    case OP_LINK:
+        return link_check(&request->link);
+    case OP_SET_ACL:
+        return set_acl_check(&request->set_acl);
+    case OP_RESTORE:
+        return restore_check(&request->restore);
+    case OP_CHECK:
+        return condition_check(&request->check);
     }
+    return ERR_INVALID;
 }
 
 int request_check(const struct request *request)
