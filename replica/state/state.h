@@ -13,52 +13,30 @@
 #include "replica/state/acl.h"
 #include "replica/state/data.h"
 
-/* The semantics that this code can apply. A state begins at STATE_VERSION_MIN; OP_SET_STATE_VERSION raises it, once all
- * who apply entries know the new one (higher than STATE_VERSION: BAD_FORMAT; lower than the state's: INVALID). Until
- * then entries, digests and snapshots are those of the old version, to the byte.
- *
- *   1  the tree, sessions and their results, the cluster's id
- *   2  OP_SET_MEMBER and the table of members; in version 1 it is INVALID, as any unknown operation
- *   3  OP_LOCK, OP_UNLOCK and the table of locks; a quota below what is used is refused
- *   4  who waits for a lock that one holds shared is in nobody's way who asks for it exclusively: no deadlock
- *   5  a deadlock is a circle of who holds what another waits for; one through the queue ends by overtaking
- *   6  a znode can be locked after it was deleted, too; OP_LINK: files and symlinks with several names, in version 5
- *      INVALID, alone and in a multi
- *   7  ZooKeeper's clients: ids and ACL lists, znodes of any kind, OP_SET_ACL, OP_RESTORE, OP_TAKE_SESSION, OP_ADD_ID
- *      and the fields of requests that request.h marks; multis of more than LIMIT_MULTI_OPS. In version 6 INVALID
- *   8  principals (principal.h): OP_GRANT, OP_REVOKE, OP_REKEY, and whose a session is; a state can be that of a
- *      backup, of which an ensemble is founded: TTLs stand still until OP_SET_CLUSTER; OP_SET_MEMBERS and the list of
- *      members
- *   9  a session can have both a principal and the ids of one of ZooKeeper's clients
- *  10  a znode that is renamed into another's place has a higher version than that one
- *  11  a write says whether its writer keeps the file open (op_write.end); a check can ask where a path leads
- *      (op_check.expect_id). In version 10 both are INVALID
- *  12  each rule whose constant below is 12
- *      NEXT_MOUNT_KEY: the leader records under which replica.key the end of mount.key holds (op_rekey.ended_under)
- *      NAME_RIGHTS: each name of a file is judged where it is; a session may remove what it owns; clients remove what
- *      mounts made by the modes; a file inherits the ACL list of the znode that it replaces (op_delete, op_rename)
- */
+/* The versions of the rules that this code can apply; proto/README.md says what each one adds. A state begins at
+ * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
+ * STATE_VERSION, and with INVALID below the state's version. */
 enum {
     STATE_VERSION = 12,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
-    STATE_VERSION_LONG_CLOSES = 12, /* a session that owns much is closed in several entries */
     STATE_VERSION_DEADLOCKS = 4,
     STATE_VERSION_CIRCLES = 5,
     STATE_VERSION_DELETED_LOCKS = 6,
     STATE_VERSION_LINKS = 6,
-    STATE_VERSION_SHARES = 12, /* sessions and locks are limited for each principal: share.h */
     STATE_VERSION_CLIENTS = 7,
-    STATE_VERSION_TIME_BASE = 12, /* entries may carry a time base, which sets dates apart from stamps */
     STATE_VERSION_PRINCIPALS = 8,
     STATE_VERSION_BACKUPS = 8,
     STATE_VERSION_MEMBERSHIP = 8,
     STATE_VERSION_CLIENT_PRINCIPALS = 9,
     STATE_VERSION_SUCCESSORS = 10,
     STATE_VERSION_CLOSES = 11,
-    STATE_VERSION_LIMITS = 12, /* OP_SET_LIMITS and op_create.for_lock: tree_limit.h */
     STATE_VERSION_PATH_CHECKS = 11,
+    STATE_VERSION_LONG_CLOSES = 12, /* a session that owns much is closed in several entries */
+    STATE_VERSION_SHARES = 12,      /* sessions and locks are limited for each principal: share.h */
+    STATE_VERSION_TIME_BASE = 12,   /* entries may carry a time base, which sets dates apart from stamps */
+    STATE_VERSION_LIMITS = 12,      /* OP_SET_LIMITS and op_create.for_lock: tree_limit.h */
     STATE_VERSION_NEXT_MOUNT_KEY = 12,
     STATE_VERSION_NAME_RIGHTS = 12,
 };
