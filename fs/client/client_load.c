@@ -118,8 +118,9 @@ static bool had_content(const struct client *client, uint64_t id)
     return view->open_count > 0 && bsearch(&id, view->open, view->open_count, sizeof id, number_compare) != NULL;
 }
 
-/* What the old view had below a kept path may have been too much to ask for by itself, and may have left that path. A
- * file whose directory has left the key's grants may be open, and still readable by another name. */
+/* Subscribes to znodes that the old view had and the new view lacks. A znode below a kept path may have been moved away
+ * from that path, and the first round may have had no room to ask for it. A file whose directory has left the key's
+ * grants may be open, and still readable by another name. */
 static void ask_for_lost(const struct client *client, struct asks *asks)
 {
     const struct state *old = client->tree.state;

@@ -51,7 +51,7 @@ void cache_set_busy(struct cache *cache, uint64_t parent);
  * nobody could expire it before the call ends. If it is cached all the same, all names expire. */
 bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
 
-/* --- from the client thread: the client's events of the same names --- */
+/* --- called in the client thread, for the client_events of the same names --- */
 
 void cache_changing(struct cache *cache);
 void cache_changed(struct cache *cache, const struct changes *changes);

@@ -23,7 +23,7 @@ struct inodes *inodes_new(struct handover *handover)
     return inodes;
 }
 
-/* --- what the next worker must know: whom others than ghosts have looked up --- */
+/* --- the handover: which inodes real processes, not ghosts, have looked up --- */
 
 static bool is_left(const struct inodes *inodes, uint64_t id)
 {
@@ -54,7 +54,7 @@ static void inode_free(struct inodes *inodes, struct inode *inode)
 void inodes_free(struct inodes *inodes)
 {
     struct inode *inode = inodes->table, *next;
-    HASH_CLEAR(hh, inodes->table); /* they are still a list */
+    HASH_CLEAR(hh, inodes->table); /* This frees only the table. The items stay linked. */
     for (; inode; inode = next) {
         next = inode->hh.next;
         inode_free(inodes, inode);
@@ -128,7 +128,7 @@ static void count_up(struct inodes *inodes, uint64_t id, uint64_t by)
     struct inode *inode = find_or_add(inodes, id);
     inode->lookups += by;
     if (inode->doubted_ms)
-        set_doubted(inodes, inode); /* the reply may not have come there yet */
+        set_doubted(inodes, inode); /* The reply may not have reached the kernel yet. */
     if (!inode->seen)
         note_for_next_worker(inodes, id, true);
     inode->seen = true;
@@ -475,5 +475,5 @@ void inode_entry(struct mount *mount, const struct node_stat *stat, struct fuse_
     inodes_count(mount->inodes, stat->id, 1);
     inodes_told(mount->inodes, stat->id, &entry->attr);
     inode_follow(mount, stat->id);
-    inodes_begin_state(mount->inodes, stat); /* if the znode has left the view already */
+    inodes_begin_state(mount->inodes, stat); /* This matters only if the znode has already left the view. */
 }

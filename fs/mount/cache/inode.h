@@ -16,8 +16,9 @@ struct inodes;
 struct inodes *inodes_new(struct handover *handover);
 void inodes_free(struct inodes *inodes);
 
-void inodes_count(struct inodes *inodes, uint64_t id, int64_t by); /* + for each entry replied, - for FORGET */
-void inodes_count_ghost(struct inodes *inodes, uint64_t id);       /* + for an entry replied to a ghost */
+/* `by` is 1 for an entry reply, negative for FORGET. */
+void inodes_count(struct inodes *inodes, uint64_t id, int64_t by);
+void inodes_count_ghost(struct inodes *inodes, uint64_t id); /* Counts an entry reply to a ghost. */
 /* Steps in order through the ids that the next worker will find marked as known (handover.h). Start with *id = 0.
  * Returns false at the end. */
 bool inodes_next_left(const struct inodes *inodes, uint64_t *id);
@@ -33,7 +34,7 @@ bool inodes_kept(struct inodes *inodes, uint64_t id);
 /* Records that the kernel may cache a znode's attributes or name (cache.h), until an inodes_take_* call clears that.
  * Returns false if the inode is unknown; the kernel must not cache it then. */
 bool inodes_set_cached(struct inodes *inodes, uint64_t id, bool attr, bool name);
-bool inodes_take_attr(struct inodes *inodes, uint64_t id); /* whether it may; and forgets it */
+bool inodes_take_attr(struct inodes *inodes, uint64_t id); /* Returns the mark for attributes, and clears it. */
 /* Records that the kernel has invalidated the size and times itself. Until it may cache new attributes, a change of
  * only these needs no notification. */
 void inodes_void_content(struct inodes *inodes, uint64_t id);
@@ -41,11 +42,11 @@ bool inodes_content_void(struct inodes *inodes, uint64_t id);
 /* Records that a reply with the attributes is still on its way and could not be invalidated: the kernel may cache
  * them. */
 void inodes_set_late(struct inodes *inodes, uint64_t id);
-bool inodes_take_late(struct inodes *inodes, uint64_t id); /* whether that was so; and forgets it */
+bool inodes_take_late(struct inodes *inodes, uint64_t id); /* Returns that mark, and clears it. */
 bool inodes_take_name(struct inodes *inodes, uint64_t id);
 bool inodes_has_name(struct inodes *inodes, uint64_t id);
-void inodes_forget_names(struct inodes *inodes); /* of all */
-void inodes_take_over(struct inodes *inodes);    /* whatever the worker before had cached: it may be anything it knew */
+void inodes_forget_names(struct inodes *inodes); /* Clears the name marks of all inodes. */
+void inodes_take_over(struct inodes *inodes);    /* Marks every inode that the previous worker knew as cached. */
 /* Returns the ids whose attributes the kernel may have cached, and clears those marks. The caller frees the array. */
 uint64_t *inodes_take_attrs(struct inodes *inodes, size_t *count);
 /* These raise and return the time (CLOCK_MONOTONIC) until which a znode's name, or any name in a directory, must not be
@@ -57,11 +58,11 @@ uint64_t inodes_barred_ms(struct inodes *inodes, uint64_t id, enum inode_bar bar
 /* How often other hosts have changed a directory since its last local use (inodes_used). It begins as {0}. */
 struct staleness {
     uint32_t changes;
-    uint32_t patience; /* how many it takes, in doublings */
+    uint32_t patience; /* How often the threshold has been doubled. */
 };
 /* Counts one more change. Returns whether there were `least` of them. Each true result doubles the number needed. */
 bool staleness_count(struct staleness *staleness, uint32_t least);
-bool inodes_is_stale(struct inodes *inodes, uint64_t id, uint32_t least); /* the same, for a directory's inode */
+bool inodes_is_stale(struct inodes *inodes, uint64_t id, uint32_t least); /* Calls staleness_count for a directory. */
 void inodes_used(struct inodes *inodes, uint64_t id);
 /* Returns the ids that the kernel has forgotten since the last call. The caller frees the array. */
 uint64_t *inodes_take_forgotten(struct inodes *inodes, size_t *count);
@@ -72,7 +73,8 @@ uint64_t *inodes_take_forgotten(struct inodes *inodes, size_t *count);
 uint64_t *inodes_doubted(struct inodes *inodes, uint64_t before_ms, size_t *count);
 void inodes_settle(struct inodes *inodes, uint64_t id, uint64_t before_ms, bool there);
 
-/* The kernel may hold pages of this file (it is mapped), until inodes_take_paged says so and forgets it. */
+/* inodes_set_paged records that the kernel may have pages of a mapped file. inodes_take_paged returns that mark and
+ * clears it. */
 void inodes_set_paged(struct inodes *inodes, uint64_t id);
 bool inodes_take_paged(struct inodes *inodes, uint64_t id);
 

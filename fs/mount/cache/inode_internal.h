@@ -8,11 +8,11 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/view/xattrs.h"
 
-/* A znode as this mount has shown it last. */
+/* The last state that this mount has shown for a znode. */
 struct last_state {
-    struct node_stat stat; /* id 0: nothing is known */
+    struct node_stat stat; /* Its id is 0 if no state is known. */
     struct xattrs xattrs;
-    struct data *data; /* owned */
+    struct data *data; /* The inode owns this reference. */
     bool has_data;     /* `data` is the content, which may be empty */
     bool removed;      /* the inode is in the list of removed files whose content is kept */
     struct inode *prev, *next;
@@ -27,37 +27,37 @@ struct finder {
 
 struct inode {
     uint64_t id;
-    uint64_t lookups;    /* what the kernel owes in FORGETs */
-    bool seen;           /* by others than ghosts */
-    bool inherited;      /* a worker before had it looked up: the kernel owes more than `lookups` */
-    uint64_t doubted_ms; /* since when it is not known whether the kernel has it; 0: it has */
+    uint64_t lookups;    /* The lookup count, which FORGET requests decrease. */
+    bool seen;           /* A process other than a ghost has looked it up. */
+    bool inherited;      /* It was looked up under a previous worker, so the kernel's count is higher than `lookups`. */
+    uint64_t doubted_ms; /* Since when it is unknown whether the kernel still has the inode, or 0 if it is known. */
     bool paged, attr_cached, attr_late;
-    bool content_void;     /* of what is cached, the kernel has voided size and times by itself */
-    uint64_t named;        /* the value of inodes.names when its name was cached; 0: it was not */
-    uint64_t barred_ms[2]; /* by enum inode_bar */
+    bool content_void;     /* The kernel has invalidated the cached size and times itself. */
+    uint64_t named;        /* The value of inodes.names when its name was cached, or 0. */
+    uint64_t barred_ms[2]; /* Indexed by enum inode_bar. */
     struct staleness staleness;
-    mode_t mode; /* this and the next two as last replied; 0: nothing was replied yet */
+    mode_t mode; /* The mode, owner and group of the last reply. `mode` is 0 before the first. */
     uid_t uid;
     gid_t gid;
     struct last_state last;
-    uint64_t found_in;      /* the directory of the last lookup that found it; 0: there was none */
-    char *found_as;         /* the name of that lookup; owned */
-    struct finder *finders; /* owned */
-    uint64_t named_id;      /* what it is since it has a name, if it was opened without; 0: it has none */
+    uint64_t found_in;      /* The directory of the last lookup that found it, or 0. */
+    char *found_as;         /* The name of that lookup, which the inode owns. */
+    struct finder *finders; /* The inode owns this list. */
+    uint64_t named_id; /* For a file that was opened without a name, its znode once it has been linked. Otherwise 0. */
     UT_hash_handle hh;
 };
 
 struct inodes {
     pthread_mutex_t lock;
     struct handover *handover;
-    bool inherits; /* from a worker before */
+    bool inherits; /* This worker has taken over from a previous one. */
     struct inode *table;
-    uint64_t names; /* raised when all names are forgotten */
-    size_t doubts;  /* how many are doubted */
+    uint64_t names; /* A generation number. Raising it clears all name marks. */
+    size_t doubts;  /* How many inodes have doubted_ms set. */
     uint64_t *forgotten;
     size_t forgotten_count, forgotten_capacity;
     struct inode *removed;  /* list of the removed files whose content is kept, oldest first */
-    uint64_t removed_bytes; /* of that content */
+    uint64_t removed_bytes; /* The total size of that content. */
 };
 
 /* The caller of each function below holds the lock. inode_find returns NULL if the kernel does not know the inode. */

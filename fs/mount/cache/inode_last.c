@@ -57,7 +57,8 @@ void inode_free_last(struct inodes *inodes, struct inode *inode)
 
 /* --- following the view --- */
 
-/* Ghosts read no content, and the view may let go of a znode that only ghosts have looked up. */
+/* Only inodes that real processes know keep the content. Ghosts read none, and the view may drop a znode that only
+ * ghosts have looked up. */
 static void follow_node(struct inodes *inodes, struct inode *inode, const struct node *node)
 {
     struct last_state *last = &inode->last;

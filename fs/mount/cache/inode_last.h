@@ -24,7 +24,7 @@ void inode_follow(struct mount *mount, uint64_t id);
 void inodes_follow_changes(struct mount *mount, const struct changes *changes);
 void inodes_follow_all(struct mount *mount);
 
-/* --- reading: from the view, else the last state, whose stat has no names. Each returns ERR_OK or ERR_NO_NODE --- */
+/* --- reading: from the view, or else the last state with a link count of 0. Each returns ERR_OK or ERR_NO_NODE --- */
 
 int inode_stat(struct mount *mount, uint64_t id, struct node_stat *stat);
 /* The caller owns a reference to *data. *removed says that the view lacks the znode, also after an error. */

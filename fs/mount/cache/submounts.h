@@ -12,10 +12,10 @@
 struct mount;
 
 struct ghost_mounts {
-    struct mountinfo table; /* this process's; all zero: not opened yet */
-    size_t count;           /* paths */
-    char **paths;           /* of the mount points, from the mount's root, without a leading '/' */
-    bool unknown;           /* the table could not be read: there may be some anywhere */
+    struct mountinfo table; /* This process's mount table. All zeros until it is opened. */
+    size_t count;           /* The number of paths. */
+    char **paths;           /* The mount points, relative to the mount's root and without a leading '/'. */
+    bool unknown;           /* The table could not be read, so anything may be a mount point. */
 };
 
 /* Reads the table again if it has changed; the check takes 1 µs. Call it in the thread that owns `mounts`, because the

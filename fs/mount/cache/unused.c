@@ -16,16 +16,16 @@
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */
     PRUNED_AT_ONCE = 4096,
-    DOUBT_MS = 60000,     /* so long after a reply the kernel has taken it in */
+    DOUBT_MS = 60000,     /* The kernel is assumed to have processed a reply after this long. */
     WALK_PAUSE_MS = 1000, /* A thread that opens no directory for so long has ended its walk. */
-    WALK_LOOK = 256,      /* names that are searched for the next directories */
+    WALK_LOOK = 256,      /* How many names are searched for the next directories. */
 };
 
 /* The thread that opened a directory last. */
 struct walker {
     pid_t tid;
     uint64_t directory, opened_ms;
-    unsigned steps; /* from a directory to a sibling */
+    unsigned steps; /* How often it has moved on to a sibling directory. */
 };
 
 struct ids {
@@ -33,8 +33,8 @@ struct ids {
     size_t count, capacity;
 };
 
-/* A directory that the kernel has forgotten, and that is held for an entry. The record only saves a search of the
- * entries at each change. */
+/* A directory that the kernel has forgotten, but that stays subscribed because the kernel knows one of its entries. The
+ * record only saves a search of the entries at each change. */
 struct needed {
     uint64_t id;
     struct staleness staleness;
@@ -43,12 +43,12 @@ struct needed {
 
 struct unused {
     struct needed *needed;
-    struct ids stale;     /* directories that nobody seems to use */
-    struct ids ahead;     /* and that the kernel never knew */
-    bool cannot_prune;    /* the kernel does not know how */
-    uint64_t asked_ms;    /* when the kernel was asked last what it has still */
-    uint64_t tried_bytes; /* when memory ran short last; it must double before the next time */
-    pthread_mutex_t lock; /* of the walker */
+    struct ids stale;     /* Directories that the kernel is to be asked to forget. */
+    struct ids ahead;     /* Znodes to unsubscribe from if the kernel does not know them. */
+    bool cannot_prune;    /* The kernel does not support NOTIFY_PRUNE. */
+    uint64_t asked_ms;    /* When the inodes in doubt were last checked. */
+    uint64_t tried_bytes; /* The view's size when memory last ran short. It must double before the next attempt. */
+    pthread_mutex_t lock; /* Protects `walker`. */
     struct walker walker;
 };
 
@@ -62,7 +62,7 @@ struct unused *unused_new(void)
 static void forget_all_needed(struct unused *unused)
 {
     struct needed *needed = unused->needed, *next;
-    HASH_CLEAR(hh, unused->needed); /* they are still a list */
+    HASH_CLEAR(hh, unused->needed); /* This frees only the table. The items stay linked. */
     for (; needed; needed = next) {
         next = needed->hh.next;
         free(needed);
@@ -119,7 +119,7 @@ void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid)
         client_hold_ahead(mount->client, ids[i]);
 }
 
-/* --- what others change --- */
+/* --- changes by other hosts --- */
 
 static void note_id(struct ids *ids, uint64_t id)
 {
@@ -136,7 +136,8 @@ static struct needed *find_needed(const struct unused *unused, uint64_t id)
     return needed;
 }
 
-/* The entry for which a directory was held may have left it, so such a directory is also examined again. */
+/* Counts a change in a directory. A directory that stays subscribed for one of its entries is examined again too,
+ * because that entry may have left it. */
 static void look_at(struct mount *mount, uint64_t directory)
 {
     struct unused *unused = mount->unused;
@@ -161,8 +162,8 @@ static void ignore_answer(void *arg, const struct result *result)
     (void)result;
 }
 
-/* The replica adds a hold for a znode that moves to a directory that is not held. But the replica may not have heard
- * yet that this mount has let the directory go. */
+/* Subscribes to a known znode that has moved into a directory that the view does not list. The replica normally does
+ * that itself, but it may not have heard yet that this mount has unsubscribed from the directory. */
 static void hold_moved(struct mount *mount, const struct change *change)
 {
     struct node_stat to;
@@ -278,7 +279,7 @@ static void settle_doubts(struct mount *mount)
     free(ids);
 }
 
-/* --- letting go --- */
+/* --- unsubscribing --- */
 
 static bool has_known_entry(struct mount *mount, uint64_t directory)
 {
@@ -302,7 +303,7 @@ static void set_needed(struct unused *unused, uint64_t id, bool is_needed)
     }
     if (needed || !is_needed)
         return;
-    if (HASH_COUNT(unused->needed) >= LIMIT_HOLDS) /* Some are of directories that are gone. */
+    if (HASH_COUNT(unused->needed) >= LIMIT_HOLDS) /* Some records may be for directories that are gone. */
         forget_all_needed(unused);
     needed = mem_new(sizeof *needed);
     needed->id = id;
@@ -319,7 +320,7 @@ static bool is_unused(void *arg, uint64_t id)
     return !needed;
 }
 
-/* Notes a znode that the kernel has forgotten, and each directory that may have been held for it. */
+/* Notes a znode that the kernel has forgotten, and each directory that may have stayed subscribed only for it. */
 static void note_forgotten(struct mount *mount, uint64_t id)
 {
     struct unused *unused = mount->unused;

@@ -1,20 +1,20 @@
-/* unused.h - the policy for directories that no local process uses: which are read ahead, and which are let go, so that
- * other hosts' changes to them cost this host nothing.
+/* unused.h - the policy for directories that no local process uses. It decides which are read ahead, and from which the
+ * mount unsubscribes, so that other hosts' changes to them cost this host nothing.
  *
  * With each listing a replica sends a little of what is below (HOLDS_AHEAD_BYTES). A thread that goes from one
  * directory to its sibling again and again is walking the tree, so the next siblings are requested while it reads: one
  * more with each step, up to WALK_AHEAD.
  *
- * A directory is held as long as the kernel knows it, because a process may watch it. But after one `find` the kernel
- * knows everything, and it does not say what is watched. So after UNUSED_CHANGES changes by other hosts with no local
- * request in between, we ask the kernel to forget the directory and its entries (Linux 6.18). It forgets, and reports,
- * all that is not open, watched or a working directory. What it keeps is in use, and we try again after twice as many
- * changes. A directory that was only listed ahead is let go at its first change.
+ * A directory stays subscribed as long as the kernel knows it, because a process may watch it. But after one `find` the
+ * kernel knows everything, and it does not say what is watched. So after UNUSED_CHANGES changes by other hosts with no
+ * local request in between, we ask the kernel to forget the directory and its entries (Linux 6.18). It forgets, and
+ * reports, all that is not open, watched or a working directory. What it keeps is in use, and we try again after twice
+ * as many changes. A directory that was only read ahead is unsubscribed at its first change.
  *
  * A watch keeps only its own inode in the kernel, so the kernel may forget the directory of a watched file. Such a
- * directory is held as well, for as long as the kernel knows one of its entries.
+ * directory stays subscribed too, for as long as the kernel knows one of its entries.
  *
- * All but unused_read_ahead runs in the client thread, without a lock. */
+ * All functions except unused_read_ahead run in the client thread, without a lock. */
 #ifndef PACT_UNUSED_H
 #define PACT_UNUSED_H
 
@@ -30,7 +30,7 @@ void unused_free(struct unused *unused);
 void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid);
 /* Counts other hosts' changes, which the tree already shows. */
 void unused_changed(struct mount *mount, const struct changes *changes);
-/* Lets go of what the kernel has forgotten since the last call, and asks it to forget more. */
+/* Unsubscribes from what the kernel has forgotten since the last call, and asks the kernel to forget more. */
 void unused_let_go(struct mount *mount);
 
 #endif

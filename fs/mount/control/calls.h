@@ -15,7 +15,7 @@ void calls_free(struct calls *calls);
 void calls_count(struct calls *calls, const void *request, size_t len);
 /* Records that a program's change was committed or refused after `ns` nanoseconds. Any thread may call it. */
 void calls_wrote(struct calls *calls, uint64_t ns);
-void calls_writes(struct calls *calls, struct histogram *writes); /* a copy */
+void calls_writes(struct calls *calls, struct histogram *writes); /* Copies the histogram of those times. */
 /* Visits each kind of request that has occurred. */
 void calls_each(const struct calls *calls, void (*visit)(void *arg, const char *kind, uint64_t count), void *arg);
 /* Writes a line with name and count for each kind that has occurred, and a NUL. Returns the length, which is below

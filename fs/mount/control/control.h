@@ -1,5 +1,5 @@
-/* control.h - the hidden .pact directory of every directory: texts about the directory, its
- * policy, quota and own data. Their inode numbers: control_ino.h. */
+/* control.h - the hidden .pact directory of every directory. Its files describe the directory, and hold its policy, its
+ * quota and its own data. control_ino.h defines their inode numbers. */
 #ifndef PACT_CONTROL_H
 #define PACT_CONTROL_H
 

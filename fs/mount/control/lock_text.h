@@ -1,4 +1,4 @@
-/* lock_text.h - the locks of a directory, for people. */
+/* lock_text.h - lists the locks of a directory as readable text. */
 #ifndef PACT_LOCK_TEXT_H
 #define PACT_LOCK_TEXT_H
 

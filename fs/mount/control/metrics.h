@@ -1,4 +1,4 @@
-/* metrics.h - the mount's own figures, as Prometheus reads them: .pact/metrics in its root. */
+/* metrics.h - the mount's metrics in the Prometheus text format, for .pact/metrics in the mount's root. */
 #ifndef PACT_MOUNT_METRICS_H
 #define PACT_MOUNT_METRICS_H
 

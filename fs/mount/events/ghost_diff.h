@@ -18,7 +18,7 @@ typedef uint64_t (*ghost_parent_of)(void *arg, uint64_t id);
 struct ghost_diff *ghost_diff_new(ghost_parent_of parent_of, void *arg);
 void ghost_diff_free(struct ghost_diff *diff);
 
-size_t ghost_diff_count(const struct ghost_diff *diff); /* records */
+size_t ghost_diff_count(const struct ghost_diff *diff); /* Returns the number of records. */
 /* Merges a change into the difference. It also accepts GHOST_TOUCH. */
 void ghost_diff_note(struct ghost_diff *diff, const struct ghost_change *change);
 /* Merges a CREATE, DELETE, RENAME or EXCHANGE that the kernel has seen already. Returns how many changes it put into

@@ -11,16 +11,16 @@
 
 enum {
     OPEN_FOR_EXEC = 0x20, /* the kernel's __FMODE_EXEC, in the flags of OPEN and RELEASE */
-    SCRIPT_MS = 250,      /* A ghost waits so long for execve to close the file. */
-    STARTED_MS = 2000,    /* So long after its OPEN, execve has shut writers out or has failed. */
-    PARKED_MS = 2000,     /* An OPEN waits so long for a ghost that is stuck. */
+    SCRIPT_MS = 250,      /* How long a ghost waits for execve to close the file. */
+    STARTED_MS = 2000,    /* This long after its OPEN, execve has either locked out writers or failed. */
+    PARKED_MS = 2000,     /* How long an OPEN waits for a ghost that is stuck. */
 };
 
 /* A file that execve has open, or that a ghost claims or waits for. */
 struct program {
     fuse_ino_t ino;
-    unsigned opens;     /* by execve. An OPEN that failed has no RELEASE, and stays counted */
-    uint64_t opened_ms; /* of the last */
+    unsigned opens;     /* The opens by execve. An OPEN that failed has no RELEASE, and stays counted. */
+    uint64_t opened_ms; /* The time of the last of them. */
     unsigned claims, waiting;
     uint64_t grants; /* how often the waiting ghosts were given their claims */
     UT_hash_handle hh;
@@ -36,10 +36,10 @@ struct parked {
 
 struct execs {
     pthread_mutex_t lock;
-    pthread_cond_t changed; /* CLOCK_MONOTONIC */
+    pthread_cond_t changed; /* It uses CLOCK_MONOTONIC. */
     struct program *programs;
-    struct parked *parked; /* oldest first; the kernel sends one for each process in execve at most */
-    bool minded;           /* a thread waits for them */
+    struct parked *parked; /* The waiting OPENs, oldest first. Each process in execve has at most one. */
+    bool minded;           /* A thread is serving the parked requests. */
 };
 
 struct execs *execs_new(void)
@@ -53,7 +53,7 @@ struct execs *execs_new(void)
 void execs_free(struct execs *execs)
 {
     struct program *program = execs->programs, *next;
-    HASH_CLEAR(hh, execs->programs); /* they are still a list */
+    HASH_CLEAR(hh, execs->programs); /* This frees only the table. The items stay linked. */
     for (; program; program = next) {
         next = program->hh.next;
         free(program);
@@ -80,7 +80,8 @@ static void drop_if_idle(struct execs *execs, struct program *program)
     free(program);
 }
 
-/* Only OPENs that failed can fill the table, as a mount has no more files open. The oldest entry goes then. */
+/* A mount has at most LIMIT_HANDLES open files, so only failed OPENs can overfill the table. The oldest entry is then
+ * dropped. */
 static void limit_programs(struct execs *execs)
 {
     if (HASH_COUNT(execs->programs) <= LIMIT_HANDLES)
@@ -102,13 +103,14 @@ static struct program *add_program(struct execs *execs, fuse_ino_t ino)
 
 /* --- ghosts --- */
 
-/* A program that has started refuses the ghost's open by itself. */
+/* Returns whether an execve may be in progress. Once the program runs, the kernel itself refuses the ghost's open. */
 static bool is_starting(const struct program *program)
 {
     return program->opens && clock_ms() < program->opened_ms + STARTED_MS;
 }
 
-/* Returns whether execs_release has given the caller a claim. The next execve cannot come in between that way. */
+/* Waits for execs_release to hand over a claim, and returns whether it did. The direct handover keeps the next execve
+ * from getting in first. */
 static bool await_grant(struct execs *execs, struct program *program)
 {
     const struct timespec until = clock_at_ms(clock_ms() + SCRIPT_MS);
@@ -165,7 +167,8 @@ static struct parked *take_parked(struct execs *execs)
     return parked;
 }
 
-/* Stays until no request is parked. The other threads return at once, because the ghost needs them for its requests. */
+/* Serves the parked requests until none is left. Only one thread does this, because the ghost needs the other threads
+ * for its own requests. */
 static void mind_parked(struct execs *execs, open_handler *open)
 {
     execs->minded = true;

@@ -16,7 +16,7 @@
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/view/control_ino.h"
 
-enum { HANDLE_TYPE = 0x81 }; /* FUSE's: node id high, low, generation */
+enum { HANDLE_TYPE = 0x81 }; /* FUSE's file handle: the node id's high and low halves, and a generation. */
 
 int ghost_open_inode(fuse_ino_t ino, int flags)
 {
@@ -52,13 +52,14 @@ uint64_t ghost_hidden(const struct ghosts *ghosts, uint64_t id, char name[GHOST_
 /* --- directories --- */
 
 struct place {
-    uint64_t parent; /* 0: the view has the directory nowhere below the mount's root */
+    uint64_t parent; /* 0 if the view does not have the directory below the mount's root. */
     char name[LIMIT_NAME_BYTES + 1];
-    bool outside; /* the view has it, outside root=/sub */
+    bool outside; /* The view has the directory, but outside root=/sub. */
     bool known;   /* a process may be watching it */
 };
 
-/* A thread that ghosts_stop has left behind may outlive the mount, so the mount is read only before that. */
+/* A thread that ghosts_stop has left behind may outlive the mount, so the mount is read only while `stopping` is
+ * false. */
 static void find_place(struct ghosts *ghosts, uint64_t id, struct place *place)
 {
     *place = (struct place){0};
@@ -109,7 +110,7 @@ static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth)
     if (control_is(id))
         return ghost_open_name(AT_FDCWD, CONTROL_NAME, O_PATH | O_DIRECTORY, 0);
     int fd = ghost_open_inode(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
-    if (fd != -ESTALE || depth > LIMIT_DEPTH) /* Moves may lead the walk in a circle. */
+    if (fd != -ESTALE || depth > LIMIT_DEPTH) /* Concurrent renames can make the walk loop. */
         return fd;
     find_place(ghosts, id, &place);
     fd = place.parent ? open_by_name(ghosts, id, place.parent, place.name, depth) : -EHOSTUNREACH;

@@ -9,7 +9,7 @@
 
 #include "fs/mount/events/ghost_thread.h"
 
-enum { ATTEMPTS = 8 }; /* a name may need to be looked up anew, and a directory may be moving in the kernel's cache */
+enum { ATTEMPTS = 8 }; /* A name may need a new lookup, or a directory may be moving in the kernel's cache. */
 
 static int result_of(int returned)
 {
@@ -45,7 +45,7 @@ static int modify_and_close(int fd, bool modifies)
     return error;
 }
 
-/* --- one for each kind; each in the directory `at` --- */
+/* --- one function for each kind of change, in the directory `at` --- */
 
 /* Returns whether the error means that the file cannot be opened for writing now: it is a running program, has a lease
  * (whose holder is at least notified), or is a socket or a fifo without a reader. */
@@ -66,7 +66,7 @@ static int touch_times(int fd, enum ghost_kind kind)
 static int touch_inode(const struct ghost_thread *thread, const struct ghost_change *change)
 {
     int fd = ghost_open_inode(ghost_ino(thread->ghosts, change->id), O_PATH);
-    if (fd == -ESTALE) /* forgotten: nobody watches */
+    if (fd == -ESTALE) /* The kernel has forgotten the inode, so nobody watches it. */
         return 0;
     if (fd < 0)
         return fd;
@@ -75,7 +75,7 @@ static int touch_inode(const struct ghost_thread *thread, const struct ghost_cha
     return error;
 }
 
-/* Links a further name to a file that the kernel already has. */
+/* Creates a hard link to a file that the kernel already has. */
 static int link_name(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
     int fd = ghost_open_inode(ghost_ino(thread->ghosts, change->id), O_PATH);
@@ -96,7 +96,8 @@ static int make_special(const struct ghost_change *change, int at)
 static int perform_create(const struct ghost_thread *thread, const struct ghost_change *change, int at)
 {
     int error = change->name_id ? link_name(thread, change, at) : -ESTALE;
-    if (error != -ESTALE && error != -ENOENT) /* else the file is gone, or its other names: then it is made */
+    /* If the link's source is gone, the name is created as a new file instead. */
+    if (error != -ESTALE && error != -ENOENT)
         return error;
     if (change->node_kind == KIND_DIRECTORY)
         return result_of(mkdirat(at, change->name, 0755));
@@ -147,7 +148,7 @@ static int attr(const struct ghost_thread *thread, const struct ghost_change *ch
         return fd;
     int error = result_of(statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &stat));
     if (!error && stat.stx_ino != ghost_ino(thread->ghosts, change->id))
-        error = -ESTALE; /* another has the name now: the old one's removal is announced next */
+        error = -ESTALE; /* Another znode has the name now. The old one's removal is announced next. */
     if (!error)
         error = touch_times(fd, change->kind);
     close(fd);
@@ -178,7 +179,7 @@ static int nameless(const struct ghost_thread *thread, const struct ghost_change
 static int touch_virtual(const struct ghost_change *change)
 {
     int fd = ghost_open_inode(change->id, O_WRONLY | O_NONBLOCK);
-    if (fd == -ESTALE) /* the kernel does not know it: nobody watches */
+    if (fd == -ESTALE) /* The kernel does not know the inode, so nobody watches it. */
         return 0;
     return fd < 0 ? fd : modify_and_close(fd, true);
 }
@@ -230,7 +231,8 @@ static int perform_once(const struct ghost_thread *thread, const struct ghost_ch
     case GHOST_ATTR:
         if (change->nameless)
             return nameless(thread, change);
-        return change->parent ? in_directory(thread, change) : touch_times(AT_FDCWD, change->kind); /* the root's own */
+        /* Only the root has no parent. */
+        return change->parent ? in_directory(thread, change) : touch_times(AT_FDCWD, change->kind);
     case GHOST_RENAME:
     case GHOST_EXCHANGE:
         return rename_between(thread, change);
@@ -301,10 +303,10 @@ static bool is_reachable(const struct ghost_thread *thread, uint64_t directory)
 }
 
 /* Repeats a change with the root's .pact in place of each directory that the kernel cannot have: one that is gone, is
- * not held, or lies outside root=/sub. The watchers of the node and of the other directory then hear the same events. A
- * node that moves away lives on, may be watched and may come back. (If the kernel saw a directory removed while in use,
- * it would refuse for good to create anything in it.) A node that is known to come from outside root=/sub is announced
- * as created. */
+ * not subscribed, or lies outside root=/sub. The watchers of the node and of the other directory then get the same
+ * events. The change stays a rename, because a node that moves away lives on, may be watched and may come back. (If the
+ * kernel saw a directory removed while in use, it would refuse for good to create anything in it.) A node that is known
+ * to come from outside root=/sub is announced as created. */
 static int perform_hidden(struct ghost_thread *thread, const struct ghost_change *change, int error)
 {
     char name[GHOST_HIDDEN_NAME_BYTES], to_name[GHOST_HIDDEN_NAME_BYTES];

@@ -28,8 +28,8 @@ struct ghost_queue;
 enum { GHOST_REST_MS = 10 };
 
 struct ghost_job {
-    struct ghost_change change; /* the names are the job's own */
-    bool is_void;               /* the kernel is not to be told any more */
+    struct ghost_change change; /* The job owns the names. */
+    bool is_void;               /* The job was cancelled, and is not announced. */
 };
 
 /* `limit` is at least 2. The functions below may call `parent_of`, except for _done,
@@ -60,9 +60,9 @@ void ghost_queue_done(struct ghost_queue *queue, struct ghost_job *job);
 bool ghost_queue_ready(struct ghost_queue *queue);
 
 struct ghost_queue_info {
-    size_t jobs;        /* waiting or taken */
-    size_t resting;     /* of these */
-    uint64_t rests;     /* zxid: the first change of what rests; 0: nothing does */
+    size_t jobs;        /* Jobs that wait or are taken. */
+    size_t resting;     /* How many of them rest. */
+    uint64_t rests;     /* The zxid of the oldest resting change, or 0. */
     size_t differences; /* znodes in the difference */
     uint64_t coalesced; /* changes that became part of a job already waiting */
     uint64_t overflows; /* how often the limit was reached */

@@ -11,16 +11,16 @@
 
 enum {
     SLOTS = 4096,     /* Files share a slot by their ids. A collision only makes content stay longer. */
-    RECHECK_MS = 500, /* While open files keep the view too large, it is looked at this often. */
+    RECHECK_MS = 500, /* While open files keep the view too large, it is checked this often. */
 };
 
 struct contents {
     _Atomic uint32_t pins[SLOTS];
     _Atomic uint64_t opened[SLOTS]; /* the value of `opens` at the last open */
     _Atomic uint64_t opens;
-    /* The client thread's own. */
-    uint64_t left_bytes; /* of the view, after the last look */
-    uint64_t recheck_ms; /* when to look again although the view has not grown; 0: never */
+    /* Only the client thread uses these fields. */
+    uint64_t left_bytes; /* The view's size after the last scan. */
+    uint64_t recheck_ms; /* When to scan again even if the view has not grown, or 0. */
 };
 
 struct contents *contents_new(void)
@@ -56,7 +56,7 @@ bool content_is_absent(struct mount *mount, uint64_t id)
 
 /* --- dropping --- */
 
-/* An open makes its handle before it unpins, so the pin is looked at first. */
+/* An open creates its handle before it unpins the file, so the pin must be checked first. */
 static bool is_closed(void *arg, uint64_t id)
 {
     struct mount *mount = arg;
@@ -96,8 +96,8 @@ static int compare_opened(const void *a, const void *b)
     return number_compare(&((const struct candidate *)a)->opened, &((const struct candidate *)b)->opened);
 }
 
-/* Drops content until the view has about `wanted_bytes`. A small directory keeps its content as long as it is held.
- * Returns whether open files were left out. */
+/* Drops content until the view has about `wanted_bytes`. The files of a small directory keep their content as long as
+ * the directory is subscribed. Returns whether more could be dropped later. */
 static bool drop_down_to(struct mount *mount, uint64_t wanted_bytes)
 {
     struct candidates found = {0};
@@ -132,7 +132,7 @@ static uint64_t view_bytes(struct mount *mount)
     return bytes;
 }
 
-/* A look takes time in proportion to the view, so the next one waits until the view has grown by an eighth. */
+/* A scan takes time in proportion to the view, so the next one waits until the view has grown by an eighth. */
 void contents_let_go(struct mount *mount)
 {
     struct contents *contents = mount->contents;

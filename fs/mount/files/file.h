@@ -1,7 +1,10 @@
-/* file.h - files (and control files) that are open on this mount, one for each inode: what its handles share.
+/* file.h - the state that all handles of one open file (or control file) share.
  *
- * It keeps the last version of the data, so that a file that was removed lives on for those who have it open, and it
- * knows who has staged what and who is about to finish. Thread-safe, with one lock that nothing blocks under. */
+ * A struct file keeps the last version of the data, so that a removed file lives on while it is open. It also tracks
+ * which handles have staged writes, which are writes that are not committed yet, and which handles are about to commit.
+ * A file is unborn from its creation until its first commit.
+ *
+ * The functions are thread-safe. They share one lock, under which nothing blocks. */
 #ifndef PACT_FILE_H
 #define PACT_FILE_H
 
@@ -16,48 +19,49 @@ struct handle;
 
 struct file {
     fuse_ino_t ino;
-    uint64_t id; /* the znode whose data it is */
+    uint64_t id; /* The znode that has the file's data. */
     unsigned handles;
     struct handle *writers; /* list of the handles that were opened for writing */
-    bool removed;           /* no name is left: nothing is committed any more */
-    bool lost;              /* unborn, and removed with the session of another host that had opened it */
-    bool closing;           /* the last writer has closed; its RELEASE, which commits, is under way */
-    bool overdue;           /* but did not come in time: OPEN and GETATTR wait no more */
-    _Atomic bool shared;    /* the kernel's pages of it were filled while it is open: all here see what is staged */
-    _Atomic bool paged;     /* the kernel has filled pages of it, so it may be mapped */
-    uint64_t begun;         /* so many times a handle has begun to stage something */
-    bool deleting;          /* unborn and abandoned, about to be removed: nobody may begin to write to it */
-    struct data *last;      /* the newest version seen; owned */
-    struct handle *staged;  /* list of the handles with staged writes, or such in flight */
-    bool queued;            /* closing, and its commit is not submitted yet */
+    bool removed;           /* The file has no name left, so nothing is committed any more. */
+    bool lost;    /* The file was unborn, and was removed with the session of another host that had opened it. */
+    bool closing; /* The last writer has closed it, and the RELEASE that commits is under way. */
+    bool overdue; /* That RELEASE did not come in time, so OPEN and GETATTR no longer wait for it. */
+    /* The kernel has filled pages of it while it is open, so all local processes see the staged writes. */
+    _Atomic bool shared;
+    _Atomic bool paged;    /* the kernel has filled pages of it, so it may be mapped */
+    uint64_t begun;        /* How often a handle has begun to stage writes. */
+    bool deleting;         /* The file is unborn and abandoned, and about to be removed. No new writer is admitted. */
+    struct data *last;     /* The newest version seen. The file owns this reference. */
+    struct handle *staged; /* The list of handles whose writes are staged or in flight. */
+    bool queued;           /* The file is closing, and its commit is not submitted yet. */
     struct file *queue_prev, *queue_next;
     UT_hash_handle hh;
 };
 
-/* A handle's place in its file's list. */
+/* What a file records about one of its handles. */
 struct staged {
-    struct data *view;   /* the file as its writer sees it; owned */
-    uint64_t began;      /* in which order the handles of a file began to stage */
-    bool carries;        /* what those who see one file with it write is staged through this handle */
-    bool lent;           /* what was written through it was staged through another */
-    bool anew;           /* it is a version of its own: the file was opened with O_TRUNC, and not committed since */
-    bool written;        /* more is staged than creation and O_TRUNC */
-    bool in_flight;      /* the view is that of a commit that is not answered yet; nothing is staged */
-    bool replaces;       /* it is written anew from nothing, by write(2) alone */
-    bool emptied;        /* the file was cut to nothing, and nothing was written since */
-    struct data *over;   /* if emptied: what was committed then; owned */
+    struct data *view; /* The file as this writer sees it. The reference is owned. */
+    uint64_t began;    /* Orders the handles of a file by when they began to stage. */
+    bool carries;      /* This handle is a carrier: it stages other handles' writes too (files_carrier). */
+    bool lent;         /* Writes through this handle were staged by another handle. */
+    bool anew;      /* The stage is a whole new version: the file was opened with O_TRUNC, and not committed since. */
+    bool written;   /* More is staged than the creation and O_TRUNC. */
+    bool in_flight; /* Nothing is staged, and `view` shows a commit that is not answered yet. */
+    bool replaces;  /* The file is being rewritten from size 0, by write(2) alone. */
+    bool emptied;   /* The file was truncated to zero, and nothing was written since. */
+    struct data *over;   /* If `emptied`, the committed version at that time. The reference is owned. */
     bool clears_set_id;  /* the commit takes the set-user-ID and set-group-ID bits away */
-    bool taken_by_other; /* what was emptied went with a commit of another thread group */
+    bool taken_by_other; /* Another thread group's commit has taken over the truncation to zero. */
     bool joined;         /* its thread group has committed through another descriptor since it was opened */
     pid_t tgid;          /* the opener's thread group */
     pid_t writer;        /* the thread that wrote last */
-    uint64_t session;    /* with which it is lost */
+    uint64_t session;    /* The staged writes are lost if this session ends. */
     bool keeps_mtime;    /* utimes came after the last write: the commit sets that time */
     int64_t mtime_ns;
     bool listed;
     struct handle *prev, *next;
-    bool writes; /* in the list of writers */
-    bool left;   /* its opener has no descriptor of it any more */
+    bool writes; /* The handle is in the file's list of writers. */
+    bool left;   /* Its opener has closed all descriptors of it. */
     struct handle *writer_prev, *writer_next;
 };
 
@@ -82,22 +86,23 @@ bool files_is_open(struct files *files, fuse_ino_t ino);
 
 /* Applies the changes of an entry, or of a resynchronisation (`changes` NULL). The client thread calls it. */
 void files_changed(struct mount *mount, const struct changes *changes);
-/* Looks whether a file that counts as removed is in the view again. No change says so if its directory has come back
- * into the key's grant. */
+/* Checks whether a file that counts as removed is in the view again. No change reports that if the file's directory has
+ * come back into the key's grant. */
 void files_refresh(struct mount *mount, const struct file *file);
-/* Whether a file was removed; *last is then its data (a count for the caller), if asked for. */
+/* Returns whether a file was removed. If so, and `last` is not NULL, *last is its data (a reference for the caller). */
 bool files_removed(struct files *files, const struct file *file, struct data **last);
 void files_set_removed(struct files *files, struct file *file);
 /* Returns whether the file vanished with a session while it was unborn. Writes to such a file are lost. */
 bool files_lost(struct files *files, const struct file *file);
-/* Gives a removed file new data (a count is taken). */
+/* Gives a removed file new data, and takes a reference to it. */
 void files_set_last(struct files *files, struct file *file, struct data *last);
 /* Resizes a file that is removed but still open. Returns ERR_OK or ERR_TOO_BIG. */
 int files_resize_removed(struct files *files, fuse_ino_t ino, uint64_t size);
 
 /* --- files without a name --- */
 
-/* Whether a file is open and has no name; *last is then its data (a count for the caller), if asked for. */
+/* Returns whether a file is open and has no name. If so, and `last` is not NULL, *last is its data (a reference for the
+ * caller). */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 /* Turns an unnamed file into the znode `id` (handles_name). *last is its data so far (a reference for the caller).
  * Returns false if the file is no longer open. */
@@ -109,12 +114,12 @@ void files_stage(struct files *files, struct handle *handle);
  * the handle stages something else. */
 void files_commit(struct files *files, struct handle *handle);
 void files_end_commit(struct files *files, struct handle *handle);
-/* Puts a handle among the writers, until it is closed. False: the file is being deleted. */
+/* Adds a handle to the file's writers until it is closed. Returns false if the file is being deleted. */
 bool files_add_writer(struct files *files, struct handle *handle);
 /* Returns the file's writer with the next fh after `fh` (a reference for the caller), or NULL. */
 struct handle *files_next_writer(struct files *files, fuse_ino_t ino, uint64_t fh);
-/* Does the same among the other writers of the handle's file. If there is none, it marks the file as deleting and
- * closing, and returns NULL. */
+/* Works like files_next_writer for the other writers of the handle's file. If there is none, it marks the file as
+ * deleting and closing, and returns NULL. */
 struct handle *files_next_of_writers(struct files *files, const struct handle *handle, uint64_t fh);
 /* Returns whether the file is being deleted. A caller that looks up its name must create a new file after the
  * removal. */
@@ -141,7 +146,8 @@ bool files_look(struct mount *mount, fuse_ino_t ino, pid_t tid, struct looked *l
  * maps meanwhile. A file that is being rewritten from nothing is shown to others only when its own writer maps it. */
 bool files_begins_sharing(struct mount *mount, const struct handle *handle, pid_t tid);
 
-/* --- handles that see one file: all of a shared file's, else those by which a process writes in place --- */
+/* --- joined handles, which see one file: all handles of a shared file, or those of a process that writes in place
+ * --- */
 
 /* Returns the carrier (a reference for the caller): the handle that stages the writes of the locked `handle`, which may
  * be `handle` itself. The carrier stays the same as long as it lives, so that there is one stage. */
@@ -154,14 +160,14 @@ void files_fail_lent(struct files *files, const struct handle *carrier, int code
 void files_settle_lent(struct files *files, const struct handle *carrier);
 /* Returns whether another handle's commit may carry this handle's writes. */
 bool files_has_lent(struct files *files, const struct handle *handle);
-/* Sets *view to what the handles that see one file with this one have staged or in flight (a reference for the caller).
- * Returns false if there is nothing. */
+/* Sets *view to what the handles joined with this one have staged or in flight (a reference for the caller). Returns
+ * false if there is nothing. */
 bool files_view(struct mount *mount, const struct handle *handle, struct data **view);
 /* Returns the handle that has that view (a reference for the caller), or NULL if nothing is staged or in flight. */
 struct handle *files_committing(struct mount *mount, const struct handle *handle);
 /* Notes that a handle has nothing staged. If its commit is in flight, it shows `view` until that ends. */
 void files_show(struct files *files, struct handle *handle, struct data *view);
-/* The file is shared from now on, and `carrier` has all that is staged (NULL: nothing is). */
+/* Marks the file as shared. `carrier` has all staged writes, or is NULL if there are none. */
 void files_share(struct files *files, struct file *file, struct handle *carrier);
 /* Returns whether the handle's stage is visible. A truncation to zero is hidden once others have committed after it. */
 bool files_shows(struct files *files, const struct handle *handle);
@@ -192,7 +198,7 @@ void files_wait_closing(struct files *files, fuse_ino_t ino);
 /* A RELEASE whose commit is to be submitted. */
 struct turn {
     struct file *file;
-    void *arg; /* for `go` */
+    void *arg; /* Passed to `go`. */
     struct turn *prev, *next;
 };
 

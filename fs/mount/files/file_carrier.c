@@ -1,4 +1,4 @@
-/* Chooses the carrier: the one handle that stages the writes of all handles that see one file (file.h). */
+/* Chooses the carrier: the one handle that stages the writes of all joined handles (file.h). */
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
@@ -158,7 +158,7 @@ void files_share(struct files *files, struct file *file, struct handle *carrier)
     {
         handle->staged.carries = handle == carrier;
     }
-    if (carrier && carrier->staged.listed) { /* as the last one */
+    if (carrier && carrier->staged.listed) { /* This moves it to the end of the list, whose last stage wins. */
         staged_set_listed(carrier, false);
         staged_set_listed(carrier, true);
     }

@@ -34,7 +34,7 @@ void files_stage(struct files *files, struct handle *handle)
     bool emptied = stage->truncated && !data_size(stage->view);
     struct data *over = emptied ? data_ref(staged->emptied ? staged->over : handle->file->last) : NULL;
     staged_clear(staged);
-    staged->keeps_mtime = false; /* a write moves the time again */
+    staged->keeps_mtime = false; /* A write sets the modification time again. */
     staged->view = data_ref(stage->view);
     staged->emptied = emptied;
     staged->replaces = stage->truncated && !stage->low && !handle->sized;
@@ -78,7 +78,7 @@ void files_end_commit(struct files *files, struct handle *handle)
  * it selects all. */
 struct by {
     pid_t tgid, tid;
-    uint64_t session; /* this mount's: what was staged under another is lost */
+    uint64_t session; /* The mount's current session. Writes that were staged under another one are lost. */
 };
 
 static bool staged_by(const struct handle *handle, struct by by)
@@ -196,7 +196,7 @@ bool files_has_written(struct files *files, fuse_ino_t ino)
     return written;
 }
 
-/* Under the lock. */
+/* Fills *looked if the writers that `by` selects see more than the committed file. The caller holds the lock. */
 static bool look_at_file(struct file *file, struct by by, bool unborn, struct looked *looked)
 {
     const struct handle *handle = file ? last_staged(file, by) : NULL;
@@ -241,9 +241,10 @@ bool files_look(struct mount *mount, fuse_ino_t ino, pid_t tid, struct looked *l
         return false;
     bool unborn = mount_stat(mount, znode_of(mount, ino), &stat) == ERR_OK && stat.unborn_of;
     struct by by;
-    bool own = staged_for(mount, ino, tid, &by); /* reads /proc: only for files that are being written */
+    /* This reads /proc, so it is done only for files that are being written. */
+    bool own = staged_for(mount, ino, tid, &by);
     if (!own)
-        by = (struct by){.tid = -1, .session = by.session}; /* nobody's */
+        by = (struct by){.tid = -1, .session = by.session}; /* This selects no writer. */
     pthread_mutex_lock(&files->lock);
     bool differs = look_at_file(file_find(files, ino), by, unborn, looked);
     pthread_mutex_unlock(&files->lock);
@@ -303,7 +304,8 @@ void files_set_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns)
     if (file)
         DL_FOREACH2(file->staged, handle, staged.next)
         {
-            handle->staged.keeps_mtime = !handle->staged.in_flight; /* that was before */
+            /* A commit in flight was sent before this utimes. */
+            handle->staged.keeps_mtime = !handle->staged.in_flight;
             handle->staged.mtime_ns = mtime_ns;
         }
     pthread_mutex_unlock(&files->lock);

@@ -28,7 +28,7 @@ struct handles {
     struct handover *handover;
     struct slot *table;
     size_t free_count;
-    uint32_t free[LIMIT_HANDLES]; /* places in the handover */
+    uint32_t free[LIMIT_HANDLES]; /* The unused slots of handover->handles. */
 };
 
 struct handles *handles_new(struct handover *handover)
@@ -36,7 +36,8 @@ struct handles *handles_new(struct handover *handover)
     struct handles *handles = mem_new(sizeof *handles);
     pthread_mutex_init(&handles->lock, NULL);
     handles->handover = handover;
-    bool left = handover_left(handover); /* if not, all slots are free, and reading them would take memory */
+    /* Without a predecessor all slots are free, and reading them would only take memory. */
+    bool left = handover_left(handover);
     for (uint32_t i = LIMIT_HANDLES; i-- > 0;)
         if (!left || !atomic_load(&handover->handles[i].fh))
             handles->free[handles->free_count++] = i;
@@ -76,7 +77,7 @@ static void destroy(struct handle *handle)
 void handles_free(struct handles *handles)
 {
     struct slot *slot = handles->table, *next;
-    HASH_CLEAR(hh, handles->table); /* they are still a list */
+    HASH_CLEAR(hh, handles->table); /* This frees only the table. The items stay linked. */
     for (; slot; slot = next) {
         next = slot->hh.next;
         destroy(slot->handle);
@@ -86,7 +87,7 @@ void handles_free(struct handles *handles)
     free(handles);
 }
 
-/* Under the lock. */
+/* The caller holds the table's lock. */
 static struct handle *handle_add(struct mount *mount, struct handover_handle *left)
 {
     struct slot *slot = mem_new(sizeof *slot);
@@ -211,7 +212,7 @@ void handle_drop(struct handle *handle)
     HASH_FIND(hh, handles->table, &handle->fh, sizeof handle->fh, slot);
     if (slot) {
         HASH_DEL(handles->table, slot);
-        handle->refs--; /* the table's; the caller has one of its own */
+        handle->refs--; /* This was the table's reference. The caller has its own. */
     }
     handle->dropped = true;
     pthread_mutex_unlock(&handles->lock);
@@ -246,7 +247,7 @@ fuse_ino_t handle_kernel_ino(const struct handle *handle)
     return handle->opened ? handle->opened->ino : handle->ino;
 }
 
-/* --- what a worker left --- */
+/* --- handles of the previous worker --- */
 
 /* Gets the data that a restored handle begins with. Returns false if the file is gone. */
 static bool find_data(struct mount *mount, const struct handle *handle, struct data **data)
@@ -289,7 +290,7 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     handle->opener = left->identity;
     handle->staged.tgid = handle->writable ? left->tgid : 0;
     if (handle->writable)
-        (void)files_add_writer(mount->files, handle); /* nothing is being deleted yet */
+        (void)files_add_writer(mount->files, handle); /* It cannot fail, because nothing is being deleted yet. */
     handle->session = handle->unborn ? atomic_load(&mount->own_session) : 0;
     if (handle->unborn)
         writeback_add(mount->writeback, handle);
@@ -354,7 +355,7 @@ void handles_set_named(struct handles *handles, fuse_ino_t ino, uint64_t id)
     pthread_mutex_unlock(&handles->lock);
 }
 
-/* --- who was granted locks --- */
+/* --- processes that were granted locks --- */
 
 void handles_locked(struct handles *handles, pid_t tgid)
 {

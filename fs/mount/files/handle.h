@@ -1,7 +1,7 @@
-/* handle.h - open descriptions: what the kernel's fh stands for.
+/* handle.h - open file descriptions, which the kernel identifies by an fh.
  *
- * fh is a number, never reused, not a pointer: one that is not known answers EBADF. A handle is locked while it is
- * used; a commit under way holds a count. */
+ * An fh is a number that is never reused, not a pointer, so an unknown fh gives EBADF. A handle is locked while it is
+ * used. A commit in flight holds a reference to it. */
 #ifndef PACT_HANDLE_H
 #define PACT_HANDLE_H
 
@@ -19,77 +19,82 @@ struct origin;
 
 struct handle {
     uint64_t fh;
-    struct handover_handle *left; /* what the next worker will know of it */
+    struct handover_handle *left; /* Its record in the handover, for the next worker. */
     struct mount *mount;
-    unsigned refs; /* under the table's lock */
+    unsigned refs; /* The table's lock protects this count. */
     pthread_mutex_t lock;
 
     fuse_ino_t ino;
-    uint64_t id;             /* the znode */
-    enum control control;    /* CONTROL_NONE: the znode's own data, as for CONTROL_DATA */
-    struct file *file;       /* NULL for a directory */
-    struct origin *origin;   /* owned; NULL: the handle is known to have the right file (origin.h) */
-    struct file *opened;     /* after handle_move: the file of the kernel's inode, still counted; else NULL */
+    uint64_t id;           /* the znode */
+    enum control control;  /* CONTROL_NONE and CONTROL_DATA both mean the znode's own data. */
+    struct file *file;     /* NULL for a directory */
+    struct origin *origin; /* Owned. NULL once the handle is known to have the right file (origin.h). */
+    /* After handle_move, the file of the kernel's inode, which the handle still counts in. Otherwise NULL. */
+    struct file *opened;
     struct listing *listing; /* a directory's names, once they were asked for */
     /* For a writable text in .pact, this returns why the staged text would be refused, or ERR_OK. Otherwise it is
      * NULL. */
     int (*check)(const struct handle *handle);
 
-    /* Reading: sequential reads stay on the version they began on, which is the newest when they began. */
-    struct data *version; /* owned */
+    /* Reading. Sequential reads stay on the version that was the newest when they began. */
+    struct data *version; /* The handle owns this reference. */
     uint64_t next;        /* the offset after the last read */
-    bool at_end;          /* the last read found the end: the next one moves on */
+    bool at_end;          /* The last read reached the end, so the next one uses the newest version. */
 
     /* Locks. */
-    _Atomic bool moves_on;    /* its process has committed to the file since the last read: that shows it */
-    _Atomic bool locked_anew; /* one was taken since the last read: that moves on, too */
-    uint64_t locked_when;     /* handles_locked of its process at the last read */
-    _Atomic bool lock_lost;   /* one was lost with its session: nothing is written or locked through it any more */
+    /* Its process has committed to the file since the last read, so the next read uses the newest version. */
+    _Atomic bool moves_on;
+    _Atomic bool locked_anew; /* A lock was taken since the last read, which has the same effect. */
+    uint64_t locked_when;     /* The process's count of grants (handles_locked) at the last read. */
+    _Atomic bool lock_lost;   /* A lock was lost with its session, so all further writes and locks fail. */
 
     /* Writing. */
     bool writable;
-    bool write_only;        /* it was opened to be written, not read */
-    bool unborn;            /* created here and not committed yet: closing makes it visible to all */
-    bool by_user;           /* somebody but root writes: the commit takes the set-user-ID and set-group-ID bits away */
-    bool sized;             /* it was given a size, most likely to be mapped */
-    bool written;           /* more is staged than creation and O_TRUNC */
-    bool discarded;         /* the writer was killed: RELEASE commits nothing */
-    bool anew;              /* it was opened with O_TRUNC, and what is staged is a version of its own */
-    bool mixed;             /* what is staged is other processes', too */
-    bool dropped;           /* no longer in the table; others may still write through it (files_carrier) */
-    bool kept;              /* others did so after the drop: the stage holds a reference */
-    bool ended;             /* released */
-    bool orphaned;          /* the file was removed, and what it held went with a worker that was killed */
-    _Atomic int lent_error; /* a commit through another handle failed that had what was written through this one */
-    int error;       /* a commit failed, or a part of a new version could not be written: everything after fails, too */
-    pid_t tgid;      /* the opener's thread group; 0: not known */
-    uint64_t opener; /* its identity (process.h); 0: it had ended */
-    uint64_t opener_table; /* if the opener is not known: the descriptor table that closed it first, as the kernel's
-                            * lock_owner; 0: none yet */
-    pid_t writer;          /* the thread that wrote last; 0: none */
-    pid_t voider;   /* the thread of the last write(2) or O_TRUNC: when that call has ended, the kernel has voided the
-                     * size and times it had; 0: none, or a mapped page was written since */
-    bool cut_taken; /* what it had cut to nothing went with another process's commit */
-    uint64_t written_ns; /* when the oldest of the staged writes came (clock.h); 0: nothing is written */
-    uint64_t sent_ns;    /* the same of the commit in flight */
-    pid_t newest_pid;    /* at the open: only a younger process can have inherited the descriptor */
+    bool write_only; /* it was opened to be written, not read */
+    bool unborn;     /* The file was created here and is not committed yet. Closing makes it visible to other hosts. */
+    bool by_user;    /* The writer is not root, so the commit clears the set-user-ID and set-group-ID bits. */
+    bool sized;      /* it was given a size, most likely to be mapped */
+    bool written;    /* More is staged than the creation and O_TRUNC. */
+    bool discarded;  /* The writer was killed, so RELEASE commits nothing. */
+    bool anew;       /* It was opened with O_TRUNC, so the stage is a whole new version. */
+    bool mixed;      /* The stage also has other processes' writes. */
+    bool dropped;    /* It has left the table, but other handles may still write through it (files_carrier). */
+    bool kept;       /* Other handles have written through it since the drop, so the stage holds a reference. */
+    bool ended;      /* It has been released. */
+    bool orphaned;   /* The file was removed, and its content was lost with a worker that was killed. */
+    _Atomic int lent_error; /* The error of another handle's commit that carried this handle's writes. */
+    /* A commit failed, or a part of a new version could not be written. All later writes fail with this error. */
+    int error;
+    pid_t tgid;      /* The opener's thread group, or 0 if it is not known. */
+    uint64_t opener; /* The opener's identity (process.h), or 0 if it had already exited. */
+    /* If the opener is not known, the kernel's lock_owner of the descriptor table that closed the handle first. 0
+     * before that. */
+    uint64_t opener_table;
+    pid_t writer; /* The thread that wrote last, or 0. */
+    /* The thread of the last write(2) or O_TRUNC. Once that call has ended, the kernel has invalidated its cached size
+     * and times. 0 if there is none, or if a mapped page was written since. */
+    pid_t voider;
+    bool cut_taken;      /* Another process's commit has taken over its truncation to zero. */
+    uint64_t written_ns; /* When the oldest staged write came (clock.h), or 0 if there is none. */
+    uint64_t sent_ns;    /* The same time for the commit in flight. */
+    pid_t newest_pid;    /* The newest pid at the open. Only a younger process can have inherited the descriptor. */
     /* What becomes of the staged writes if the writer is killed (release.c). */
     bool has_committed;     /* written data was committed through it, so there is no whole version to protect */
     bool is_stderr;         /* it is the standard error of a process */
-    unsigned stderr_checks; /* at so many writes that was checked */
+    unsigned stderr_checks; /* At how many writes is_stderr was checked. */
     bool cut_dropped;       /* a kill has dropped its O_TRUNC */
-    pid_t killed;           /* the process whose death dropped a stage without writes; 0: none */
+    pid_t killed;           /* The process whose death dropped a stage without writes, or 0. */
     uint64_t session;
     struct stage stage;
     struct staged staged;
-    bool in_flight;       /* a commit is not yet answered: the handle goes on showing what it carries, as `version` */
-    struct stage sent;    /* what it carries */
-    bool writing_back;    /* it is a periodic one, and may be made again */
-    struct call *waiting; /* calls that wait for its end: a commit sent beside it could overtake it */
+    bool in_flight;       /* A commit is not answered yet. The handle shows the result as `version` meanwhile. */
+    struct stage sent;    /* The writes of that commit. */
+    bool writing_back;    /* That commit is a periodic one, and may be repeated. */
+    struct call *waiting; /* Calls that wait for that commit, because a second commit could overtake it. */
     struct {
-        uint64_t due_ms; /* by CLOCK_MONOTONIC; 0: it owes nothing */
+        uint64_t due_ms; /* When the periodic commit is due (CLOCK_MONOTONIC), or 0. */
         struct handle *prev, *next;
-    } owing; /* under the lock of writeback.c */
+    } owing; /* The lock of writeback.c protects this. */
 };
 
 struct handles;
@@ -101,7 +106,7 @@ void handles_free(struct handles *handles);
 struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory, struct data *version);
 /* Returns the handle of an fh, locked and with a reference, or NULL. */
 struct handle *handle_lock(struct mount *mount, uint64_t fh);
-void handle_unlock(struct handle *handle); /* and gives up the count */
+void handle_unlock(struct handle *handle); /* Also releases the reference. */
 /* Takes another reference to a locked handle. handle_unref releases it; handle_relock locks the handle with it, for
  * handle_unlock to release. */
 struct handle *handle_ref(struct handle *handle);
@@ -164,7 +169,7 @@ bool handle_view(struct mount *mount, uint64_t fh, struct data **view);
 /* Returns the version that answers this thread's read of `len` bytes at `offset` (borrowed until the next call). It may
  * move the handle to a newer version. */
 struct data *handle_read_from(struct handle *handle, uint64_t offset, size_t len, pid_t tid);
-/* Notes how much a read gave. */
+/* Records the offset and length of a finished read. */
 void handle_has_read(struct handle *handle, uint64_t offset, size_t len);
 
 /* These stage a change. They return ERR_OK, TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES), QUOTA, SESSION_EXPIRED, or the

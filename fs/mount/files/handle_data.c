@@ -67,8 +67,8 @@ bool handle_view(struct mount *mount, uint64_t fh, struct data **view)
     return staged;
 }
 
-/* Moves the handle to the view of the handles that see one file with it, or to what the pages of a shared file show.
- * Returns whether it did. */
+/* Moves the handle to the view of the handles joined with it, or to what the pages of a shared file show. Returns
+ * whether it did. */
 static bool moves_with_others(struct handle *handle)
 {
     struct data *view;
@@ -118,7 +118,8 @@ struct data *handle_read_from(struct handle *handle, uint64_t offset, size_t len
     if (!shared && handle->stage.open)
         return handle->stage.view;
     bool process_locked = handle_locked_since(handle), committed = atomic_exchange(&handle->moves_on, false);
-    bool anew = atomic_exchange(&handle->locked_anew, false) || process_locked || committed; /* each is noted as seen */
+    /* All three flags were read, so all are cleared. */
+    bool anew = atomic_exchange(&handle->locked_anew, false) || process_locked || committed;
     if (shared || handle->in_flight)
         return handle->version;
     if (!offset || offset != handle->next || handle->at_end || anew)
@@ -261,7 +262,7 @@ int handle_write(struct handle *handle, uint64_t offset, const void *at, size_t 
         handle->written = true;
         has_staged(handle, before);
     }
-    if (code == ERR_OK && handle->check) /* told at once, and again at the commit: it stays staged */
+    if (code == ERR_OK && handle->check) /* Invalid text is refused now, and again at the commit, as it stays staged. */
         code = handle->check(handle);
     if (code != ERR_OK && replaces(handle))
         handle->error = code;
@@ -301,7 +302,7 @@ void handle_give(struct handle *handle, struct stage *stage)
     handle->session = handle->written_ns = 0;
     writeback_remove(mount->writeback, handle);
     if (handle->kept)
-        handle_unref(handle); /* the caller has a count of its own */
+        handle_unref(handle); /* The caller has its own reference. */
     handle->kept = false;
 }
 

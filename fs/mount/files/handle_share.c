@@ -1,10 +1,11 @@
-/* Routes the writes of handles that see one file to their carrier, and merges what they had staged separately. */
+/* Routes the writes of joined handles to their carrier, and merges what they had staged separately. */
 #include <stdlib.h>
 
 #include "fs/mount/files/handle.h"
 #include "proto/memory.h"
 
-/* Locks another handle in place of the one that is held: never two at once. Both are counted. */
+/* Unlocks and releases `held`, then locks `next`, so that two handles are never locked at once. The caller has a
+ * reference to each. */
 static void lock_instead(struct handle *held, struct handle *next)
 {
     pthread_mutex_unlock(&held->lock);
@@ -23,7 +24,7 @@ struct handle *handle_sharing(struct handle *handle)
     struct handle *held = handle, *carrier;
     if (!handle->file || is_broken(handle))
         return handle;
-    handle_ref(handle); /* while another one is held */
+    handle_ref(handle); /* This keeps it alive while another handle is locked. */
     while ((carrier = files_carrier(handle->mount->files, handle)) != held) {
         lock_instead(held, carrier);
         held = carrier;
@@ -58,7 +59,7 @@ struct handle *handle_committing(struct handle *handle)
 
 /* A file's writers, in the order in which they began to stage. */
 struct writers {
-    struct handle **list; /* locked and counted */
+    struct handle **list; /* Each is locked, with a reference. */
     size_t count;
 };
 
@@ -181,6 +182,6 @@ bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data 
     for (size_t i = 0; open && i < writers.count; i++)
         handle_set_named(writers.list[i], id);
     unlock_writers(&writers);
-    handles_set_named(mount->handles, ino, id); /* those that only read */
+    handles_set_named(mount->handles, ino, id); /* This covers the handles that only read. */
     return open;
 }

@@ -13,8 +13,8 @@
 struct fdtable;
 
 enum closing {
-    CLOSING_NOT,     /* the opener can still write */
-    CLOSING_COMMIT,  /* its last descriptor is closed */
+    CLOSING_NOT,     /* The opener can still write. */
+    CLOSING_COMMIT,  /* The opener's last descriptor is closed. */
     CLOSING_DISCARD, /* it is being killed by a signal other than SIGPIPE, so the file may be half written */
 };
 

@@ -8,7 +8,7 @@
 struct name {
     fuse_ino_t ino;
     mode_t type;
-    size_t at; /* in text */
+    size_t at; /* The name's offset in listing.text. */
 };
 
 struct listing {

@@ -11,32 +11,33 @@
 
 /* A moment of the replicas' log. */
 struct stamp {
-    uint64_t zxid; /* 0: not known */
-    int64_t ns;    /* by the leader's clock */
+    uint64_t zxid; /* 0 if it is not known. */
+    int64_t ns;    /* The time on the leader's clock. */
 };
 
 /* The times from which origin_came_late decides. */
 struct origin_times {
-    int64_t opened_wall_ns;                   /* this host's time of day at the open */
-    uint64_t opened_ns, sent_ns, answered_ns; /* clock.h: the open, and the round trip of the check that failed */
-    struct stamp changed, checked;            /* the change that broke the path, and that check */
+    int64_t opened_wall_ns; /* this host's time of day at the open */
+    /* clock_ns at the open, and at the sending and the answer of the check that failed. */
+    uint64_t opened_ns, sent_ns, answered_ns;
+    struct stamp changed, checked; /* the change that broke the path, and that check */
 };
 
 struct origin {
     struct route route;
     struct fuse_ctx opener;
-    int flags;     /* of the open */
-    uint32_t mode; /* of the file that was opened */
+    int flags;     /* The flags of the open. */
+    uint32_t mode; /* The mode of the file that was opened. */
     /* The rest is under the lock of the origins. */
     struct origin_times times;
     bool broken;      /* the view shows that the path no longer leads to the file */
-    bool broken_here; /* a call on this mount did that, so it came after the open */
+    bool broken_here; /* A call on this mount broke the path, so the change came after the open. */
     struct origin *prev, *next;
 };
 
 struct origins;
 struct origins *origins_new(void);
-void origins_free(struct origins *origins); /* after the handles */
+void origins_free(struct origins *origins); /* Call it after the handles are freed. */
 
 /* Returns the origin of an open of a file, or NULL if its path cannot be checked. Call it inside the gate of cache.h.
  * `cwd` is the caller's working directory, or 0. */

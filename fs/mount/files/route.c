@@ -22,15 +22,15 @@ struct move {
 struct links {
     pid_t tid;
     uint64_t ids[TRAIL_LINKS];
-    size_t count; /* of all that were read; the newest overwrite the oldest */
+    size_t count; /* How many were read in all. The newest overwrite the oldest in `ids`. */
     uint64_t read_ms;
 };
 
 struct routes {
     /* The gate of cache.h guards these two. */
-    struct move moves[MOVES]; /* by id */
+    struct move moves[MOVES]; /* Indexed by id % MOVES. */
     uint64_t replaced_ms;     /* when the tree was last replaced, which may have moved anything */
-    pthread_mutex_t lock;     /* of `links` */
+    pthread_mutex_t lock;     /* Protects `links`. */
     struct links links[THREADS];
 };
 

@@ -13,9 +13,9 @@
 
 struct route {
     uint64_t base; /* the directory from which `path` leads */
-    char *path;    /* owned */
-    uint64_t *ids; /* owned: the znode first, then the directories above it, without `base` */
-    size_t depth;  /* of `ids` */
+    char *path;    /* The route owns this string. */
+    uint64_t *ids; /* The znode, then the directories above it, without `base`. The route owns the array. */
+    size_t depth;  /* The length of `ids`. */
 };
 
 /* Fills in the path to a znode's oldest name. It begins at `cwd` if that directory lies on the way, else at the mount's
@@ -28,13 +28,14 @@ struct request route_check(const struct route *route);
 /* Returns whether the replicas know that operation. */
 bool route_can_check(struct mount *mount);
 
-/* The znodes that a call has come by: the directories or the file that it names, and the symlinks on its way. */
+/* The znodes that a call's paths led through: the directories or the file that it names, and the symlinks on its
+ * way. */
 enum { TRAIL_LINKS = 4, TRAIL_ZNODES = TRAIL_LINKS + 2 };
 struct trail {
     uint64_t ids[TRAIL_ZNODES];
     size_t count;
     bool repeated;     /* the kernel may be repeating the call, and would not do that a second time */
-    uint64_t began_ms; /* of the call (clock.h) */
+    uint64_t began_ms; /* When the call began (clock.h). */
 };
 
 struct routes;

@@ -16,9 +16,9 @@ struct writeback {
     uint32_t after_ms;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct handle *owing;     /* the one that is due first comes first */
-    struct alarm *alarms;     /* in no order; one for each waiting open and each close that waits for a majority */
-    uint64_t sleeps_until_ms; /* 0: the thread is awake */
+    struct handle *owing;     /* The handles that await a commit, earliest first. */
+    struct alarm *alarms;     /* Unordered. Each waiting open has one, as has each close that waits for a majority. */
+    uint64_t sleeps_until_ms; /* 0 while the thread is awake. */
     bool started, stopping;
     pthread_t thread;
 };
@@ -40,7 +40,7 @@ void writeback_free(struct writeback *writeback)
     free(writeback);
 }
 
-/* Under the lock: puts a handle behind all others. */
+/* Schedules a handle after all others. The caller holds the lock. */
 static void queue_handle(struct writeback *writeback, struct handle *handle)
 {
     handle->owing.due_ms = clock_ms() + writeback->after_ms;
@@ -140,7 +140,7 @@ static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
     pthread_mutex_lock(&writeback->lock);
 }
 
-/* Under the lock: sleeps until the first handle or `alarm` is due, or there is an earlier one. */
+/* Sleeps until the first handle or `alarm` is due, or an earlier one is added. The caller holds the lock. */
 static void wait_due(struct writeback *writeback, const struct alarm *alarm)
 {
     const struct handle *first = writeback->owing;

@@ -1,8 +1,8 @@
-/* writeback.h - commits what is staged in files that stay open, a second after it was.
+/* writeback.h - commits the staged writes of files that stay open, by default a second after the write.
  *
- * So a log, a lock file or a swap file is seen by all while its program runs, and a mount that is killed loses
- * the last second's writes at most. One thread sleeps until the first handle or alarm is due. Thread-safe; its lock is
- * the innermost. */
+ * Other hosts therefore see a log, a lock file or a swap file while its program runs, and a mount that is killed loses
+ * at most the last second's writes. One thread sleeps until the first handle or alarm is due. The functions are
+ * thread-safe, and no other lock is taken under theirs. */
 #ifndef PACT_WRITEBACK_H
 #define PACT_WRITEBACK_H
 
@@ -12,11 +12,11 @@
 struct handle;
 struct writeback;
 
-/* `commit` is called by the thread for a handle that has owed a commit for `after_ms` (0: DEFAULT_COMMIT_MS); it gets a
- * count of it. */
+/* The thread calls `commit` for a handle whose writes have been staged for `after_ms` (0 means DEFAULT_COMMIT_MS).
+ * `commit` gets a reference to the handle. */
 struct writeback *writeback_new(void (*commit)(struct handle *handle), uint32_t after_ms);
-void writeback_free(struct writeback *writeback);  /* stopped */
-bool writeback_start(struct writeback *writeback); /* false: no thread */
+void writeback_free(struct writeback *writeback);  /* The thread must be stopped. */
+bool writeback_start(struct writeback *writeback); /* Returns false if the thread cannot start. */
 void writeback_stop(struct writeback *writeback);
 
 /* Schedules a commit of the handle, unless one is scheduled already. */
@@ -32,7 +32,7 @@ struct alarm {
     uint64_t ino;    /* writeback_wake of this inode makes the alarm due; 0: none does */
     /* Returns a later time at which the alarm is due again, or 0 to let it ring. NULL: it rings when it is due. */
     uint64_t (*put_off)(struct alarm *alarm);
-    /* Is called once, and may free the alarm. With `stopping` the mount ends, and the time has not come. */
+    /* Called once, and may free the alarm. `stopping` means that the mount is ending before the alarm was due. */
     void (*ring)(struct alarm *alarm, bool stopping);
     struct alarm *prev, *next;
 };

@@ -19,7 +19,7 @@
 
 enum { RETRY_MS = 100 }; /* between attempts to submit an unlock */
 
-/* --- its thread --- */
+/* --- the thread --- */
 
 static void sleep_until(struct locks *locks, pthread_cond_t *cond, uint64_t until_ms)
 {
@@ -92,8 +92,8 @@ static void lose_held_locks(struct locks *locks)
             if (held_lock->granted)
                 handle_lose_lock(held_lock->handle);
             held_lock->granted = false;
-            held_lock->holders = (struct lock_holders){0}; /* they went with the session */
-            held_lock_trim(locks, held_lock);              /* a request under way keeps the held_lock */
+            held_lock->holders = (struct lock_holders){0}; /* The holders were dropped with the session. */
+            held_lock_trim(locks, held_lock);              /* A request in flight keeps the held_lock. */
         }
     }
 }
@@ -121,7 +121,7 @@ void locks_free(struct locks *locks)
     free(locks);
 }
 
-/* --- the ends of descriptors --- */
+/* --- closing descriptors --- */
 
 void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, int code)
 {
@@ -160,7 +160,7 @@ void locks_release(struct locks *locks, const struct handle *handle)
     pthread_mutex_unlock(&locks->mutex);
 }
 
-/* --- what the kernel's requests ask for --- */
+/* --- requests of the kernel --- */
 
 void locks_unlock(struct locks *locks, const struct op_unlock *op, fuse_req_t req, int code)
 {

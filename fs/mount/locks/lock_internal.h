@@ -1,22 +1,25 @@
 /* lock_internal.h - what the parts of the mount's locks share.
  *
  * Invariants:
- *  1. Each request for a lock is answered once, by whoever takes `req` out of its wait, under the mutex.
- *  2. A lock that was asked for and whose caller was told of a failure is given up as soon as it is known, and what its
- *     owner had of those bytes is put back.
- *  3. What a description may hold has a held_lock, from before the request is submitted until nothing is left.
- *  4. An unlock is tried again until the state machine has taken it or the session is over; and never for bytes
- *     of which the same owner was granted a new lock since.
- *  5. Nothing is submitted and nobody is answered under the mutex.
- *  6. What gives up a lock for one request is submitted before what its owner asks next, or not at all: it would take
- *     that away. Who asks, withdraws or tries again does so under `order`.
+ *  1. Each request for a lock is answered once, by the thread that takes `req` out of its wait under the mutex.
+ *  2. If a caller was told of a failure and the lock is granted all the same, the lock is released as soon as that is
+ *     known. The owner's earlier locks on those bytes are then restored.
+ *  3. Each lock that an open description may hold has a held_lock, from before the request is submitted until no part
+ *     of the lock is left.
+ *  4. An unlock is retried until the state machine has taken it or the session is over. It is never retried for bytes
+ *     on which the same owner was granted a new lock since.
+ *  5. Nothing is submitted and no request is answered under the mutex.
+ *  6. The unlock that cleans up after one request is submitted before its owner's next request, or not at all, because
+ *     it would undo that request. So requests, withdrawals and retries are all made under `order`.
  *
- *  a wait    entered by                         req   left by
- *  asked     submitted                          yes   the result: held, refused: answered; LOCK_WAITS: queued
- *  queued    LOCK_WAITS                         yes   CHANGE_LOCK names it: answered
- *  kept      a signal, from either; EINTR       no    the same request again: as before, or answered if granted
- *                                                     meanwhile; LOCK_KEEP_MS over, its handle closed: withdrawn
- *  withdrawn                                    no    the end of its unlock, or a grant: what it got is given up */
+ * The states of a wait:
+ *
+ *  state      entered by                  has req  left by
+ *  asked      the submission              yes      a grant or a refusal: answered; LOCK_WAITS: queued
+ *  queued     LOCK_WAITS                  yes      a CHANGE_LOCK that names it: answered
+ *  kept       a signal while asked or     no       the same request again: the earlier state, or answered if granted;
+ *             queued (caller gets EINTR)           the end of LOCK_KEEP_MS, or the close of its handle: withdrawn
+ *  withdrawn  see above                   no       the end of its unlock; or a grant, which is then released */
 #ifndef PACT_LOCKS_INTERNAL_H
 #define PACT_LOCKS_INTERNAL_H
 
@@ -28,18 +31,20 @@
 
 /* The processes to fence if a lock is lost, as keys of holder.h. */
 struct lock_holders {
-    uint64_t asker, opener; /* of the file: who holds it in a script that calls `flock 9` */
+    /* The process that asked for the lock, and the file's opener. The opener is the real holder in a script that calls
+     * `flock 9`. */
+    uint64_t asker, opener;
 };
 
 /* What an open description holds on its znode for one owner, or may hold once its waits are answered. */
 struct held_lock {
-    struct handle *handle; /* open: RELEASE takes its held_locks away first */
+    struct handle *handle; /* It is still open, because RELEASE removes a handle's held_locks first. */
     enum lock_space space;
     uint64_t owner;
-    struct lock_holders holders; /* while it is held, as of the last grant */
+    struct lock_holders holders; /* The holders of the last grant, while the lock is held. */
     bool granted;
-    unsigned waits;      /* of this held_lock */
-    uint64_t flushed_ms; /* when a descriptor of the handle was closed; 0: never */
+    unsigned waits;      /* How many waits refer to this held_lock. */
+    uint64_t flushed_ms; /* When a descriptor of the handle was last closed, or 0. */
     struct held_lock *prev, *next;
 };
 
@@ -52,29 +57,30 @@ enum wait_progress {
 /* Whether anybody still wants the lock. lock_withdraw.c has the transitions. */
 enum wait_interest {
     WAIT_WANTED,
-    WAIT_WITHDRAWN,         /* Nobody does: a grant is given up. */
-    WAIT_SUPERSEDED,        /* Its owner has asked anew: a grant stays, as giving it up would undo the new request. */
-    WAIT_CLOSED,            /* Its handle is closed: a grant is given up with all that the handle holds. */
-    WAIT_CLOSED_SUPERSEDED, /* The same, and its owner has asked anew through another handle. */
+    WAIT_WITHDRAWN,  /* Nobody wants it, so a granted lock is released. */
+    WAIT_SUPERSEDED, /* Its owner has asked again. A granted lock stays, as releasing it would undo the new request. */
+    WAIT_CLOSED,     /* Its handle is closed. A granted lock is released with all others of the handle. */
+    WAIT_CLOSED_SUPERSEDED, /* Its handle is closed, and its owner has asked again through another handle. */
 };
 
 struct wait {
     struct locks *locks;
-    struct op_lock op;           /* without the command */
-    struct held_lock *held_lock; /* NULL: its handle was closed */
-    struct lock_holders holders; /* until it is held: then the held_lock has them */
-    struct lock_info *before;    /* POSIX: what its owner held of the range before */
+    struct op_lock op;           /* The request, without the command's name. */
+    struct held_lock *held_lock; /* NULL once its handle is closed. */
+    struct lock_holders holders; /* They move to the held_lock at the grant. */
+    struct lock_info *before;    /* For a POSIX lock, what its owner held of the range before. */
     size_t before_count;
-    fuse_req_t req; /* NULL: nobody is to be answered now */
-    uint64_t lock;  /* its name; 0: not known yet */
+    fuse_req_t req; /* NULL if no caller waits for an answer now. */
+    uint64_t lock;  /* The lock's name, or 0 until it is known. */
     uint64_t ticket;
-    uint64_t until_ms; /* kept until then; 0: not kept */
-    int code;          /* ended while nobody was to be answered: ERR_OK, it is held; LOCK_WAITS: it has not ended */
+    uint64_t until_ms; /* The end of the state "kept", or 0 in other states. */
+    /* The result, if it came while no caller waited. ERR_OK means granted, and LOCK_WAITS means no result yet. */
+    int code;
     enum wait_progress progress;
     enum wait_interest interest;
-    bool interrupted; /* while a handler was at work on it */
+    bool interrupted; /* A signal came while a handler was working on it. */
     bool listed;
-    unsigned refs; /* the list's, the request's, and that of a handler at work on it */
+    unsigned refs; /* The list, the request and a running handler have one each. */
     struct wait *prev, *next;
 };
 
@@ -89,24 +95,24 @@ struct lock_node {
 struct release {
     struct locks *locks;
     struct op_unlock op;
-    struct lock_info put_back; /* .lock: not an unlock, this is held anew, of the same range */
-    struct wait *wait;         /* WAITER: what is given up; counted */
+    struct lock_info put_back; /* If put_back.lock is set, this is no unlock: the same range is locked again. */
+    struct wait *wait;         /* For a WAITER unlock, the withdrawn wait, with a reference. */
     uint64_t session;
     bool in_flight;
-    fuse_req_t req; /* answered with `code`; may be NULL */
+    fuse_req_t req; /* It is answered with `code`. May be NULL. */
     int code;
     struct release *prev, *next;
 };
 
 struct locks {
     struct mount *mount;
-    pthread_mutex_t order; /* of submissions; taken before the mutex */
+    pthread_mutex_t order; /* Orders the submissions. It is taken before `mutex`. */
     pthread_mutex_t mutex;
-    pthread_cond_t moved;    /* something is kept or to be tried again */
-    pthread_cond_t released; /* a handle that had held_locks */
+    pthread_cond_t moved;    /* Signalled when a wait is kept or an unlock needs a retry. */
+    pthread_cond_t released; /* Signalled when a handle with held_locks is released. */
     struct lock_node *nodes;
-    struct release *releases; /* not done yet, in order */
-    struct own_lock *unnamed; /* of files without a name: lock_unnamed.c */
+    struct release *releases; /* The unfinished unlocks, in order. */
+    struct own_lock *unnamed; /* The locks on files without a name (lock_unnamed.c). */
     pthread_t thread;
     bool stopping;
 };
@@ -115,21 +121,23 @@ struct locks {
 
 struct lock_node *lock_node_find(struct locks *locks, uint64_t id);
 struct lock_node *lock_node_get(struct locks *locks, uint64_t id); /* never NULL */
-void lock_node_drop(struct locks *locks, struct lock_node *node);  /* if nothing is left of it; NULL is allowed */
+void lock_node_drop(struct locks *locks, struct lock_node *node);  /* Frees the node if it is empty. NULL is allowed. */
 /* These two return the head of a znode's list, or NULL if it has none. */
 struct held_lock *held_locks_on(struct locks *locks, uint64_t id);
 struct wait *waits_on(struct locks *locks, uint64_t id);
 struct held_lock *held_lock_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
 /* Registers the asker and the opener before a lock is requested. Returns NO_LOCKS if there are too many holders. */
 int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t asker, struct lock_holders *holders);
-void lock_holders_drop(struct locks *locks, const struct lock_holders *holders); /* of what was never held */
+/* Undoes lock_holders_note for a lock that was never granted. */
+void lock_holders_drop(struct locks *locks, const struct lock_holders *holders);
 void held_lock_grant(struct locks *locks, struct held_lock *held_lock,
-                     struct lock_holders *holders);                    /* takes them over */
-void held_lock_lose(struct locks *locks, struct held_lock *held_lock); /* NULL is allowed; the held_lock may be gone */
+                     struct lock_holders *holders); /* Marks the lock as granted, and takes over `holders`. */
+/* Marks the lock as not held, and may free `held_lock`. NULL is allowed. */
+void held_lock_lose(struct locks *locks, struct held_lock *held_lock);
 void held_lock_trim(struct locks *locks, struct held_lock *held_lock); /* frees it if neither granted nor asked for */
 /* Updates the held_locks after a RANGE unlock was applied. It runs in the client thread. */
 void held_locks_unlocked(struct locks *locks, const struct op_unlock *op);
-bool held_locks_of(struct locks *locks, const struct handle *handle); /* whether it has any */
+bool held_locks_of(struct locks *locks, const struct handle *handle); /* Returns whether the handle has any. */
 void held_locks_end(struct locks *locks, const struct handle *handle);
 /* Notes that a descriptor of this handle was closed. */
 void held_locks_flushed(struct locks *locks, const struct handle *handle);
@@ -147,8 +155,8 @@ void wait_restore(struct locks *locks, struct handle *handle, const struct op_lo
 /* Ends all waits with ESTALE. */
 void waits_end(struct locks *locks);
 /* The next three need the mutex. */
-void wait_leave_held_lock(struct wait *wait); /* its handle is closed, or it is unlisted */
-void wait_unlist(struct wait *wait);          /* it may be gone on return */
+void wait_leave_held_lock(struct wait *wait); /* Call it when its handle is closed or it is unlisted. */
+void wait_unlist(struct wait *wait);          /* This may free the wait. */
 void wait_unref(struct wait *wait);
 
 /* --- lock_before.c --- */
@@ -204,12 +212,12 @@ struct op_lock lock_op_of(const struct lock_info *info);
 void lock_put_back(struct locks *locks, const struct lock_info *part);
 /* Retries the failed unlocks of one znode, or of all if `id` is 0. The caller holds `order`. */
 void releases_run(struct locks *locks, uint64_t id);
-/* The rest is called under the mutex. */
-bool releases_wait(const struct locks *locks); /* whether something is to be tried again */
+/* The caller of the remaining functions holds the mutex. */
+bool releases_wait(const struct locks *locks); /* Returns whether an unlock needs a retry. */
 /* Removes the bytes of a lock that was just granted from older unlocks that await a retry. */
 void releases_supersede(struct locks *locks, const struct op_lock *op);
 /* Removes the ranges of pending unlocks from what the wait would put back: before_gave_up has not seen them yet. */
 void releases_cut(struct locks *locks, struct wait *wait);
-void releases_forget(struct locks *locks); /* those that are to be tried again: their session is lost */
+void releases_forget(struct locks *locks); /* Drops the pending retries after the session is lost. */
 
 #endif

@@ -11,7 +11,7 @@
 /* A lock that is held or awaited. The list is in the order in which the locks were granted or began to wait. */
 struct own_lock {
     struct lock_info info;
-    fuse_req_t req; /* of a waiter */
+    fuse_req_t req; /* The request, if the lock is awaited. */
     struct own_lock *prev, *next;
 };
 
@@ -97,7 +97,7 @@ static fuse_req_t grant_next(struct locks *locks)
 
 static void answer_lock(fuse_req_t req, int code)
 {
-    fuse_req_interrupt_func(req, NULL, NULL); /* waits for an end_wait at work */
+    fuse_req_interrupt_func(req, NULL, NULL); /* This waits for a running end_wait. */
     reply_code(req, code);
 }
 
@@ -138,7 +138,7 @@ static struct lock_info info_of(const struct op_lock *op)
                              .handle = op->handle,
                              .start = op->start,
                              .end = op->end,
-                             .lock = 1, /* it has no name, but is one */
+                             .lock = 1, /* Any name but 0 marks this as a lock. */
                              .pid = op->pid};
     memcpy(info.command, op->command.at, op->command.len);
     return info;
@@ -150,7 +150,7 @@ void unnamed_lock(const struct handle *handle, fuse_req_t req, const struct op_l
     const struct lock_info asked = info_of(op);
     fuse_req_interrupt_func(req, end_wait, locks);
     pthread_mutex_lock(&locks->mutex);
-    if (op->space == LOCK_FLOCK) /* it gives up the old one first: flock(2) */
+    if (op->space == LOCK_FLOCK) /* As flock(2) says, the old lock is released first. */
         cut_range(locks, &asked);
     int code = find_conflict(locks, &asked) ? ERR_LOCKED : ERR_OK;
     if (code == ERR_OK)
@@ -196,7 +196,7 @@ bool unnamed_conflict(struct locks *locks, const struct op_lock *op, struct lock
 
 /* --- the file gets its name --- */
 
-/* Under `order`. */
+/* Submits a lock that is held locally to the cluster. The caller holds `order`. */
 static void pass_on_held(struct locks *locks, struct handle *handle, const struct lock_info *info)
 {
     struct lock_holders holders;

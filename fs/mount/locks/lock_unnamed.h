@@ -1,5 +1,5 @@
-/* lock_unnamed.h - locks on open files that have no name yet (O_TMPFILE): only processes of this mount can have such a
- * file open, so their locks are kept here. Once it has its name they are the cluster's, as all others. */
+/* lock_unnamed.h - locks on open files that have no name yet (O_TMPFILE). Only processes of this mount can have such a
+ * file open, so its locks are kept locally. They become ordinary replicated locks when the file gets its name. */
 #ifndef PACT_LOCK_UNNAMED_H
 #define PACT_LOCK_UNNAMED_H
 
@@ -14,6 +14,6 @@ bool unnamed_conflict(struct locks *locks, const struct op_lock *op, struct lock
 /* Names the file `ino` as handles_name does (handle.h), and passes its locks to the cluster. It runs in the client
  * thread. */
 bool unnamed_name(struct locks *locks, fuse_ino_t ino, uint64_t id, struct data **last);
-void unnamed_free(struct locks *locks); /* when the mount has ended */
+void unnamed_free(struct locks *locks); /* Call it after the mount has ended. */
 
 #endif

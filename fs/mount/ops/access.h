@@ -1,5 +1,6 @@
-/* access.h - permission checks where the kernel makes none: without root there is no default_permissions, as the
- * kernel must not refuse ghosts; and an O_CREAT that meets a file made meanwhile has passed no check. */
+/* access.h - permission checks for the cases in which the kernel makes none. A mount without root has no
+ * default_permissions, because the kernel must not refuse ghosts. And an O_CREAT that finds a file created meanwhile
+ * has not been checked against that file. */
 #ifndef PACT_ACCESS_H
 #define PACT_ACCESS_H
 

@@ -1,4 +1,4 @@
-/* acl_text.h - the ACL list that a client of ZooKeeper gave a znode, as ZooKeeper's shell takes it. */
+/* acl_text.h - formats the ACL that a ZooKeeper client gave a znode, in the syntax of ZooKeeper's shell. */
 #ifndef PACT_ACL_TEXT_H
 #define PACT_ACL_TEXT_H
 

@@ -42,7 +42,8 @@ static void end_change(fuse_req_t req, struct node_change *change, int code)
 
 static void submit(fuse_req_t req, struct node_change *change, const struct trail *trail, const struct request *check);
 
-/* The path is out of date, or the znode is gone. `was_checked` says that a check may have kept the change from it. */
+/* Handles a call whose path is out of date, or whose znode is gone. `was_checked` means that only the path check may
+ * have stopped the change. */
 static void go_on_stale(fuse_req_t req, struct node_change *change, bool was_checked)
 {
     if (!change->certain && came_by_path(req, change->id)) {

@@ -13,15 +13,15 @@
 /* A change, which owns all that its operations point to. */
 struct node_change {
     uint64_t id;
-    bool certain;          /* the call is known to mean this znode, whatever its path names now */
-    bool gone;             /* set for `finish`: it means this znode, which is removed */
-    struct request ops[2]; /* one transaction */
+    bool certain;          /* The call is known to mean this znode, whatever its path names now. */
+    bool gone;             /* Set before `finish` if the call means this znode and the znode was removed. */
+    struct request ops[2]; /* They form one transaction. */
     size_t count;
     struct edit edits[2]; /* for an OP_WRITE */
     /* Replies, and must not wait. If the znode is `gone`, the code is ERR_NO_NODE and the change applies to the last
      * state (inode_last.h). With ERR_NO_NODE and without `certain`, nothing was done and the reply must be ESTALE. */
     void (*finish)(fuse_req_t req, const struct node_change *change, int code);
-    char room[]; /* for names and values */
+    char room[]; /* Storage for names and values. */
 };
 
 /* Returns a change without operations, with `room` bytes behind it. `retry` is what retry_take has returned. */

@@ -77,7 +77,7 @@ static bool has_path(const struct system_call *call)
     }
 }
 
-/* A 32-bit program on a 64-bit kernel has other numbers for its calls. Its stack gives it away. */
+/* A 32-bit program on a 64-bit kernel has other numbers for its calls. It is recognised by its low stack address. */
 bool caller_follows_path(pid_t tid)
 {
     struct system_call call;

@@ -7,7 +7,7 @@
 #include "replica/net/clock.h"
 
 struct report {
-    struct alarm alarm; /* first, so that the alarm leads to its report */
+    struct alarm alarm; /* It comes first, so that a pointer to it can be cast to the report. */
     struct mount *mount;
     uint64_t id;
 };
@@ -55,7 +55,7 @@ void close_report(struct handle *handle)
     if (!handle_is_marked(handle, HANDOVER_UNCLOSED))
         return;
     handle_mark(handle, HANDOVER_UNCLOSED, false);
-    /* The request would publish an unborn file, which is for its creator to do. */
+    /* The request would publish an unborn file, which only its creator may do. */
     if (handle->control != CONTROL_NONE || close_report_end(mount, WRITE_CLOSES) != WRITE_CLOSES ||
         mount_stat(mount, handle->id, &stat) != ERR_OK || stat.unborn_of)
         return;

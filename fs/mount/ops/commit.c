@@ -59,8 +59,8 @@ bool commit_resumed(struct handle *handle)
     return true;
 }
 
-/* Begins calls that waited for a commit, in the order in which they came; any of them may have to wait again. The
- * handle is not locked; its caller has a count. */
+/* Starts the calls that waited for a commit, oldest first. Any of them may have to wait again. The caller has a
+ * reference to the handle, but not its lock. */
 static void begin_waiting(struct handle *handle, struct call *calls)
 {
     struct call *call, *next;
@@ -71,9 +71,9 @@ static void begin_waiting(struct handle *handle, struct call *calls)
     }
 }
 
-/* Returns whether a failed commit should be retried. Nobody was told of a periodic commit, and it has no appends, so
- * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A
- * probe carries no data at all, so the end of the session loses nothing of it. */
+/* Returns whether a failed commit should be retried. No caller waits for a periodic commit, and it has no appends, so
+ * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A probe
+ * carries no data at all, so the end of the session loses nothing of it. */
 static bool is_put_off(const struct call *call, int code)
 {
     struct mount *mount = call->mount;
@@ -91,7 +91,7 @@ static int settle_commit(struct call *call, int code)
     struct mount *mount = call->mount;
     if (code == ERR_NO_NODE && files_lost(mount->files, handle->file))
         code = ERR_SESSION_EXPIRED;
-    if (code == ERR_NO_NODE) { /* removed just before: it lives on for those who have it open */
+    if (code == ERR_NO_NODE) { /* The file was just removed, but it lives on while it is open. */
         files_set_last(mount->files, handle->file, handle->version);
         code = ERR_OK;
     }
@@ -114,7 +114,7 @@ static int settle_commit(struct call *call, int code)
         settle_left(handle);
     handle->has_committed |= code == ERR_OK && (handle->sent_ns || call->appends);
     handle_settle(handle);
-    if (handle->error && handle->kept) /* nobody else will */
+    if (handle->error && handle->kept) /* The handle is closed, so nothing else would discard its stage. */
         handle_discard(handle);
     return again && (call->stage || call->closes) ? ERR_OK : code;
 }
@@ -150,7 +150,7 @@ static void finish_unlock(struct call *call, const struct result *result)
     locks_unlock(call->mount->locks, &call->unlock, call->req, code);
 }
 
-/* --- the start --- */
+/* --- the start of a commit --- */
 
 /* Returns a new reference to the file as its writer sees it after an append. `base` is the content before. */
 static struct data *appended(const struct handle *handle, struct data *base, const struct edit *append)
@@ -224,15 +224,15 @@ static void take_staged(struct handle *handle, const struct edit *append, struct
 struct commit {
     struct request request, ops[2];
     struct edit *edits;
-    void *bytes;                   /* of edits */
-    char room[CONTROL_TEXT_BYTES]; /* of a control file's request */
+    void *bytes;                   /* The data that `edits` point to. */
+    char room[CONTROL_TEXT_BYTES]; /* Storage for a control file's request. */
     bool checks;                   /* the handle has an origin, so `ops` go to origin_commit */
-    bool sends;                    /* false: there is nothing to do, or it was refused; `code` says so */
+    bool sends;                    /* False if there is nothing to do, or if the commit is refused with `code`. */
     int code;
 };
 
-/* Returns what the commit says of its writer, and notes whether a close is still to be reported. `changes` says that
- * the commit has edits. */
+/* Returns whether the commit reports the file as closed or still open, and notes whether a close is still to be
+ * reported. `changes` says that the commit has edits. */
 static enum write_end note_end(struct handle *handle, const struct call *call, bool changes)
 {
     if (handle->control != CONTROL_NONE)
@@ -250,7 +250,7 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     struct edit *edits = mem_alloc((handle->stage.count + 4) * sizeof *edits);
     struct request *ops = commit->ops;
     size_t count = 0;
-    bool made_empty = handle->unborn && !handle->written; /* with O_TRUNC or without: it is empty already */
+    bool made_empty = handle->unborn && !handle->written; /* A new file is empty already, with or without O_TRUNC. */
     /* A write-only creator started from an empty file, so it replaces what another process or host has written since. A
      * creator that also reads, such as a database, shares the file with them. */
     bool anew = handle->unborn && handle->write_only && handle->written && !files_joined(handle->mount->files, handle);
@@ -266,7 +266,7 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     ops[0].write.end = note_end(handle, call, count);
     ops[1] = (struct request){.kind = OP_SET_ATTR};
     attributes(handle, count, &ops[1].set_attr);
-    bool is_file = handle->control == CONTROL_NONE; /* a directory's own data is a file of its own to the kernel */
+    bool is_file = handle->control == CONTROL_NONE; /* To the kernel, a directory's own data is a separate file. */
     if (is_file && call->req && call->finish_value < 0 && handle->voider &&
         handle->voider == fuse_req_ctx(call->req)->pid)
         cache_written(handle->mount->cache, handle->id);
@@ -309,13 +309,13 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
         commit_removed(handle, last, append);
     data_unref(last);
     call->was_unborn = handle->unborn;
-    call->interruptible = append && !handle->stage.open; /* what was staged must not be lost to a signal */
+    call->interruptible = append && !handle->stage.open; /* A signal must not drop staged writes. */
     if (commit->code != ERR_OK)
         handle_discard(handle);
     if (commit->checks && !carries)
         prepare_probe(handle, call, commit);
     else if (commit->code != ERR_OK || removed || !carries)
-        handle->in_flight = true; /* until `finish`, which follows at once */
+        handle->in_flight = true; /* `finish` follows at once and clears this. */
     else if (handle_has_data(handle))
         prepare_data(handle, call, append, commit);
     else
@@ -331,9 +331,10 @@ static void keep_append(struct call *call)
     }
 }
 
-/* Commits what a handle owes, and takes over its lock and count. The caller has set call->append and finish_value. A
- * handle has one commit in flight at a time, so that an earlier write never lands after a later one, even if it has to
- * be resent. A call with nothing to commit also waits for the commit in flight, which may carry its caller's writes. */
+/* Commits what a handle owes, and takes over its lock and reference. The caller has set call->append and finish_value.
+ * A handle has one commit in flight at a time, so that an earlier write never lands after a later one, even if it has
+ * to be resent. A call with nothing to commit also waits for the commit in flight, which may carry its caller's writes.
+ */
 static void commit_owed(struct handle *handle, struct call *call)
 {
     struct commit commit = {0};
@@ -479,7 +480,7 @@ void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_
     call_sync(call_new(req, call_reply_code));
 }
 
-/* --- what stays open --- */
+/* --- files that stay open --- */
 
 static void finish_due(struct call *call, const struct result *result)
 {
@@ -523,7 +524,7 @@ void commit_due(struct handle *handle)
 {
     bool reachable = mount_writable(handle->mount) == ERR_OK;
     handle_relock(handle);
-    if (reachable && handle->ended && handle->unborn) { /* drops the count that was kept for this retry */
+    if (reachable && handle->ended && handle->unborn) { /* This drops the reference that was kept for this retry. */
         handle_unref(handle);
         release_again(handle);
     } else if (reachable && is_due(handle)) {

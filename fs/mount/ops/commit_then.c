@@ -1,4 +1,4 @@
-/* Commits after which a call goes on, where commit.c would reply: see commit_confirm and commit_through. */
+/* Commits after which the call continues instead of replying: commit_confirm and commit_through. */
 #include <stdlib.h>
 
 #include "fs/mount/files/writeback.h"
@@ -11,7 +11,7 @@
 
 /* The call goes on in the thread of writeback.h, because it may wait for the client thread. */
 struct confirmed {
-    struct alarm alarm; /* first, so that the alarm leads to the rest */
+    struct alarm alarm; /* It comes first, so that a pointer to it can be cast to this structure. */
     struct call call;
 };
 

@@ -1,5 +1,5 @@
-/* Making names: mkdir, mknod, symlink, open(O_CREAT). One transaction each; the tokens of the name and the policy of
- * the directory decide how the new znode lives. */
+/* Creates names: mkdir, mknod, symlink and open(O_CREAT), each in one transaction. The tokens in the name and the
+ * directory's policy decide the new znode's lifetime. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -140,7 +140,7 @@ void op_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
     make(req, parent, name, &making);
 }
 
-/* A regular file made by mknod is born at once: it has no handle whose close would publish it. */
+/* A regular file made by mknod is visible at once, because it has no handle whose close would publish it. */
 void op_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t device)
 {
     struct making making = {.kind = KIND_FILE,
@@ -204,7 +204,7 @@ static void reply_published(struct call *call)
     reply_code(call->req, call->finish_value);
 }
 
-/* With commit=0 a file has its name everywhere, and has lost its old content, when the open returns. */
+/* With commit=0, all hosts see the name, and the old content is gone, by the time the open returns. */
 static void publish_made(const struct call *made, const struct result *result)
 {
     struct call *call = call_new(made->req, NULL);

@@ -10,10 +10,10 @@ struct making {
     enum node_kind kind;
     mode_t mode;
     bool unborn, open_existing;
-    const char *special; /* SPECIAL_FIFO or SPECIAL_SOCKET; NULL: neither */
+    const char *special; /* SPECIAL_FIFO, SPECIAL_SOCKET or NULL. */
     struct bytes data;
-    struct token_name name; /* its tokens: together with the directory's policy */
-    bool template;          /* the kernel has it by another name than the tree */
+    struct token_name name; /* Its tokens include those of the directory's policy. */
+    bool template;          /* The name that the kernel knows differs from the name in the tree. */
     struct owning owning;
     struct trail trail;
 };

@@ -1,4 +1,4 @@
-/* Directories: their names. */
+/* Opens and lists directories. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -112,7 +112,8 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
     struct mount *mount = mount_of(req);
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
     if (!control_is(ino))
-        unused_read_ahead(mount, id, fuse_req_ctx(req)->pid); /* before the reply, which lets the next step come */
+        /* This precedes the reply, after which the caller may open the next directory. */
+        unused_read_ahead(mount, id, fuse_req_ctx(req)->pid);
     if (control_is(ino) || !hold_lacks(mount, id, NEED_NAMES))
         open_listed(req, ino, fi);
     else

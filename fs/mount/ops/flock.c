@@ -1,4 +1,4 @@
-/* flock(2) and fcntl(2) locks: the kernel's requests. */
+/* Handles the kernel's requests for flock(2) and fcntl(2) locks. */
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -71,7 +71,7 @@ static void ask_confirmed(struct call *call)
     ask_lock(handle, call->req, &call->lock);
 }
 
-/* Takes over the handle's lock and count. */
+/* Takes over the handle's lock and reference. */
 static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked)
 {
     if (handle->origin) {
@@ -207,7 +207,7 @@ static void finish_getlk(struct call *call, const struct result *result)
 {
     struct lock_info info = {0};
     struct flock lock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
-    (void)result; /* without a quorum, the last known state answers */
+    (void)result; /* Without a quorum, the answer comes from the last known state. */
     bool unnamed = unnamed_is(call->lock.id);
     if (unnamed ? unnamed_conflict(call->mount->locks, &call->lock, &info)
                 : find_holder(call->mount, &call->lock, &info)) {

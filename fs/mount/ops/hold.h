@@ -6,11 +6,11 @@
 
 #include "fs/mount/ops/call.h"
 
-/* What a call needs of a directory, or of those above a file. */
+/* What a call needs to know about a directory, or about the directories above a file. */
 enum need {
-    NEED_NAMES, /* all names in it, and its times and counts, which change with them */
-    NEED_SUMS,  /* how much is below it, now */
-    NEED_ROOM,  /* the same, but only if there is a quota */
+    NEED_NAMES, /* All its names, and its times and counts, which change with them. */
+    NEED_SUMS,  /* The current size of its subtree. */
+    NEED_ROOM,  /* Like NEED_SUMS, but only if a quota applies. */
 };
 
 /* Returns true if this mount has to fetch what `need` names for the znode. */

@@ -1,4 +1,4 @@
-/* inherit.h - what a directory hands down to a new znode. */
+/* inherit.h - the properties that a new znode inherits from its directory. */
 #ifndef PACT_INHERIT_H
 #define PACT_INHERIT_H
 

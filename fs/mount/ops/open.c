@@ -16,8 +16,8 @@
 #include "fs/mount/view/unnamed.h"
 
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
- * It is opened for writing only if the path is current: the file was then removed during the call, as it can be
- * anywhere. Whoever creates a file may use it whatever its mode is. */
+ * It is opened for writing only if the path is current: the file was then removed during the call, which can happen on
+ * any filesystem. The creator of a file may use it whatever its mode is. */
 static int data_to_open(fuse_req_t req, const struct opening *opening, struct data **data, bool *removed)
 {
     struct mount *mount = mount_of(req);
@@ -27,7 +27,7 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
     *removed = false;
     if (control_is(ino) && control_kind(ino) == CONTROL_LOCKS && mount_stat(mount, control_id(ino), &stat) == ERR_OK &&
         access_check(req, &stat, R_OK) != ERR_OK)
-        return ERR_ACCESS; /* It shows the directory's names. */
+        return ERR_ACCESS; /* The file shows the directory's names, so it needs read permission there. */
     if (control_is(ino))
         return control_text(mount, ino, data);
     if (unnamed_is(ino)) { /* via /proc/PID/fd/N: the kernel has checked permission */
@@ -56,7 +56,8 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
     return code;
 }
 
-/* Discards what the process that reopens a file had staged for it before. Takes over the handle's lock and count. */
+/* Discards what the process that reopens a file had staged for it before. Takes over the handle's lock and reference.
+ */
 static void drop_written(struct handle *handle)
 {
     uint64_t fh = handle->fh;

@@ -12,8 +12,8 @@ struct opening {
     bool made;             /* the call has created the file, which is unborn */
     bool current;          /* the call's path has led to the file during the call, even if the file is gone by now */
     bool repeated;         /* the kernel may be repeating the call, and would not do that a second time */
-    struct trail trail;    /* of an open for writing */
-    struct origin *origin; /* owned; NULL: the first commit need not check the path */
+    struct trail trail;    /* Set only for an open for writing. */
+    struct origin *origin; /* Owned. NULL if the first commit need not check the path. */
 };
 
 static inline bool open_writes(int flags)

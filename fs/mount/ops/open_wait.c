@@ -13,7 +13,7 @@
 enum { NS_PER_MS = 1000000 };
 
 struct reader {
-    struct alarm alarm; /* first, so that the alarm leads to its reader */
+    struct alarm alarm; /* It comes first, so that a pointer to it can be cast to the reader. */
     struct call *call;
     uint64_t began_ns; /* later writes are not waited for */
 };
@@ -35,8 +35,8 @@ static bool came_before(uint64_t written_ns, const struct reader *reader)
     return written_ns && written_ns <= reader->began_ns;
 }
 
-/* Returns when a reader may have the handle's writes committed. A file that is rewritten through a descriptor that
- * stays open gets its second each time. */
+/* Returns the earliest time at which a reader may force a commit of the handle's writes. A writer that rewrites the
+ * file through one open descriptor gets a full second for each rewrite. */
 static uint64_t whole_until_ms(const struct handle *writer)
 {
     const bool adds = writer->has_committed && !writer->stage.truncated;
@@ -44,7 +44,8 @@ static uint64_t whole_until_ms(const struct handle *writer)
 }
 
 /* Commits the writer's earlier writes if their time has come. Returns when to look again: 0 if the reader need not wait
- * for this writer, UINT64_MAX if the end of a commit will wake the reader. Takes over the handle's lock and count. */
+ * for this writer, UINT64_MAX if the end of a commit will wake the reader. Takes over the handle's lock and reference.
+ */
 static uint64_t hurry_writer(struct handle *writer, const struct reader *reader)
 {
     const bool staged = came_before(writer->written_ns, reader);

@@ -18,14 +18,14 @@
 
 struct first_commit {
     struct call *call;
-    const struct origin *origin; /* the handle's, which lives as long as the commit is in flight */
+    const struct origin *origin; /* It belongs to the handle, and lives as long as the commit is in flight. */
     struct request ops[3];       /* the check, the write, the attributes */
     struct edit *edits;
     void *bytes;
     uint64_t sent_ns;
-    /* If the open is done again: */
+    /* These fields are used if the open is done again. */
     uint64_t directory; /* how far the path has been followed */
-    const char *rest;   /* what remains of it */
+    const char *rest;   /* The rest of the path. */
     bool created;       /* the file is unborn, and the handle is to publish it */
 };
 
@@ -53,7 +53,7 @@ static size_t end_of_ops(const struct first_commit *first)
     return first->ops[2].set_attr.mask ? 3 : 2;
 }
 
-/* The kernel of this host has seen no create, so a ghost tells the watchers here. */
+/* This host's kernel has seen no create, so a ghost raises the event for local watchers. */
 static void announce_created(const struct first_commit *first)
 {
     struct mount *mount = first->call->mount;
@@ -102,8 +102,8 @@ static void write_settled(struct first_commit *first)
 
 /* --- opening again --- */
 
-/* An outage and a lack of rights or room keep their codes. Any other reason is ESTALE to the caller: ERR_NO_NODE would
- * pass for a removal after the open. */
+/* Fails the commit. An outage and a lack of rights or room keep their codes. Any other error reaches the caller as
+ * ESTALE, because ERR_NO_NODE would be mistaken for a removal after the open. */
 static void fail_reopen(struct first_commit *first, int code)
 {
     const bool passes = code == ERR_NO_QUORUM || code == ERR_OUTCOME_UNKNOWN || code == ERR_TOO_MANY;

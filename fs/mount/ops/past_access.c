@@ -3,12 +3,12 @@
 #include "fs/mount/ops/access.h"
 #include "proto/memory.h"
 
-/* One check of one call. */
+/* The state of the permission check for one call. */
 struct check {
     fuse_req_t req;
     const struct past_look *look;
     int mask;
-    bool judges_key; /* The mount's key may not do everything. */
+    bool judges_key; /* The mount's key lacks full access. */
     struct node_stat then;
 };
 
@@ -35,7 +35,8 @@ static int check_way_of_then(fuse_req_t req, struct bytes way)
     return ERR_OK;
 }
 
-/* Returns ERR_OK, ERR_NO_NODE, ERR_ACCESS if the key may not know, or why no replica answers. */
+/* Gets a znode's current stat. Returns ERR_OK, ERR_NO_NODE, ERR_ACCESS if the key may not see it, or the error of the
+ * query. */
 static int stat_now(const struct check *check, struct where at, struct node_stat *stat)
 {
     struct told told = {0};
@@ -45,7 +46,7 @@ static int stat_now(const struct check *check, struct where at, struct node_stat
     return code == ERR_NOT_DIR ? ERR_NO_NODE : code;
 }
 
-/* Checks a living znode itself, for the caller and for the key. */
+/* Checks the current permissions of a znode itself, for the caller and for the key. */
 static int check_living(const struct check *check, const struct node_stat *stat)
 {
     struct told told;
@@ -56,8 +57,9 @@ static int check_living(const struct check *check, const struct node_stat *stat)
     return code == ERR_OK && !told.access.may.read ? ERR_ACCESS : code;
 }
 
-/* Checks that the caller can search a living directory and those above it. The directories above a grant are open on
- * a mount, and those above its root do not count. A directory that has just gone leaves the question open. */
+/* Checks that the caller can search a current directory and those above it. The directories above a grant are
+ * searchable on a mount, and those above its root do not count. If a directory has just been removed, access is
+ * refused. */
 static int check_way_of_now(const struct check *check, uint64_t directory)
 {
     struct node_stat stat;
@@ -72,8 +74,9 @@ static int check_way_of_now(const struct check *check, uint64_t directory)
     return directory == 0 ? ERR_OK : ERR_ACCESS;
 }
 
-/* Checks what has the path of a name now. *is_same says whether that is the znode of then. The lookups that led to the
- * name have checked its directories, but the inode of a file with several names does not say which name was used. */
+/* Checks the znode that is now at the path of a past name. *is_same says whether that is still the same znode. The
+ * lookups that led to the name have checked its directories, but the inode of a file with several names does not say
+ * which name was used. */
 static int check_successor(const struct check *check, uint32_t at, bool *is_same)
 {
     char room[LIMIT_PATH_BYTES];
@@ -90,7 +93,7 @@ static int check_successor(const struct check *check, uint32_t at, bool *is_same
     return code == ERR_OK && *is_same && check->then.names > 1 ? check_way_of_now(check, stat.parent) : code;
 }
 
-/* Checks the znode of then at its oldest name of now, unless it has gone. */
+/* Checks the past znode at its current place (its oldest name), unless it has been removed. */
 static int check_moved(const struct check *check)
 {
     struct node_stat stat;
@@ -101,7 +104,7 @@ static int check_moved(const struct check *check)
     return code == ERR_OK ? check_way_of_now(check, stat.parent) : code;
 }
 
-/* One name that still leads the caller to the znode is enough. */
+/* Checks the current permissions. It is enough if one of a file's names still leads the caller to it. */
 static int check_now(const struct check *check, uint32_t first)
 {
     int refusal = ERR_OK;

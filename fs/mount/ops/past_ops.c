@@ -18,7 +18,7 @@
 
 static const struct fuse_lowlevel_ops *living;
 
-/* --- what is there --- */
+/* --- nodes --- */
 
 /* Gets the node of the call's inode. Replies with an error and returns false if the inode came from another worker that
  * knew more names in this past. */
@@ -173,11 +173,12 @@ static void answer_readlink(const struct past_call *call, const struct past_tree
 static void answer_open(const struct past_call *call, const struct past_tree *tree)
 {
     struct told told;
-    struct fuse_file_info fi = {.flags = call->mask}; /* without a handle: the inode says all */
+    /* No handle is needed, because the inode identifies the content. */
+    struct fuse_file_info fi = {.flags = call->mask};
     if (!get_told(call, tree, &told))
         return;
     int code = check_access(call->req, &told, R_OK);
-    if (code == ERR_OK && !told.node.has_content) /* its name may be seen, but not what is in it */
+    if (code == ERR_OK && !told.node.has_content) /* The key may see the name, but not the content. */
         code = ERR_ACCESS;
     if (code != ERR_OK)
         reply_code(call->req, code);
@@ -221,7 +222,7 @@ static void answer_readdir(const struct past_call *call, const struct past_tree 
     free(buffer);
 }
 
-/* --- the users' attributes --- */
+/* --- extended attributes --- */
 
 static void answer_getxattr(const struct past_call *call, const struct past_tree *tree)
 {
@@ -248,7 +249,8 @@ static void answer_listxattr(const struct past_call *call, const struct past_tre
         return;
     char *names = mem_alloc(told.node.xattrs.len + 1);
     for (struct bytes left = told.node.xattrs; told_xattr(&left, &name, &value);) {
-        memcpy(names + len, name.at, name.len); /* a value has a length as well: there is room for the NUL */
+        /* The NUL fits, because each packed attribute also has length fields. */
+        memcpy(names + len, name.at, name.len);
         names[len + name.len] = 0;
         len += name.len + 1;
     }
@@ -264,7 +266,7 @@ static void answer_call(const struct past_call *call)
     pasts_answer(mount_of(call->req)->pasts, call);
 }
 
-/* Has the call checked for this permission of now, unless its caller may read everything. */
+/* Makes the call check the current permission `mask`, unless its caller may read everything. */
 static struct past_call *needing(int mask, struct past_call *call)
 {
     call->needs = mask;
@@ -402,7 +404,7 @@ static void route_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
         living->getlk(req, ino, fi, lock);
 }
 
-/* The others reply with a code alone. */
+/* On a past, the remaining requests reply with only a code. */
 #define ROUTE(op, is_past, code, parameters, arguments)                                                                \
     static void route_##op parameters                                                                                  \
     {                                                                                                                  \

@@ -1,5 +1,5 @@
-/* past_ops.h - the kernel's requests on what .pact/at shows: answered from pasts (fs/mount/past/past.h), never from the
- * tree as it is. */
+/* past_ops.h - handles the kernel's requests below .pact/at. They are answered from a past (fs/mount/past/past.h),
+ * never from the current tree. */
 #ifndef PACT_PAST_OPS_H
 #define PACT_PAST_OPS_H
 

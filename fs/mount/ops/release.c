@@ -1,4 +1,4 @@
-/* Ends descriptors (FLUSH, RELEASE), and new files that end without a commit. */
+/* Handles the close of descriptors (FLUSH, RELEASE), and removes new files that end without a commit. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -16,7 +16,7 @@
 #include "fs/mount/view/log.h"
 #include "proto/memory.h"
 
-/* --- an unborn file that goes without commit --- */
+/* --- removing an unborn file that is never committed --- */
 
 /* Lets another handle that is writing this unborn file publish it. Returns false if there is none; then no writer can
  * be added until the file's removal has ended. */
@@ -42,7 +42,7 @@ static bool pass_on(const struct handle *handle)
 
 struct abandoned {
     struct handle *handle;
-    fuse_req_t req; /* NULL: nobody waits */
+    fuse_req_t req; /* NULL if no request waits. */
 };
 
 static void reply_released(struct handle *handle, fuse_req_t req)
@@ -79,7 +79,7 @@ static void finish_abandon(void *arg, const struct result *result)
 }
 
 /* Removes an unborn file that nobody else on this mount is writing. If another host is writing it, the file belongs to
- * that host by now and stays. Takes over the handle's lock and count, and replies if there is a request. */
+ * that host by now and stays. Takes over the handle's lock and reference, and replies if there is a request. */
 static void abandon(struct handle *handle, fuse_req_t req)
 {
     struct mount *mount = handle->mount;
@@ -118,7 +118,7 @@ void release_again(struct handle *handle)
     abandon(handle, NULL);
 }
 
-/* Takes a released handle apart; nobody else has its fh any more. */
+/* Releases the locks of a released handle and ends it. No other thread has its fh any more. */
 static void end_release(struct handle *handle, fuse_req_t req)
 {
     struct mount *mount = handle->mount;
@@ -193,8 +193,8 @@ static bool is_all(const struct handle *handle)
     return handle->written || closing_alone(handle->staged.tgid, handle_kernel_ino(handle), handle->mount->device);
 }
 
-/* Returns whether the opener's last close is the last of all, so that other hosts can be told of it now. In doubt
- * RELEASE tells them, which costs a transaction of its own. */
+/* Returns whether no other process has the descriptor after the opener's last close, so that the close can be reported
+ * to other hosts now. In doubt RELEASE reports it, which costs a transaction of its own. */
 static bool is_last_close(const struct handle *handle, pid_t flusher)
 {
     const struct mount *mount = handle->mount;
@@ -238,8 +238,9 @@ static void discard_killed(struct handle *handle, const struct handle *closed, p
     handle->discarded = true;
 }
 
-/* `job >log 2>&1` makes no call that shows the second redirection until the job writes. If the job is killed before,
- * only a second FLUSH at its death tells. The log is then emptied after all, so that it is not the last run's. */
+/* Recognises the log of `job >log 2>&1` after the job was killed before its first write. The only sign of the second
+ * redirection is then a second FLUSH at the job's death. The log is truncated after all, so that it does not show the
+ * previous run's output. */
 static void revive_log(struct handle *handle, pid_t flusher)
 {
     if (!handle->discarded || !handle->killed || handle->killed != flusher)
@@ -293,7 +294,7 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     }
     if (owes && closing == CLOSING_COMMIT)
         files_set_closing(mount->files, handle->file, true);
-    if (!owes && closes && handle == closed) /* before the reply, so that it precedes the writer's next change */
+    if (!owes && closes && handle == closed) /* This precedes the reply, and so the writer's next change. */
         close_report(handle);
     if (closing == CLOSING_DISCARD)
         discard_killed(handle, closed, flusher);

@@ -8,7 +8,7 @@
  * the writer is killed, because a dying process has no descriptors to look at. */
 void release_note_writer(struct handle *handle, pid_t tid);
 
-/* The next two functions take over a handle's lock and count. */
+/* The next two functions take over a handle's lock and reference. */
 
 /* Ends a handle that the kernel never saw, or that was lost with its worker. Commits nothing, and removes an unborn
  * file that nobody else is writing. */

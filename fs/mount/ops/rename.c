@@ -26,8 +26,8 @@
 struct naming {
     fuse_ino_t parent, to_parent;
     const char *name, *to_name;
-    enum delete_type type; /* of unlink and rmdir */
-    unsigned flags;        /* of rename */
+    enum delete_type type; /* For unlink and rmdir. */
+    unsigned flags;        /* For rename. */
     struct trail trail;
     void (*submit)(fuse_req_t req, const struct naming *naming);
 };
@@ -52,8 +52,8 @@ static int check_remove(fuse_req_t req, uint64_t parent_id, const char *name)
     return named ? access_allowed_remove(req, &parent, &child) : access_check(req, &parent, W_OK | X_OK);
 }
 
-/* Returns the handle that will publish this unborn file, locked and counted. Returns NULL if the file is born or is not
- * being written here. */
+/* Returns the handle that will publish this unborn file, locked and with a reference. Returns NULL if the file is born
+ * or is not being written here. */
 static struct handle *unborn_writer_of(struct mount *mount, const struct node_stat *stat)
 {
     struct handle *writer;
@@ -161,7 +161,8 @@ static void finish_rmdir(struct call *call, const struct result *result)
         reply_code(call->req, result->code);
         return;
     }
-    if (mount_stat(call->mount, call->stat.id, &there) != ERR_OK) { /* it is dead */
+    /* The cached directory is gone anyway, so the new one can be removed. */
+    if (mount_stat(call->mount, call->stat.id, &there) != ERR_OK) {
         struct request request = {.kind = OP_DELETE};
         request.delete = (struct op_delete){.at = {call->parent, {call->name, strlen(call->name)}},
                                             .type = DELETE_DIRECTORY,
@@ -383,8 +384,9 @@ static int prepare_rename(fuse_req_t req, struct op_rename *rename, const char *
     return owner_find(req, &to->tokens, owning);
 }
 
-/* A lifetime ends all names of a file, and a file may inherit an ACL from what it replaces. This mount may not know of
- * either, so the replicas judge the caller. Only a lifetime depends on the groups. */
+/* Adds the caller's identity to a rename, so that the replicas can check permissions. A lifetime ends all names of a
+ * file, and a file may inherit an ACL from what it replaces, and this mount may know of neither. Only the check for a
+ * lifetime needs the groups. */
 static void name_user(fuse_req_t req, struct op_rename *rename, struct packed_groups *groups)
 {
     struct mount *mount = mount_of(req);

@@ -6,7 +6,7 @@
 
 enum {
     RETRY_MS = 2000, /* The kernel repeats a call as soon as its thread runs. */
-    SLOTS = 8,       /* in which one thread can be */
+    SLOTS = 8,       /* How many slots are searched for one thread. */
 };
 
 /* A slot of handover.retries has the thread's number plus one in its upper half. Its lower half has the second
@@ -39,7 +39,7 @@ static bool take_slot(fuse_req_t req)
     return slot && atomic_compare_exchange_strong(slot, &value, 0);
 }
 
-/* Slots fill up with calls that were never repeated. The caller then overwrites one. */
+/* Calls that were never repeated leave their slots taken. If no slot is free, one is overwritten. */
 static void fill_slot(fuse_req_t req, uint32_t until_s)
 {
     const uint64_t value = caller_bits(req) | until_s;

@@ -14,7 +14,7 @@
 
 enum retry {
     RETRY_NONE,
-    RETRY_EXPECTED, /* the thread's last such call was answered with ESTALE; this one may still be a new call */
+    RETRY_EXPECTED, /* The thread's last such call got ESTALE. This one may still be a new call. */
     RETRY_CURRENT,  /* the path led to the znode during this call, or the thread came by a descriptor */
 };
 

@@ -28,8 +28,9 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat)
     return stat->unborn_of == atomic_load(&mount->own_session) || files_is_open(mount->files, stat->id);
 }
 
-/* Past the end of file that the kernel knows, a mapping raises SIGBUS without asking us. Storing the last byte moves
- * that end, but would undo a writer's store to that byte, so files in flux are skipped. */
+/* Tells the kernel a file's new size. Past the end of file that the kernel knows, a mapping raises SIGBUS without
+ * asking us. Storing the last byte moves that end, but would undo a writer's store to that byte, so files that are open
+ * for writing are skipped. */
 static void tell_end(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
@@ -52,7 +53,7 @@ void mount_drop_pages(struct mount *mount, uint64_t id)
     if (!mount->session || !inodes_take_paged(mount->inodes, id))
         return;
     fuse_lowlevel_notify_inval_inode(mount->session, ino, 0, 0);
-    if (files_is_open(mount->files, ino)) { /* and may still be mapped */
+    if (files_is_open(mount->files, ino)) { /* An open file may still be mapped. */
         inodes_set_paged(mount->inodes, id);
         tell_end(mount, id);
     }

@@ -5,7 +5,7 @@
 
 #include "fs/mount/view/mount.h"
 
-/* Is this request a ghost's? */
+/* Returns whether a ghost has caused this request. */
 bool mount_ghost(struct mount *mount, fuse_req_t req);
 /* Returns the error that a modifying call of this caller would get now: as mount_writable, and SESSION_EXPIRED if the
  * caller is fenced (fence.h). What it then passes to call_submit is sent under the session that was checked, or not at

@@ -1,5 +1,5 @@
-/* chmod, chown, utimes, truncate: one transaction, however many of them come at once. A size through a handle is
- * staged there. */
+/* Handles chmod, chown, utimes and truncate. All changes of one request form one transaction. A size that is set
+ * through a handle is staged in that handle instead. */
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -85,13 +85,14 @@ static void reply_attr_unchanged(fuse_req_t req, fuse_ino_t ino)
     cache_end_read(cache);
 }
 
-/* Resizes a removed file. Its handles have the content while it is open, else its inode has. */
+/* Resizes a removed file. Its handles have the content while it is open, and otherwise its inode has it. */
 static void resize_removed(struct mount *mount, uint64_t id, const struct op_write *op)
 {
     struct node_stat stat;
     struct data *before, *after;
     bool removed;
-    files_resize_removed(mount->files, id, op->edits[op->count - 1].offset); /* no more than a file may have */
+    /* The size was checked against the limit before. */
+    files_resize_removed(mount->files, id, op->edits[op->count - 1].offset);
     if (inode_data(mount, id, &stat, &before, &removed) == ERR_OK &&
         data_edit(before, op->edits, op->count, &after) == ERR_OK) {
         inodes_set_data(mount->inodes, id, after);
@@ -134,7 +135,7 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
     return code;
 }
 
-/* truncate(2) cuts what its process has staged, too. */
+/* truncate(2) also truncates the writes that its process has staged. */
 static void cut_staged(fuse_req_t req, fuse_ino_t ino, uint64_t size)
 {
     struct mount *mount = mount_of(req);

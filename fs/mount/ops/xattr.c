@@ -1,4 +1,4 @@
-/* Extended attributes: the user's own, and user.pact.*, ZooKeeper's stat, which no call changes. */
+/* Extended attributes: the user's own, and the read-only user.pact.* attributes that show ZooKeeper's stat. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@
 
 static const struct {
     const char *name;
-    size_t at; /* in struct node_stat */
+    size_t at; /* The offset in struct node_stat. */
     size_t size;
 } virtuals[] = {
 #define FIELD(name, field)                                                                                             \
@@ -40,8 +40,8 @@ static const struct {
     FIELD("id", id),
 };
 enum { VIRTUALS = sizeof virtuals / sizeof *virtuals };
-#define LOCK_ZXID VIRTUAL "lock_zxid" /* not of the stat, and so after them */
-#define ACL       VIRTUAL "acl"       /* listed only where there is one */
+#define LOCK_ZXID VIRTUAL "lock_zxid" /* It is not in the stat, so it is not in the table. */
+#define ACL       VIRTUAL "acl"       /* It is listed only for a znode that has an ACL. */
 
 static bool has_prefix(const char *name, const char *prefix)
 {
@@ -60,7 +60,7 @@ static size_t virtual_value(struct mount *mount, const struct node_stat *stat, c
         uint64_t value = 0;
         if (strcmp(name, virtuals[i].name) != 0)
             continue;
-        memcpy(&value, (const char *)stat + virtuals[i].at, virtuals[i].size); /* little-endian */
+        memcpy(&value, (const char *)stat + virtuals[i].at, virtuals[i].size); /* This assumes a little-endian host. */
         return (size_t)snprintf(to, 32, "%" PRIu64, value);
     }
     return 0;
@@ -120,7 +120,7 @@ static void read_xattr_held(struct call *call)
     read_xattr(call->req, call->parent, call->name, (size_t)call->finish_value);
 }
 
-/* A directory's versions change with its names. */
+/* A directory's versions change with its names, so the view must have the names first. */
 void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct mount *mount = mount_of(req);

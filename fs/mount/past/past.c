@@ -16,10 +16,10 @@
 #define PAST_BIT (1ull << 62)
 
 enum {
-    AT_BITS = 24,     /* low bits of an inode number, for name and kind */
-    NAME_BITS = 21,   /* enough for the names that fit LIMIT_PAST_BYTES; the rest is the kind */
-    REASONS = 10,     /* lines in the log at once … */
-    REASON_MS = 1000, /* … and then one in this time */
+    AT_BITS = 24,     /* The low bits of an inode number hold the name's number and the kind of control file. */
+    NAME_BITS = 21,   /* This is enough for the names that fit into LIMIT_PAST_BYTES. The other bits hold the kind. */
+    REASONS = 10,     /* The log gets a burst of this many lines. */
+    REASON_MS = 1000, /* After the burst it gets one line in this interval. */
 };
 
 struct waiting {
@@ -32,28 +32,28 @@ struct waiting {
 /* `left` is this past's entry in the handover, at the same index. */
 struct past {
     struct handover_past *left;
-    struct past_tree *tree; /* NULL: it is not kept */
-    struct bytes way;       /* as in struct past_look; owned, and only for the thread */
+    struct past_tree *tree; /* NULL unless the past is cached. */
+    struct bytes way;       /* As in struct past_look. It is owned, and only the thread uses it. */
     struct waiting *waiting;
 };
 
 struct pasts {
     struct handover *handover;
     struct client_options options;
-    pthread_mutex_t mutex; /* for all below. No other lock is taken under it */
+    pthread_mutex_t mutex; /* Protects all fields below. No other lock is taken under it. */
     pthread_cond_t moved;
     pthread_t thread;
-    bool runs; /* the thread; it is joined before another one is started */
+    bool runs; /* The thread has been started and not joined yet. */
     bool ended, stopping;
     struct past list[LIMIT_PASTS];
-    size_t turn;           /* in the list: the past that was served last */
-    struct client *client; /* the thread's own */
-    bool fetched;          /* the answer is here: */
+    size_t turn;           /* The index of the past that was served last. */
+    struct client *client; /* Only the thread uses it. */
+    bool fetched;          /* The answer has arrived in the next five fields. */
     int code;
     uint64_t zxid;
     struct past_tree *tree;
-    struct bytes way; /* owned */
-    struct told told; /* of pasts_ask */
+    struct bytes way; /* Owned. */
+    struct told told; /* The answer for pasts_ask. */
     uint64_t drops;   /* counts calls of pasts_drop */
     uint64_t reasons, reason_ms;
 };
@@ -96,7 +96,7 @@ fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at)
     return top_of(number_of(ino)) | at;
 }
 
-/* --- why not --- */
+/* --- logging refusals --- */
 
 /* Limits the rate of log lines: anybody may look up any name, but must not be able to fill the log. */
 static bool may_say(struct pasts *pasts)
@@ -274,7 +274,7 @@ static void note_answer(struct pasts *pasts, int code)
     pthread_mutex_unlock(&pasts->mutex);
 }
 
-/* This and the next run in the client's thread, while the thread of the pasts waits for note_answer. */
+/* This function and the next run in the client thread, while the thread of the pasts waits for note_answer. */
 static void take_past(void *arg, const struct client_answer *answer)
 {
     struct pasts *pasts = arg;
@@ -357,7 +357,7 @@ static int fetch(struct pasts *pasts, struct past *past)
     }
     if (code != ERR_OK)
         return code;
-    /* A rename or new rights have renumbered the names, so the inodes that the kernel has must end. */
+    /* A rename or new rights have renumbered the names. A new number invalidates the inodes that the kernel has. */
     if (left->sum && left->sum != past_tree_sum(tree))
         atomic_store(&left->number, atomic_fetch_add(&pasts->handover->last_past, 1) + 1);
     left->moment = (struct moment){.zxid = pasts->zxid};
@@ -392,8 +392,8 @@ static void reply_waiting(struct waiting *waiting, const struct past_tree *tree,
     free(waiting);
 }
 
-/* Returns the code for one call. `number` is that of the past now, which a fetch may have changed. A caller who could
- * not reach the directory then does not learn whether it was there. */
+/* Returns the code for one call. `number` is the past's current number, which a fetch may have changed. A caller who
+ * could not reach the directory at that moment does not learn whether it existed. */
 static int check_call(struct past_call *call, const struct past_look *look, uint64_t number, int code)
 {
     if (call->is_lookup)
@@ -410,7 +410,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
 {
     char name[HANDOVER_PAST_NAME];
     int code = past->tree ? ERR_OK : pasts->stopping ? ERR_UNREACHABLE : fetch(pasts, past);
-    if (code == ERR_BUSY && !pasts->stopping) /* whoever still waits is served next */
+    if (code == ERR_BUSY && !pasts->stopping) /* The waiting calls are served in the next turn. */
         return;
     struct waiting *waiting = past->waiting;
     struct past_tree *tree = code != ERR_OK ? NULL : past_tree_ref(past->tree);
@@ -433,7 +433,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
     pthread_mutex_lock(&pasts->mutex);
 }
 
-/* The pasts take turns, since calls that need a check come to the thread all the time. */
+/* Returns the next past with waiting calls, in round-robin order, since calls that need a check keep arriving. */
 static struct past *next_wanted(struct pasts *pasts)
 {
     for (size_t i = 0; i < LIMIT_PASTS; i++) {
@@ -522,7 +522,7 @@ static void await(struct pasts *pasts, const struct past_call *call)
         reply_waiting(waiting, NULL, code);
 }
 
-/* --- what the mount asks --- */
+/* --- calls from the mount --- */
 
 void pasts_answer(struct pasts *pasts, const struct past_call *call)
 {
@@ -608,7 +608,7 @@ void pasts_info(struct pasts *pasts, struct pasts_info *info)
     pthread_mutex_unlock(&pasts->mutex);
 }
 
-/* --- beginning and end --- */
+/* --- start and stop --- */
 
 struct pasts *pasts_new(struct handover *handover, const struct client_options *reach)
 {

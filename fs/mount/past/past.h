@@ -19,7 +19,7 @@ struct pasts;
  * file, and the name's number (past_tree.h). */
 bool past_is(fuse_ino_t ino);
 uint32_t past_at(fuse_ino_t ino);
-fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at); /* another name of the same past */
+fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at); /* Returns the inode of another name in the same past. */
 /* The inode number of a directory's .pact, or of a file in it, is the directory's number with the kind added. */
 enum control past_control(fuse_ino_t ino);
 fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
@@ -27,9 +27,9 @@ fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
 /* What the check of a call may look at. All of it is borrowed. */
 struct past_look {
     struct pasts *pasts;
-    uint64_t directory;           /* the living one whose past it is */
-    struct bytes way;             /* the TOLD_WAY records of the directories of then above it */
-    const struct past_tree *tree; /* NULL: there was no such directory */
+    uint64_t directory;           /* The id of the directory in the current tree. */
+    struct bytes way;             /* The TOLD_WAY records of the directories that were above it. */
+    const struct past_tree *tree; /* NULL if the directory did not exist at that moment. */
 };
 
 /* A call of the kernel that is answered from a past. */
@@ -38,17 +38,17 @@ struct past_call {
     fuse_ino_t ino;
     /* Replies, in the caller's thread or later in another. */
     void (*answer)(const struct past_call *call, const struct past_tree *tree);
-    /* Returns whether the caller may have the answer, as a code. It runs in the thread of the pasts. May be NULL. */
+    /* Returns ERR_OK if the caller may have the answer. It runs in the thread of the pasts. May be NULL. */
     int (*check)(const struct past_call *call, const struct past_look *look);
-    int needs;                       /* R_OK or X_OK: the permission that the call needs on its inode; 0: none */
-    char name[LIMIT_NAME_BYTES + 1]; /* from here on what `answer` may need */
+    int needs;                       /* The permission that the call needs on its inode: R_OK, X_OK or 0. */
+    char name[LIMIT_NAME_BYTES + 1]; /* This field and those below are arguments for `answer`. */
     size_t size;
     off_t offset;
     int mask;
-    bool is_lookup; /* it looks up a moment; set by pasts_look_up */
+    bool is_lookup; /* The call looks up a moment. pasts_look_up sets this. */
 };
 
-/* `reach`: servers, keys, key_file and op_timeout_ms, as for the mount's own client. */
+/* `reach` gives the servers, keys, key_file and op_timeout_ms of the mount's own client. */
 struct pasts *pasts_new(struct handover *handover, const struct client_options *reach);
 void pasts_stop(struct pasts *pasts); /* waiting and later calls are answered with an error */
 void pasts_free(struct pasts *pasts);
@@ -58,8 +58,8 @@ void pasts_answer(struct pasts *pasts, const struct past_call *call);
 /* Answers the call from `directory` as it was at the moment call->name; the call's inode becomes that past's top. It
  * replies ENOENT if the directory did not exist then or the moment cannot be shown; the log says which. */
 void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_call *call);
-/* Asks a replica about the present and waits; only for past_call.check. *told gets the numbers of the answer's first
- * record, whose texts must not be read. Returns ERR_OK or the code of the answer. */
+/* Runs a query on the current tree and waits for it. Only past_call.check may call it. *told gets the answer's first
+ * record, whose strings must not be read. Returns ERR_OK or the code of the answer. */
 int pasts_ask(struct pasts *pasts, const struct query *query, struct told *told);
 /* Visits the moments of a directory that are kept. */
 void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg, const char *name, fuse_ino_t ino),
@@ -68,7 +68,7 @@ void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg
 void pasts_drop(struct pasts *pasts);
 
 struct pasts_info {
-    uint64_t kept, bytes, waiting; /* directories, their memory, calls */
+    uint64_t kept, bytes, waiting; /* The cached directories, their memory, and the waiting calls. */
 };
 void pasts_info(struct pasts *pasts, struct pasts_info *info);
 

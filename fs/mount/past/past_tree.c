@@ -11,12 +11,12 @@ static const uint32_t NOWHERE = UINT32_MAX;
 
 struct name {
     uint64_t id;
-    const char *text; /* NUL-terminated, in the records */
-    uint32_t record;  /* where that begins */
+    const char *text; /* NUL-terminated. It points into `records`. */
+    uint32_t record;  /* The offset of its record. */
     uint32_t parent;
-    uint32_t node;            /* the first name of the same file */
-    uint32_t next_name;       /* of the same file; 0: none */
-    uint32_t first, children; /* in `sorted` */
+    uint32_t node;            /* The number of the same file's first name. */
+    uint32_t next_name;       /* The number of the same file's next name, or 0. */
+    uint32_t first, children; /* The range of its children in `sorted`. */
 };
 
 struct past_tree {
@@ -24,12 +24,12 @@ struct past_tree {
     uint32_t count;
     uint64_t sum;
     struct name *names;
-    uint32_t *sorted; /* all but the first, by parent and name */
+    uint32_t *sorted; /* The numbers of all names but the top, sorted by parent and name. */
     size_t len;
     char records[];
 };
 
-/* --- making it --- */
+/* --- building --- */
 
 /* Parents come before their children. Returns NOWHERE for a node whose directory was not in the answer. */
 static uint32_t find_parent(const struct past_tree *tree, uint64_t id)
@@ -44,7 +44,7 @@ static void add_told(struct past_tree *tree, const struct told *told, uint32_t r
 {
     const struct node_stat *stat = &told->node.stat;
     const uint32_t parent = tree->count == 0 ? NOWHERE : find_parent(tree, stat->parent);
-    if (tree->count > 0 && (parent == NOWHERE || stat->unborn_of != 0)) /* not closed yet: nobody saw it */
+    if (tree->count > 0 && (parent == NOWHERE || stat->unborn_of != 0)) /* An unborn file was not visible yet. */
         return;
     tree->names[tree->count] = (struct name){
         .id = stat->id, .text = told->node.name.at, .record = record, .parent = parent, .node = tree->count};

@@ -1,6 +1,7 @@
-/* past_tree.h - a directory with all below it, as it was at a moment: read-only, made of a replica's answer.
+/* past_tree.h - a read-only copy of a directory's subtree as it was at one moment, built from a replica's answer.
  *
- * Its names are numbered, parents first, the directory itself 0; the same answer has the same numbers each time. */
+ * Its names are numbered, parents first, and the directory itself is 0. The same answer always gives the same
+ * numbers. */
 #ifndef PACT_PAST_TREE_H
 #define PACT_PAST_TREE_H
 

@@ -9,10 +9,10 @@
 #include "replica/net/clock.h"
 
 struct backup {
-    uint64_t id, directory; /* id 0: the slot is free */
+    uint64_t id, directory; /* `id` is 0 in a free slot. */
     pid_t process;
     uint64_t until_ms;
-    char name[LIMIT_NAME_BYTES + 1]; /* before the rename */
+    char name[LIMIT_NAME_BYTES + 1]; /* The name before the rename. */
 };
 
 struct backups {

@@ -19,23 +19,23 @@
 
 struct fdtable {
     pid_t pid;
-    int pidfd; /* -1: there is no such process, or it has ended */
+    int pidfd; /* -1 if there is no such process, or if it has ended. */
     uint64_t identity;
-    int directory;      /* /proc/PID/fdinfo; -1: not opened yet, or not to be had */
-    size_t read, taken; /* bytes of entries */
+    int directory;      /* /proc/PID/fdinfo, or -1 if it is not open. */
+    size_t read, taken; /* How many bytes of `entries` were read, and how many of those are used. */
     /* The buffer is small because the kernel makes an inode for each entry that it lists, and the first entries are
      * usually enough. */
     _Alignas(struct dirent64) char entries[512];
     struct {
         int fd, file; /* a descriptor of the process, and its open fdinfo file */
     } infos[LIMIT_KEPT_INFOS];
-    size_t opened; /* how many were ever kept; the oldest gives way to the next */
+    size_t opened; /* How many were ever opened. A new one replaces the oldest. */
     struct fdtable *prev, *next;
 };
 
 struct fdtables {
     pthread_mutex_t lock;
-    struct fdtable *kept; /* the last one first */
+    struct fdtable *kept; /* The most recently used comes first. */
     unsigned count;
     int loadavg; /* /proc/loadavg, or -1 */
 };
@@ -91,7 +91,7 @@ void fdtable_close(struct fdtable *table)
     free(table);
 }
 
-/* Returns NULL if none is kept of a process that still has this pid. */
+/* Takes the cached table of the process that has this pid now. Returns NULL if there is none. */
 static struct fdtable *take_kept(struct fdtables *tables, pid_t pid)
 {
     struct fdtable *table;

@@ -1,7 +1,7 @@
-/* fdtable.h - descriptor tables of processes, as /proc shows them.
+/* fdtable.h - the descriptor tables of processes, as /proc shows them.
  *
  * Opening a process's files in /proc takes far longer than reading them, so they stay open for the most recent callers.
- * A pidfd tells whether the pid still belongs to the same process. */
+ * A pidfd shows whether the pid still belongs to the same process. */
 #ifndef PACT_FDTABLE_H
 #define PACT_FDTABLE_H
 
@@ -22,7 +22,7 @@ struct fdtable *fdtables_take(struct fdtables *tables, pid_t pid);
 struct fdtable *fdtables_take_of_thread(struct fdtables *tables, pid_t tid);
 void fdtables_put(struct fdtables *tables, struct fdtable *table);
 
-/* Returns the id that the kernel has given last to a process or thread, or 0 if /proc does not tell. */
+/* Returns the newest id that the kernel has assigned to a process or thread, or 0 if /proc does not show it. */
 pid_t fdtables_newest_pid(const struct fdtables *tables);
 
 /* Opens a table for a single use. The caller releases it with fdtable_close. */

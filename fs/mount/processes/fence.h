@@ -15,12 +15,12 @@
 struct fence;
 
 struct fenced {
-    uint64_t key; /* in the record */
+    uint64_t key; /* Its key in the record (record.h). */
     pid_t pid;
-    pid_t group;    /* 0: none, or none left */
-    int pidfd;      /* -1: the process has died; its group may live */
-    uint64_t noted; /* process_now() when it lived; 0: now */
-    bool told;      /* it was sent the signal, if there is one */
+    pid_t group;    /* Its process group, or 0 if there is none or the group is empty. */
+    int pidfd;      /* -1 once the process has died. Its group may live on. */
+    uint64_t noted; /* A time (process_now) at which it was alive. 0 means now. */
+    bool told;      /* It has been sent the fence's signal, if one is set. */
 };
 
 /* Fenced processes are also sent `signal`, unless it is 0. */

@@ -19,18 +19,18 @@ struct process;
 
 /* What a process can be noted for. */
 enum holding {
-    HOLDS, /* a lock or an owned znode; its process group may rely on that after its death */
-    MADE,  /* an ephemeral that outlives it; counts only while the process lives */
-    ASKS,  /* a request under way; nothing is lost with that */
+    HOLDS, /* It holds a lock or owns a znode. Its process group may rely on that after its death. */
+    MADE,  /* It has made an ephemeral that outlives it. This counts only while the process lives. */
+    ASKS,  /* It has a request in flight, and nothing to lose yet. */
     HOLDINGS
 };
 
-/* At most `limit` processes are noted. NULL: there are no descriptors. */
+/* At most `limit` processes are noted. Returns NULL if no descriptors are available. */
 struct holders *holders_new(struct mount *mount, size_t limit);
-int holders_start(struct holders *holders); /* the thread: ERR_OK or TOO_MANY */
-void holders_stop(struct holders *holders); /* ends it; the functions below still work */
+int holders_start(struct holders *holders); /* Starts the thread. Returns ERR_OK or TOO_MANY. */
+void holders_stop(struct holders *holders); /* Stops the thread. The functions below still work. */
 void holders_free(struct holders *holders); /* NULL is allowed */
-void holders_wake(struct mount *mount);     /* there is something to be tried again, or to be swept */
+void holders_wake(struct mount *mount);     /* Wakes the thread for a retry or a sweep. */
 uint64_t holders_new_key(struct mount *mount);
 
 /* Notes that the process (thread group) of thread `tid` holds one more thing. If `identity` (process.h) is not 0, `tid`
@@ -47,7 +47,7 @@ void holders_turn(struct mount *mount, uint64_t key, enum holding to);
 /* Releases one holding. It ignores key 0 and keys whose session has been lost. */
 void holders_drop(struct mount *mount, uint64_t key, enum holding holding);
 bool holders_alive(struct mount *mount, uint64_t key);
-pid_t holders_process(struct mount *mount, uint64_t key, uint64_t *identity); /* 0: nobody has that key */
+pid_t holders_process(struct mount *mount, uint64_t key, uint64_t *identity); /* Returns 0 if no holder has that key. */
 uint64_t holders_count(struct mount *mount);                                  /* processes that hold something */
 
 /* Fences all holders, because the session is lost with all that they held. It runs in the client thread. */

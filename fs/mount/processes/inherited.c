@@ -17,16 +17,16 @@
 struct opening {
     fuse_ino_t ino;
     pid_t opener;
-    uint64_t identity; /* of the opener (process.h) */
+    uint64_t identity; /* The opener's identity (process.h). */
     bool locked;
 };
 
 struct inherited {
     struct mount *mount;
-    uint64_t until; /* process_now() */
-    size_t skipped; /* processes, for lack of time */
+    uint64_t until; /* The deadline of the scan (process_now). */
+    size_t skipped; /* How many processes were skipped for lack of time. */
     size_t count, capacity;
-    struct opening *list; /* by file, those that are locked first */
+    struct opening *list; /* Sorted by file, with the locked openings of each file first. */
 };
 
 /* --- what is open on this mount --- */

@@ -23,8 +23,8 @@ void owners_free(struct owners *owners);
 
 /* Names the process that will own, or that creates, the node of a create or rename under way. Zeroed, it names none. */
 struct owning {
-    uint64_t key; /* of the holder; 0: nobody is noted */
-    bool makes;   /* a create, which may find that the file is there */
+    uint64_t key; /* The holder's key, or 0 if no process is noted. */
+    bool makes;   /* The request is a create, which may find that the file exists. */
     bool stays;   /* the node does not end with the process */
 };
 

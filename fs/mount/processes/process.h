@@ -18,15 +18,15 @@ enum {
 };
 
 struct process {
-    pid_t pid;                         /* of the thread group */
-    uid_t uid;                         /* effective */
-    pid_t parent;                      /* 0: none, or not to be seen from here */
-    pid_t group;                       /* process group; 0: not to be seen from here */
-    size_t depth;                      /* numbers in `numbers` */
-    pid_t numbers[PROCESS_NAMESPACES]; /* in our pid namespace and those below it, down to its own */
+    pid_t pid;                         /* The thread group's id. */
+    uid_t uid;                         /* The effective user. */
+    pid_t parent;                      /* 0 if there is none, or if it is outside our pid namespace. */
+    pid_t group;                       /* The process group, or 0 if it is outside our pid namespace. */
+    size_t depth;                      /* The length of `numbers`. */
+    pid_t numbers[PROCESS_NAMESPACES]; /* Its pid in our namespace and in each nested one, down to its own. */
 };
 
-/* Reads what /proc tells of the process of thread `tid`; false: there is none. */
+/* Reads the status of the process of thread `tid` from /proc. Returns false if there is no such thread. */
 bool process_read(pid_t tid, struct process *process);
 
 /* Returns a thread's thread group, or 0 if the thread is gone or in a pid namespace that we cannot see. */
@@ -77,7 +77,7 @@ int process_open_ancestor(pid_t caller, pid_t number, pid_t *pid, int *pidfd);
 /* Returns when the process started, in clock ticks since boot, or UINT64_MAX if that is unknown. It may block on the
  * process, so a handler or the client thread may call it only for the caller of a modifying request. */
 uint64_t process_start(pid_t pid);
-uint64_t process_now(void); /* the same clock, now */
+uint64_t process_now(void); /* Returns the current time on that clock. */
 /* Opens a pidfd on the process that had this pid at time `noted`. Returns -1 if it has died. It may block like
  * process_start. */
 int process_open_noted(pid_t pid, uint64_t noted);

@@ -28,7 +28,8 @@ struct record;
 struct record_holder {
     uint64_t key;
     pid_t pid, group;
-    uint64_t noted; /* process_now() when it lived: a process of this number that began later is another */
+    /* A time (process_now) at which it was alive. A process with this pid that started later is another one. */
+    uint64_t noted;
 };
 
 /* Reads the record that a killed pactfs left. An unusable one is logged and ignored. It never returns NULL: if there is

@@ -1,4 +1,4 @@
-/* The FUSE session: what the kernel is told when it mounts, and which calls are handled. */
+/* Sets up the FUSE session: the mount options, the capabilities that it asks for, and the table of handlers. */
 #include "fs/mount/session/attach.h"
 
 #include <assert.h>
@@ -24,7 +24,7 @@
 #include "fs/mount/view/mountinfo.h"
 
 enum {
-    /* libfuse 3.14 knows 32 flags only. An older kernel ignores them. */
+    /* libfuse 3.14 knows only the first 32 flags. An older kernel ignores these two. */
     DIRECT_IO_ALLOW_MMAP_IN_FLAGS2 = 1u << (36 - 32), /* mappings of FOPEN_DIRECT_IO files (Linux 6.6) */
     REQUEST_TIMEOUT_IN_FLAGS2 = 1u << (42 - 32),      /* (Linux 6.15) */
 };
@@ -116,7 +116,7 @@ static char *join_options(const struct mount_options *options)
     bool root = geteuid() == 0;
     snprintf(name, sizeof name, "fsname=%s", options->name);
     int failed = fuse_opt_add_opt_escaped(&list, name) || fuse_opt_add_opt(&list, "subtype=pactfs,nosuid,nodev");
-    if (root) /* stays rw, so that ghosts can raise events */
+    if (root) /* The mount stays rw, so that ghosts can raise events. */
         failed |= fuse_opt_add_opt(&list, "allow_other,default_permissions");
     else if (options->read_only)
         failed |= fuse_opt_add_opt(&list, "ro");
@@ -238,7 +238,7 @@ int mount_attached_device(struct fuse_session *attached)
 static struct fuse_session *volatile left;
 
 /* libfuse frees a session only when it unmounts, and it unmounts by path, which by now may name what was below our
- * mount. If the mount is gone it only frees. The session of a mount that stays in use is kept until the process
+ * mount. If the mount is gone, libfuse only frees. The session of a mount that stays in use is kept until the process
  * exits. */
 void mount_detach(struct fuse_session *attached, const struct mount_options *options, bool keep)
 {

@@ -3,7 +3,8 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/view/handover.h"
 
-/* The content that the previous worker had committed itself may have been resting, and so be older (ghost_queue.h). */
+/* The previous worker delayed the events for its own writes (ghost_queue.h), so those can be unannounced although they
+ * are older than `announced`. */
 uint64_t backlog_open(struct backlog *backlog, struct mount *mount)
 {
     backlog->mount = mount;
@@ -72,8 +73,8 @@ void backlog_announce(struct backlog *backlog, const struct changes *changes, bo
         ghosts_announce(ghosts, changes);
 }
 
-/* A mount that nothing concerns still moves on. Otherwise the next worker would ask for changes that no replica keeps.
- */
+/* The announced zxid advances even if no change concerns this mount. Otherwise the next worker would ask for changes
+ * that no replica keeps. */
 void backlog_idle(struct backlog *backlog)
 {
     struct client *client = backlog->mount->client;

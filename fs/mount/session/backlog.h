@@ -12,21 +12,23 @@
 /* Begins as {0}. */
 struct backlog {
     struct mount *mount;
-    struct view_bytes records; /* VIEW_MISSED */
-    uint64_t announced;        /* zxid: by the previous worker; 0: there was none, or the first view has come */
-    uint64_t zxid;             /* of the last changes that the ghosts got */
-    _Atomic bool active;       /* `records` has every change since the previous worker's last announcement */
+    struct view_bytes records; /* VIEW_MISSED records. */
+    /* The last zxid that the previous worker announced. It is 0 without such a worker, and after the first view has
+     * come. */
+    uint64_t announced;
+    uint64_t zxid;       /* The zxid of the last changes that the ghosts got. */
+    _Atomic bool active; /* `records` has every change since the previous worker's last announcement */
 };
 
 /* Returns the value for client_options.missed_since. Call it before the client is opened. */
 uint64_t backlog_open(struct backlog *backlog, struct mount *mount);
-void backlog_close(struct backlog *backlog); /* after the client is closed */
+void backlog_close(struct backlog *backlog); /* Call it after the client is closed. */
 
-/* Call this when a view has taken the tree's place. It takes the missed changes of the first one. */
+/* Call this when a new view has replaced the tree. For the first view, it collects the missed changes. */
 void backlog_replaced(struct backlog *backlog);
 /* Announces the changes, after those that have waited. `is_difference` is true for the result of state_diff. */
 void backlog_announce(struct backlog *backlog, const struct changes *changes, bool is_difference);
-/* Announces what has waited, and notes how far the view has come. */
+/* Announces the changes that have waited, and records the view's zxid as announced. */
 void backlog_idle(struct backlog *backlog);
 
 #endif

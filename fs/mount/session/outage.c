@@ -4,8 +4,8 @@
 #include "replica/net/clock.h"
 
 enum {
-    ASK_EVERY_MS = 1500, /* longer than a question waits, so that only one is under way */
-    SILENCES = 3         /* One question can fail while the client tries the servers that are down. */
+    ASK_EVERY_MS = 1500, /* This exceeds the timeout of a status request, so only one is in flight. */
+    SILENCES = 3         /* One request can fail while the client tries the servers that are down. */
 };
 
 static void on_status(void *arg, const struct message_status *status)

@@ -8,7 +8,7 @@
 /* Begins as {0}. */
 struct outage {
     bool connected;    /* the client's last state was CLIENT_CONNECTED; the owner sets this */
-    uint64_t since_ms; /* when writes began to be refused; 0: they are not */
+    uint64_t since_ms; /* When writes began to be refused, or 0 while they are accepted. */
     uint64_t asked_ms; /* when a replica was last asked for the reason */
     unsigned silences; /* how many of these questions had no answer */
     bool explained;    /* a replica's reason was logged */

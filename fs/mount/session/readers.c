@@ -7,8 +7,8 @@
 #include "proto/limits.h"
 #include "replica/net/clock.h"
 
-/* A request that comes at once earns 1. A late one has had a whole SOLO_POLL_US spent on it in vain. The few requests
- * of a ghost between those of a busy program must not end its solo. */
+/* A request that follows a reply at once earns 1 credit. A late one costs more, because a whole SOLO_POLL_US of polling
+ * was wasted on it. The few requests of a ghost between those of a busy program must not end the polling. */
 enum { CREDIT_TO_BEGIN = 32, CREDIT_MAX = 64, COST_OF_LATE = 8, COST_OF_OTHER = 4 };
 
 static const uint64_t poll_ns = SOLO_POLL_US * UINT64_C(1000);
@@ -23,8 +23,8 @@ void readers_init(struct readers *readers)
     sem_init(&readers->called, 0, 0);
 }
 
-/* A rest follows, since the solo itself may be what went wrong: a program that has to share a processor with the
- * polling thread is made late by it. */
+/* Ends the busy polling, and suspends it for a while. The polling itself may be the cause, because it delays a program
+ * that shares a processor with the polling thread. */
 static void end_solo(struct readers *readers)
 {
     atomic_store(&readers->credit, 0);
@@ -57,7 +57,7 @@ static void poll_briefly(struct readers *readers, int device)
     unsigned looks = 0;
     while (replied_ns && clock_ns() < replied_ns + poll_ns && poll(&look, 1, 0) == 0)
         looks++;
-    if (looks == 0) /* Polling has gained nothing and cost nothing, so the request is not judged. */
+    if (looks == 0) /* Polling has gained nothing and cost nothing, so the next request does not change the credit. */
         atomic_store(&readers->replied_ns, 0);
 }
 
@@ -110,7 +110,8 @@ void readers_received(struct readers *readers, uint32_t caller)
         reward(readers, now_ns);
 }
 
-/* Another thread's reply comes when no reader polls any more, so what follows it says nothing about polling. */
+/* Only a reader's reply counts. No reader is polling when another thread replies, so the next request says nothing
+ * about the use of polling. */
 void readers_replying(struct readers *readers)
 {
     if (is_reader)

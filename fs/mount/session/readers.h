@@ -1,13 +1,13 @@
-/* readers.h - which of the FUSE threads wait for the kernel's next request, and how.
+/* readers.h - decides which of the FUSE threads wait for the kernel's next request, and how.
  *
  * Normally all idle threads sleep in read(2), and the kernel wakes them in turns. For a program that makes one call
- * right after another, that waking is a third of each call. So while one program keeps the mount busy, one thread
- * serves it *solo*: after each reply it polls briefly for the next request. The other threads stand by, since the
- * kernel would wake any that is in read(2).
+ * right after another, that waking takes a third of each call's time. So while one program keeps the mount busy, one
+ * thread serves it alone and busy-polls briefly after each reply. This mode is called a solo. The other threads stand
+ * by, since the kernel would wake any that is in read(2).
  *
- * Requests that follow a reply at once earn the credit for a solo; late ones, and those of other programs, use it up. A
- * pause ends a solo too. A handler that blocks looks like a pause, so it holds up other requests for at most twice
- * SOLO_WATCH_MS. */
+ * Requests that follow a reply at once earn the credit for a solo. Late requests, and those of other programs, use it
+ * up. A pause ends a solo too. A handler that blocks looks like a pause, so it holds up other requests for at most
+ * twice SOLO_WATCH_MS. */
 #ifndef PACT_READERS_H
 #define PACT_READERS_H
 
@@ -17,7 +17,7 @@
 
 /* Threads update it without a lock: a lost update only begins or ends a solo a little sooner or later. */
 struct readers {
-    const void *_Atomic solo; /* identifies the thread that serves alone; NULL: all read */
+    const void *_Atomic solo; /* Identifies the thread that serves alone. NULL if all threads read. */
     _Atomic uint32_t caller;  /* the thread whose requests earn credit */
     _Atomic unsigned credit;
     _Atomic uint64_t replied_ns; /* clock_ns of the last reply; 0 if a request has come since */

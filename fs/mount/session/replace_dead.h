@@ -1,4 +1,4 @@
-/* replace_dead.h - a mount in the place of a dead one, with no moment in which the directory below them shows. */
+/* replace_dead.h - replaces a dead mount without a moment in which the underlying directory is visible. */
 #ifndef PACT_REPLACE_DEAD_H
 #define PACT_REPLACE_DEAD_H
 

@@ -10,7 +10,7 @@
 ssize_t resume_receive(int fd, void *at, size_t len, void *mount);
 
 /* These take over what the previous worker left, before the loop starts. */
-void resume_calls(struct mount *mount); /* the client is ready, and nothing is submitted yet */
+void resume_calls(struct mount *mount); /* Call it once the client is ready, before anything is submitted. */
 int resume_init(struct mount *mount);   /* replays the first worker's INIT: ERR_OK or IO */
 /* Asks the kernel to resend the calls that the previous worker had taken. Call it before this worker takes any. If the
  * file system has been unmounted, that shows soon enough. */

@@ -1,4 +1,4 @@
-/* serving.h - a mount that is being started, served and stopped: between the files of this folder. */
+/* serving.h - the state of a mount while it starts, serves and stops. Only the files of this folder include it. */
 #ifndef PACT_SERVING_H
 #define PACT_SERVING_H
 
@@ -9,23 +9,23 @@
 #include "fs/mount/view/mount.h"
 
 struct serving {
-    struct mount mount; /* first: one pointer for both */
+    struct mount mount; /* It comes first, so that one pointer serves for both structures. */
     const struct mount_options *options;
     pthread_t loop;
     struct readers readers;
     struct backlog backlog;
     struct outage outage;
-    _Atomic int device; /* the descriptor of /dev/fuse; -1: nothing is mounted */
+    _Atomic int device; /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
     bool looping;
-    bool early; /* mounted before the tree was there */
-    bool stays; /* taking over an existing mount failed: the supervisor leaves it dead */
+    bool early; /* It was mounted before the tree had arrived. */
+    bool stays; /* Taking over an existing mount has failed, so the supervisor leaves it dead. */
     _Atomic bool stopping;
 };
 
 /* Returns the client's callbacks for changes of the tree and session, and for progress (told.c). They are valid as long
  * as `serving` lives. */
 struct client_events told_events(struct serving *serving);
-/* The mount has this session from now on. */
+/* Makes this the mount's current session. */
 void told_session(struct mount *mount, uint64_t session);
 
 #endif

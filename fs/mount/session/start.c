@@ -50,7 +50,7 @@
 enum {
     FUSE_THREADS = 4,
     WAKE_MS = 10,
-    INIT_LOOKS = 10000, /* 1 ms each: the kernel sends INIT as soon as it has mounted */
+    INIT_LOOKS = 10000, /* Each takes 1 ms. The kernel sends INIT as soon as it has mounted. */
     EMBEDDED_START_MS = 60000,
 };
 
@@ -330,8 +330,9 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     sigaction(SIGUSR2, &wake, NULL);
     mount->device = mount->handover->device;
     if (mount->resumed) {
-        cache_start(mount->cache); /* before any answer: the kernel's cache is from the previous worker */
-        resume_resend(mount);      /* before the first call is taken: it would be sent again, too */
+        /* This precedes all answers, because the kernel's cache is from the previous worker. */
+        cache_start(mount->cache);
+        resume_resend(mount); /* This precedes the first read of a call, or that call would be resent too. */
     }
     if (pthread_create(&serving->loop, NULL, run_loop, serving))
         return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
@@ -348,7 +349,7 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
     else
         atomic_store(&mount->ghosts, ghosts);
-    client_wake_idle(mount->client); /* for the backlog */
+    client_wake_idle(mount->client); /* The idle callback announces the backlog. */
     return code;
 }
 
@@ -406,8 +407,8 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
     return mount->holders && mount->locks;
 }
 
-/* Gives the root of a namespace that a user's own replica keeps to that user instead of root, unless it was already
- * given to somebody. */
+/* With a user's own embedded replica, makes that user the owner of the tree's root, unless the root's attributes were
+ * changed before. */
 static void own_tree(struct mount *mount)
 {
     const struct request request = {

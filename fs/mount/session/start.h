@@ -1,4 +1,4 @@
-/* start.h - a mount's life: the client, the FUSE session and its threads, the ghosts. */
+/* start.h - starts and stops a mount: the client, the FUSE session and its threads, and the ghosts. */
 #ifndef PACT_START_H
 #define PACT_START_H
 
@@ -14,27 +14,29 @@ struct mount_options {
     const char *mountpoint; /* an absolute path */
     const char *servers;    /* as client_open takes them */
     struct link_keys keys;
-    const char *key_file;                       /* as client_options has it */
-    const char *root;                           /* the directory to mount: "/", "/sub" … */
-    const char *keep[MOUNT_KEPT + 1];           /* directories of the namespace that are here whole; NULL: the end */
-    const char *flags[MOUNT_FLAGS + 1];         /* for the kernel: "noexec", "context=LABEL" …; NULL: the end */
+    const char *key_file;               /* as client_options has it */
+    const char *root;                   /* the directory to mount: "/", "/sub" … */
+    const char *keep[MOUNT_KEPT + 1];   /* The directories that are kept here in full. The list ends with NULL. */
+    const char *flags[MOUNT_FLAGS + 1]; /* Options for the kernel, such as "noexec". The list ends with NULL. */
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
-    uint32_t commit_ms;                         /* of files that stay open; 0: the default */
-    bool writes_through;                        /* commit=0; commit_ms then serves mapped files and retries */
-    bool background;                            /* whoever started us must not wait for our descriptors */
-    bool read_only;                             /* enforced here: on an ro file system the kernel would refuse ghosts */
-    bool literal;                               /* tokens in names are not looked for */
+    uint32_t commit_ms;                         /* The commit interval for files that stay open. 0 means the default. */
+    bool writes_through; /* Set by commit=0. commit_ms then applies only to mapped files and retries. */
+    bool background;     /* The starting process must not wait for our descriptors to close. */
+    bool read_only; /* The mount enforces this itself, because on an ro file system the kernel would refuse ghosts. */
+    bool literal;   /* Tokens in names are not interpreted. */
     bool linearizable;
-    bool embedded;   /* the replica is in this process: it is there, however long it takes to begin */
-    uint64_t memory; /* bytes of what others made that the mount keeps, as far as it is not in use; 0: the default */
-    int lost;        /* the signal for those who are fenced; 0: none */
-    bool patient;    /* if no replica answers within op_timeout, it mounts and waits as long as it takes */
+    bool embedded; /* The replica runs in this process, so the mount waits longer for it to start. */
+    /* Above this many bytes, the mount drops cached znodes that are not in use. 0 means the default. */
+    uint64_t memory;
+    int lost;                 /* The signal for fenced processes, or 0. */
+    bool patient;             /* If no replica answers within op_timeout, mount anyway and wait without limit. */
     void (*waits)(void *arg); /* called when that wait begins */
-    void (*ended)(void *arg); /* the mount was unmounted from outside; in another thread */
+    void (*ended)(void *arg); /* Called in another thread when the mount is unmounted from outside. */
     void *arg;
-    struct handover *handover; /* state left by a dead process's mount_start, and by this one for the next */
-    int device;                /* the descriptor of /dev/fuse, kept by another process; -1: attach gives it */
-    int (*attach)(void); /* called when the tree is there: mounts (mount_attach, in that process); -1: it cannot */
+    struct handover *handover; /* The state that a dead worker has left, and that this one leaves to the next. */
+    int device; /* The descriptor of /dev/fuse, which another process keeps. If it is -1, `attach` provides it. */
+    /* Called once the tree has arrived. It has that process run mount_attach, and returns the descriptor or -1. */
+    int (*attach)(void);
 };
 
 /* Returns whether the daemon of the mount at this path has died. `stat` would not tell: the kernel may still answer

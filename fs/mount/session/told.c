@@ -96,7 +96,7 @@ static void on_told(void *arg)
         ghosts_begin(ghosts);
 }
 
-/* Lets go of unused nodes, but not while the mount starts: it still needs its root and what the previous worker
+/* Unsubscribes from unused nodes, but not while the mount starts: it still needs its root and what the previous worker
  * left. */
 static void on_idle(void *arg)
 {

@@ -15,11 +15,11 @@ enum control {
     CONTROL_QUOTA,
     CONTROL_DATA,
     CONTROL_LOCKS,
-    CONTROL_SESSION, /* this and the next three: only in the mount's root */
+    CONTROL_SESSION, /* This file and the next three exist only in the mount's root. */
     CONTROL_ENSEMBLE,
     CONTROL_CALLS,
     CONTROL_METRICS,
-    CONTROL_AT, /* a directory: of each, as it was */
+    CONTROL_AT, /* The directory .pact/at, which shows history. */
     CONTROL_END,
 };
 
@@ -28,7 +28,7 @@ enum control {
 bool control_is(fuse_ino_t ino);
 bool control_writable(enum control kind);
 enum control control_kind(fuse_ino_t ino);
-uint64_t control_id(fuse_ino_t ino); /* the directory's */
+uint64_t control_id(fuse_ino_t ino); /* Returns the id of the directory. */
 fuse_ino_t control_ino(enum control kind, uint64_t id);
 
 #endif

@@ -24,19 +24,20 @@
 
 enum {
     HANDOVER_INIT_BYTES = 256,
-    HANDOVER_OWNED = 65536, /* further nodes lose their owner in a kill, and end with the session */
-    HANDOVER_GHOSTS = 1024, /* of all workers whose threads the kernel still holds */
+    /* Nodes beyond this number lose their owner if the worker is killed, and end with the session. */
+    HANDOVER_OWNED = 65536,
+    HANDOVER_GHOSTS = 1024, /* This counts the ghost threads of all workers that the kernel still holds. */
     HANDOVER_RETRIES = 1024,
 };
 #define HANDOVER_KNOWN_IDS  (1ull << 32) /* higher ids are assumed to be known */
-#define HANDOVER_KNOWN_PAGE 32768u       /* ids whose bits are in one page of memory */
+#define HANDOVER_KNOWN_PAGE 32768u       /* The number of ids whose bits fit into one page of memory. */
 
 enum handover_handle_bit {
     HANDOVER_DIRECTORY = 1,
     HANDOVER_WRITABLE = 2,
     HANDOVER_UNBORN = 4,
     HANDOVER_BY_USER = 8,
-    HANDOVER_STAGED = 16,    /* something was written and is not committed: it is lost */
+    HANDOVER_STAGED = 16,    /* It has uncommitted writes, which are lost if the worker dies. */
     HANDOVER_LOCKED = 32,    /* it holds a lock, as long as the session lives */
     HANDOVER_LOCK_LOST = 64, /* it held one under a session that was lost */
     HANDOVER_SHARED = 128,   /* what is staged through it was written through other handles, too */
@@ -46,11 +47,11 @@ enum handover_handle_bit {
 struct handover_handle {
     _Atomic uint64_t fh; /* 0: free */
     uint64_t ino;
-    uint64_t unnamed; /* the kernel's inode, if that was opened without a name and has one by now; else 0 */
+    uint64_t unnamed; /* The kernel's inode if the file was opened without a name and has one now. Otherwise 0. */
     uint64_t opener;  /* the kernel's number of the call that opened it */
     pid_t tgid;
-    uint64_t identity; /* of the thread group */
-    pid_t asker;       /* who asked for the lock that it was granted last; 0: nobody */
+    uint64_t identity; /* The identity of the thread group (process.h). */
+    pid_t asker;       /* The process that asked for the last granted lock, or 0. */
     uint64_t asker_identity;
     _Atomic uint32_t bits;
 };
@@ -59,7 +60,7 @@ struct handover_owned {
     _Atomic uint64_t id; /* 0: free */
     pid_t pid;
     bool stays;        /* the process only made the node, which outlives it */
-    uint64_t identity; /* of the process */
+    uint64_t identity; /* The identity of the process. */
 };
 
 struct handover_fenced {
@@ -70,12 +71,12 @@ struct handover_fenced {
 /* A directory at a moment (fs/mount/past/past.h). */
 enum { HANDOVER_PAST_NAME = 32 };
 struct handover_past {
-    _Atomic uint64_t number;       /* 0: free; none is given twice */
-    uint64_t directory;            /* the id that it has now */
-    char name[HANDOVER_PAST_NAME]; /* the moment as it was looked up, */
-    struct moment moment;          /* and as it was understood; a zxid alone, once that is known */
-    uint64_t sum;                  /* of what was there (past_tree.h); 0: not known yet */
-    uint64_t made_ms, used_ms;     /* clock.h */
+    _Atomic uint64_t number;       /* 0 in a free slot. No number is used twice. */
+    uint64_t directory;            /* Its id in the current tree. */
+    char name[HANDOVER_PAST_NAME]; /* The moment as it was looked up. */
+    struct moment moment;          /* The parsed moment. It is replaced by the exact zxid once that is known. */
+    uint64_t sum;                  /* The checksum of its tree (past_tree.h), or 0 before the first fetch. */
+    uint64_t made_ms, used_ms;     /* Times of clock_ms. */
     pid_t users[LIMIT_PAST_USERS];
     uint32_t next_user;
 };
@@ -85,24 +86,27 @@ struct handover {
     uint8_t init[HANDOVER_INIT_BYTES];
     uint64_t root;           /* set before INIT comes */
     dev_t device;            /* st_dev of the mount */
-    bool resumable;          /* the kernel can send calls again */
+    bool resumable;          /* The kernel can resend calls. */
     bool epochs;             /* the kernel can forget all names at once */
-    _Atomic size_t init_len; /* 0: the kernel has not asked yet */
+    _Atomic size_t init_len; /* 0 until the kernel has sent INIT. */
     _Atomic uint64_t last_handle;
     struct handover_handle handles[LIMIT_HANDLES]; /* at fh % LIMIT_HANDLES */
     struct handover_owned owned[HANDOVER_OWNED];
-    _Atomic uint32_t fenced_current; /* which of the two counts */
+    _Atomic uint32_t fenced_current; /* The index of the valid element of `fenced`. */
     struct {
         size_t count;
         struct handover_fenced list[LIMIT_HOLDERS];
     } fenced[2];
-    _Atomic uint64_t ghosts[HANDOVER_GHOSTS];   /* thread and, in the upper half, process; 0: free */
-    _Atomic uint64_t retries[HANDOVER_RETRIES]; /* fs/mount/ops/retry.c; 0: free */
+    /* The process in the upper half and the thread in the lower. 0 in a free slot. */
+    _Atomic uint64_t ghosts[HANDOVER_GHOSTS];
+    _Atomic uint64_t retries[HANDOVER_RETRIES]; /* See fs/mount/ops/retry.c. 0 in a free slot. */
     _Atomic uint64_t last_past;
     struct handover_past pasts[LIMIT_PASTS];
-    _Atomic uint64_t announced; /* zxid: all changes up to this one have been announced */
-    _Atomic uint64_t resting;   /* except content that this mount committed from this zxid on; 0: no exception */
-    _Atomic bool known_pages[HANDOVER_KNOWN_IDS / HANDOVER_KNOWN_PAGE]; /* where a bit was ever set */
+    _Atomic uint64_t announced; /* All changes up to this zxid have been announced. */
+    /* Unless this is 0, content that this mount committed from this zxid on may still be unannounced. */
+    _Atomic uint64_t resting;
+    /* The pages of `known` in which a bit was ever set. */
+    _Atomic bool known_pages[HANDOVER_KNOWN_IDS / HANDOVER_KNOWN_PAGE];
     _Atomic uint64_t known[HANDOVER_KNOWN_IDS / 64];
 };
 
@@ -114,7 +118,7 @@ bool handover_left(const struct handover *handover);
 /* Visits a copy of each open description until a visit returns true. Returns whether one did. */
 bool handover_each_handle(const struct handover *handover,
                           bool (*visit)(void *arg, const struct handover_handle *handle), void *arg);
-/* Notes a ghost thread of this process. NULL: there is no room. */
+/* Records a ghost thread of this process, and returns its slot. Returns NULL if there is no room. */
 _Atomic uint64_t *handover_add_ghost(struct handover *handover, pid_t tid);
 
 #endif

@@ -1,6 +1,7 @@
 #include "fs/mount/view/inode_attr.h"
 
-/* Under root=/sub the kernel's 1 is sub; the true root cannot be reached from below it. */
+/* Under root=/sub, the kernel's inode 1 is sub. This is unambiguous, because the true root cannot be reached from
+ * there. */
 fuse_ino_t inode_of(const struct mount *mount, uint64_t id)
 {
     return id == mount->root ? FUSE_ROOT_ID : id;

@@ -1,4 +1,4 @@
-/* inode_attr.h - a znode as the kernel wants to see it: its inode number and its attributes. */
+/* inode_attr.h - converts a znode to the inode number and attributes that the kernel sees. */
 #ifndef PACT_INODE_ATTR_H
 #define PACT_INODE_ATTR_H
 

@@ -25,15 +25,15 @@ struct ghosts;
 struct mount {
     struct client *client;
     struct handover *handover; /* what the next worker will find: handover.h */
-    struct resumed *resumed;   /* the calls of the worker before; NULL: there was none */
+    struct resumed *resumed;   /* The calls of the previous worker, or NULL if there was none. */
     struct fuse_session *session;
     const char *mountpoint;
     uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
     _Atomic uint64_t own_session;
-    _Atomic uint64_t ended_session; /* the last of its own whose end the tree has shown; 0: none */
+    _Atomic uint64_t ended_session; /* Its last session whose end the tree has shown, or 0. */
     struct inodes *inodes;          /* what the kernel knows: inode.h */
     struct files *files;            /* open files: file.h */
-    struct contents *contents;      /* of large files: content.h */
+    struct contents *contents;      /* the content of large files: content.h */
     struct handles *handles;        /* open descriptions of files and directories: handle.h */
     struct routes *routes;          /* what others have just moved, and which symlinks threads have read: route.h */
     struct origins *origins;        /* opens whose path is not confirmed yet: origin.h */
@@ -51,9 +51,9 @@ struct mount {
     _Atomic uint64_t staged_bytes;  /* of all handles together; at most LIMIT_STAGED_BYTES */
     struct fdtables *fdtables;      /* descriptor tables of callers: fdtable.h */
     struct pasts *pasts;            /* directories as they were: past.h */
-    struct calls *calls;            /* how often the kernel asked, and what: calls.h */
+    struct calls *calls;            /* counts of the kernel's requests: calls.h */
     dev_t device;                   /* st_dev of the mount; 0 until it answers */
-    uint64_t memory;                /* bytes; above this, unused nodes are dropped */
+    uint64_t memory;                /* Above this many bytes, unused nodes are dropped. */
     bool read_only, tokens, linearizable, background;
     bool writes_through;     /* commit=0: each write and truncation is committed before its call returns */
     bool kernel_permissions; /* default_permissions is on (root); else the daemon checks */
@@ -64,7 +64,7 @@ struct mount {
 struct mount *mount_of(fuse_req_t req);
 /* Returns ERR_OK if a modifying call is allowed now, else READ_ONLY, NO_QUORUM or SESSION_EXPIRED. */
 int mount_writable(const struct mount *mount);
-/* Works like client_info, but calls a session connected only while the mount takes changes under it. */
+/* Works like client_info, but reports CLIENT_CONNECTED only while the mount accepts changes under that session. */
 void mount_info(const struct mount *mount, struct client_info *info);
 /* Reads a znode's stat from the current tree. Returns ERR_OK or ERR_NO_NODE. */
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat);
@@ -73,7 +73,7 @@ bool mount_child(struct mount *mount, uint64_t parent, const char *name, struct 
 
 /* Replies with the errno of a code; ERR_OK is success. */
 void reply_code(fuse_req_t req, int code);
-void reply_written(fuse_req_t req, int code, size_t len); /* to a write of `len` bytes */
+void reply_written(fuse_req_t req, int code, size_t len); /* Replies to a write of `len` bytes. */
 /* Replies to getxattr or listxattr, whose caller has room for `size` bytes; with 0 it asks for the length. */
 void reply_xattr(fuse_req_t req, const void *at, size_t len, size_t size);
 /* Works like reply_code for a call on an inode that a name led to. If the node is gone it replies ESTALE, so that the

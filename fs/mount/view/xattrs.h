@@ -1,14 +1,14 @@
-/* xattrs.h - a copy of what a znode's extended attributes are made from, which outlives the lock on the tree. */
+/* xattrs.h - a copy of a znode's extended attributes and ACL, which can be used after the tree is unlocked. */
 #ifndef PACT_XATTRS_H
 #define PACT_XATTRS_H
 
 #include "replica/state/state.h"
 
-/* Zeroed, it is that of a znode without any. */
+/* All zeros stands for a znode without any. */
 struct xattrs {
     struct bytes packed; /* as node_xattrs has them */
     struct bytes acl;
-    void *memory; /* owned; holds both */
+    void *memory; /* The structure owns this memory, which holds both. */
 };
 
 /* The caller releases the result with xattrs_free. */
