@@ -1,10 +1,10 @@
-/* access.c - whether a ZooKeeper client may do what it asks for, and the lists that say so. */
+/* access.c - checks whether a session may do what it requests, and stores the ACL lists of znodes. */
 #include <string.h>
 
 #include "proto/memory.h"
 #include "replica/state/internal.h"
 
-/* What is left to judge by when a znode has gone. */
+/* The mode and ACL list of a deleted znode, kept to decide which clients may learn of the deletion. */
 struct lost_access {
     uint32_t mode;
     uint32_t len;
@@ -13,7 +13,8 @@ struct lost_access {
 
 enum { OTHERS_READ = 04, OTHERS_WRITE = 02, OTHERS_SEARCH = 01, MODE_STICKY = 01000 };
 
-static const struct bytes open_list = {"\037world:anyone", sizeof "\037world:anyone"}; /* the NUL is part of it */
+/* The length includes the NUL. */
+static const struct bytes open_list = {"\037world:anyone", sizeof "\037world:anyone"};
 
 /* --- the lists of znodes --- */
 
@@ -58,7 +59,7 @@ void access_set(struct node *node, struct bytes acl, const struct node *like)
     access_share(node, like);
 }
 
-/* --- judging --- */
+/* --- authorization --- */
 
 static bool any_is_super(struct bytes ids)
 {
@@ -74,14 +75,17 @@ static bool list_allows(struct bytes acl, const struct session *client, unsigned
     return acl_allows(&client->account->verdicts, acl, blob_bytes(client->ids), perms);
 }
 
-/* Returns whether lists and modes hold the actor back. */
+/* Returns whether the actor is a ZooKeeper client without the `super` id, so that ACL lists and modes restrict it. */
 static bool is_plain_client(const struct actor *actor)
 {
     return actor->client != NULL && !any_is_super(blob_bytes(actor->client->ids));
 }
 
-/* Others may search every directory from this one up to the root that has no list. The root's list is not a client's
- * choice, so it does not open what mounts have made. */
+/*
+ * Returns whether "others" have search permission on every directory without an ACL list, from this one up to the root.
+ * With name_rights the root's mode counts too: no client chose the root's list, so that list must not open what mounts
+ * have created.
+ */
 static bool others_may_reach(const struct actor *actor, const struct node *directory)
 {
     for (; directory != NULL; directory = directory->parent) {
@@ -115,21 +119,27 @@ static bool client_may(const struct actor *actor, const struct node *name, unsig
     return (perms_of_others(node->attr.mode) & perms) != 0 && others_reach_any_name(actor, node);
 }
 
-/* Only mounts make hard links, also to the znodes of clients. */
+/*
+ * Returns whether the name counts as created by a ZooKeeper client. A hard link never does, because only mounts create
+ * hard links, even to the znodes of clients.
+ */
 static bool is_clients_name(const struct node *name)
 {
     const struct node *node = node_target(name);
     return (node_acl(node).len > 0 || (node->attr.flags & NODE_ANY_KIND) != 0) && node_name_id(name) == node->id;
 }
 
-/* A client owns nothing that a mount has made, so the sticky bit always stops it. */
+/*
+ * Returns whether the modes let a client remove a name that a mount has created. A client never owns such a name, so
+ * the sticky bit always forbids the removal.
+ */
 static bool others_may_take(const struct actor *actor, const struct node *name)
 {
     const unsigned mode = name->parent->attr.mode & (OTHERS_WRITE | OTHERS_SEARCH | MODE_STICKY);
     return mode == (OTHERS_WRITE | OTHERS_SEARCH) && others_may_reach(actor, name->parent);
 }
 
-/* NULL: it may do everything. */
+/* Returns the record that restricts a principal, or NULL if the principal has full access. */
 static const struct principal_info *limits_of(const struct state *state, uint64_t principal)
 {
     static const struct principal_info revoked;
@@ -141,8 +151,10 @@ static const struct principal_info *limits_of(const struct state *state, uint64_
     return grant_is_whole(info) ? NULL : info;
 }
 
-/* ZooKeeper's clients have no key: their ids and the lists say who they are. If their port acts for a principal, both
- * must allow it. */
+/*
+ * ZooKeeper clients have no key, so their ids and the ACL lists decide what they may do. If their port acts for a
+ * principal, both the ACL list and the principal's grants must allow a request.
+ */
 struct actor access_actor(const struct state *state, const struct session *session, uint64_t principal)
 {
     const bool client = session != NULL && session->ids != NULL;
@@ -279,7 +291,7 @@ struct lost_access *access_lose(const struct node *name)
     return access;
 }
 
-/* If the directory has gone as well, only the znode's own mode is left to ask. */
+/* If the parent directory was deleted too, its mode is unknown, so only the znode's own mode or ACL list is checked. */
 bool change_allows(const struct state *state, const struct change *change, uint64_t session, unsigned perms)
 {
     const struct actor actor = actor_of(state, session);

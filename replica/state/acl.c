@@ -6,7 +6,7 @@
 #include "replica/state/internal.h"
 #include "replica/state/text_set.h"
 
-/* Takes an id and its NUL off, `skip` bytes into the list. */
+/* Removes `skip` bytes, an id and its NUL from the start of the list. Returns false if the id is incomplete. */
 static bool take_id(struct bytes *list, size_t skip, struct bytes *id)
 {
     const char *at = list->at;
@@ -45,7 +45,7 @@ bool acl_next(struct bytes *acl, struct acl_item *item)
 
 /* --- making lists --- */
 
-/* Where the scheme of an id ends; NULL: it has none. */
+/* Returns the colon that ends the scheme of an id, or NULL if the id has no scheme. */
 static const char *find_colon(struct bytes id)
 {
     const char *colon = id.len == 0 ? NULL : memchr(id.at, ':', id.len);
@@ -114,7 +114,7 @@ int acl_check(struct bytes acl)
     return ERR_OK;
 }
 
-/* --- judging --- */
+/* --- authorization --- */
 
 static const struct bytes everybody = {"world:anyone", sizeof "world:anyone" - 1};
 
@@ -131,7 +131,7 @@ bool id_matches(struct bytes id, struct bytes granted)
                           (struct bytes){(const char *)granted.at + scheme, granted.len - scheme});
 }
 
-/* A network matches by more than its text. A session has one address, so the loop is short. */
+/* Networks need a loop, since comparing texts does not match them. A session has one address, so the loop is short. */
 static bool any_in_network(struct bytes addresses, struct bytes granted)
 {
     for (struct bytes id; ids_next(&addresses, &id);)

@@ -1,15 +1,17 @@
-/* acl.h - ZooKeeper's ids and ACL lists, packed as requests and the state hold them.
+/*
+ * acl.h - ZooKeeper's ids and ACL lists, in the packed form that requests and the state use.
  *
- * An id is a scheme, a ':' and what the scheme knows somebody by: "ip:10.0.0.7", "digest:bob:hash", "world:anyone".
- * The first ':' ends the scheme. A list of ids is each id with a NUL behind it; an ACL list has a byte of permissions
- * before each id. Pure functions; what is read is borrowed. */
+ * An id consists of a scheme, a ':' and an identity within that scheme: "ip:10.0.0.7", "digest:bob:hash",
+ * "world:anyone". The first ':' ends the scheme. In a list of ids, each id is followed by a NUL. An ACL list also has a
+ * byte of permissions before each id. The functions are pure, and the ids that they return point into the list.
+ */
 #ifndef PACT_ACL_H
 #define PACT_ACL_H
 
 #include "proto/limits.h"
 #include "proto/request.h"
 
-/* ZooKeeper's numbers. */
+/* The permission bits have the same values as in ZooKeeper. */
 enum acl_perm { ACL_READ = 1, ACL_WRITE = 2, ACL_CREATE = 4, ACL_DELETE = 8, ACL_ADMIN = 16, ACL_ALL = 31 };
 
 struct acl_item {
@@ -17,30 +19,37 @@ struct acl_item {
     struct bytes id;
 };
 
-/* Takes the first item off. False at the end, or if what follows is malformed. */
+/* These two remove the first item from a list and return it. They return false at the end or at a malformed item. */
 bool acl_next(struct bytes *acl, struct acl_item *item);
 bool ids_next(struct bytes *ids, struct bytes *id);
 /* Returns whether the list has exactly this id. */
 bool ids_have(struct bytes ids, struct bytes id);
 
-/* Appends to a list that is *len bytes long. False, and nothing added: it would exceed its limit, the scheme is empty
- * or has a ':', there is a NUL in either, or a permission that is none. */
+/*
+ * These two append an item to a list that is *len bytes long. They return false and add nothing if the list would
+ * exceed its limit, the scheme is empty or contains a ':', the scheme or id contains a NUL, or `perms` has an unknown
+ * bit.
+ */
 bool acl_add(uint8_t acl[LIMIT_ACL_BYTES], size_t *len, unsigned perms, struct bytes scheme, struct bytes id);
 bool ids_add(uint8_t ids[LIMIT_IDS_BYTES], size_t *len, struct bytes scheme, struct bytes id);
 
-/* ERR_OK if a list is well formed and within its limit, or empty; ERR_INVALID, ERR_TOO_BIG. */
+/* These two return ERR_OK for an empty or well-formed list, ERR_TOO_BIG above the size limit, or else ERR_INVALID. */
 int acl_check(struct bytes acl);
 int ids_check(struct bytes ids);
 
-/* Who has the id `id` also has what a list grants to `granted`: the same text, everybody for "world:anyone", and for
- * the scheme "ip" an address within the given network ("ip:10.0.0.0/8", "ip:fd00::/16"). */
+/*
+ * Returns whether an ACL item for `granted` applies to a client with `id`. It applies if the two texts are equal, if
+ * `granted` is "world:anyone", or if `id` is an address in the network of `granted` ("ip:10.0.0.0/8", "ip:fd00::/16").
+ */
 bool id_matches(struct bytes id, struct bytes granted);
 
-/* The last verdicts on long lists. The operations of a multi, and the watchers of a znode, mostly ask the same. It
- * begins zeroed. */
+/*
+ * A cache of the latest results for long ACL lists. It helps because the operations of a multi, and the watchers of a
+ * znode, mostly repeat the same check. Initialize it with zeros.
+ */
 struct acl_verdicts {
     struct acl_verdict {
-        struct blob *acl, *ids; /* copies; acl NULL: the slot is free */
+        struct blob *acl, *ids; /* Both are copies. The slot is free if `acl` is NULL. */
         unsigned perms;
         bool allowed;
     } slots[4];

@@ -13,7 +13,7 @@ static int digit_value(char c)
     return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-/* Takes a number off, at most `digits` long. False if there is none or it is above `max`. */
+/* Consumes a number of at most `digits` digits. Returns false if there is no number or if it exceeds `max`. */
 static bool take_number(struct bytes *text, int base, size_t digits, unsigned max, unsigned *number)
 {
     const char *at = text->at;
@@ -48,11 +48,13 @@ static bool parse_v4(struct bytes text, uint8_t to[V4_BYTES])
     return text.len == 0;
 }
 
-/* Groups of two bytes between colons, the last two perhaps as an IPv4 address. A "::" stands, once, for as many zeros
- * as are missing. */
+/*
+ * Parses groups of two bytes that are separated by colons. The last two groups may be written as an IPv4 address. A
+ * single "::" stands for all missing zeros.
+ */
 static bool parse_v6(struct bytes text, uint8_t to[V6_BYTES])
 {
-    size_t len = 0, gap = V6_BYTES; /* V6_BYTES: none */
+    size_t len = 0, gap = V6_BYTES; /* `gap` is the offset of "::", or V6_BYTES if there is none. */
     if (take_char(&text, ':') && (text.len == 0 || *(const char *)text.at != ':'))
         return false;
     while (text.len > 0) {
@@ -81,7 +83,7 @@ static bool parse_v6(struct bytes text, uint8_t to[V6_BYTES])
     return true;
 }
 
-/* The length of the address in bytes; 0: it is malformed. */
+/* Returns the length of the address in bytes, or 0 if the text is malformed. */
 static size_t parse(struct bytes text, uint8_t to[V6_BYTES])
 {
     if (parse_v4(text, to))
@@ -89,7 +91,7 @@ static size_t parse(struct bytes text, uint8_t to[V6_BYTES])
     return parse_v6(text, to) ? V6_BYTES : 0;
 }
 
-/* Takes "/8" off the end of a network. False if what follows the '/' is no number of bits. */
+/* Removes a prefix length such as "/8" from a network. Returns false if that length is not a valid number of bits. */
 static bool split_bits(struct bytes *network, bool *given, unsigned *bits)
 {
     const char *slash = network->len == 0 ? NULL : memchr(network->at, '/', network->len);

@@ -1,11 +1,16 @@
-/* address.h - network addresses as text: 10.0.0.7, fd00::7. The C library's parsers are not pure. */
+/*
+ * address.h - network addresses as text: 10.0.0.7, fd00::7. The C library's parsers are not used, because the state
+ * machine must be pure.
+ */
 #ifndef PACT_STATE_ADDRESS_H
 #define PACT_STATE_ADDRESS_H
 
 #include "proto/request.h"
 
-/* Whether an address belongs to a network: an address, or one with the number of its leading bits that count
- * (10.0.0.0/8). False if either is malformed or they are of different families. */
+/*
+ * Returns whether an address belongs to a network. The network is a single address, or an address with a prefix length
+ * (10.0.0.0/8). Returns false if either is malformed or if their address families differ.
+ */
 bool address_within(struct bytes address, struct bytes network);
 
 #endif

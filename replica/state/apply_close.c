@@ -1,6 +1,9 @@
-/* apply_close.c - the end of a session. What it owns goes with it in one entry, unless that would take long. Then the
- * first OP_CLOSE_SESSION only marks the session as closing. The leader deletes the znodes in further entries, and
- * closes the session again when few are left. The locks go last, so that their next holders find none of those znodes.
+/*
+ * apply_close.c - closes a session.
+ *
+ * One entry deletes everything that the session owns, unless that would take long. In that case the first
+ * OP_CLOSE_SESSION only marks the session as closing. The leader deletes the znodes in further entries, and closes the
+ * session again when few are left. The locks are released last, so that their next holders find none of those znodes.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +13,7 @@
 #include "replica/state/lock.h"
 #include "replica/state/plant.h"
 
-/* Shows what goes with a session, each znode once and in no fixed order, until a visit returns false. */
+/* Visits each ephemeral znode and uncommitted file of a session once, in any order, until a visit returns false. */
 static void each_owned(const struct session *session, bool (*visit)(void *arg, const struct node *node), void *arg)
 {
     for (const struct hook *hook = session->owned.next; hook != &session->owned; hook = hook->next)
@@ -23,7 +26,7 @@ static void each_owned(const struct session *session, bool (*visit)(void *arg, c
     }
 }
 
-/* --- much or little --- */
+/* --- the cost of closing --- */
 
 /* Adds the cost of deleting a znode, in which a plain name counts as 1. Returns false once the sum is too much. */
 static bool add_cost(void *arg, const struct node *node)
@@ -74,7 +77,7 @@ bool state_each_leftover(const struct state *state, uint64_t id, bool (*visit)(v
     return true;
 }
 
-/* --- the end --- */
+/* --- closing --- */
 
 static bool note_id(void *arg, const struct node *node)
 {
@@ -83,8 +86,10 @@ static bool note_id(void *arg, const struct node *node)
     return true;
 }
 
-/* Deletes in the order of the ids, which is the same on every replica. None of the znodes has children, so no deletion
- * can be refused. Each is committed by itself, as the journal of a million would be large. */
+/*
+ * Deletes in the order of the ids, which is the same on every replica. None of the znodes has children, so no deletion
+ * can be refused. Each deletion is committed separately, because one journal for a million znodes would be large.
+ */
 static void delete_owned(struct apply *apply, struct session *session)
 {
     uint64_t *ids = mem_new((session->info.ephemerals + 1) * sizeof *ids), *end = ids;

@@ -1,8 +1,10 @@
-/* apply_link.c - names of files: making further ones, and taking names away.
+/*
+ * apply_link.c - creates hard links and removes names.
  *
- * Of a znode's names the oldest is the znode's own node; each other is a node of its own (internal.h, invariant 7).
- * When the oldest goes, the znode takes the place of the next oldest, whose node ends; the id of that stays with the
- * name. */
+ * The oldest name of a znode is stored in the znode's own node. Every other name is a separate link node (internal.h,
+ * invariant 7). When the oldest name is removed, the znode moves to the position of the next oldest name, and that link
+ * node is freed. The name keeps the id of the link node.
+ */
 #include "replica/state/internal.h"
 
 void apply_take_out(struct apply *apply, struct node *node)
@@ -15,7 +17,7 @@ void apply_take_out(struct apply *apply, struct node *node)
     tree_account(apply->state, node->parent, -bytes, -nodes);
 }
 
-/* The znode leaves its place for that of its oldest further name. Nobody sees a change there. */
+/* Moves the znode to the position of its oldest hard link and removes the link node. Clients see no change there. */
 static void take_next_place(struct apply *apply, struct node *node)
 {
     struct state *state = apply->state;
@@ -78,7 +80,7 @@ static int may_link(struct apply *apply, const struct node *node, const struct p
     return quota_check(place->parent, NULL, 0, 1);
 }
 
-/* The change says where the znode has its oldest name. */
+/* Records a new hard link as a change. to_parent and to_name give the oldest name of the znode. */
 static void note_link(struct apply *apply, const struct node *link)
 {
     const struct node *target = node_target(link);
@@ -98,7 +100,7 @@ int apply_link(struct apply *apply, const struct op_link *op)
     if (node == NULL)
         return code;
     node = node_target(node);
-    code = apply_may(apply, node, ACL_WRITE); /* by its new name it could be written */
+    code = apply_may(apply, node, ACL_WRITE); /* The new name could be used to write the file. */
     if (code != ERR_OK)
         return code;
     code = apply_find_place(apply, op->at, &(struct lifetime){0}, &place);

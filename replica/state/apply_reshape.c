@@ -1,8 +1,10 @@
-/* apply_reshape.c - a znode of any kind becomes a directory or a file, as its use asks for. The kernel of a mount could
- * not bear an inode that changes its type, so another znode takes its place. */
+/*
+ * apply_reshape.c - turns a znode with the any_kind flag from a file into a directory or back, as its use requires. The
+ * kernel of a mount does not accept an inode that changes its type, so a new znode replaces the old one.
+ */
 #include "replica/state/internal.h"
 
-/* A directory is one for good once it had a child, or has what only directories have. */
+/* A directory stays a directory once it has had a child, or if it has an attribute that only directories can have. */
 static bool may_become_file(const struct node *node)
 {
     const struct directory_attr *directory = &node_directory(node)->attr;
@@ -15,7 +17,7 @@ bool apply_may_reshape(const struct apply *apply, const struct node *node)
     if (!apply->reshapes || (node->attr.flags & NODE_ANY_KIND) == 0 || node->parent == NULL)
         return false;
     if (grant_knows(apply->state, node->id))
-        return false; /* grants go by the id */
+        return false; /* A grant refers to the znode's id, which would change. */
     return node_is_directory(node) ? may_become_file(node) : node->attr.links == 0;
 }
 
@@ -25,11 +27,11 @@ static void copy_more(struct node *to, const struct node *from)
         return;
     struct more *more = node_need_more(to);
     more->attr = from->more->attr;
-    more->attr.name_id = 0; /* the name is the new znode's own */
+    more->attr.name_id = 0; /* The name takes the id of the new znode. */
     more_ref(&more->attr);
 }
 
-/* Files are not executable, directories can be searched by whoever can read them. */
+/* Returns the mode for the new kind: a file is not executable, and a directory is searchable if it is readable. */
 static uint16_t mode_of(const struct node *from)
 {
     uint16_t mode = from->attr.mode & 0666;
@@ -47,7 +49,7 @@ static struct node *copy(struct state *state, const struct node *from)
     data_ref(to->attr.data);
     copy_more(to, from);
     if (!node_is_directory(to)) {
-        to->attr.change_zxid = state->zxid; /* files have no other mark that tells cursors how new they are */
+        to->attr.change_zxid = state->zxid; /* Snapshot cursors have no other way to see that a file is new. */
         return to;
     }
     struct directory *directory = node_directory(to);
@@ -78,7 +80,7 @@ struct node *apply_reshape(struct apply *apply, struct node *node)
     tree_unlink(state, node);
     tree_remove(state, node);
     lifetime_index(state, other);
-    tree_place(state, other, parent, node_name(node)); /* as heavy as the old one: no sum changes */
+    tree_place(state, other, parent, node_name(node)); /* The size is unchanged, so the subtree sums stay. */
     note(apply, CHANGE_CREATE, other);
     return other;
 }

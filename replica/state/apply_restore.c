@@ -1,15 +1,15 @@
-/* apply_restore.c - a znode as it was in another ensemble. */
+/* apply_restore.c - applies OP_RESTORE, which recreates a znode as it was in another ensemble. */
 #include "proto/number.h"
 #include "replica/state/internal.h"
 
-/* Children that are restored are in the cversion that their parent was restored with. */
+/* Undoes the increment of the parent's cversion, because the restored cversion already counts this child. */
 static void forget_creation(struct node *parent, const struct op_create *child)
 {
     if (parent != NULL && (!child->any_kind || (parent->attr.flags & NODE_ANY_KIND) != 0))
         node_directory(parent)->attr.cversion--;
 }
 
-/* A znode that had children is a directory for good: its counter must go on. */
+/* A znode that once had children must stay a directory, so that its sequence counter continues. */
 static bool had_children(const struct op_restore *op)
 {
     return op->cversion > 0 || op->sequence > 0;
@@ -26,15 +26,17 @@ static int make_anew(struct apply *apply, const struct op_restore *op)
     return code;
 }
 
-/* A directory that had children never becomes a file. An empty container is left as it is: with children in its past it
- * would be due before those to come have been restored. */
+/*
+ * Sets had_children, so that the directory never becomes a file. A container is left unmarked, because an empty
+ * container that once had children would expire before its children are restored.
+ */
 static void mark_directory(struct node *node)
 {
     struct directory_attr *directory = &node_directory(node)->attr;
     directory->had_children |= !directory->container;
 }
 
-/* The znode as a directory, if it has to be one. NULL: the ids are used up. */
+/* Turns the znode into a directory if it once had children. Returns the znode, or NULL if no ids are left. */
 static struct node *suit_history(struct apply *apply, struct node *node, const struct op_restore *op)
 {
     if (!had_children(op))
@@ -55,7 +57,7 @@ static bool may_replace(const struct node *node, const struct op_create *create)
     return (node->attr.flags & NODE_ANY_KIND) != 0 || node->id == ROOT_ID;
 }
 
-/* Mode, owner and lifetime stay: on mounts they may have been changed. */
+/* Replaces the data of an existing znode. Mode, owner and lifetime are kept, since a mount may have changed them. */
 static int replace(struct apply *apply, struct node *node, const struct op_restore *op)
 {
     if (!may_replace(node, &op->create))

@@ -7,7 +7,7 @@
 
 enum {
     SMALL_BYTES = 64,   /* Content of this size is always kept, since the rest of its record is larger. */
-    ANSWER_BYTES = 64,  /* The record of a znode in an answer has at least so many. */
+    ANSWER_BYTES = 64,  /* A znode's record in an answer has at least this many bytes. */
     LOST_BITS = 1 << 23 /* Two znodes that share a bit cost at worst a needless second pass. */
 };
 
@@ -23,8 +23,8 @@ struct excerpt {
     /* The znodes of the directory that have content. A znode that changes its kind gets another id, but keeps its
      * czxid and its content. */
     struct numbers ids, czxids;
-    uint64_t kept;  /* bytes, of options.spare_content */
-    uint8_t *lost;  /* a bit for each hash of a czxid: such a znode may have lost its content */
+    uint64_t kept;  /* bytes that count against options.spare_content */
+    uint8_t *lost;  /* a bitmap by hash of czxid; a set bit means that the content may have been dropped */
     uint64_t grown; /* bytes that the entries since the last sweep may have added */
     uint64_t swept; /* the memory after the last sweep */
     struct pager *pager;
@@ -154,8 +154,10 @@ static uint64_t growth_of(const struct request *request)
     return bytes;
 }
 
-/* A sweep visits all that stays in memory, so sweeps are rarer when that is much. What was paged in counts half, or
- * each entry at the end of the deepest path would page that whole path in and out. */
+/*
+ * A sweep visits every node that stays in memory, so sweeps become rarer as that memory grows. Memory that was paged in
+ * counts only half. Otherwise each entry at the end of the deepest path would page that whole path in and out.
+ */
 int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len)
 {
     struct result result;
@@ -233,7 +235,7 @@ static int gather(struct excerpt *excerpt, const struct node *name, uint32_t dep
     return code;
 }
 
-/* The sums of a directory refuse most of what is too large before any of it is in memory. */
+/* Checks the subtree sums first, so that most directories that are too large are refused before being paged in. */
 static int gather_path(struct excerpt *excerpt)
 {
     int code;

@@ -1,4 +1,4 @@
-/* grant.c - whether a principal's grants, and the modes of those that act as a fixed user, allow what it asks for. */
+/* grant.c - checks a request against a principal's grants, and against the modes if it acts as a fixed user. */
 #include "replica/state/internal.h"
 
 enum { MODE_READ = 04, MODE_WRITE = 02, MODE_SEARCH = 01, MODE_ALL = 07, MODE_STICKY = 01000, MODE_SET_GID = 02000 };
@@ -24,7 +24,7 @@ static unsigned mode_for(const struct principal_info *who, const struct node *no
     return mode_bits(who, node->attr.mode, node->attr.uid, node->attr.gid);
 }
 
-/* A file's owner may always read and write it: programs open one and make it read-only before they write. */
+/* The owner may always read and write a file, because programs may make an open file read-only and then write. */
 static unsigned perms_by_mode(const struct principal_info *who, const struct node *node)
 {
     unsigned mode = mode_for(who, node), perms = 0;
@@ -47,7 +47,10 @@ static bool is_granted(const struct principal_info *who, uint64_t id, bool write
     return false;
 }
 
-/* The granted directory that the way up from a name meets, through such that may be searched. */
+/*
+ * Returns the nearest granted directory at or above a name. Returns NULL if there is none, or if the principal may not
+ * search a directory between the two.
+ */
 static const struct node *find_grant(const struct principal_info *who, const struct node *name, bool write)
 {
     for (const struct node *at = name; at != NULL; at = at->parent) {
@@ -135,7 +138,7 @@ bool grant_knows(const struct state *state, uint64_t id)
     return false;
 }
 
-/* --- what only the modes forbid --- */
+/* --- checks that depend only on modes and owners --- */
 
 bool grant_may_take(const struct principal_info *who, const struct node *name)
 {

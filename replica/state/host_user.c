@@ -1,4 +1,4 @@
-/* host_user.c - what the modes let a user of a mount do with names that the mount's kernel has not seen. */
+/* host_user.c - checks modes for a mount's user, for those names of a file that the mount's kernel has not checked. */
 #include "replica/state/internal.h"
 
 enum { MODE_WRITE = 02, MODE_SEARCH = 01, MODE_STICKY = 01000 };

@@ -6,7 +6,7 @@ const struct node *inherit_find_backup(const struct apply *apply, const struct n
     return backup != NULL && backup->parent == directory && apply_may_take(apply, backup) == ERR_OK ? backup : NULL;
 }
 
-/* A mount tracks its own ephemerals by their ids, so only a client's session is passed on. */
+/* The ephemeral owner is inherited only from a ZooKeeper client, because a mount tracks its ephemerals by id. */
 struct inheritance inheritance_of(const struct apply *apply, const struct node *name)
 {
     if (name == NULL || apply->state->version < STATE_VERSION_NAME_RIGHTS)

@@ -1,5 +1,7 @@
-/* inherit.h - what a file takes over from a znode of ZooKeeper's clients whose place it takes. Editors replace a file
- * to change it, and the clients must go on as after a change of data. See op_rename in request.h. */
+/*
+ * inherit.h - the attributes that a file inherits when it replaces a znode of a ZooKeeper client. Editors save a file
+ * by replacing it, and to the clients that must look like a change of data. See op_rename in request.h.
+ */
 #ifndef PACT_STATE_INHERIT_H
 #define PACT_STATE_INHERIT_H
 
@@ -13,9 +15,9 @@ struct inheritance {
 
 /* Returns the znode of an operation's backup_id, or NULL if a name in `directory` cannot inherit from it. */
 const struct node *inherit_find_backup(const struct apply *apply, const struct node *directory, uint64_t backup_id);
-/* Returns what a znode passes on. NULL passes on nothing. */
+/* Returns the attributes that a znode passes on. They are empty if `name` is NULL. */
 struct inheritance inheritance_of(const struct apply *apply, const struct node *name);
-/* Gives an inheritance to the file of this name, if the file can have it. The journal has noted the name. */
+/* Applies an inheritance to the named file, if the file qualifies. The name must already be in the journal. */
 void inherit(struct apply *apply, struct node *name, const struct inheritance *inheritance);
 /* Does the same for a file that `user` has renamed, if the user could change its mode. */
 void inherit_by_rename(struct apply *apply, struct node *name, const struct inheritance *inheritance,

@@ -1,9 +1,9 @@
-/* leave.c - the state of one ensemble becomes what another begins with. */
+/* leave.c - turns the state of one ensemble into the initial state of another. */
 #include <string.h>
 
 #include "replica/state/internal.h"
 
-enum { LAST_EPOCH = INT32_MAX }; /* half of all are left */
+enum { LAST_EPOCH = INT32_MAX }; /* This leaves half of all epochs to the new ensemble. */
 
 static void apply_own(struct state *state, uint64_t zxid, const struct request *request)
 {
@@ -11,8 +11,10 @@ static void apply_own(struct state *state, uint64_t zxid, const struct request *
     state_apply(state, &(struct entry){.zxid = zxid, .stamp_ns = state->stamp_ns, .request = *request}, &result, NULL);
 }
 
-/* The entries that end the sessions have an epoch of their own. The zxid after them has the counter of the one before,
- * so that two backups of one ensemble stay in their order. */
+/*
+ * The entries that close the sessions get an epoch of their own. The final zxid keeps the counter of the original zxid,
+ * so that two backups of one ensemble stay in order.
+ */
 bool state_leave_ensemble(struct state *state)
 {
     const uint64_t before = state->zxid, epoch = (before >> 32) + STATE_EPOCHS_AHEAD;
@@ -20,7 +22,7 @@ bool state_leave_ensemble(struct state *state)
     uint32_t version = state->version > STATE_VERSION_BACKUPS ? state->version : STATE_VERSION_BACKUPS;
     if (epoch > LAST_EPOCH)
         return false;
-    memset(state->cluster, 0, sizeof state->cluster); /* first, so that one entry closes any session */
+    memset(state->cluster, 0, sizeof state->cluster); /* Without a cluster id, one entry closes any session. */
     for (uint64_t id = 0, zxid = (epoch - 1) << 32; state_next_session(state, &id, &session);)
         apply_own(state, ++zxid,
                   &(struct request){.kind = OP_CLOSE_SESSION, .close_session = {session.id, CLOSE_EXPIRED}});

@@ -1,4 +1,4 @@
-/* lock_owner.c - who has which locks, by owner: a search goes from one owner to the next. */
+/* lock_owner.c - indexes locks by their owner, so that the search for deadlocks can go from owner to owner. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -50,7 +50,7 @@ struct lock_owner *lock_owner_find(const struct state *state, const struct lock 
     return find_owner(&state->locks, lock);
 }
 
-/* --- in and out --- */
+/* --- adding and removing locks --- */
 
 static struct lock_owner *new_owner(struct lock_table *locks, const struct lock *lock)
 {
@@ -109,14 +109,14 @@ void lock_owner_free_all(struct lock_table *locks)
     table_free(&locks->by_owner);
 }
 
-/* --- its locks --- */
+/* --- the locks of an owner --- */
 
 struct lock *lock_of_sibling(const struct hook *sibling)
 {
     return CONTAINER_OF(sibling, struct lock, sibling);
 }
 
-/* Goes through the shorter one of two lists: all that the owner holds, or all holders of the znode. */
+/* Iterates over the shorter of two lists: the locks that the owner holds, or the locks held on the znode. */
 struct held_walk held_walk(const struct lock_owner *owner, const struct locked *locked)
 {
     struct held_walk walk = {.owner = owner, .locked = locked};

@@ -15,7 +15,7 @@ bool member_is_same_place(const struct member_place *a, const struct member_plac
     return a->peer_port == b->peer_port && a->client_port == b->client_port && strcmp(a->host, b->host) == 0;
 }
 
-/* An IPv6 address must stand in brackets, or its colons could not be told from the ports'. */
+/* An IPv6 address must be in brackets, to distinguish its colons from those before the ports. */
 bool member_host_is_sane(const char *host)
 {
     size_t len = strlen(host);
@@ -29,7 +29,7 @@ bool member_host_is_sane(const char *host)
     return host[strcspn(host, ":[]")] == '\0';
 }
 
-/* A decimal number and nothing else. */
+/* Parses a text that consists only of a decimal number. Returns false otherwise, or above `most`. */
 static bool read_number(const char *text, uint32_t most, uint32_t *number)
 {
     uint32_t value = 0;

@@ -39,8 +39,10 @@ static uint64_t blob_cost(const struct blob *blob)
     return blob == NULL ? 0 : allocation_cost(HEAD_BYTES + blob->len + 1);
 }
 
-/* The cost follows from the node's record in a snapshot alone. A leaf that says nothing may linger in memory, so the
- * attributes decide and not the pointer. */
+/*
+ * The cost must depend only on the node's snapshot record. An empty `struct leaf` may stay allocated, so the attributes
+ * decide whether it counts, and not the pointer.
+ */
 static uint64_t cost_with(const struct node *node, const struct more_attr *more, uint64_t size)
 {
     uint64_t cost = allocation_cost(NODE_BYTES) + TABLE_BYTES + data_cost(size);
@@ -49,7 +51,7 @@ static uint64_t cost_with(const struct node *node, const struct more_attr *more,
     if (node_is_directory(node))
         cost += allocation_cost(DIRECTORY_BYTES) + blob_cost(node_directory(node)->attr.policy);
     else if (node_is_link(node))
-        cost += 2 * allocation_cost(LEAF_BYTES); /* its own, and that of its target, which lists the links */
+        cost += 2 * allocation_cost(LEAF_BYTES); /* The target needs a leaf too, to list its links. */
     else if (more != NULL && !more_is_plain(more))
         cost += allocation_cost(LEAF_BYTES);
     return more == NULL ? cost : cost + blob_cost(more->xattrs) + blob_cost(more->acl);

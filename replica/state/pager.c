@@ -127,7 +127,7 @@ static void write_out(struct pager *pager, const struct node *node)
     spill_add(pager->spill, &head, (struct bytes){pager->body, (size_t)(out.at - pager->body)});
 }
 
-/* Entering or leaving a directory changes its counts, but paging must not. */
+/* Adding or removing a child changes the directory's counts. Paging must not change them, so they are put back. */
 static void restore_counts(struct node *node, const struct spill_sums *sums)
 {
     struct directory *directory = node_directory(node);
@@ -216,7 +216,10 @@ static bool enter_node(struct pager *pager, struct node *node, struct node *pare
     return true;
 }
 
-/* Pages in the directories above as well. Each record is taken first, so the recursion ends whatever the file says. */
+/*
+ * Pages in a node and the directories above it. Each record is marked `taken` first, so the recursion ends even if the
+ * file is corrupt.
+ */
 static struct node *page_in(struct pager *pager, struct spill_head *head)
 {
     struct node *node = pager_error(pager) == ERR_OK ? read_in(pager, head) : NULL;
@@ -302,7 +305,10 @@ static void sum_below(struct pager *pager, struct spill_head *directory, uint32_
     spill_update(pager->spill, directory);
 }
 
-/* The listed nodes come in the order of their ids, in which the lists of the state take them at their ends. */
+/*
+ * Pages in the root and the nodes that must stay in memory. They are sorted by id first, so that each one is simply
+ * appended to the state's lists.
+ */
 static void build_top(struct pager *pager, uint64_t nodes)
 {
     struct spill_head root = {0};

@@ -1,13 +1,16 @@
-/* pager.h - a state that has most of its znodes in a scratch file, and still applies entries as a whole state does.
+/*
+ * pager.h - keeps most znodes of a state in a scratch file. The state still applies entries as a complete state does.
  *
  * Invariants
- *  1. A node is either in memory or has one record in the spill that is not taken.
- *  2. The directories above a node in memory are in memory. Their counts and sums include what is in the spill.
- *  3. An entry finds nodes by tree_entry and tree_child, which ask the pager for what they miss. Nodes that an entry
- *     can reach through a list stay in memory: ephemeral and unborn ones, those that may become due, and hard links.
+ *  1. A node is either in memory, or has exactly one record in the spill file (spill.h) that is not marked `taken`.
+ *  2. The directories above a node in memory are in memory. Their counts and sums include the spilled nodes.
+ *  3. An entry finds nodes by tree_entry and tree_child, which ask the pager for nodes that are not in memory. Nodes
+ *     that an entry can reach through a list stay in memory: ephemeral znodes, uncommitted files, znodes that can
+ *     expire, and hard links.
  *
- * No result of an entry depends on the bytes of a file, only on their number. So the pager may replace content by
- * zeros, and the digest of such a state means nothing. */
+ * The result of an entry depends on the size of a file, but never on its content. The pager may therefore replace
+ * content by zeros, and the digest of such a state is meaningless.
+ */
 #ifndef PACT_PAGER_H
 #define PACT_PAGER_H
 
@@ -25,11 +28,10 @@ struct pager_options {
 };
 
 struct pager *pager_new(const struct pager_options *options);
-void pager_free(struct pager *pager); /* not its state; NULL is allowed */
+void pager_free(struct pager *pager); /* Accepts NULL. The state is not freed. */
 /* Returns ERR_OK or the first error. After an error nodes are missing, and the state can only be freed. */
 int pager_error(const struct pager *pager);
-uint64_t
-pager_memory(const struct pager *pager); /* an estimate in bytes, as of the last sweep and what came in since */
+uint64_t pager_memory(const struct pager *pager); /* estimated bytes: the last sweep plus later page-ins */
 /* Returns an estimate of the bytes that a node takes in memory, without its content. */
 uint64_t pager_node_memory(const struct node *node);
 
@@ -37,8 +39,10 @@ uint64_t pager_node_memory(const struct node *node);
 void loader_use_pager(struct snapshot_loader *loader, struct pager *pager);
 /* Takes over a node that was read from a snapshot. */
 void pager_take(struct pager *pager, struct node *node, uint64_t parent);
-/* Attaches the pager to a state. A state without a root gets the nodes of pager_take, which must be `nodes` in all.
- * Returns false after an error. */
+/*
+ * Attaches the pager to a state. A state without a root gets the nodes that were given to pager_take, and their number
+ * must equal `nodes`. Returns false after an error.
+ */
 bool pager_attach(struct pager *pager, struct state *state, uint64_t nodes);
 
 /* These two page in a node that is not in memory. They return NULL if there is none. */
@@ -46,7 +50,7 @@ struct node *pager_find(struct pager *pager, uint64_t id);
 struct node *pager_find_child(struct pager *pager, const struct node *parent, struct bytes name);
 void pager_find_children(struct pager *pager, const struct node *directory);
 
-/* Pages out all that need not stay. It is called between entries. */
+/* Pages out every node that need not stay in memory. Call it only between entries. */
 void pager_sweep(struct pager *pager);
 
 #endif

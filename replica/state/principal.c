@@ -1,5 +1,7 @@
-/* principal.c - the table of principals, and the operations that change it. Begins with state version 8. Each refuses
- * before it changes anything: the table is not in the journal. */
+/*
+ * principal.c - the table of principals, and the operations that change it (state version 8). The journal cannot undo
+ * changes to the table, so each operation makes all its checks before it changes anything.
+ */
 #include "replica/state/principal.h"
 
 #include <string.h>
@@ -61,9 +63,9 @@ static const struct principal_info *find_named(const struct state *state, struct
     return NULL;
 }
 
-/* --- reading it --- */
+/* --- reading the table --- */
 
-/* What nobody has changed yet. */
+/* Returns the initial record of a built-in principal. */
 static struct principal_info principal_built_in(uint64_t id)
 {
     struct principal_info info = {.id = id, .whole = true};
@@ -143,7 +145,7 @@ int principal_key_check(struct bytes key)
     return principal_key_name(key.at) <= PRINCIPAL_REPLICA ? ERR_INVALID : ERR_OK;
 }
 
-/* A copy to change, of one that may not be there yet. False: it is not. */
+/* Copies the named principal to *info for editing. Returns false if it does not exist. "mount" always exists. */
 static bool begin_change(const struct apply *apply, struct bytes name, struct principal_info *info)
 {
     const struct principal_info *known = find_named(apply->state, name);
@@ -156,7 +158,10 @@ static bool begin_change(const struct apply *apply, struct bytes name, struct pr
     return true;
 }
 
-/* Whoever took away rights of his own could not give them back. */
+/*
+ * Returns whether the request comes from this principal. A principal may not change its own permissions, because it
+ * could not restore those that it removed.
+ */
 static bool is_own(const struct apply *apply, const struct principal_info *info)
 {
     const struct session *session = session_find(apply->state, apply->entry->session);
@@ -176,7 +181,7 @@ static int add_key(const struct state *state, struct principal_info *info, struc
     return ERR_OK;
 }
 
-/* False: it is not among them. Directories that are gone go as well. */
+/* Removes the grant for `id`, and all grants for deleted directories. Returns false if `id` was not granted. */
 static bool drop_grant(const struct state *state, struct principal_info *info, uint64_t id)
 {
     uint32_t kept = 0;
@@ -233,7 +238,7 @@ int apply_grant(struct apply *apply, const struct op_grant *op)
     return principal_put(apply->state, &info) ? ERR_OK : ERR_TOO_MANY;
 }
 
-/* Of `mount` the entry stays, as without one it may do everything. */
+/* Revokes a principal. "mount" keeps an empty record, because without a record it would have full access. */
 static int end_principal(struct state *state, const struct principal_info *info)
 {
     if (info->id != PRINCIPAL_MOUNT) {
@@ -286,8 +291,9 @@ int apply_rekey(struct apply *apply, const struct op_rekey *op)
             return code;
     } else {
         if (info.key_count == 0)
-            return ERR_NO_NODE; /* the newest is mount.key itself */
-        if (info.key_count > 1) /* Only a key that was made since can succeed a later mount.key. */
+            return ERR_NO_NODE; /* Its only key is mount.key itself. */
+        /* A new key has replaced an older one, so the leader must record anew which mount.key has ended. */
+        if (info.key_count > 1)
             memset(info.ended_under, 0, sizeof info.ended_under);
         memmove(info.keys[0], info.keys[info.key_count - 1], PRINCIPAL_KEY_BYTES);
         memset(info.keys[1], 0, sizeof info.keys - sizeof info.keys[0]);

@@ -1,25 +1,30 @@
-/* principal.h - who may do what with which part of the tree.
+/*
+ * principal.h - principals, and their access to parts of the tree.
  *
- * A principal is known by its keys. Its grants are directories, each with all below it, to read or to read and change;
- * a grant goes by the directory's id, so a directory can be renamed, and what moves into one or out of it comes into
- * reach or leaves it at once. One that acts as a fixed user is also held to the modes, by the replicas; the others'
- * modes the kernels of their hosts have checked. principal_may is the one judge of all this, for who has a session and
- * for who has none; access_allows (state.h) asks it too. */
+ * A principal is identified by its keys. Each of its grants gives read or read-write access to a directory and
+ * everything below it. A grant refers to the directory's id, so the directory can be renamed. A znode that is moved
+ * into or out of the directory becomes accessible or inaccessible at once.
+ *
+ * If a principal acts as a fixed user, the replicas also check the modes. For other principals, the kernel of the
+ * mount's host checks the modes. principal_may makes this decision for callers with and without a session, and
+ * access_allows (state.h) applies the same rules.
+ */
 #ifndef PACT_PRINCIPAL_H
 #define PACT_PRINCIPAL_H
 
 #include "replica/state/state.h"
 
 enum {
-    PRINCIPAL_MOUNT =
-        0, /* "mount": of mount.key, and of who needs no key. It may do everything until it is granted less
-            */
-    PRINCIPAL_REPLICA = 1 /* of replica.key: it may do everything, always */
+    /*
+     * "mount" stands for mount.key and for clients that need no key. It has full access until it is granted less.
+     */
+    PRINCIPAL_MOUNT = 0,
+    PRINCIPAL_REPLICA = 1 /* This principal of replica.key always has full access. */
 };
 
 struct grant {
-    uint64_t id; /* of a directory, which may be gone */
-    bool write;  /* else it may only be read */
+    uint64_t id; /* of a directory, which may have been deleted */
+    bool write;  /* false means read-only */
 };
 
 struct principal_info {
@@ -29,28 +34,37 @@ struct principal_info {
     uint32_t key_count;
     struct grant grants[LIMIT_GRANTS];
     uint32_t grant_count;
-    bool whole; /* PRINCIPAL_MOUNT: nobody has narrowed it yet */
+    bool whole; /* PRINCIPAL_MOUNT only: its access has not been restricted yet */
     bool ended; /* PRINCIPAL_MOUNT: mount.key itself is no longer valid */
-    /* If `ended`: the names of the replicas' keys whose mount.key has ended; the second may be 0. The mount.key of a
-     * later replica.key is valid. Both 0: every mount.key has ended. */
+    /*
+     * If `ended` is set, these are the names of the replica keys whose mount.key is no longer valid. The second may be
+     * 0. The mount.key of a later replica.key is valid. If both are 0, no mount.key is valid.
+     */
     uint64_t ended_under[2];
-    bool fixed; /* it acts as this user: */
+    bool fixed; /* The principal acts as the user `uid` and `gid`. */
     uint32_t uid, gid;
 };
 
-/* Whether a principal may do any of `perms` (enum acl_perm, acl.h) with a znode: of a directory its data and names. One
- * that was revoked may do nothing. */
+/*
+ * Returns whether a principal has any of `perms` (enum acl_perm, acl.h) on a znode. For a directory, that covers its
+ * data and its names. A revoked principal has no permissions.
+ */
 bool principal_may(const struct state *state, uint64_t principal, const struct node *node, unsigned perms);
-/* The same of ACL_READ. */
+/* Works like principal_may with ACL_READ. */
 bool principal_may_read(const struct state *state, uint64_t principal, const struct node *node);
-/* Returns whether this name itself is at or below a grant. The functions above accept any name of a file, so a name
- * that was found by a path, or that is to be shown, must pass this one too. */
+/*
+ * Returns whether this very name is at or below a granted directory. The functions above accept a file if any of its
+ * names is granted. A name that was found by a path, or that will be shown, must therefore pass this check too.
+ */
 bool principal_reaches_name(const struct state *state, uint64_t principal, const struct node *name);
 /* Returns the oldest name of a znode that the principal reaches, or NULL. */
 const struct node *principal_first_name(const struct state *state, uint64_t principal, const struct node *node);
-/* Whether it may read every znode, whatever the modes say. */
+/* Returns whether the principal may read every znode, regardless of modes. */
 bool principal_may_read_all(const struct state *state, uint64_t principal);
-/* Of a znode in a state of the past, in which the grants of now count: whether its modes let the principal read it. */
+/*
+ * Returns whether the modes of `then`, a znode of an earlier state, let the principal read it. The grants are taken
+ * from the current `state`.
+ */
 bool principal_modes_allow(const struct state *state, uint64_t principal, const struct node *then);
 
 /* The attributes of a directory that decide who can reach and list it. */
@@ -67,27 +81,35 @@ enum directory_right { DIRECTORY_SEARCH = 01, DIRECTORY_LIST = 04 };
 unsigned principal_directory_rights(const struct state *state, uint64_t principal, uint64_t id, directory_finder *find,
                                     const void *arg);
 
-/* The directories at or below `top` that it was granted: start with *index = 0; NULL at the end. */
+/*
+ * Iterates over the principal's granted directories at or below `top`. Start with *index = 0. Returns NULL at the end.
+ */
 const struct node *principal_next_grant(const struct state *state, uint64_t principal, const struct node *top,
                                         uint32_t *index);
-/* Whether it may do everything with the whole tree, and change what others may. */
+/* Returns whether the principal has full access, which includes changing the permissions of others. */
 bool principal_may_all(const struct state *state, uint64_t principal);
 
-/* The directory by whose grant it may read a znode, or change it if `write`; NULL: by none. */
+/* Returns the granted directory that lets the principal read a znode, or change it if `write` is set, or else NULL. */
 const struct node *principal_grant(const struct state *state, uint64_t principal, const struct node *node, bool write);
 
-/* Whether the principal is there (PRINCIPAL_MOUNT and PRINCIPAL_REPLICA always are). */
+/* Fills *info, or returns false if the principal is unknown. PRINCIPAL_MOUNT and PRINCIPAL_REPLICA always exist. */
 bool state_principal(const struct state *state, uint64_t id, struct principal_info *info);
-/* Those that a grant, revoke or rekey has named, by id: start with *index = 0; false at the end. */
+/*
+ * Iterates by id over the principals that a grant, revoke or rekey has stored. Start with *index = 0. Returns false at
+ * the end.
+ */
 bool state_next_principal(const struct state *state, size_t *index, struct principal_info *info);
 
-/* Whether the mount.key that belongs to the replicas' key of this name (principal_key_name) is valid. */
+/* Returns whether the mount.key that belongs to a replica key is valid. `replica_key` is a principal_key_name. */
 bool state_mount_key_is_valid(const struct state *state, uint64_t replica_key);
-/* Whether mount.key was replaced by a rekey, and the leader has yet to record ended_under. */
+/* Returns whether a rekey has replaced mount.key and the leader has not yet recorded ended_under. */
 bool state_mount_key_awaits_record(const struct state *state);
 
-/* Whose key has this name (principal_key_name), and all of it; false: nobody's. None is named as PRINCIPAL_MOUNT or
- * PRINCIPAL_REPLICA, which are the names of their files' keys. */
+/*
+ * Looks up a key by its name (principal_key_name), and fills in its principal and the whole key. Returns false if no
+ * principal has the key. The names PRINCIPAL_MOUNT and PRINCIPAL_REPLICA are never found, because they are reserved for
+ * mount.key and replica.key.
+ */
 bool state_principal_key(const struct state *state, uint64_t key_name, uint64_t *principal,
                          uint8_t key[PRINCIPAL_KEY_BYTES]);
 

@@ -7,7 +7,7 @@
 #include "replica/state/snapshot.h"
 #include "replica/state/wire.h"
 
-/* Frame and head, then the data. */
+/* `head` has the frame and the copied parts. `data` is sent after them. */
 struct queued_record {
     struct queued_record *next;
     struct data *data;

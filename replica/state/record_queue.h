@@ -1,10 +1,10 @@
-/* record_queue.h - records on their way out: framed as snapshot.h says, read in pieces of any size. */
+/* record_queue.h - a queue of outgoing records, framed as in snapshot.h. It can be read in pieces of any size. */
 #ifndef PACT_RECORD_QUEUE_H
 #define PACT_RECORD_QUEUE_H
 
 #include "replica/state/data.h"
 
-/* What a record holds, in this order; each part may be empty. */
+/* The parts of a record, in this order. Each part may be empty. */
 struct payload {
     struct bytes head, first, second;
     struct data *data;
@@ -17,9 +17,9 @@ struct record_queue {
 
 void record_queue_init(struct record_queue *queue);
 void record_queue_free(struct record_queue *queue);
-/* Copies the payload, but for its data, of which it keeps the version. */
+/* Appends a record. `data` is kept by reference, and the other parts of the payload are copied. */
 void record_queue_add(struct record_queue *queue, uint8_t kind, const struct payload *payload);
-/* Moves up to cap bytes; returns how many. 0: it is empty. */
+/* Moves up to `cap` bytes out of the queue. Returns their number, which is 0 if the queue is empty. */
 size_t record_queue_read(struct record_queue *queue, void *to, size_t cap);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "replica/state/state.h"
 
-/* Each is INT64_MAX without a limit, and negative where a limit is exceeded already. */
+/* Each field is INT64_MAX if there is no limit, and negative if a limit is already exceeded. */
 struct room {
     int64_t bytes, nodes; /* under quotas */
     int64_t tree_bytes;   /* under the limit for the whole tree */
@@ -15,7 +15,7 @@ struct room {
 
 /* Narrows *room to what the quota of this znode leaves below it. */
 void room_narrow(struct room *room, const struct node_stat *stat);
-/* Returns the room for what is below a znode. NULL stands for the place of the root, above which no quota is. */
+/* Returns the room that is left below a znode. NULL stands for the parent of the root, where no quota applies. */
 struct room room_below(const struct state *state, const struct node *node);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum {
     BUCKETS = 1 << 19, /* of each index: a lookup among a million records reads two heads */
-    UNIT_BYTES = 8     /* A place counts in these units from 1, so 32 bits reach 32 GiB and 0 ends a chain. */
+    UNIT_BYTES = 8     /* `place` counts these units from 1, so 32 bits reach 32 GiB and 0 ends a chain. */
 };
 
 struct spill {

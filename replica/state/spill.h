@@ -17,7 +17,7 @@ struct scratch {
 
 enum spill_index { SPILL_BY_ID, SPILL_BY_NAME, SPILL_BY_PARENT, SPILL_INDEXES };
 
-/* What follows from the tree below a node. A snapshot's record does not have it. */
+/* Totals over the subtree of a node. A snapshot record does not contain them. */
 struct spill_sums {
     uint64_t bytes, nodes; /* as tree_weight */
     uint32_t children, subdirs, unborn_children;
@@ -27,7 +27,7 @@ struct spill_sums {
 struct spill_head {
     uint64_t keys[SPILL_INDEXES]; /* the id, tree_hash_below, and the parent's id */
     struct spill_sums sums;
-    uint32_t next[SPILL_INDEXES]; /* the spill's own, as the next two */
+    uint32_t next[SPILL_INDEXES]; /* Only spill.c sets `next`, `place` and `len`. */
     uint32_t place, len;
     bool taken; /* The record is out of date and is not found any more. */
     bool is_directory, is_unborn, has_children, has_content;

@@ -1,9 +1,15 @@
-/* state.h - the replicated state machine: the tree, sessions and their results.
+/*
+ * state.h - the replicated state machine: the tree, sessions and their results.
  *
- * Pure and deterministic: no clock, file, socket, thread or random. The same entries in the same order give the same
- * state, results and changes on every replica and every mount. Memory exhaustion ends the process (memory.h): the
- * state has no way to refuse that would be the same everywhere. Not thread-safe: the caller locks; data versions
- * taken with node_data may outlive the lock. */
+ * The state machine is pure and deterministic: it uses no clock, file, socket, thread or random number. The same
+ * entries in the same order give the same state, results and changes on every replica. A mount does not normally apply
+ * entries. It keeps a view (view.h), which is a partial copy that a replica updates, and reads the view with the
+ * functions below. Only clients that replay the log, such as mounts of the first release, apply entries themselves.
+ *
+ * Running out of memory ends the process (memory.h), because a refusal would not be the same on every replica. The
+ * functions are not thread-safe, so the caller must lock. A data version that was taken with node_data may outlive the
+ * lock.
+ */
 #ifndef PACT_STATE_H
 #define PACT_STATE_H
 

@@ -12,25 +12,28 @@
 #include "replica/state/walk.h"
 
 enum {
-    LOOKS = 4096,    /* at znodes and the like, in one call */
-    LEAST_BYTES = 64 /* of a record of a znode */
+    LOOKS = 4096,    /* One call of tell_read visits at most this many znodes or other items. */
+    LEAST_BYTES = 64 /* the minimum size of a znode's record */
 };
 
 struct telling {
     struct state *state;
-    struct state *now;      /* NULL: it is the same. Else, of the past: */
-    const struct node *top; /* of what is told */
-    uint64_t place;         /* what stands there now, or the nearest above that */
+    struct state *now;      /* the current state if `state` is an earlier one, otherwise NULL */
+    const struct node *top; /* with `now`: the queried znode in the earlier state */
+    uint64_t place;         /* with `now`: the id of the znode now at that path, or of its nearest ancestor */
     uint64_t principal;
-    uint64_t told; /* bytes */
+    uint64_t told; /* bytes of the result so far */
     struct query query;
-    struct walk walk; /* NODES */
-    uint64_t id;      /* of the session or the znode with locks that was told last; of the next principal */
+    struct walk walk; /* for QUERY_NODES */
+    uint64_t id;      /* the last session or locked znode that was sent, or the next principal */
     bool done;
     struct record_queue queue;
 };
 
-/* What has gone since is judged by the nearest directory above it that has not, or by what has the top's place. */
+/*
+ * Returns the current znode whose permissions apply to an old one: the znode itself, or its nearest ancestor that still
+ * exists. If none up to `top` exists, returns the znode `place`.
+ */
 static const struct node *find_living(const struct telling *telling, const struct node *node)
 {
     const struct node *living = NULL;
@@ -45,7 +48,7 @@ static bool may_read_now(const struct telling *telling, const struct node *livin
            (living != NULL && principal_may_read(telling->now, telling->principal, living));
 }
 
-/* What has left a principal's reach since has no name in the past either. */
+/* A znode that has since been moved out of the principal's grants is hidden from the history too, even its name. */
 static bool is_in_reach(const struct telling *telling, const struct node *node)
 {
     if (telling->now == NULL)
@@ -54,15 +57,17 @@ static bool is_in_reach(const struct telling *telling, const struct node *node)
     return may_read_now(telling, living) || (living != NULL && may_read_now(telling, living->parent));
 }
 
-/* A directory may have been somebody else's, or have been cleared, before it was granted: its past begins with the
- * grant. Who may read all now may have that of then, too. */
+/*
+ * A principal sees a directory's history only from the time of the grant, because the directory may have had another's
+ * data before. A principal that may read everything now may read all history too.
+ */
 static bool might_read_then(const struct telling *telling, const struct node *node)
 {
     return principal_may_read_all(telling->now, telling->principal) ||
            principal_may_read(telling->state, telling->principal, node);
 }
 
-/* All that answers tell of the tree has passed here. */
+/* This is the read check for everything that a result reveals about the tree. */
 static bool may_read(const struct telling *telling, const struct node *node)
 {
     if (telling->now == NULL)
@@ -72,21 +77,21 @@ static bool may_read(const struct telling *telling, const struct node *node)
            tell_successor_allows(telling->now, telling->principal, node);
 }
 
-/* A file may be read by any of its names, but those outside the grants are neither told nor confirmed. */
+/* A file may be read under any of its names, but a name outside the grants is neither listed nor confirmed. */
 static bool reaches_name(const struct telling *telling, const struct node *name)
 {
     return (telling->now != NULL && principal_may_read_all(telling->now, telling->principal)) ||
            principal_reaches_name(telling->state, telling->principal, name);
 }
 
-/* A name is seen by who may read its directory, or has asked for a znode that he may read. */
+/* A principal sees a name if it may read the directory, or if it may read the znode and the name is in its grants. */
 static bool may_see(const struct telling *telling, const struct node *node)
 {
     return (may_read(telling, node) && reaches_name(telling, node)) ||
            (node->parent != NULL && may_read(telling, node->parent));
 }
 
-/* Returns the znode under the oldest name that may be seen, or as it is given if there is none. */
+/* Returns the znode under its oldest name within the principal's grants, or `node` if it has no such name. */
 static const struct node *by_seen_name(const struct telling *telling, const struct node *node)
 {
     const struct node *name = node;
@@ -95,16 +100,16 @@ static const struct node *by_seen_name(const struct telling *telling, const stru
     return name != NULL ? name : node;
 }
 
-/* Who may not see the directory that something is missing in does not learn that it is. */
+/* Turns "not found" into ERR_ACCESS if the principal may not see the directory in which the lookup failed. */
 static int code_for(const struct telling *telling, struct where at, int code)
 {
     const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(telling->state, at) : NULL;
-    if (telling->now != NULL) /* who asks sees what is there now */
+    if (telling->now != NULL) /* The grants were already checked against the current tree. */
         return node == NULL || principal_modes_allow(telling->now, telling->principal, node) ? code : ERR_ACCESS;
     return node == NULL || may_see(telling, node) ? code : ERR_ACCESS;
 }
 
-/* What the query is about; else *code says why it cannot be told. */
+/* Returns the queried znode, or NULL with the reason in *code. */
 static const struct node *find_top(const struct telling *telling, const struct query *query, int *code)
 {
     const struct node *top = state_find(telling->state, query->at, code);
@@ -119,7 +124,7 @@ static const struct node *find_top(const struct telling *telling, const struct q
     return *code == ERR_OK ? top : NULL;
 }
 
-/* The caller frees it. */
+/* Returns the absolute path of a name, without a NUL. The caller frees it. */
 static struct bytes path_from_root(const struct node *node)
 {
     size_t len = node->parent == NULL;
@@ -136,7 +141,7 @@ static struct bytes path_from_root(const struct node *node)
     return (struct bytes){path, len};
 }
 
-/* It says the same of what is out of reach and of what is not there. */
+/* Answers QUERY_ACCESS. The answer does not reveal whether a path outside the grants exists. */
 static void tell_access(struct telling *telling, struct where at)
 {
     const struct state *state = telling->state;
@@ -183,7 +188,7 @@ static struct telling *begin_answer(const struct telling *telling, const struct 
     kept = mem_new(sizeof *kept);
     *kept = *telling;
     kept->query = *query;
-    kept->query.at = (struct where){0}; /* borrowed, and found */
+    kept->query.at = (struct where){0}; /* The path is only borrowed, and is not needed after this call. */
     record_queue_init(&kept->queue);
     if (query->kind == QUERY_ACCESS)
         tell_access(kept, query->at);
@@ -197,7 +202,7 @@ struct telling *tell_begin(struct state *state, uint64_t principal, const struct
     return begin_answer(&(struct telling){.state = state, .principal = principal}, query, code);
 }
 
-/* The sums of a directory count what others may not see as well. */
+/* Only principals with full access get this early check, because subtree sums count znodes that others may not see. */
 static bool is_too_big(const struct telling *telling)
 {
     struct node_stat stat;
@@ -207,8 +212,10 @@ static bool is_too_big(const struct telling *telling)
     return stat.subtree_bytes + stat.subtree_nodes * LEAST_BYTES > telling->query.max_bytes;
 }
 
-/* What stands now where the past is asked for. Of what has gone since, if it was asked for by its path from the root,
- * the nearest directory that is left; NULL: *code says why he may not ask. */
+/*
+ * Returns the znode that is now at the place of a QUERY_PAST. If a path from the root no longer exists, returns its
+ * nearest existing ancestor. Returns NULL with the reason in *code if the query is refused.
+ */
 static const struct node *find_successor(struct state *now, uint64_t principal, const struct query *query, int *code)
 {
     const struct telling asked = {.state = now, .principal = principal};
@@ -265,7 +272,7 @@ void tell_end(struct telling *telling)
     free(telling);
 }
 
-/* A digest of the past is for who might change the list then and may change it now. */
+/* A password digest in an old ACL list is shown only if the principal could change the list then and may do so now. */
 static bool masks_acl(const struct telling *telling, const struct node *node)
 {
     if (telling->now == NULL)
@@ -297,7 +304,7 @@ static bool tell_session(struct telling *telling)
     return found;
 }
 
-/* A path is shown to who could have found it by listing directories, from a grant down. */
+/* A path is shown only if the principal could find it by listing directories, starting from a granted one. */
 static bool may_list_path(const struct telling *telling, const struct node *name)
 {
     if (principal_may_read_all(telling->state, telling->principal))
@@ -308,7 +315,7 @@ static bool may_list_path(const struct telling *telling, const struct node *name
     return may_see(telling, name);
 }
 
-/* Those of one znode: about SHARE_TOTAL(LIMIT_NODE_LOCKS) at most. */
+/* Adds the locks of the next locked znode, which are about SHARE_TOTAL(LIMIT_NODE_LOCKS) records at most. */
 static bool tell_locks(struct telling *telling)
 {
     struct lock_info info;
@@ -335,7 +342,7 @@ static bool find_next_principal(const struct telling *telling, struct principal_
 {
     const struct state *state = telling->state;
     size_t index = 0;
-    if (telling->id == PRINCIPAL_MOUNT) /* It is in the table only after a change. */
+    if (telling->id == PRINCIPAL_MOUNT) /* "mount" is in the table only after it was changed. */
         return state_principal(state, PRINCIPAL_MOUNT, info);
     while (index < state->principal_count && state->principals[index].id < telling->id)
         index++;
@@ -372,7 +379,7 @@ static bool tell_members(struct telling *telling)
     return telling->id == 1;
 }
 
-/* One more record or several, or none where nothing may be seen. False: there is nothing more to tell. */
+/* Queues the records of the next item, or none if the principal may not see it. Returns false at the end. */
 static bool tell_more(struct telling *telling)
 {
     switch (telling->query.kind) {
@@ -386,7 +393,7 @@ static bool tell_more(struct telling *telling)
         return tell_principal(telling);
     case QUERY_MEMBERS:
         return tell_members(telling);
-    case QUERY_ACCESS: /* told at once */
+    case QUERY_ACCESS: /* begin_answer has queued the only record. */
         return false;
     default:
         if (telling->id++ == 0)

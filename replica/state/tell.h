@@ -1,9 +1,13 @@
-/* tell.h - what a query (proto/query.h) is answered with: records of what is there, made a part at a time while
- * entries go on being applied, and read by who has asked. Any state will do: a replica's, or a client's copy.
+/*
+ * tell.h - writes and reads the results of queries (proto/query.h).
  *
- * A record is framed as in a snapshot (snapshot.h). Its payload: u8 how many numbers, these as varints in the order of
- * the tables of tell_record.c, then texts, and of a znode with its content last the data. Who reads it leaves out
- * numbers that it does not know: later versions may add some at the end of a table. */
+ * A result is a sequence of records. It is produced in parts, and entries may be applied between the parts. The state
+ * may be a replica's or a client's copy.
+ *
+ * A record is framed as in a snapshot (snapshot.h). Its payload has a u8 count, then that many varints in the order of
+ * the tables in tell_record.c, then texts. If a znode is sent with its content, the data comes last. Readers ignore
+ * numbers that they do not know, so later versions may append fields to a table.
+ */
 #ifndef PACT_TELL_H
 #define PACT_TELL_H
 
@@ -13,23 +17,35 @@
 
 struct telling;
 
-/* To a principal, what it may see: principal.h. NULL: there is nothing to tell, and *code says why, as state_find does,
- * or ACCESS. It ends before the state does. */
+/*
+ * Begins the result of a query, limited to what the principal may see (principal.h). On failure, returns NULL and sets
+ * *code to an error of state_find or to ERR_ACCESS. Call tell_end before the state is freed.
+ */
 struct telling *tell_begin(struct state *state, uint64_t principal, const struct query *query, int *code);
-/* The same of a QUERY_PAST: the znode that it names is looked for in the state of `now`, and what stood at its path is
- * told from the state of `then`. A principal sees what it may read now and might read then, as it was; of what has
- * gone since, the directory where it was counts; and if it acts as a user, nothing that the modes of then close to him,
- * or those of what has the same path now. With query->way_from, a path that led nowhere is no error: the answer then
- * has the TOLD_WAY records alone.
- * One that may read the whole tree now sees all. TOO_BIG: the answer would be longer than the query allows; tell_read
- * says so as well. */
+/*
+ * Works like tell_begin for a QUERY_PAST. The queried znode is looked up in `now`, and the result describes what was at
+ * its path in `then`.
+ *
+ * A principal that may read the whole tree now sees everything. Any other principal sees the znodes that it may read
+ * now and could read then. For a znode that was deleted since, the directory that contained it decides. If the
+ * principal acts as a fixed user, both the old modes and the modes of the znode now at the same path must allow
+ * reading.
+ *
+ * With query->way_from, a path that did not exist is no error, and the result has only TOLD_WAY records. If the result
+ * would be longer than the query allows, this function or tell_read fails with ERR_TOO_BIG.
+ */
 struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
                                 int *code);
-/* Returns the path from the root that such a query is about, which the caller frees. *code is ERR_OK, or what
- * tell_begin_past would say before it looks into the past. */
+/*
+ * Returns the path from the root that a QUERY_PAST refers to. The caller frees it. *code is ERR_OK, or the error that
+ * tell_begin_past would give before it reads the earlier state.
+ */
 struct bytes tell_past_path(struct state *now, uint64_t principal, const struct query *query, int *code);
-/* The next bytes, cap at most. It may be none before the end: what takes long is done in several calls. ERR_OK, or
- * ERR_BUSY: what was asked for was deleted meanwhile; the answer is not whole, and can be begun again. */
+/*
+ * Reads the next bytes of the result, at most `cap`. *len may be 0 before the end, because long work is spread over
+ * several calls. Returns ERR_OK, ERR_TOO_BIG above query->max_bytes, or ERR_BUSY if the queried znode was deleted
+ * meanwhile. After ERR_BUSY the result is incomplete, and the query can be repeated.
+ */
 int tell_read(struct telling *telling, void *to, size_t cap, size_t *len, bool *last);
 void tell_end(struct telling *telling);
 
@@ -49,38 +65,38 @@ enum told_kind {
 /* What a principal may do with a znode, or in the directory where it would be. */
 struct told_access {
     bool read, write;
-    bool all;   /* it may do everything, everywhere */
-    bool fixed; /* it acts as this user: */
+    bool all;   /* The principal has full access. */
+    bool fixed; /* The principal acts as the user `uid` and `gid`. */
     uint32_t uid, gid;
-    bool has_room;    /* It may write, and the replica is new enough to tell … */
-    struct room room; /* … the room for a znode at that path, without the quota that the znode has itself. */
+    bool has_room;    /* `room` is set only if the principal may write and the replica is new enough. */
+    struct room room; /* The room for a znode at that path. The znode's own quota is not counted. */
 };
 
 /* What `pactctl principals` shows of a principal. */
 struct told_principal {
-    uint32_t granted_keys; /* those that a grant or a rekey made */
-    bool has_mount_key;    /* mount.key is valid for it as well */
-    bool whole;            /* it has all of the tree without a grant */
-    bool fixed;            /* it acts as this user: */
+    uint32_t granted_keys; /* the number of keys that a grant or a rekey added */
+    bool has_mount_key;    /* mount.key is valid for the principal too. */
+    bool whole;            /* The principal may access the whole tree without a grant. */
+    bool fixed;            /* The principal acts as the user `uid` and `gid`. */
     uint32_t uid, gid;
 };
 
-/* A record, read. Texts are NUL-terminated; all borrows from the answer. */
+/* A decoded record. Texts are NUL-terminated. All pointers borrow from the bytes of the result. */
 struct told {
     enum told_kind kind;
     union {
         struct {
-            struct node_stat stat; /* TELL_LISTED: id, parent, names, kind, version, size and unborn_of alone */
+            struct node_stat stat; /* TELL_LISTED sets only id, parent, names, kind, version, size and unborn_of. */
             struct bytes name;
-            bool has_content;                       /* it was asked for, and may be read: */
-            struct bytes policy, xattrs, acl, data; /* TELL_CONTENT; xattrs: see told_xattr */
+            bool has_content; /* The content was requested and may be read, so the next four are set. */
+            struct bytes policy, xattrs, acl, data; /* Read `xattrs` with told_xattr. */
         } node;
-        struct directory_place way;  /* of a directory above what a QUERY_PAST tells: its mode, uid and gid */
+        struct directory_place way;  /* mode, uid and gid of a directory above the path of a QUERY_PAST */
         struct session_info session; /* without nonce and secret */
         struct {
             uint64_t id;
             struct bytes path; /* from the root; empty: the znode was deleted */
-        } locked;              /* before the locks of each znode */
+        } locked;              /* This record precedes the locks of each znode. */
         struct {
             struct lock_info info;
             char host[LIMIT_HOST_BYTES + 1]; /* of its session */
@@ -91,7 +107,7 @@ struct told {
         struct {
             struct told_access may;
             struct bytes name;  /* of the principal */
-            struct bytes grant; /* the path of the granted directory by which it may; empty: none */
+            struct bytes grant; /* the path of the granted directory that gives the access, or empty */
         } access;
         struct {
             struct told_principal is;
@@ -100,18 +116,23 @@ struct told {
         struct {
             bool write;
             struct bytes path; /* from the root; empty: the directory was removed */
-        } grant;               /* of the principal before it */
+        } grant;               /* It belongs to the preceding TOLD_PRINCIPAL. */
         struct bytes members;  /* the text of membership.h; empty: no list was logged */
     };
 };
 
-/* Takes the first record off. False: there is none, or if anything is left in *from, it is malformed. */
+/*
+ * Decodes the first record and removes it from *from. Returns false at the end, or at a malformed record, in which case
+ * *from is not empty.
+ */
 bool told_next(struct bytes *from, struct told *told);
-/* A znode that was told with TELL_CONTENT, and all below it, as a view (view.h), which is the caller's. It stands in
- * the root, unless it is that. What may not be read is withheld there, and of a directory only the name is known.
- * ERR_OK or ERR_CORRUPT. */
+/*
+ * Builds a view (view.h) from the TELL_CONTENT result for a znode and its subtree. The caller owns the view. The znode
+ * becomes a child of the view's root, unless it is the root itself. An unreadable file is marked as withheld, and an
+ * unreadable directory has only its name. Returns ERR_OK or ERR_CORRUPT.
+ */
 int told_view(struct bytes records, uint64_t zxid, struct state **view);
-/* Takes the first attribute off told.node.xattrs; false at the end. */
+/* Decodes the first attribute of told.node.xattrs and removes it. Returns false at the end. */
 bool told_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value);
 
 #endif

@@ -1,4 +1,4 @@
-/* The records of answers as bytes, and back. Nothing that is read is trusted. */
+/* tell_record.c - encodes and decodes the records of query results. All input is validated. */
 #include "replica/state/tell_record.h"
 
 #include <stddef.h>
@@ -9,7 +9,7 @@
 #include "replica/state/snapshot.h"
 #include "replica/state/wire.h"
 
-/* --- numbers: the tables have the order on the wire, so they only ever grow at the end --- */
+/* --- numbers: these tables define the order on the wire, so add new fields only at the end --- */
 
 struct field {
     uint16_t at;
@@ -21,7 +21,7 @@ struct field {
         offsetof(struct type, name), sizeof((struct type *)NULL)->name                                                 \
     }
 
-enum { LISTED_FIELDS = 7 }; /* so many of the first are all that TELL_LISTED has */
+enum { LISTED_FIELDS = 7 }; /* TELL_LISTED sends only this many of node_fields. */
 
 static const struct field node_fields[] = {
     FIELD(node_stat, id),
@@ -147,7 +147,7 @@ static void set_field(struct reader *in, void *to, struct field field, uint64_t 
     }
 }
 
-/* What was not sent stays as it is; what is not known is passed over. */
+/* Fields that were not sent keep their values, and unknown fields are ignored. */
 static void get_fields(struct reader *in, void *to, const struct field *fields, size_t count)
 {
     size_t sent = get_u8(in);

@@ -1,11 +1,11 @@
-/* tell_record.h - the records of an answer, being written. */
+/* tell_record.h - appends the records of a query result to a queue. */
 #ifndef PACT_TELL_RECORD_H
 #define PACT_TELL_RECORD_H
 
 #include "replica/state/record_queue.h"
 #include "replica/state/tell.h"
 
-/* With `masks`, the ACL list is told without its digests (acl_mask.h). */
+/* With `masks`, the ACL list is written without its digests (acl_mask.h). */
 void tell_add_node(struct record_queue *queue, const struct node *node, enum query_detail detail, bool masks);
 void tell_add_way(struct record_queue *queue, const struct node *directory);
 void tell_add_session(struct record_queue *queue, const struct session_info *info);

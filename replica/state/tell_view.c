@@ -1,8 +1,8 @@
-/* tell_view.c - what was told of a directory, made into a view of it. Nothing that is read is trusted. */
+/* tell_view.c - builds a view from the query result for a directory. All input is validated. */
 #include "replica/state/internal.h"
 #include "replica/state/tell.h"
 
-/* It is about to be put into a view, which knows its children by then. */
+/* The counts of children are not copied, because the view counts the children as they are inserted. */
 static void set_directory(struct node *node, const struct told *told)
 {
     const struct node_stat *stat = &told->node.stat;
@@ -35,7 +35,7 @@ static struct node *make_node(const struct told *told)
     const struct node_stat *stat = &told->node.stat;
     const bool closed = !told->node.has_content, directory = stat->kind == KIND_DIRECTORY;
     struct node *node = node_new(stat->id, stat->kind);
-    node->attr = (struct node_attr){.czxid = closed && directory ? 0 : stat->czxid, /* as of what is on the way */
+    node->attr = (struct node_attr){.czxid = closed && directory ? 0 : stat->czxid, /* as in view_write_passage */
                                     .mzxid = stat->mzxid,
                                     .change_zxid = stat->change_zxid,
                                     .btime_ns = stat->btime_ns,
@@ -59,7 +59,7 @@ static struct node *make_node(const struct told *told)
     return node;
 }
 
-/* Its own id is nobody's matter: any that no znode has. */
+/* Creates the node of a hard link. The result has no id for it, so it gets one above the ids of all znodes. */
 static struct node *make_further_name(const struct state *view, const struct told *told)
 {
     struct node *node = node_new(LIMIT_NODE_ID + 1 + state_names_here(view), KIND_LINK);

@@ -1,4 +1,4 @@
-/* touched.c - what an entry has done to the tree and to the locks, for those who keep a part of them: see view.h. */
+/* touched.c - records which nodes and locks an entry has changed, so that views can be updated. See view.h. */
 #include <stdlib.h>
 
 #include "proto/memory.h"
@@ -98,7 +98,9 @@ void touches_note_nodes(struct state *state)
     }
 }
 
-/* A close changes nothing, so the journal does not have its file. The views that have the file must still hear of it.
+/*
+ * Closing a file changes nothing, so the file is not in the journal. It is added here, because the views that contain
+ * the file must still get the event.
  */
 void touches_note_close(struct state *state, const struct changes *changes)
 {
@@ -153,7 +155,7 @@ bool node_has_names(const struct node *node)
     return node_is_directory(node);
 }
 
-/* --- what is large --- */
+/* --- large files and directories --- */
 
 bool node_is_large_file(const struct node *node)
 {
@@ -161,8 +163,10 @@ bool node_is_large_file(const struct node *node)
     return file->attr.kind == KIND_FILE && data_size(file->attr.data) > LIMIT_BLOCK_BYTES;
 }
 
-/* Each name counts, so the loop ends after a bounded number of names. A hard link to a file of the same directory adds
- * no content. */
+/*
+ * Every name adds to the sum, so the loop ends after a bounded number of names. A hard link to a file in the same
+ * directory adds no content.
+ */
 bool node_is_large_directory(const struct node *directory)
 {
     size_t bytes = 0;

@@ -5,8 +5,9 @@
 #include "replica/state/wire.h"
 
 enum {
-    RESERVE_SHARE = 16,  /* the reserve is this part of the limit */
-    HEADROOM_SHARE = 16, /* a tree above the default may grow by this part, so that its files can still be replaced */
+    RESERVE_SHARE = 16, /* The reserve is the limit divided by this number. */
+    /* A tree above the default may grow by its size divided by this number, so that its files can still be replaced. */
+    HEADROOM_SHARE = 16,
 };
 
 struct tree_limit state_tree_limit(const struct state *state)
@@ -52,8 +53,10 @@ int set_limits_check(const struct op_set_limits *op)
     return op->tree_bytes > LIMIT_TREE_BYTES || op->tree_default_bytes > LIMIT_TREE_BYTES ? ERR_TOO_BIG : ERR_OK;
 }
 
-/* Returns what the default leaves to the tree that exists. The headroom is given once: a later default does not add to
- * an earlier one. */
+/*
+ * Returns the size of the existing tree plus headroom, below which a default limit must not fall. The headroom is given
+ * only once, so a later default does not raise the limit again.
+ */
 static uint64_t existing_bytes(const struct state *state)
 {
     const struct tree_limit *before = &state->tree_limit;
@@ -87,7 +90,7 @@ int tree_limit_set(struct state *state, const struct op_set_limits *op)
     return ERR_OK;
 }
 
-/* --- judging an entry --- */
+/* --- checking an entry --- */
 
 /* How much of the reserve a growth may use, in halves. */
 enum reserve { RESERVE_NONE, RESERVE_HALF, RESERVE_ALL };
@@ -125,7 +128,7 @@ static bool creates_for_lock(const struct request *request)
     return creates;
 }
 
-/* Returns whether a client's file has just become a directory. It does so for a new child, which is judged too. */
+/* Returns whether a client's file has just become a directory. That happens for a new child, which is checked too. */
 static bool became_directory(const struct state *state, const struct node *node)
 {
     return (node->attr.touch & ADDED) != 0 && node_children(node) > 0 && node->attr.czxid != state->zxid;
@@ -162,7 +165,7 @@ static uint64_t ceiling_of(const struct state *state, const struct request *requ
     return limit->reserve_from + reserve * halves / RESERVE_ALL;
 }
 
-/* A multi is judged as a whole, so the blame goes to its last operation that can add anything. */
+/* A multi is checked as a whole, so the error is reported for its last operation that can grow the tree. */
 static uint32_t blamed_op(const struct op_multi *multi)
 {
     size_t index = multi->count - 1;

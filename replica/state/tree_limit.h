@@ -15,22 +15,24 @@
 
 #include "replica/state/state.h"
 
-/* All are bytes, and all are 0 until the first OP_SET_LIMITS. */
+/* All fields are in bytes, and are 0 until the first OP_SET_LIMITS. */
 struct tree_limit {
-    uint64_t set_bytes;     /* by an operator; 0: the default holds */
+    uint64_t set_bytes;     /* set by an operator; 0 means that the default applies */
     uint64_t default_bytes; /* what the member with the least memory has room for; 0: not known */
-    uint64_t bytes;         /* in force; 0: none. It is above the default for a tree that was larger than that */
-    uint64_t reserve_from;  /* the limit, or the size of the tree when a lower limit was set */
+    uint64_t bytes;         /* the limit in force, or 0; it exceeds the default if the tree already did */
+    uint64_t reserve_from;  /* where the reserve begins: the limit, or the tree's size when a lower limit was set */
 };
 
 struct tree_limit state_tree_limit(const struct state *state);
 /* Returns the bytes of memory that the tree counts for. A view does not know them. */
 uint64_t state_tree_bytes(const struct state *state);
-/* Returns the bytes that are left below the limit, or TREE_ROOM_ANY if there is none. A view has what it was told last.
+/*
+ * Returns the bytes left below the limit, or TREE_ROOM_ANY if there is no limit. A view returns the value that it last
+ * received.
  */
 #define TREE_ROOM_ANY UINT64_MAX
 uint64_t state_tree_room(const struct state *state);
-/* Returns false if the limit would refuse a write that gives the file this size. A view can tell that too. */
+/* Returns false if the limit would refuse a write that gives the file this size. It works on views too. */
 bool tree_has_room_for(const struct state *state, const struct node *file, uint64_t size);
 /* Returns the limit that would be in force after `op`. */
 uint64_t tree_limit_after(const struct state *state, const struct op_set_limits *op);

@@ -1,4 +1,4 @@
-/* view_changes.c - reads the changes that a view is told of: see view_changes.h. Nothing in a record is trusted. */
+/* view_changes.c - decodes the changes that are sent to a view. See view_changes.h. All input is validated. */
 #include "replica/state/view_changes.h"
 
 #include <stdlib.h>

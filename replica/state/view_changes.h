@@ -5,7 +5,7 @@
 #include "replica/state/view.h"
 #include "replica/state/wire.h"
 
-/* Takes the next record off. The payload is borrowed. Returns false if the record is not there whole. */
+/* Consumes the next record. The payload is borrowed. Returns false if the record is incomplete. */
 bool view_next_record(struct reader *in, uint8_t *kind, struct bytes *payload);
 
 /* These take a record's payload, and return ERR_OK or ERR_CORRUPT. */

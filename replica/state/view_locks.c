@@ -1,10 +1,10 @@
-/* view_locks.c - the locks that a view is told of: see view_locks.h. Nothing in a record is trusted. */
+/* view_locks.c - maintains the locks in a view. See view_locks.h. All input is validated. */
 #include "replica/state/view_locks.h"
 
 #include "replica/state/lock.h"
 #include "replica/state/record.h"
 
-/* Others' sessions are there only to say whose a lock is. */
+/* Finds or creates a session. A view stores other sessions only to identify the owners of locks. */
 static struct session *need_session(struct state *view, uint64_t id, uint32_t pid, struct bytes host)
 {
     struct session_info info = {.id = id, .pid = pid};
@@ -41,7 +41,7 @@ static struct lock *find_any_lock(const struct locked *locked, uint64_t name, ui
     return locked == NULL || lock != NULL ? lock : find_lock(&locked->waiters, name, start, space);
 }
 
-/* One that is here already is told once more when its znode is listed anew. */
+/* A known lock is replaced, because the replica sends the locks again when their znode is listed again. */
 int view_take_lock(struct state *view, struct reader *in)
 {
     uint64_t session = get_u64(in), id;
@@ -66,7 +66,7 @@ int view_take_lock(struct state *view, struct reader *in)
     return ERR_OK;
 }
 
-/* One that is not here was never told. */
+/* An unknown lock is ignored, because the replica never sent it to this view. */
 int view_give_up_lock(struct state *view, struct reader *in)
 {
     const struct locked *locked = locked_find(view, get_u64(in));
@@ -78,7 +78,7 @@ int view_give_up_lock(struct state *view, struct reader *in)
     return in->bad ? ERR_CORRUPT : ERR_OK;
 }
 
-/* Of a znode that is no longer here nobody will say what becomes of the others' locks. */
+/* The replica sends no updates for a znode outside the view, so the locks of other sessions would become stale. */
 void view_drop_foreign_locks(struct state *view, uint64_t id)
 {
     const struct locked *locked = locked_find(view, id);
@@ -90,7 +90,7 @@ void view_drop_foreign_locks(struct state *view, uint64_t id)
             if (lock->session == view->view_session)
                 continue;
             left--;
-            drop_lock(view, lock); /* with the last, the lists go as well */
+            drop_lock(view, lock); /* Dropping the last lock frees the lists, so `left` ends the loops. */
         }
 }
 

@@ -5,12 +5,12 @@
 #include "replica/state/internal.h"
 #include "replica/state/wire.h"
 
-/* Each reads the payload of one record. ERR_OK or ERR_CORRUPT. */
+/* Each of these reads the payload of one record, and returns ERR_OK or ERR_CORRUPT. */
 int view_take_lock(struct state *view, struct reader *in);    /* VIEW_LOCK */
 int view_give_up_lock(struct state *view, struct reader *in); /* VIEW_UNLOCK */
-int view_end_session(struct state *view, struct reader *in);  /* VIEW_ENDED: its locks go with it */
+int view_end_session(struct state *view, struct reader *in);  /* VIEW_ENDED; drops the session's locks too */
 
-/* As a znode leaves the view. Those of the view's own session stay. */
+/* Drops the locks of other sessions on a znode that leaves the view. The locks of the view's own session stay. */
 void view_drop_foreign_locks(struct state *view, uint64_t id);
 
 #endif

@@ -1,4 +1,4 @@
-/* view_read.c - a view is brought to what the next step says: see view.h. Nothing in it is trusted. */
+/* view_read.c - installs the records of a step in a view. See view.h. All input is validated. */
 #include <stdlib.h>
 
 #include "proto/memory.h"
@@ -95,7 +95,7 @@ static void remove_one(struct state *view, struct node *node)
     node_free(node);
 }
 
-/* From the leaves up. The root stays. */
+/* Removes a subtree, children first. The root is never removed. */
 static void remove_tree(struct state *view, struct node *top)
 {
     if (top == view->root)
@@ -108,7 +108,7 @@ static void remove_tree(struct state *view, struct node *top)
     }
 }
 
-/* What the record says of the znode, to the one that is there; `fresh` gets what that had. */
+/* Swaps the attributes and data of `node` with those of the received `fresh`. Freeing `fresh` frees the old ones. */
 static void exchange_content(struct state *view, struct node *node, struct node *fresh)
 {
     const struct node_attr was = node->attr;
@@ -140,7 +140,10 @@ static void exchange_content(struct state *view, struct node *node, struct node 
     node_trim(node);
 }
 
-/* Whoever has the place goes: his own record, if there is one, says where he is now. */
+/*
+ * Moves a node, and removes any node that already has the new name. If that node still exists elsewhere, its own record
+ * adds it again. Returns false if the node would move into its own subtree.
+ */
 static bool move_node(struct state *view, struct node *node, struct node *parent, struct bytes name)
 {
     if (node->parent == parent && bytes_equal(node_name(node), name))
@@ -161,8 +164,10 @@ static bool move_node(struct state *view, struct node *node, struct node *parent
     return true;
 }
 
-/* A view that has come to have thousands of names is probably being walked. Growing its tables bucket by bucket would
- * take a fifth of the walk's time, since each split fetches its nodes from cold memory. The room takes 2.5 MiB. */
+/*
+ * A view with thousands of names is probably being walked. Growing its tables bucket by bucket would take a fifth of
+ * the walk's time, since each split fetches its nodes from cold memory. The reserved tables take 2.5 MiB.
+ */
 static void expect_many(struct state *view)
 {
     enum { FEW_NAMES = 8 * 1024, MANY_NAMES = 384 * 1024 };
@@ -172,7 +177,10 @@ static void expect_many(struct state *view)
     table_reserve(&view->by_name, MANY_NAMES);
 }
 
-/* A further name needs the znode, which a view has wherever that is, and cannot take the place that holds it. */
+/*
+ * Inserts a new node, replacing any node of the same name. Returns false for a hard link whose file is not in the view,
+ * or would be removed with the replaced node.
+ */
 static bool add_node(struct state *view, struct node *node, struct node *parent)
 {
     struct node *there = tree_child(view, parent, node_name(node));
@@ -220,7 +228,7 @@ static int install_node(struct state *view, struct node *fresh, uint64_t parent_
         node_free(fresh);
         return ERR_CORRUPT;
     }
-    if (node != view->root && parent == NULL) { /* what is above was let go meanwhile */
+    if (node != view->root && parent == NULL) { /* The parent has left the view meanwhile. */
         node_free(fresh);
         if (node != NULL)
             remove_tree(view, node);
@@ -251,7 +259,7 @@ int view_put(struct state *view, struct node *fresh, uint64_t parent_id, uint32_
     return code;
 }
 
-/* The data that the view has, with what changed of it. *data is counted. */
+/* Applies a patch to the view's data `from`. The caller owns a reference to *data. */
 static int patch_data(struct data *from, struct reader *in, struct data **data)
 {
     uint32_t size = get_u32(in), count = get_u32(in);
@@ -283,7 +291,7 @@ static int take_node(struct state *view, struct reader *in)
         return code == ERR_OK ? view_put(view, fresh, parent, names) : code;
     }
     struct reader patch = *in;
-    if (content == VIEW_PATCHED) { /* the record is behind the patch, and says whose it is */
+    if (content == VIEW_PATCHED) { /* Skip the patch for now, because the id of the znode comes after it. */
         get_u32(in);
         for (uint32_t count = get_u32(in); count > 0 && !in->bad; count--) {
             get_u64(in);
@@ -313,8 +321,10 @@ static int take_node(struct state *view, struct reader *in)
 
 /* --- directories --- */
 
-/* Of the children those that are not among `kept`, which is sorted. To be removed one after the other: with a znode its
- * further names go, which may be here as well. */
+/*
+ * Removes the children that are not in the sorted list `kept`. The ids are collected first, because removing a znode
+ * also removes its hard links, which may be in the same directory.
+ */
 static void drop_children(struct state *view, const struct node *directory, const uint64_t *kept, size_t kept_count)
 {
     uint64_t *ids = mem_new((node_directory(directory)->children + 1u) * sizeof *ids);
@@ -357,7 +367,7 @@ static int take_sums(struct state *view, struct reader *in)
     return in->bad ? ERR_CORRUPT : ERR_OK;
 }
 
-/* --- what is told beside the tree --- */
+/* --- results and answers --- */
 
 static int take_result(struct state *view, struct reader *in, struct view_step *step)
 {
@@ -387,7 +397,7 @@ static void add_number(uint64_t **list, size_t *count, size_t *capacity, uint64_
 
 /* --- steps --- */
 
-/* The records are of a form that this code asked for, so a later version's semantics are the replicas' matter. */
+/* A newer state version is no error: a view applies no entries, and its records have the format that it requested. */
 static void set_version(struct state *view, uint32_t version)
 {
     view->version = version > STATE_VERSION ? STATE_VERSION : version;
@@ -398,7 +408,7 @@ static int take_globals(struct state *view, struct reader *in)
     set_version(view, get_u32(in));
     view->zxid = get_u64(in);
     view->stamp_ns = get_i64(in);
-    get_u64(in); /* what is made next: whatever that is will be known, too */
+    get_u64(in); /* Skip the next znode id and session id, so that the view accepts any later id. */
     get_u64(in);
     view->next_id = LIMIT_NODE_ID + 1;
     view->next_session = INT64_MAX;
@@ -474,7 +484,7 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
         view->view_room = get_u64(&in);
         return in.bad ? ERR_CORRUPT : ERR_OK;
     case VIEW_POSITION:
-        return ERR_OK; /* read_position has it */
+        return ERR_OK; /* read_position handles it. */
     }
     return ERR_BAD_FORMAT;
 }
@@ -494,7 +504,7 @@ int view_step_len(struct bytes records, size_t *len)
     return ERR_OK;
 }
 
-/* It stands at the end, and counts for all that is before it. */
+/* Reads the VIEW_POSITION that ends a step. The position covers all records of the step. */
 static bool read_position(struct state *view, struct bytes records, struct view_step *step)
 {
     if (records.len < VIEW_POSITION_BYTES)
@@ -514,7 +524,7 @@ static bool read_position(struct state *view, struct bytes records, struct view_
     return true;
 }
 
-/* What left its place and got none is somewhere that this view has nothing of. */
+/* Removes the nodes that VIEW_LIFT detached and no record placed again. They have moved out of this view. */
 static void drop_lifted(struct state *view, struct view_step *step)
 {
     for (size_t i = 0; i < step->lifted_count; i++) {
@@ -540,7 +550,7 @@ int view_install(struct state *view, struct bytes records, struct view_step *ste
         return ERR_CORRUPT;
     while (code == ERR_OK && in.left > 0)
         code = view_next_record(&in, &kind, &payload) ? take_record(view, kind, payload, step) : ERR_CORRUPT;
-    /* A globals record has a position of its own: that of the step is right. */
+    /* VIEW_GLOBALS may have overwritten the zxid and stamp, so the position of the step is applied again. */
     if (code == ERR_OK && !read_position(view, records, step))
         code = ERR_CORRUPT;
     drop_lifted(view, step);

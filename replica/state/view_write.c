@@ -1,4 +1,4 @@
-/* view_write.c - the records that views are made of: see view.h. */
+/* view_write.c - encodes the records that update a view. See view.h. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -15,7 +15,7 @@ void view_bytes_free(struct view_bytes *bytes)
     *bytes = (struct view_bytes){0};
 }
 
-/* Room for so much more, at the end. */
+/* Makes room for `len` more bytes, and returns where they begin. */
 static uint8_t *reserve(struct view_bytes *to, size_t len)
 {
     to->at = mem_reserve(to->at, &to->capacity, to->len + len, 1);
@@ -29,7 +29,7 @@ void view_append(struct view_bytes *to, struct bytes records)
     to->len += records.len;
 }
 
-/* A record whose payload has at most `room` bytes: the caller writes it and ends the record. */
+/* Begins a record whose payload has at most `room` bytes. The caller writes the payload and calls end_record. */
 static struct writer begin_record(struct view_bytes *to, enum view_record kind, size_t room)
 {
     struct writer out = {reserve(to, RECORD_FRAME_BYTES + room) + sizeof(uint32_t)};
@@ -94,7 +94,7 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
 
 enum { PATCH_HEAD_BYTES = 12 }; /* u64 offset, u32 length */
 
-/* How much a patch of the data would take; all of it, if one version has no more than a block. */
+/* Returns the size of a patch in bytes, or SIZE_MAX if either version of the data fits into one block. */
 static size_t patch_bytes(const struct data *before, const struct data *now)
 {
     size_t len, sum = 0;
@@ -165,7 +165,7 @@ static void write_shelf(struct view_bytes *to)
 void view_write_file(struct view_bytes *to, const struct node *file, const struct view_form *form)
 {
     struct node shown = *file, shelf = {.id = VIEW_SHELF_ID};
-    struct directory copy; /* of a file: only `more` */
+    struct directory copy; /* For a file, only `more` is used. */
     struct blob *acl = NULL;
     if (node_is_directory(file))
         copy = *node_directory(file);

@@ -17,7 +17,7 @@ void walk_end(struct state *state, struct walk *walk)
 const struct node *walk_next(struct walk *walk)
 {
     const struct node *at = walk->at;
-    if (at == NULL) /* at the beginning, or the top is gone */
+    if (at == NULL) /* The walk is at its start, or the top was deleted. */
         return walk->at = walk->top;
     const struct node *below = walk->below_done || walk->level == walk->depth ? NULL : node_first_child(at);
     walk->below_done = false;
@@ -33,7 +33,7 @@ const struct node *walk_next(struct walk *walk)
     return NULL;
 }
 
-/* Goes on from the sibling before, or from the beginning of the directory: both were told. */
+/* Moves the walk back to the previous sibling, or to the parent if there is none. Both were already visited. */
 static void step_back(struct walk *walk, const struct node *node, uint32_t level)
 {
     walk->below_done = node->prev != NULL;
