@@ -8,9 +8,9 @@
 #include "replica/zk/quota.h"
 #include "replica/zk/sight.h"
 
-/* --- what was read --- */
+/* --- reads --- */
 
-/* What any of must be allowed. */
+/* Returns the permissions of which the client needs at least one. */
 static unsigned needed(int32_t op)
 {
     return op == ZK_OP_GET_ACL ? ACL_READ | ACL_ADMIN : ACL_READ;
@@ -38,7 +38,7 @@ void answer_add_text(struct output *scratch, struct jute_list *list, struct jute
     *list = (struct jute_list){list->count + 1, scratch->at, scratch->len};
 }
 
-/* Files that are not written yet are there for nobody. The root has what ZooKeeper has there. */
+/* Uncommitted files are not listed. The root also lists "zookeeper", as it does in ZooKeeper. */
 static void fill_children(const struct node *node, const struct node_stat *stat, struct output *scratch,
                           struct zk_reply *reply)
 {
@@ -52,12 +52,12 @@ static void fill_children(const struct node *node, const struct node_stat *stat,
         if (its.unborn_of == 0 && !(is_root && bytes_are(name, BUILTIN_NAME)))
             answer_add_text(scratch, &reply->texts, (struct jute_bytes){shown, (int32_t)convert_name(name, shown)});
     }
-    /* Last, for clients that take the first child for one that somebody made. */
+    /* "zookeeper" comes last, because some clients assume that the first child was created by a user. */
     if (is_root)
         answer_add_text(scratch, &reply->texts, (struct jute_bytes){BUILTIN_NAME, sizeof BUILTIN_NAME - 1});
 }
 
-/* Without a list clients are the others. */
+/* For a znode without an ACL list, the list is derived from the mode bits for "others". */
 static void fill_acl(const struct asking *asking, const struct node *node, const struct node_stat *stat,
                      struct output *scratch, struct zk_reply *reply)
 {
@@ -173,9 +173,9 @@ void answer_identity(const struct asking *asking, struct output *scratch, struct
     reply->ids.len = scratch->len;
 }
 
-/* --- what was changed --- */
+/* --- writes --- */
 
-/* The name is the state's: it may have got a number. */
+/* Uses the name that the state has given, because a sequential znode has a number appended. */
 static void fill_path(const struct zk_request *request, const char *name, struct output *scratch,
                       struct zk_reply *reply)
 {
@@ -194,5 +194,5 @@ void answer_change(const struct zk_request *request, const struct op_outcome *ou
     if (*outcome->name)
         fill_path(request, outcome->name, scratch, reply);
     else
-        reply->path = request->path; /* of what is made up */
+        reply->path = request->path; /* Nothing was created, as for a synthetic znode (quota.h). */
 }

@@ -1,34 +1,36 @@
-/* answer.h - the fields of replies: of what was read, and of what was changed. Pure. */
+/* answer.h - fills in the fields of replies to reads and writes. The functions are pure. */
 #ifndef PACT_ZK_ANSWER_H
 #define PACT_ZK_ANSWER_H
 
 #include "replica/zk/convert.h"
 #include "replica/zk/output.h"
 
-/* Who asks for what. */
+/* The context of a read: the state to read, and the session that reads it. */
 struct asking {
     const struct state *state;
     uint64_t session;
     const char *config; /* the text of /zookeeper/config */
 };
 
-/* Whether an operation is one of exists, getData, getACL, getChildren, getChildren2 and getAllChildrenNumber. */
+/* Returns whether `op` is exists, getData, getACL, getChildren, getChildren2 or getAllChildrenNumber. */
 bool answer_can_read(int32_t op);
-/* Of these. What the reply does not borrow from `asking` it borrows from `scratch`, whose contents go. An error: why
- * there is nothing to tell. */
+/*
+ * Answers one of those operations. The reply borrows from `asking` and from `scratch`, which is overwritten. Returns
+ * ZK_OK or the error for the client.
+ */
 enum zk_error answer_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
                           struct zk_reply *reply);
 
-/* Of getEphemerals: the paths of the session's own znodes that begin with the request's. */
+/* Answers getEphemerals with the paths of the session's ephemeral znodes that begin with the request's path. */
 void answer_ephemerals(const struct asking *asking, const struct zk_request *request, struct output *scratch,
                        struct zk_reply *reply);
-/* Of whoAmI: users' names, without what proves them. */
+/* Answers whoAmI with the session's ids, without their password digests. */
 void answer_identity(const struct asking *asking, struct output *scratch, struct zk_reply *reply);
 
-/* Appends a text to a list that is all of `scratch`. */
+/* Appends a text to `list`, which must be the only content of `scratch`. */
 void answer_add_text(struct output *scratch, struct jute_list *list, struct jute_bytes text);
 
-/* Of what has been carried out. */
+/* Fills in the reply to a write that has succeeded. */
 void answer_change(const struct zk_request *request, const struct op_outcome *outcome, struct output *scratch,
                    struct zk_reply *reply);
 

@@ -36,7 +36,7 @@ static int32_t fill_builtin_names(const struct builtin *builtin, struct output *
     return reply->texts.count;
 }
 
-/* Everybody may read them, and nobody anything else. */
+/* These znodes are read-only for everybody. */
 static void fill_builtin_acl(struct output *scratch, struct zk_reply *reply)
 {
     static const struct zk_acl acl = {ZK_READ, {{"world", 5}, {"anyone", 6}}};

@@ -1,7 +1,9 @@
-/* builtin.h - what ZooKeeper has below /zookeeper, made up here: it is in no tree and no log. Pure.
+/*
+ * builtin.h - the synthetic znodes below /zookeeper, which are in neither the tree nor the log. The functions are pure.
  *
- * /zookeeper/config lists the replicas; quota.h has what is below /zookeeper/quota. A mount's znode of the name
- * "zookeeper" in the root is hidden from clients. */
+ * /zookeeper/config lists the replicas. quota.h handles the znodes below /zookeeper/quota. If a mount creates the name
+ * "zookeeper" in the root, clients do not see that znode.
+ */
 #ifndef PACT_ZK_BUILTIN_H
 #define PACT_ZK_BUILTIN_H
 
@@ -9,14 +11,14 @@
 #include "replica/zk/output.h"
 
 #define BUILTIN_NAME "zookeeper" /* in the root */
-enum { BUILTIN_ZNODES = 3 };     /* itself, config and quota: what the root has below it in any case */
+enum { BUILTIN_ZNODES = 3 };     /* /zookeeper, /zookeeper/config and /zookeeper/quota */
 
 /* Whether a path is /zookeeper or below it. */
 bool builtin_has(struct jute_bytes path);
-/* As answer_read. `config`: the text of /zookeeper/config, which the reply borrows. */
+/* Works like answer_read. `config` is the text of /zookeeper/config, which the reply borrows. */
 enum zk_error builtin_read(const struct zk_request *request, const char *config, struct output *scratch,
                            struct zk_reply *reply);
-/* Why a change there is refused. */
+/* Returns the error for a write to /zookeeper or below it. */
 enum zk_error builtin_refusal(const struct zk_request *request);
 
 #endif

@@ -6,7 +6,7 @@ enum { NS_PER_MS = 1000000 };
 
 /* --- paths --- */
 
-/* ".pact" is the mounts' own, in every directory. None of these remains one once a number follows. */
+/* Mounts reserve ".pact" in every directory. A reserved name is allowed if a sequence number will be appended. */
 static bool is_name(struct bytes name, bool number_follows)
 {
     const bool has_meaning = name.len == 0 || bytes_are(name, ".") || bytes_are(name, "..") || bytes_are(name, ".pact");
@@ -79,7 +79,7 @@ enum zk_error convert_error(int code)
     }
 }
 
-/* Written from its end. */
+/* The path is written backwards from the end of `room`. */
 bool convert_path_of(const struct state *state, const struct node *node, char room[LIMIT_PATH_BYTES],
                      struct bytes *path)
 {
@@ -97,7 +97,7 @@ bool convert_path_of(const struct state *state, const struct node *node, char ro
     return true;
 }
 
-/* ZooKeeper shows the creations and deletions in cversion, as we do. The root has /zookeeper as well. */
+/* cversion counts creations and deletions in both systems. The root has one more child, which is /zookeeper. */
 void convert_stat(const struct node_stat *from, struct zk_stat *to)
 {
     *to = (struct zk_stat){

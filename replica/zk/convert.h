@@ -1,4 +1,7 @@
-/* convert.h - ZooKeeper's terms and the state machine's: paths, versions, errors, stats. Pure. */
+/*
+ * convert.h - converts paths, versions, errors and stats between ZooKeeper and the state machine. The functions are
+ * pure.
+ */
 #ifndef PACT_ZK_CONVERT_H
 #define PACT_ZK_CONVERT_H
 
@@ -9,33 +12,39 @@
 
 enum { SHOWN_NAME_BYTES = 3 * LIMIT_NAME_BYTES + 1 };
 
-/* Whether it is UTF-8 of characters that ZooKeeper allows. */
+/* Returns whether a name is valid UTF-8 and has only characters that ZooKeeper allows. */
 bool convert_is_text(struct bytes name);
-/* A name as clients see it: what is no text has %XX in place of such bytes. Returns the length. */
+/* Writes a name as clients see it, with %XX for each byte that ZooKeeper does not allow. Returns the length. */
 size_t convert_name(struct bytes name, char to[SHOWN_NAME_BYTES]);
-/* The name that is shown like this; false: there can be none. */
+/* Reverses convert_name. Returns false if convert_name gives `shown` for no name. */
 bool convert_shown_name(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_t *len);
 
-/* Whether a path can be a znode's: absolute, no empty part, no "." or "..", no control characters, UTF-8, and nothing
- * over our limits. `sequential`: a number will follow it, so that it may end in '/'. */
+/*
+ * Returns whether a path is valid for a znode. It must be absolute, in UTF-8 and within the limits of pactfs, and must
+ * have no empty component, ".", ".." or control character. With `sequential` it may end in '/', because a number will
+ * be appended.
+ */
 bool convert_path_is_valid(struct jute_bytes path, bool sequential);
-/* A valid path as the state machine has it; borrows from it, or from `room`. */
+/* Converts a valid path for the state machine. The result borrows from `path` or from `room`. */
 struct where convert_path(const struct state *state, struct jute_bytes path, char room[LIMIT_PATH_BYTES]);
-/* The znode at a path; NULL: there is none, or a client cannot see it: a file that is not written yet. */
+/*
+ * Returns the znode at a path. Returns NULL if there is none, or if it is an uncommitted file, which clients do not
+ * see.
+ */
 const struct node *convert_find(const struct state *state, struct jute_bytes path);
-/* The other way round. False: it is longer than a client could name. */
+/* Builds the path of a znode in `room`. Returns false if the path would exceed LIMIT_PATH_BYTES. */
 bool convert_path_of(const struct state *state, const struct node *node, char room[LIMIT_PATH_BYTES],
                      struct bytes *path);
 
 /* --- the rest --- */
 
-/* Version -1 is any; what is below it never matches, which the state machine says by a number that no version has. */
+/* Converts an expected version. -1 matches any version. A lower value becomes a number that matches no version. */
 int64_t convert_version(int32_t version);
-/* What a refusal (enum error) is called by ZooKeeper. */
+/* Returns the ZooKeeper error for an enum error. */
 enum zk_error convert_error(int code);
 void convert_stat(const struct node_stat *from, struct zk_stat *to);
 
 struct jute_bytes convert_bytes(struct bytes bytes); /* never null */
-struct bytes convert_jute(struct jute_bytes bytes);  /* null is empty */
+struct bytes convert_jute(struct jute_bytes bytes);  /* A null buffer becomes an empty one. */
 
 #endif

@@ -16,7 +16,7 @@ struct zk_id convert_id(struct bytes id)
 
 /* --- from a client --- */
 
-/* USER:HASH */
+/* Returns whether an id has the form USER:HASH. */
 static bool is_digest(struct jute_bytes id)
 {
     const char *colon = id.len > 0 ? memchr(id.at, ':', (size_t)id.len) : NULL;
@@ -24,7 +24,7 @@ static bool is_digest(struct jute_bytes id)
     return colon && colon + 1 < end && !memchr(colon + 1, ':', (size_t)(end - colon - 1));
 }
 
-/* ADDRESS or ADDRESS/BITS: whatever it is, its own address is in it. */
+/* Validates ADDRESS or ADDRESS/BITS. Every well-formed network contains its own address, so that is the test. */
 static bool is_network(struct bytes id)
 {
     const char *slash = id.len > 0 ? memchr(id.at, '/', id.len) : NULL;
@@ -46,7 +46,7 @@ struct packing {
     uint8_t *to;
     size_t len;
     struct text_set items;
-    uint32_t own_perms; /* a bit for each set of permissions that the client's own ids have got */
+    uint32_t own_perms; /* a bit for each set of permissions for which "auth" was already expanded */
 };
 
 /* An item that the list has already is ignored. */
@@ -60,7 +60,7 @@ static bool add_item(struct packing *list, unsigned perms, struct zk_id who)
     return true;
 }
 
-/* False: this client has not said who it is. */
+/* Expands "auth" to the client's ids. Returns false if the client has not authenticated or the list is full. */
 static bool add_own(struct packing *list, unsigned perms, struct bytes ids)
 {
     if (list->own_perms & 1u << perms)
@@ -104,7 +104,7 @@ enum zk_error convert_acl(struct jute_list from, struct bytes ids, uint8_t to[LI
 
 /* --- to a client --- */
 
-/* USER:x */
+/* Turns USER:HASH into USER:x, and returns the length. */
 static size_t hide_hash(char to[LIMIT_ACL_BYTES], struct jute_bytes id)
 {
     const char *colon = memchr(id.at, ':', (size_t)id.len);

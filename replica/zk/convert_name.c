@@ -1,13 +1,16 @@
-/* Names, and what of them clients can stand. Mounts may use any bytes but '/' and NUL in a name; a client that gets
- * what is no text, or what ZooKeeper itself refuses, fails with all the names beside it. So such a name is shown with
- * those bytes as %XX, and its own '%' as %25. */
+/*
+ * convert_name.c - escapes the names that ZooKeeper clients cannot handle.
+ *
+ * Mounts may use any byte but '/' and NUL in a name. A client that receives invalid UTF-8, or a character that
+ * ZooKeeper forbids, fails on the whole listing. In such a name those bytes are therefore shown as %XX, and '%' as %25.
+ */
 #include <stdio.h>
 #include <string.h>
 
 #include "proto/text.h"
 #include "replica/zk/convert.h"
 
-/* ZooKeeper refuses control characters, surrogates, the private use area and the last 16 of the first plane. */
+/* ZooKeeper forbids control characters, surrogates, the private use area and U+FFF0 to U+FFFF. */
 static bool is_allowed(uint32_t character)
 {
     return character > 0x1f && !(character >= 0x7f && character <= 0x9f) &&
@@ -66,7 +69,7 @@ bool convert_shown_name(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size
     return convert_name((struct bytes){name, *len}, again) == shown.len && memcmp(again, at, shown.len) == 0;
 }
 
-/* A name is first of all itself. */
+/* Returns the stored name for a name from a client. An exact match takes precedence over an unescaped one. */
 static struct bytes real_name(const struct state *state, const struct node *parent, struct bytes shown,
                               uint8_t name[LIMIT_NAME_BYTES])
 {

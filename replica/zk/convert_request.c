@@ -33,7 +33,7 @@ void conversion_free(struct conversion *conversion)
 
 /* --- ACL lists --- */
 
-/* The operations of a multi mostly have the same list: the last one is kept. */
+/* Caches the last converted list, because the operations of a multi mostly have the same one. */
 struct last_acl {
     struct jute_list from;
     struct bytes acl;
@@ -63,14 +63,14 @@ static enum zk_error convert_list(struct conversion *conversion, const struct ju
 
 /* --- the operations --- */
 
-/* Where the path leads now, if it has a name that is shown otherwise. */
+/* Converts a path. An escaped name is resolved against the current state, which needs a buffer. */
 static struct where request_place(struct conversion *conversion, struct jute_bytes path)
 {
     const bool plain = memchr(path.at, '%', (size_t)path.len) == NULL;
     return convert_path(conversion->state, path, plain ? NULL : take_memory(conversion, 1, LIMIT_PATH_BYTES));
 }
 
-/* What the list leaves to everybody is what other users may on a mount, under a umask of 022. */
+/* Derives the mode that mounts see. "Others" get what the ACL list gives to everybody, under a umask of 022. */
 static uint32_t mode_of(struct bytes acl)
 {
     return acl_of_everybody(acl) & ACL_READ ? 0755 : 0750;
@@ -82,8 +82,10 @@ static bool is_sequential(int32_t flags)
            flags == ZK_PERSISTENT_SEQUENTIAL_TTL;
 }
 
-/* A container is what its own operation makes: the plain ones take the flag and make a persistent znode, as in
- * ZooKeeper. */
+/*
+ * Only createContainer creates a container. As in ZooKeeper, the other create operations accept the container flag but
+ * create a persistent znode.
+ */
 static bool convert_mode(const struct zk_request *from, struct lifetime *lifetime)
 {
     const bool has_ttl = from->flags == ZK_PERSISTENT_TTL || from->flags == ZK_PERSISTENT_SEQUENTIAL_TTL;
@@ -144,7 +146,7 @@ static enum zk_error convert_set_acl(struct conversion *conversion, const struct
     return error;
 }
 
-/* What takes several operations cannot be one of a multi. */
+/* A quota change that expands to several operations is refused inside a multi. */
 static enum zk_error convert_quota(struct conversion *conversion, const struct zk_request *from, struct request *to)
 {
     struct quota_change *change = take_memory(conversion, 1, sizeof *change);
@@ -200,7 +202,7 @@ static enum zk_error convert_one(struct conversion *conversion, const struct zk_
 
 /* --- a request --- */
 
-/* False: it is malformed. */
+/* Counts the operations of a multi. Returns false if the multi is malformed. */
 static bool count_ops(struct jute_reader body, size_t *count)
 {
     struct zk_request one;

@@ -1,4 +1,4 @@
-/* convert_request.h - what a client wants changed, as a request for the log. Pure. */
+/* convert_request.h - converts a client's write into a request for the log. The functions are pure. */
 #ifndef PACT_ZK_CONVERT_REQUEST_H
 #define PACT_ZK_CONVERT_REQUEST_H
 
@@ -8,11 +8,14 @@ struct conversion {
     struct request request; /* borrows from the client's request and from `blocks` */
     struct conversion_block *blocks;
     const struct state *state;
-    int32_t failed; /* of a multi that is refused here: the operation it is refused for */
+    int32_t failed; /* the index of the operation for which a multi was refused */
 };
 
-/* Of create*, delete, setData, setACL, check and multi, whose operations `body` still has. `ids`: who the client is, as
- * the state keeps it. ZK_OK; else why it can never be done, whatever the state. conversion_free in either case. */
+/*
+ * Converts create*, delete, setData, setACL, check or multi. `body` has the operations of a multi, and `ids` are the
+ * client's packed ids. Returns ZK_OK, or the error for a request that could not succeed in any state. Call
+ * conversion_free in either case.
+ */
 enum zk_error convert_request(const struct state *state, const struct zk_request *from, struct jute_reader body,
                               struct bytes ids, struct conversion *to);
 void conversion_free(struct conversion *conversion);

@@ -10,33 +10,34 @@
 #include "replica/zk/names.h"
 #include "replica/zk/past.h"
 
-/* A path that grows and shrinks with a walk. The root's has no bytes. */
+/* A path that grows and shrinks during a walk. The root's path is empty. */
 struct path {
     char text[LIMIT_PATH_BYTES + 1];
     size_t len;
 };
 
-/* A znode as of some moment, and what was below it then. */
+/* A znode and its subtree at one moment within the entry (past.h). It is unrelated to the views of mounts. */
 struct view {
-    uint64_t id; /* 0: there is nothing */
+    uint64_t id; /* 0 if no znode is there */
     size_t moment;
 };
 
 enum task_kind {
     TASK_EVENT,   /* finds the watchers of one event */
-    TASK_WATCHED, /* goes through the watched paths below a place */
-    TASK_OLD,     /* goes through the children that a place had … */
-    TASK_NEW,     /* … and those that it has got */
-    TASK_NAMES,   /* goes through the other names of a file */
+    TASK_WATCHED, /* visits the watched paths below a path */
+    TASK_OLD,     /* visits the children that a path had before the change */
+    TASK_NEW,     /* visits the children that a path has after the change */
+    TASK_NAMES,   /* visits the other hard links of a file */
 };
 
 struct task {
     struct task *next;
     enum task_kind kind;
-    enum zk_event_type type;       /* EVENT */
-    struct view before, after;     /* EVENT: after.id is the znode; NAMES: before.moment is the change */
-    struct past_children children; /* OLD, NEW */
-    const struct node *name;       /* NAMES: the next one */
+    enum zk_event_type type; /* for TASK_EVENT */
+    /* For TASK_EVENT, after.id is the znode. For TASK_NAMES, before.moment is the index of the change. */
+    struct view before, after;
+    struct past_children children; /* for TASK_OLD and TASK_NEW */
+    const struct node *name;       /* for TASK_NAMES: the next name */
     size_t len;
     char path[]; /* as in struct path, NUL-terminated */
 };
@@ -48,18 +49,18 @@ struct firing {
     struct past past;
     events_tell tell;
     void *arg;
-    size_t at;                  /* the change that is next */
-    struct task *tasks, **slot; /* what is left of the last change, and where the next new task goes */
-    struct listing *listing;    /* of the TASK_WATCHED that has begun; NULL: none has */
-    struct task *telling;       /* owns the path of … */
-    struct watch_event event;   /* … the event being told, … */
-    struct watcher **watchers;  /* … to these, from `told` on */
+    size_t at;                  /* the index of the next change */
+    struct task *tasks, **slot; /* the remaining tasks of the last change, and where to insert the next one */
+    struct listing *listing;    /* of the TASK_WATCHED in progress, or NULL */
+    struct task *telling;       /* owns the path of `event` */
+    struct watch_event event;   /* the event that is being delivered */
+    struct watcher **watchers;  /* its recipients; those from index `told` on are still waiting */
     size_t told, watcher_count, watcher_capacity;
 };
 
 /* --- paths --- */
 
-/* False: it gets too long, and no client can name it. */
+/* Appends a name to a path. Returns false if the path would become too long for clients to use. */
 static bool path_push(struct path *path, struct bytes name)
 {
     char shown[SHOWN_NAME_BYTES];
@@ -113,7 +114,9 @@ static void note_watcher(void *arg, struct watcher *watcher)
     firing->watchers[firing->watcher_count++] = watcher;
 }
 
-/* The znode as it is now; NULL: it is gone, and *deleted has taken it away. One that changed its kind has another id.
+/*
+ * Returns the current znode for an id, following a change of kind to the new id. If the znode was deleted, returns NULL
+ * and sets *deleted to that change.
  */
 static const struct node *node_now(const struct firing *firing, uint64_t id, const struct change **deleted)
 {
@@ -133,7 +136,7 @@ static void tell(struct firing *firing, const struct path *path, enum zk_event_t
     add_task(firing, TASK_EVENT, path, (struct view){0, 0}, (struct view){id, 0})->type = type;
 }
 
-/* The watchers are told in the next steps, since each needs a look at the ACL list. */
+/* Only collects the watchers. Each is notified in a step of its own, because each needs an ACL check. */
 static void find_watchers(struct firing *firing, struct task *task)
 {
     free(firing->telling);
@@ -153,7 +156,7 @@ static void tell_children(struct firing *firing, size_t moment, uint64_t parent)
         tell(firing, &path, ZK_EVENT_CHILDREN_CHANGED, parent);
 }
 
-/* --- a place that has another znode than before --- */
+/* --- paths that lead to another znode than before --- */
 
 static bool view_has_children(const struct firing *firing, struct view view)
 {
@@ -168,7 +171,7 @@ static struct view view_child(const struct firing *firing, struct view view, str
     return (struct view){view.id == 0 ? 0 : past_child(&firing->past, view.moment, view.id, name), view.moment};
 }
 
-/* A child by the name that clients see. */
+/* Finds a child by the escaped name that clients see. */
 static struct view view_shown_child(const struct firing *firing, struct view view, struct bytes shown)
 {
     const struct view child = view_child(firing, view, shown);
@@ -192,7 +195,9 @@ static void tell_place(struct firing *firing, struct path *path, struct view bef
         tell(firing, path, ZK_EVENT_CHILDREN_CHANGED, after.id);
 }
 
-/* A directory is told of before what is in it, and when it goes after that. */
+/*
+ * Queues the events for a subtree. A directory's event precedes those of its children, but its deletion follows them.
+ */
 static void tell_tree(struct firing *firing, struct path *path, struct view before, struct view after,
                       bool is_recursive)
 {
@@ -210,7 +215,7 @@ static void tell_tree(struct firing *firing, struct path *path, struct view befo
         tell_place(firing, path, before, after);
 }
 
-/* Handles the next watched path below such a place. Returns false if there is none. */
+/* Handles the next watched path below the task's path. Returns false if there is none. */
 static bool next_watched(struct firing *firing, const struct task *task)
 {
     struct view before = task->before, after = task->after;
@@ -235,7 +240,7 @@ static bool next_watched(struct firing *firing, const struct task *task)
     return true;
 }
 
-/* Handles the next child of such a place, where somebody watches whatever there is. Returns false if there is none. */
+/* Handles the next child of a path that is under a recursive watch. Returns false if there is none. */
 static bool next_child(struct firing *firing, struct task *task)
 {
     struct path path;
@@ -265,20 +270,20 @@ static void tell_move(struct firing *firing, size_t moment, const struct change 
 
 /* --- changes --- */
 
-/* Whether the next change puts another znode in the place of this one. */
+/* Returns whether this deletion is followed by a rename that puts another znode at the same path. */
 static bool is_replaced(const struct firing *firing, size_t at)
 {
     const struct change *change = &firing->changes->list[at];
     return change->replaced && at + 1 < firing->changes->count && change[1].kind == CHANGE_RENAME && !change[1].unborn;
 }
 
-/* What a change is about, as clients see it: nothing, if it is a file that is not written yet. */
+/* Returns the znode of a change as clients see it. An uncommitted file counts as no znode. */
 static struct view view_of(const struct change *change, size_t moment)
 {
     return (struct view){change->unborn ? 0 : change->id, moment};
 }
 
-/* Two znodes have changed places. */
+/* Queues the events for two znodes that have exchanged their paths. */
 static void fire_exchange(struct firing *firing, size_t at)
 {
     const struct change *one = &firing->changes->list[at], *other = one + 1;
@@ -313,7 +318,7 @@ static void fire_name(struct firing *firing, size_t at, enum zk_event_type type)
         tell_children(firing, at, change->parent);
 }
 
-/* Data are the file's, whatever its names: who watches by another one hears of it as well. */
+/* All hard links of a file share its data, so the watchers of the other names are notified too. */
 static void fire_other_names(struct firing *firing, size_t at)
 {
     const struct node *name = state_node(firing->state, firing->changes->list[at].id);
@@ -337,7 +342,7 @@ static bool next_name(struct firing *firing, struct task *task)
     return task->name != NULL;
 }
 
-/* A file is born with its first data: that is one event. */
+/* Returns whether this is a file's first write. Clients get only the creation event for it. */
 static bool is_birth(const struct firing *firing, size_t at)
 {
     const struct change *change = &firing->changes->list[at];

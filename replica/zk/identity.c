@@ -6,7 +6,7 @@
 
 #include "replica/zk/convert.h"
 
-/* Credentials are USER:PASSWORD. Without a colon all is the user, and the password, too, as in ZooKeeper. */
+/* Credentials are USER:PASSWORD. As in ZooKeeper, a text without a colon serves as both user and password. */
 static bool add_digest(struct jute_bytes credentials, const char *super, uint8_t ids[LIMIT_IDS_BYTES], size_t *len)
 {
     if (credentials.len < 0)

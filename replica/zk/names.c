@@ -140,8 +140,10 @@ static void listing_enter(struct listing *listing, uint32_t number)
     listing->len += len;
 }
 
-/* Goes to the next name in order, each before those below it; 0: that was the last one below `top`. A name that is left
- * for good goes if nothing needs it. */
+/*
+ * Returns the next name below `top`, parents first, or 0 at the end. A name whose subtree is finished is removed if it
+ * is no longer needed.
+ */
 static uint32_t listing_advance(struct listing *listing, uint32_t top, uint32_t number)
 {
     const struct name *name = name_at(listing->names, number);

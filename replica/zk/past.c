@@ -6,12 +6,12 @@
 #include "proto/memory.h"
 #include "replica/zk/convert.h"
 
-/* A name appeared somewhere or went away. */
+/* Records that a name was added to a directory or removed from it. */
 struct past_move {
     uint64_t parent, id;
     const char *name;
     const struct change *change;
-    size_t at; /* the moment before it */
+    size_t at; /* the moment before the move */
     bool arrives;
 };
 
@@ -29,7 +29,7 @@ static int compare_places(const void *left, const void *right)
     return order != 0 ? order : compare_numbers(a->at, b->at);
 }
 
-/* Arrivals come last, out of the way. */
+/* Arrivals are sorted last, because lookups by id need only departures. */
 static int compare_ids(const void *left, const void *right)
 {
     const struct past_move *a = left, *b = right;
@@ -52,7 +52,7 @@ static void move_add(struct past *past, const struct change *change, size_t at, 
 
 static void moves_list(struct past *past)
 {
-    bool is_second = false; /* of an exchange: both leave before both arrive */
+    bool is_second = false; /* In an exchange, both znodes leave before either arrives. */
     for (size_t i = 0; i < past->changes->count; i++) {
         const struct change *change = &past->changes->list[i];
         const bool leaves = change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
@@ -69,7 +69,7 @@ void past_init(struct past *past, const struct state *state, const struct change
 {
     *past = (struct past){.state = state, .changes = changes};
     if (changes->count < 2)
-        return; /* nothing came later */
+        return; /* There is no later change to undo. */
     const size_t bytes = 2 * changes->count * sizeof *past->by_place;
     past->by_place = mem_new(bytes);
     moves_list(past);
@@ -85,7 +85,7 @@ void past_free(struct past *past)
     free(past->by_id);
 }
 
-/* The first move in order that is not before `key`, or the end of the list. */
+/* Returns the first move that does not sort before `key`, or the end of the list. */
 static const struct past_move *move_from(const struct past *past, const struct past_move *list,
                                          const struct past_move *key, int (*compare)(const void *, const void *))
 {
@@ -100,7 +100,7 @@ static const struct past_move *move_from(const struct past *past, const struct p
     return list + low;
 }
 
-/* How a znode left the place where it was at that moment; NULL: it is still there. */
+/* Returns the move by which a znode left its position of that moment, or NULL if it is still there. */
 static const struct past_move *next_departure(const struct past *past, size_t moment, uint64_t id)
 {
     const struct past_move key = {.id = id, .at = moment};
@@ -108,7 +108,7 @@ static const struct past_move *next_departure(const struct past *past, size_t mo
     return found < past->by_id + past->count && !found->arrives && found->id == id ? found : NULL;
 }
 
-/* What happened next to a name; NULL: nothing. */
+/* Returns the first move of a name at or after that moment, or NULL if there is none. */
 static const struct past_move *next_at_place(const struct past *past, size_t moment, uint64_t parent, const char *name)
 {
     const struct past_move key = {.parent = parent, .name = name, .at = moment};
@@ -119,7 +119,7 @@ static const struct past_move *next_at_place(const struct past *past, size_t mom
 
 /* --- paths --- */
 
-/* The parent of a directory and its name there; 0: it is the root. */
+/* Returns the parent that a directory had at that moment, and its name there. Returns 0 for the root. */
 static uint64_t place_of(const struct past *past, size_t moment, uint64_t id, struct bytes *name)
 {
     const struct past_move *departure = past->count == 0 ? NULL : next_departure(past, moment, id);
@@ -157,7 +157,7 @@ bool past_path(const struct past *past, size_t moment, uint64_t id, char *path, 
 
 /* --- children --- */
 
-/* 0: it is not written yet. */
+/* Returns the id of a znode, or 0 for an uncommitted file. */
 static uint64_t visible_id(const struct node *node)
 {
     struct node_stat stat;
@@ -196,7 +196,7 @@ bool past_next_child(const struct past *past, struct past_children *children, ui
     while (children->move < past->count && past->by_place[children->move].parent == children->parent) {
         const struct past_move *move = &past->by_place[children->move++];
         if (move->at < children->moment || (children->last != NULL && strcmp(children->last, move->name) == 0))
-            continue; /* only what happened next to each name says whether it was there */
+            continue; /* Only a name's first move after the moment shows whether the name existed. */
         children->last = move->name;
         *id = move->id;
         *name = bytes_of_text(move->name);

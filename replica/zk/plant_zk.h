@@ -1,5 +1,7 @@
-/* plant_zk.h - bugs that can be planted in how ZooKeeper's clients are answered, to try mount/zookeeper_histories.sh.
- * Off, and no code at all, but with -DPACT_PLANT. */
+/*
+ * plant_zk.h - deliberate bugs in the replies to ZooKeeper clients, which show that mount/zookeeper_histories.sh
+ * detects them. They are compiled only with -DPACT_PLANT, and are off by default.
+ */
 #ifndef PACT_ZK_PLANT_H
 #define PACT_ZK_PLANT_H
 
@@ -9,15 +11,15 @@
 
 enum zk_bug {
     ZK_BUG_NONE,
-    ZK_BUG_READ_AHEAD, /* a read does not wait for the writes that were asked for before it */
-    ZK_BUG_EVENT_LATE, /* a change is told after an answer that may show it */
+    ZK_BUG_READ_AHEAD, /* A read does not wait for the writes that were sent before it. */
+    ZK_BUG_EVENT_LATE, /* An event is sent after a reply that may already show the change. */
 };
 extern enum zk_bug zk_planted;
 #define ZK_BUG(name) (zk_planted == ZK_BUG_##name)
 
 struct zk_queue;
-void plant_hold_event(struct zk_queue *queue, size_t from); /* the output from there on waits … */
-void plant_give_event(struct zk_queue *queue);              /* … until now */
+void plant_hold_event(struct zk_queue *queue, size_t from); /* Delays the output after `from`. */
+void plant_give_event(struct zk_queue *queue);              /* Releases the delayed output. */
 
 #else
 

@@ -15,11 +15,11 @@
 #include "replica/zk/sight.h"
 
 enum {
-    BACKLOG = 4096,            /* clients of a replica that died come all at once */
-    OTHERS_DESCRIPTORS = 4096, /* are left for mounts, replicas and files */
+    BACKLOG = 4096,            /* The clients of a failed replica all connect at once. */
+    OTHERS_DESCRIPTORS = 4096, /* These are reserved for mounts, replicas and files. */
 };
 
-/* --- the line --- */
+/* --- the run queue --- */
 
 void zk_client_attend(struct zk_client *client)
 {
@@ -32,8 +32,10 @@ void zk_client_attend(struct zk_client *client)
     DL_APPEND2(port->line, client, line_prev, line_next);
 }
 
-/* A step may cost a signature, and many clients may come at once. So there is one in each round of the loop, which
- * looks at its sockets in between; the line above may be worked off without that. */
+/*
+ * Does one step of one TLS handshake in each round of the loop. A step may cost a signature, and many clients may
+ * connect at once, so the loop must poll its sockets between steps. The run queue gives no such guarantee.
+ */
 static void on_idle(uv_idle_t *idle)
 {
     struct zk_port *port = idle->data;
@@ -58,8 +60,10 @@ void zk_client_shake(struct zk_client *client)
     uv_idle_start(&port->idle, on_idle);
 }
 
-/* After a replica has died its clients come here at once. Those that are not accepted keep the loop from asking for
- * more. */
+/*
+ * Accepts the connections that the last turn deferred. After a replica fails, its clients all connect at once. While a
+ * connection is not accepted, the loop reports no further ones on that listener.
+ */
 static void accept_more(struct zk_port *port)
 {
     port->accepted = 0;
@@ -77,8 +81,10 @@ static bool turn_goes_on(const struct zk_port *port)
     return !port->firing && uv_hrtime() < port->until_ns;
 }
 
-/* Those who stay come first, but some leave in each turn. Nobody leaves while events wait, since those name
- * their watchers. */
+/*
+ * Frees closed clients. Live clients are served first, but each turn does at least one step of this work. No client is
+ * freed while events are pending, because the events point to their watchers.
+ */
 static void let_leave(struct zk_port *port)
 {
     do {
@@ -113,7 +119,7 @@ static void stop_telling(struct zk_port *port)
     port->firing = NULL;
 }
 
-/* Who may not read a znode does not hear of it. */
+/* A client gets no event for a znode that it may not read. */
 static void send_event(void *arg, struct watcher *watcher, const struct watch_event *event)
 {
     const struct state *state = arg;
@@ -144,7 +150,7 @@ bool zk_port_changed(struct zk_port *port, const struct changes *changes)
     return zk_port_tell(port);
 }
 
-/* What everybody may read needs no look at the state. */
+/* Everybody may read /zookeeper/config, so no state is needed for an access check. */
 static void send_news(void *event, struct watcher *watcher)
 {
     send_event(NULL, watcher, event);
@@ -182,7 +188,7 @@ size_t zk_port_capacity(const struct zk_port *port)
     return port->max;
 }
 
-/* --- now and then --- */
+/* --- periodic work --- */
 
 void zk_client_set_active(struct zk_client *client, bool active)
 {
@@ -194,7 +200,10 @@ void zk_client_set_active(struct zk_client *client, bool active)
     client->active = active;
 }
 
-/* Reports who has spoken since the last tick, and closes those whose time is up. Idle clients are not visited. */
+/*
+ * Reports the sessions that sent something since the last tick, and closes clients past their deadline. Idle clients
+ * are not visited.
+ */
 static void on_tick(uv_timer_t *timer)
 {
     struct zk_port *port = timer->data;
@@ -222,8 +231,10 @@ static void on_tick(uv_timer_t *timer)
         host->heard(host->arg, sessions, count);
 }
 
-/* The loop itself would come to all who have said something, however many they are, before it came to anything else.
- * Those that are left stand first in the kernel's line for the next time. */
+/*
+ * Reads from at most PORT_TURN_READS sockets. With the sockets in libuv's own set, the loop would read them all before
+ * doing anything else. The kernel reports the remaining sockets first the next time.
+ */
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     const struct zk_port *port = poll->data;

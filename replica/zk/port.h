@@ -1,7 +1,9 @@
-/* port.h - the port that ZooKeeper's clients connect to: sockets, frames, greetings, words of four letters.
+/*
+ * port.h - the port for ZooKeeper clients: sockets, frames, connect requests and four-letter commands.
  *
- * All is done in the loop of the replica, in short turns, so that what replicas say to each other is never late. A
- * client that has something to say, to be told or to be sent stands in one line with the others. */
+ * All work is done in the replica's event loop, in short turns, so that messages between replicas are not delayed.
+ * Clients that have requests or pending output wait in one run queue.
+ */
 #ifndef PACT_ZK_PORT_H
 #define PACT_ZK_PORT_H
 
@@ -10,14 +12,14 @@
 #include "replica/zk/queue.h"
 
 enum {
-    PORT_TURN_MS = 5,              /* a turn takes so long, and … */
-    PORT_TURN_CLIENTS = 64,        /* new connections … */
-    PORT_TURN_READS = 512,         /* are taken, clients read from … */
-    PORT_TURN_REQUESTS = 1024,     /* … requests served … */
-    PORT_TURN_BYTES = 1024 * 1024, /* … and sent */
-    PORT_CLIENT_REQUESTS = 32,     /* of one client, then it is the next one's turn */
-    PORT_TICK_MS = 300,            /* who was heard is told this often */
-    PORT_PATIENCE_MS = 10000,      /* for who does not greet, and for who does not hang up */
+    PORT_TURN_MS = 5,              /* the time limit of one turn */
+    PORT_TURN_CLIENTS = 64,        /* connections accepted in one turn */
+    PORT_TURN_READS = 512,         /* sockets read in one turn */
+    PORT_TURN_REQUESTS = 1024,     /* requests served in one turn */
+    PORT_TURN_BYTES = 1024 * 1024, /* bytes sent in one turn */
+    PORT_CLIENT_REQUESTS = 32,     /* requests of one client before the next client is served */
+    PORT_TICK_MS = 300,            /* the interval at which active sessions are reported to the host */
+    PORT_PATIENCE_MS = 10000,      /* how long a client may take to send its connect request, or to hang up */
     PORT_LISTENERS = 2,
 };
 
@@ -25,52 +27,57 @@ struct zk_port;
 struct port_tls;
 struct words_figures;
 
-/* It has clients once it listens. The host lives as long as the port. */
+/* Creates a port that does not listen yet. `host` is borrowed for the life of the port. */
 struct zk_port *zk_port_new(uv_loop_t *loop, const struct zk_host *host);
-/* Listens at one more address, of at most PORT_LISTENERS, where clients speak TLS if it is given: it lives as long as
- * the port. ERR_OK, or ERR_ACCESS, ERR_BUSY or ERR_IO and a text. */
+/*
+ * Listens at one more address, up to PORT_LISTENERS. Clients there use TLS unless `tls` is NULL. `tls` is borrowed for
+ * the life of the port. Returns ERR_OK, or ERR_ACCESS, ERR_BUSY or ERR_IO with a message in `text`.
+ */
 int zk_port_listen(struct zk_port *port, const struct sockaddr *at, struct port_tls *tls, char *text, size_t text_len);
-/* Where it listens for clients that speak TLS, or for those that do not. 0: nowhere. */
+/* Returns the number of the TCP port with or without TLS, or 0 if there is no such listener. */
 uint16_t zk_port_number(const struct zk_port *port, bool with_tls);
-/* Adds what the port knows to what the host has told. */
+/* Adds the port's metrics to those that the host has filled in. */
 void zk_port_count(const struct zk_port *port, struct words_figures *figures);
-/* Serves and sends, for one turn. True: there is more. */
+/* Serves clients for one turn. Returns true if work is left. */
 bool zk_port_run(struct zk_port *port);
-/* An entry has been applied: tells those who watch what it has changed. The reply to it comes after that. False: this
- * takes longer. Until zk_port_tell has told the rest no entry is to be applied, and nobody is served. */
+/*
+ * Sends the watch events for an applied entry. The reply to the entry follows them. Returns false if events are left.
+ * The caller must then call zk_port_tell until it returns true, and must apply no entry meanwhile. No client is served
+ * during that time.
+ */
 bool zk_port_changed(struct zk_port *port, const struct changes *changes);
 bool zk_port_tell(struct zk_port *port);
-/* /zookeeper/config has another text, since the entry at zxid: tells those who watch it. */
+/* Notifies the watchers of /zookeeper/config that the entry at `zxid` has changed its text. */
 void zk_port_new_config(struct zk_port *port, uint64_t zxid);
-/* The replica has come further, as somebody may have asked for. */
+/* Schedules the clients that wait in a sync. Call it when the replica may have caught up. */
 void zk_port_level(struct zk_port *port);
-/* Ends all connections; their clients go elsewhere. */
+/* Closes all connections, so that their clients connect to another replica. */
 void zk_port_send_away(struct zk_port *port);
-/* Hangs up and listens no more; freed by the loop, which must run once more. NULL is allowed. */
+/* Closes all connections and listeners. The loop must run once more to free the port. NULL is allowed. */
 void zk_port_close(struct zk_port *port);
 size_t zk_port_clients(const struct zk_port *port);
-size_t zk_port_capacity(const struct zk_port *port); /* the most connections that it keeps */
+size_t zk_port_capacity(const struct zk_port *port); /* the maximum number of connections */
 
-/* --- a client, while the host has not been told that it is gone --- */
+/* --- functions for a client, which are valid until the host's `gone` is called --- */
 
 struct zk_welcome {
     uint64_t session;
-    uint64_t number; /* the session's newest request has it */
+    uint64_t number; /* the number of the session's latest request */
     uint32_t timeout_ms;
     const uint8_t *password; /* ZK_PASSWORD_BYTES */
     struct bytes ids;
 };
 
 void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcome);
-void zk_client_refuse(struct zk_client *client); /* "the session has expired" */
-void zk_client_end(struct zk_client *client);    /* without a word: it connects anew */
+void zk_client_refuse(struct zk_client *client); /* Answers that the session has expired. */
+void zk_client_end(struct zk_client *client);    /* Disconnects without a reply, so the client reconnects. */
 struct zk_queue *zk_client_queue(struct zk_client *client);
-/* Something was done with its queue: it has its turn soon. */
+/* Schedules the client. Call it after changing the client's queue. */
 void zk_client_attend(struct zk_client *client);
 const char *zk_client_address(const struct zk_client *client); /* 10.0.0.7; fd00::7 */
 uint16_t zk_client_port(const struct zk_client *client);
-struct bytes zk_client_subject(const struct zk_client *client); /* of its certificate; empty: it has shown none */
-void zk_client_set_data(struct zk_client *client, void *data);  /* the host's */
+struct bytes zk_client_subject(const struct zk_client *client); /* of its certificate, or empty without one */
+void zk_client_set_data(struct zk_client *client, void *data);  /* for the host's own use */
 void *zk_client_data(const struct zk_client *client);
 
 #endif

@@ -1,4 +1,4 @@
-/* A connection begins. */
+/* port_accept.c - accepts the connections of ZooKeeper clients. */
 #include <arpa/inet.h>
 #include <assert.h>
 #include <stdio.h>
@@ -40,7 +40,7 @@ struct bytes zk_client_subject(const struct zk_client *client)
     return (struct bytes){client->subject.at, client->subject.len};
 }
 
-/* The files may have been renewed since the last client came. */
+/* Checks the certificate files first, because they may have been renewed since the last connection. */
 static struct tls_link *begin_tls(const struct zk_listener *listener)
 {
     const struct zk_host *host = listener->port->common.host;
@@ -59,7 +59,7 @@ static struct tls_link *begin_tls(const struct zk_listener *listener)
     return tls_link_new(listener->tls);
 }
 
-/* Whoever is sent away comes again and again: it is told once in a while. */
+/* Logs that the port is full, at most once in TELL_FULL_MS, because refused clients keep reconnecting. */
 static void tell_full(struct zk_port *port)
 {
     const struct zk_host *host = port->common.host;
@@ -85,7 +85,7 @@ void zk_client_set_stranger(struct zk_client *client, bool is_stranger)
     client->is_stranger = is_stranger;
 }
 
-/* At a full port the oldest connection without a session goes, which may be the new one. */
+/* If the port is full, the oldest connection without a session is closed. That may be the new one. */
 void zk_client_accept(struct zk_listener *listener)
 {
     struct zk_port *port = listener->port;

@@ -1,4 +1,4 @@
-/* One connection. */
+/* port_client.c - reads, writes and closes the connection of one ZooKeeper client. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -13,10 +13,10 @@
 
 enum {
     INPUT_BYTES = LIMIT_ENTRY_BYTES + 4, /* the largest frame, with its length */
-    WATCHES_A_STEP = 1000                /* that are forgotten at once */
+    WATCHES_A_STEP = 1000                /* watches removed in one step of closing */
 };
 
-/* --- the end of it --- */
+/* --- closing --- */
 
 static void on_client_closed(uv_handle_t *handle)
 {
@@ -126,7 +126,7 @@ static void on_written(uv_write_t *write, int status)
         zk_client_attend(client);
 }
 
-/* Hands the output to the kernel, and to the loop what that does not take. Returns how much it was. */
+/* Writes the output to the socket, and queues with libuv what the kernel does not take. Returns the total bytes. */
 static size_t send_output(struct zk_client *client)
 {
     uv_stream_t *stream = (uv_stream_t *)&client->socket;
@@ -203,7 +203,7 @@ void zk_client_end(struct zk_client *client)
     zk_client_attend(client);
 }
 
-/* Who its certificate says it is. False: the name has no room among its ids. */
+/* Reads the subject of the client's certificate. Returns false if the subject is too long to be an id. */
 static bool read_subject(struct zk_client *client)
 {
     if (client->tls)
@@ -229,9 +229,9 @@ static void client_greet(struct zk_client *client, const uint8_t *at, size_t len
     host->connect(host->arg, client, &connect);
 }
 
-/* --- what it says --- */
+/* --- requests --- */
 
-/* The next whole frame, without its length. False: there is none yet. */
+/* Takes the next complete frame, without its length prefix. Returns false if there is none. */
 static bool take_frame(struct zk_client *client, const uint8_t **at, size_t *len)
 {
     const size_t left = client->input.len - client->taken;
@@ -262,7 +262,7 @@ static bool may_take(const struct zk_client *client)
            !zk_queue_is_full(&client->queue);
 }
 
-/* What was looked at goes. */
+/* Discards the input that has been processed. */
 static void tidy_input(struct zk_client *client)
 {
     struct output *input = &client->input;
@@ -275,7 +275,7 @@ static void tidy_input(struct zk_client *client)
         output_clear(input);
 }
 
-/* One request at least, that it goes on. */
+/* The first request is always allowed, so that every turn makes progress. */
 static bool has_time(const struct zk_client *client, size_t count)
 {
     return count == 0 || (count < PORT_CLIENT_REQUESTS && uv_hrtime() < client->port->until_ns);
@@ -298,7 +298,7 @@ static size_t take_requests(struct zk_client *client)
 
 /* --- reading --- */
 
-/* It says no more. What it has asked for before is still done. */
+/* Handles the end of the client's input. Requests that have already arrived are still served. */
 static void end_input(struct zk_client *client)
 {
     stop_reading(client);
@@ -306,7 +306,7 @@ static void end_input(struct zk_client *client)
     set_patience(client);
 }
 
-/* Bytes that were read and not looked at. */
+/* Returns the number of bytes that were read but not yet processed. */
 static size_t count_input(const struct zk_client *client)
 {
     return client->input.len + (client->tls ? tls_link_kept(client->tls) : 0);
@@ -331,7 +331,7 @@ void zk_client_read(struct zk_client *client)
         else
             output_add(&client->input, port->input, (size_t)len);
         if ((size_t)len == sizeof port->input || count_input(client) >= INPUT_BYTES)
-            stop_reading(client); /* others have their turn */
+            stop_reading(client); /* Other clients get their turn first. */
         if (client->tls && !tls_link_is_ready(client->tls))
             zk_client_shake(client);
         else
@@ -360,8 +360,10 @@ void zk_client_read_tls(struct zk_client *client)
     tell_of_client(client, text);
 }
 
-/* All is sent: the client reads the end, and hangs up. Were the socket closed here, what the client has sent since
- * would make the kernel take back what is still on its way to it. */
+/*
+ * Shuts down the sending side after all output is sent, and waits for the client to hang up. Closing the socket with
+ * unread input would make the kernel reset the connection and discard replies that are still in transit.
+ */
 static void client_hang_up(struct zk_client *client)
 {
     if (client->state == ENDING)
@@ -376,15 +378,15 @@ static void client_hang_up(struct zk_client *client)
         send_output(client);
     }
     go_on_reading(client);
-    if (client->closing) /* nothing could be sent */
+    if (client->closing) /* Sending failed, which closed the client. */
         return;
     if (client->hung_up || uv_shutdown(&client->shutdown, (uv_stream_t *)&client->socket, NULL) != 0)
         zk_client_close(client);
 }
 
-/* --- its turn --- */
+/* --- a client's turn --- */
 
-/* Whether it could be served at once. */
+/* Returns whether a complete request has arrived and can be served now. */
 static bool has_frame(const struct zk_client *client)
 {
     const size_t left = client->input.len - client->taken;
@@ -407,7 +409,7 @@ bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
     if (client->state == CONNECTED && queue->count > 0)
         zk_queue_go_on(queue);
     *requests += 1 + take_requests(client);
-    if (!client->closing) /* the replica may have sent all away meanwhile */
+    if (!client->closing) /* The replica may have disconnected all clients meanwhile. */
         *bytes += send_output(client);
     if (count_unsent(client) > LIMIT_CLIENT_UNSENT_BYTES)
         zk_client_close(client);

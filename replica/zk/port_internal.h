@@ -1,36 +1,41 @@
-/* port_internal.h - between port.c, which has the line of clients, port_accept.c, where they come from, and
- * port_client.c, which has one of them. */
+/*
+ * port_internal.h - shared by port.c, which schedules clients, port_accept.c, which accepts them, and port_client.c,
+ * which serves one connection.
+ */
 #ifndef PACT_ZK_PORT_INTERNAL_H
 #define PACT_ZK_PORT_INTERNAL_H
 
 #include "replica/zk/port.h"
 #include "replica/zk/port_tls.h"
 
-/* GREETING ──connect──► CONNECTING ──welcome──► CONNECTED ──► ENDING ──► freed
- * A word, a refusal and whatever goes wrong lead from any of them to ENDING: what is written is still sent, then the
- * client is to hang up. */
+/*
+ *     GREETING ──connect──► CONNECTING ──welcome──► CONNECTED ──► ENDING ──► freed
+ *
+ * A four-letter command, a refusal or an error leads from any state to ENDING. Pending output is still sent, and the
+ * client is then expected to hang up.
+ */
 enum client_state { GREETING, CONNECTING, CONNECTED, ENDING };
 
 struct zk_client {
     struct zk_queue queue;
     struct zk_port *port;
-    struct zk_client *prev, *next;                   /* all */
-    struct zk_client *line_prev, *line_next;         /* those that have something to do, while in_line */
-    struct zk_client *tls_prev, *tls_next;           /* those with a step of their handshake to do, while shakes */
-    struct zk_client *sync_prev, *sync_next;         /* those that wait until the replica is level, while syncs */
-    struct zk_client *active_prev, *active_next;     /* those that the next tick looks at, while active */
-    struct zk_client *stranger_prev, *stranger_next; /* those without a session, while is_stranger */
-    uv_tcp_t socket;                                 /* for writing; it is read from when port.epoll says so */
+    struct zk_client *prev, *next;                   /* the list of all clients */
+    struct zk_client *line_prev, *line_next;         /* the run queue, while `in_line` */
+    struct zk_client *tls_prev, *tls_next;           /* clients with a handshake step to do, while `shakes` */
+    struct zk_client *sync_prev, *sync_next;         /* clients that wait for the replica to catch up, while `syncs` */
+    struct zk_client *active_prev, *active_next;     /* clients that the next tick visits, while `active` */
+    struct zk_client *stranger_prev, *stranger_next; /* clients without a session, while `is_stranger` */
+    uv_tcp_t socket;                                 /* libuv only writes to it. Reading is driven by port.epoll. */
     enum client_state state;
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
-    bool is_known;         /* the host has been told of it */
-    bool spoke;            /* since the last tick */
-    bool has_read_only;    /* as its greeting has: the answer must have it, too */
-    uint64_t give_up_ms;   /* GREETING, ENDING, hung_up: when it is closed at the latest */
-    struct tls_link *tls;  /* between the socket and input, output; NULL: nothing is */
+    bool is_known;         /* The host's `connect` was called for this client. */
+    bool spoke;            /* The client has sent something since the last tick. */
+    bool has_read_only;    /* The connect request had the readOnly field, so the reply must have it too. */
+    uint64_t give_up_ms;   /* the deadline for closing, in GREETING, in ENDING, or after hung_up */
+    struct tls_link *tls;  /* NULL without TLS */
     struct output subject; /* as in zk_client_subject */
-    struct output input;   /* from `taken` on it has not been looked at */
+    struct output input;   /* The bytes from `taken` on are not processed yet. */
     size_t taken;
     struct output sending; /* what the kernel has not taken yet, while `writing` */
     uv_write_t write;
@@ -45,7 +50,7 @@ struct zk_client {
 struct zk_listener {
     struct zk_port *port;
     uv_tcp_t socket;
-    struct port_tls *tls; /* NULL: its clients do not speak it */
+    struct port_tls *tls; /* NULL without TLS */
     bool accepts_later;
 };
 
@@ -54,44 +59,47 @@ struct zk_port {
     struct zk_listener listeners[PORT_LISTENERS];
     size_t listener_count;
     uv_timer_t tick;
-    uv_idle_t idle; /* runs while somebody shakes hands */
-    uv_poll_t poll; /* … and this while somebody can be read from: it stands for all of them */
-    int epoll;      /* what it watches, and what watches their sockets */
+    uv_idle_t idle; /* runs while TLS handshakes are pending */
+    uv_poll_t poll; /* fires when any client's socket is readable */
+    int epoll;      /* contains the clients' sockets, and is watched by `poll` */
     struct zk_client *clients, *line, *shaking, *syncing, *active;
-    struct zk_client *strangers; /* the oldest first: a full port ends these to make room */
-    struct firing *firing;       /* what is still to be told of the newest entry; NULL: nothing */
-    struct zk_client *leaving;   /* closed but for their sockets, in a line like that of `line` */
-    size_t count, max;           /* clients, as many as leave descriptors for others */
-    uint64_t told_full_ms;       /* when it was last told that these are too few */
-    uint64_t until_ns;           /* this turn */
-    size_t accepted;             /* in this turn */
+    struct zk_client *strangers; /* clients without a session, oldest first; a full port closes these */
+    struct firing *firing;       /* the undelivered events of the last entry, or NULL */
+    struct zk_client *leaving;   /* closed clients that await cleanup, linked by line_prev and line_next */
+    size_t count, max;           /* of clients; `max` leaves descriptors for other uses */
+    uint64_t told_full_ms;       /* when a full port was last logged */
+    uint64_t until_ns;           /* the deadline of this turn */
+    size_t accepted;             /* connections accepted in this turn */
     bool closing;
-    unsigned handles;      /* open ones of the port itself */
-    char input[64 * 1024]; /* of whoever reads */
+    unsigned handles;      /* the port's own open libuv handles */
+    char input[64 * 1024]; /* the read buffer that all clients share */
 };
 
-/* A new connection; closes it if that is all one can do. */
+/* Accepts a new connection. Closes it again if accepting fails or there is no room. */
 void zk_client_accept(struct zk_listener *listener);
 void zk_client_set_stranger(struct zk_client *client, bool is_stranger);
-/* It is accepted: waits for its greeting. */
+/* Starts to wait for the connect request of an accepted client. */
 void zk_client_begin(struct zk_client *client);
-/* One turn of a client. Adds to what was served and sent. True: it has more to do. */
+/* Serves a client for one turn, and adds to the counts of requests and bytes. Returns true if work is left. */
 bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes);
-/* A step of the handshake can be done: it is, when it is this client's turn. */
+/* Schedules the next step of the client's TLS handshake. */
 void zk_client_shake(struct zk_client *client);
-/* Its socket has something to be read. */
+/* Reads from the client's socket, which is readable. */
 void zk_client_read(struct zk_client *client);
-/* Goes on with the handshake, or deciphers what has come. */
+/* Continues the handshake, or decrypts the received bytes. */
 void zk_client_read_tls(struct zk_client *client);
-/* To its owner it is gone at once. Its watches and its socket go in the next turns: many may end together. */
+/*
+ * Closes a client and tells the host at once. Its watches and socket are released in later turns, because many clients
+ * may close together.
+ */
 void zk_client_close(struct zk_client *client);
-/* A step of the latter. True: it is done with. */
+/* Does one step of that cleanup. Returns true when the cleanup is finished. */
 bool zk_client_leave(struct zk_client *client);
-/* A client is active from anything it says or is sent until it rests, and while it has a time limit. */
+/* A client is active from any input or output until zk_client_rest, and also while it has a deadline. */
 void zk_client_set_active(struct zk_client *client, bool active);
-/* It has been quiet for a while: gives up the room that it had for more, and is no longer active. */
+/* Frees the empty buffers of an idle client, and marks it as inactive. */
 void zk_client_rest(struct zk_client *client);
-/* port_words.c: answers a word of four letters. */
+/* Answers a four-letter command. It is defined in port_words.c. */
 void zk_client_answer_word(struct zk_client *client, const void *word);
 void zk_port_free_if_closed(struct zk_port *port);
 

@@ -40,7 +40,7 @@ static bool is_text(const ASN1_STRING *value)
     }
 }
 
-/* '#' and the value's encoding, in hexadecimal. */
+/* Appends '#' and the value's DER encoding in hexadecimal. */
 static void add_encoded(struct output *to, const ASN1_STRING *value)
 {
     static const char digits[] = "0123456789abcdef";

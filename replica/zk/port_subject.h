@@ -1,4 +1,4 @@
-/* port_subject.h - the name of a certificate's owner, as ZooKeeper compares it. */
+/* port_subject.h - formats the subject of a certificate as ZooKeeper does. */
 #ifndef PACT_ZK_PORT_SUBJECT_H
 #define PACT_ZK_PORT_SUBJECT_H
 
@@ -6,8 +6,10 @@
 
 #include "replica/zk/output.h"
 
-/* Adds the name by RFC 2253, byte for byte as Java's X500Principal.getName() does: "CN=web1,O=Example\, Inc.". ACLs
- * hold it, and are compared as text. */
+/*
+ * Appends the name in RFC 2253 form: "CN=web1,O=Example\, Inc.". The result must equal that of Java's
+ * X500Principal.getName() byte for byte, because ACL lists contain such names and compare them as text.
+ */
 void port_subject_write(const X509_NAME *name, struct output *to);
 
 #endif

@@ -17,7 +17,7 @@
 
 enum { CERTIFICATE, KEY, AUTHORITIES, FILES };
 
-/* Tells one content of a file from the next. All is zero for one that is not there. */
+/* Identifies one version of a file. All fields are zero if the file does not exist. */
 struct stamp {
     struct timespec changed, modified;
     dev_t device;
@@ -26,15 +26,15 @@ struct stamp {
 };
 
 struct port_tls {
-    char *paths[FILES]; /* of AUTHORITIES it may be NULL */
+    char *paths[FILES]; /* paths[AUTHORITIES] may be NULL. */
     struct stamp stamps[FILES];
     SSL_CTX *context;
-    BIO_METHOD *between; /* the link's buffers, in place of a socket */
+    BIO_METHOD *between; /* connects OpenSSL to a link's buffers instead of a socket */
 };
 
 struct tls_link {
     SSL *ssl;
-    struct output kept; /* from `taken` on it is for OpenSSL */
+    struct output kept; /* received bytes; OpenSSL has yet to read those from `taken` on */
     size_t taken;
     struct output unsent;
     bool failed;
@@ -55,7 +55,7 @@ static bool is_same_time(struct timespec a, struct timespec b)
     return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
 }
 
-/* True: a file is another one than at the last call. */
+/* Returns whether any file has changed since the last call. */
 static bool stamp_files(struct port_tls *tls)
 {
     bool changed = false;
@@ -68,7 +68,7 @@ static bool stamp_files(struct port_tls *tls)
     return changed;
 }
 
-/* Whoever reads a pipe or a terminal here would hold up the replica. */
+/* Accepts only regular files, because reading a pipe or a terminal would block the replica. */
 static bool check_file(const char *path, char *text, size_t text_len)
 {
     struct stat stat_ = {0};
@@ -90,7 +90,7 @@ static bool explain_file(const char *path, const char *what, char *text, size_t 
     return false;
 }
 
-/* OpenSSL would ask at the terminal. */
+/* Without this callback, OpenSSL would prompt for a password at the terminal. */
 static int refuse_password(char *to, int size, int writing, void *arg)
 {
     (void)to, (void)size, (void)writing, (void)arg;
@@ -104,9 +104,9 @@ static bool use_authorities(SSL_CTX *context, const char *path, char *text, size
         sk_X509_NAME_pop_free(names, X509_NAME_free);
         return explain_file(path, "no certificate of an authority in PEM", text, text_len);
     }
-    SSL_CTX_set_client_CA_list(context, names); /* by these clients choose their certificate */
+    SSL_CTX_set_client_CA_list(context, names); /* Clients choose their certificate by these names. */
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-    /* An authority is trusted because the file has it, also one that another has signed. */
+    /* Every CA in the file is trusted, even an intermediate one. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     return true;
 }
@@ -123,7 +123,7 @@ static bool use_files(SSL_CTX *context, char *const paths[FILES], char *text, si
     return !paths[AUTHORITIES] || use_authorities(context, paths[AUTHORITIES], text, text_len);
 }
 
-/* Sessions are not resumed: each client is judged by the certificates of today. */
+/* Session resumption is off, so that every client is verified against the current certificates. */
 static SSL_CTX *load_context(char *const paths[FILES], char *text, size_t text_len)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
@@ -148,12 +148,12 @@ enum port_tls_renewal port_tls_renew(struct port_tls *tls, char *text, size_t te
     SSL_CTX *context = load_context(tls->paths, text, text_len);
     if (!context)
         return PORT_TLS_BROKEN;
-    SSL_CTX_free(tls->context); /* connections keep theirs */
+    SSL_CTX_free(tls->context); /* Open connections keep a reference to the old context. */
     tls->context = context;
     return PORT_TLS_RENEWED;
 }
 
-/* --- in place of a socket --- */
+/* --- the BIO that replaces the socket --- */
 
 static int give_kept(BIO *bio, char *to, int size)
 {
@@ -268,7 +268,7 @@ bool tls_link_is_ready(const struct tls_link *link)
     return SSL_is_init_finished(link->ssl);
 }
 
-/* Of a certificate that was refused the check knows more than the protocol. */
+/* Adds the result of certificate verification, which is more specific than the protocol error. */
 static void explain_end(const struct tls_link *link, char *text, size_t text_len)
 {
     const long verified = SSL_get_verify_result(link->ssl);

@@ -1,4 +1,4 @@
-/* What monitoring is told of the port, by words of four letters. */
+/* port_words.c - collects the port's metrics for the four-letter commands. */
 #include <string.h>
 
 #include "replica/zk/port_internal.h"
@@ -10,7 +10,7 @@ static struct words_latency latency_of(const struct zk_counts *counts)
     return (struct words_latency){counts->min_ms, counts->max_ms, (double)counts->total_ms / answered};
 }
 
-/* A time of the loop, since 1970. */
+/* Converts a time of the event loop to milliseconds since 1970. */
 static int64_t date_of(const struct zk_port *port, uint64_t at_ms)
 {
     uv_timeval64_t now;

@@ -17,12 +17,12 @@ enum item_kind { ITEM_READ, ITEM_WRITE, ITEM_SYNC, ITEM_CLOSE };
 struct zk_item {
     struct zk_item *prev, *next;
     enum item_kind kind;
-    uint64_t number; /* WRITE: 0 until it is sent */
-    uint64_t ticket; /* SYNC: 0 until it is asked for */
+    uint64_t number; /* for a write; 0 until it is sent */
+    uint64_t ticket; /* for a sync; 0 until the leader is asked */
     uint64_t since_ms;
-    size_t ids_len; /* of the queue's ids, when it came … */
-    size_t ids_new; /* … so many of which it adds itself */
-    bool refused;   /* auth: these are no credentials */
+    size_t ids_len; /* the length of the queue's ids as of this request */
+    size_t ids_new; /* how many of those bytes this request added */
+    bool refused;   /* for addAuth: the credentials are invalid */
     int32_t xid, op;
     size_t len;
     uint8_t frame[]; /* with its header */
@@ -52,7 +52,7 @@ static enum item_kind kind_of(int32_t op)
     }
 }
 
-/* What stands in the frame; the reader is left at what follows, the operations of a multi. */
+/* Decodes an item's frame. `body` is left at the bytes that follow, which are the operations of a multi. */
 static enum zk_error read_item(const struct zk_item *item, struct jute_reader *body, struct zk_request *request)
 {
     struct zk_request_header header;
@@ -75,7 +75,7 @@ static void item_remove(struct zk_queue *queue, struct zk_item *item)
     free(item);
 }
 
-/* So much waits to be sent that nothing is added to it without need. */
+/* Returns whether so much output is unsent that more should be added only if necessary. */
 static bool is_backed_up(const struct zk_queue *queue)
 {
     return queue->output.len + queue->being_sent >= LIMIT_CLIENT_AHEAD_BYTES;
@@ -83,7 +83,7 @@ static bool is_backed_up(const struct zk_queue *queue)
 
 /* --- sending writes --- */
 
-/* False: it can never be done, which is answered in its turn, as a read is. */
+/* Submits a write. Returns false if it can never succeed. Its error is then answered in order, like a read. */
 static bool item_send(struct zk_queue *queue, struct zk_item *item)
 {
     const struct zk_host *host = queue->common->host;
@@ -107,8 +107,10 @@ static bool item_send(struct zk_queue *queue, struct zk_item *item)
     return error == ZK_OK;
 }
 
-/* Rule 1, and what it takes to keep the output bounded. Credentials that are refused end the connection: what came
- * after them is never done. */
+/*
+ * Enforces rule 1 of queue.h, and keeps the output bounded. Refused credentials end the connection, so the requests
+ * after them are never sent.
+ */
 static bool may_send(const struct zk_queue *queue, const struct zk_item *item)
 {
     if (item->kind == ITEM_SYNC || item->kind == ITEM_CLOSE || item->refused)
@@ -117,7 +119,7 @@ static bool may_send(const struct zk_queue *queue, const struct zk_item *item)
            (queue->reads_between < LIMIT_READS_BETWEEN && !is_backed_up(queue));
 }
 
-/* True: some can never be done, and may be answered now. */
+/* Submits as many writes as allowed. Returns true if one was refused, so that its error may be answered now. */
 static bool send_writes(struct zk_queue *queue)
 {
     bool refused = false;
@@ -133,7 +135,10 @@ static bool send_writes(struct zk_queue *queue)
     return refused;
 }
 
-/* The first that was sent with a number after this one. Entries may be applied between two of them. */
+/*
+ * Returns the first sent write with a higher number. Each call searches anew, because sending may apply entries and so
+ * remove items.
+ */
 static struct zk_item *sent_after(const struct zk_queue *queue, uint64_t number)
 {
     struct zk_item *item;
@@ -207,7 +212,7 @@ static void counts_add(struct zk_counts *counts, uint64_t took_ms)
     counts->last_ms = took_ms;
 }
 
-/* The first item has been answered. */
+/* Counts and removes the first item after it was answered. */
 static void item_done(struct zk_queue *queue)
 {
     struct zk_common *common = queue->common;
@@ -230,7 +235,7 @@ static void answer_all(struct zk_queue *queue)
     }
 }
 
-/* What the first item waits for is asked for once: how far the others are, or that the session ends. */
+/* If the first item is a sync or a closeSession, passes it to the host. That is done only once. */
 static void ask_for_first(struct zk_queue *queue)
 {
     const struct zk_host *host = queue->common->host;
@@ -255,7 +260,7 @@ void zk_queue_go_on(struct zk_queue *queue)
     ask_for_first(queue);
 }
 
-/* --- what comes in --- */
+/* --- incoming requests --- */
 
 static void add_ids(struct zk_queue *queue, const uint8_t *added, size_t len)
 {
@@ -264,8 +269,10 @@ static void add_ids(struct zk_queue *queue, const uint8_t *added, size_t len)
     queue->ids_len += len;
 }
 
-/* Who the client is from now on counts for what it asks next, though the state is yet to hear of it. What the state
- * knows already needs no entry. */
+/*
+ * Handles addAuth. The new ids apply to the client's next requests at once, although they are not in the state yet. An
+ * id that the session already has needs no log entry.
+ */
 static void take_credentials(struct zk_queue *queue, struct zk_item *item)
 {
     uint8_t added[LIMIT_IDS_BYTES];
@@ -338,7 +345,7 @@ bool zk_queue_syncs(const struct zk_queue *queue)
     return queue->items && !queue->ended && queue->items->kind == ITEM_SYNC;
 }
 
-/* --- what the replica has done --- */
+/* --- calls from the replica --- */
 
 void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct result *result,
                       const struct changes *changes)
@@ -349,7 +356,7 @@ void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct resu
     if (queue->ended || !item || item->number != number)
         return;
     enum zk_error error = read_item(item, &body, &request);
-    assert(error == ZK_OK); /* it was, when it was sent */
+    assert(error == ZK_OK); /* The same frame was decoded when it was sent. */
     reply_change(queue, item->xid, &request, body, result, changes);
     item_done(queue);
     answer_all(queue);

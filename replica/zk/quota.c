@@ -25,7 +25,7 @@ bool quota_answers(const struct zk_request *request)
     return quota_has(path) || (request->op != ZK_OP_GET_ACL && bytes_are(convert_jute(path), TOP));
 }
 
-/* *of: the znode that it is about. */
+/* Returns which kind of quota znode a path names, and sets *of to the path that the quota applies to. */
 static enum quota_part quota_split(struct jute_bytes path, struct jute_bytes *of)
 {
     const char *at = path.at, *slash = memrchr(at, '/', (size_t)path.len);
@@ -40,7 +40,7 @@ static enum quota_part quota_split(struct jute_bytes path, struct jute_bytes *of
 
 /* --- limits --- */
 
-/* -1: none. */
+/* -1 means no limit. */
 struct limits {
     long long count, bytes;
 };
@@ -52,14 +52,14 @@ static bool is_limited(const struct limits *limits)
     return limits->count >= 0 || limits->bytes >= 0;
 }
 
-/* The number behind a name; -1: there is none, or no limit. */
+/* Returns the number that follows `name` in the text, or -1 for no limit if the name is missing. */
 static long long read_limit(const char *text, const char *name)
 {
     const char *at = strstr(text, name);
     return at ? strtoll(at + strlen(name), NULL, 10) : -1;
 }
 
-/* Of a zookeeper_limits; NULL is allowed. */
+/* Reads the soft limits from a zookeeper_limits znode, which may be NULL. */
 static struct limits read_soft(const struct node *node)
 {
     char text[QUOTA_TEXT_BYTES] = "";
@@ -82,7 +82,7 @@ static struct limits used_by(const struct node_stat *stat)
     return (struct limits){(long long)stat->subtree_nodes, (long long)stat->subtree_bytes};
 }
 
-/* A znode that there really is. */
+/* Looks up a stored child, not a synthetic one. `node` may be NULL. */
 static const struct node *child_of(const struct state *state, const struct node *node, struct bytes name)
 {
     return node ? node_child(state, node, name.at, name.len) : NULL;
@@ -103,7 +103,7 @@ static void list_quota_name(struct output *scratch, struct zk_reply *reply, stru
     reply->stat.children = reply->number = reply->texts.count;
 }
 
-/* The limits may be a mount's, and what is used is in no znode. */
+/* The two quota znodes are listed separately: limits that a mount has set have no stored znode, and usage never has. */
 static void fill_quota_names(const struct node *node, bool limited, struct output *scratch, struct zk_reply *reply)
 {
     for (const struct node *child = node ? node_first_child(node) : NULL; child; child = node_next_sibling(child))
@@ -120,7 +120,7 @@ static void fill_quota_text(const struct limits *plain, const struct limits *har
 {
     char text[QUOTA_TEXT_BYTES];
     int len = snprintf(text, sizeof text, "count=%lld,bytes=%lld", plain->count, plain->bytes);
-    if (hard) /* the "=" keeps ZooKeeper's oldest clients from reading on */
+    if (hard) /* The "=" stops the oldest ZooKeeper clients from parsing further. */
         len += snprintf(text + len, sizeof text - (size_t)len, "=;byteHardLimit=%lld;countHardLimit=%lld", hard->bytes,
                         hard->count);
     output_add(scratch, text, (size_t)len);
@@ -197,7 +197,7 @@ static void add_create(struct quota_change *change, struct jute_bytes path, stru
                                                            .acl = {acl, sizeof acl}};
 }
 
-/* With what is missing above it: ZooKeeper has /zookeeper/quota from the start. */
+/* Also creates missing ancestors, because clients expect /zookeeper/quota to exist from the start. */
 static void create_all(struct quota_change *change, const struct state *state, struct jute_bytes path,
                        struct bytes data)
 {
@@ -219,8 +219,10 @@ static void add_check(struct quota_change *change, struct jute_bytes path, bool 
         (struct op_check){.at = quota_place(path), .version = NO_VERSION_CHECK, .must_not_exist = must_not_exist};
 }
 
-/* Only a directory can have a quota. What is a file because a client gave it data becomes one by a child, which goes at
- * once. */
+/*
+ * Only a directory can have a quota. A client's znode that is a file is turned into a directory by creating a child and
+ * deleting it again.
+ */
 static void set_hard(struct quota_change *change, struct jute_bytes of, const struct node_stat *stat,
                      const struct limits *hard)
 {
@@ -240,7 +242,7 @@ static void set_hard(struct quota_change *change, struct jute_bytes of, const st
     };
 }
 
-/* The text of the soft limits is kept as a client writes it, with the hard ones: they are told from the quota. */
+/* Stores the client's text unchanged. Only its soft limits are read back, since the hard ones come from the quota. */
 static enum zk_error set_limits(struct quota_change *change, const struct state *state, const struct zk_request *from,
                                 struct jute_bytes of, const struct node_stat *stat)
 {
@@ -251,7 +253,8 @@ static enum zk_error set_limits(struct quota_change *change, const struct state 
     const struct limits hard = {read_limit(text, "countHardLimit="), read_limit(text, "byteHardLimit=")};
     const bool creates = from->op != ZK_OP_SET_DATA, is_there = convert_find(state, from->path) != NULL;
     const bool by_mount = !is_there && (stat->max_nodes > 0 || stat->max_bytes > 0);
-    if (hard.count == 0 || hard.count == 1 || hard.bytes == 0) /* to us 0 is no limit */
+    /* pactfs would store these as 0, which means no limit. */
+    if (hard.count == 0 || hard.count == 1 || hard.bytes == 0)
         return ZK_BADARGUMENTS;
     if (creates && by_mount) {
         add_check(change, of, true);
@@ -295,7 +298,7 @@ enum zk_error quota_change(const struct state *state, const struct zk_request *f
         create_all(to, state, from->path, (struct bytes){0});
     else if (part == QUOTA_DIRECTORY && deletes && convert_find(state, from->path))
         add_delete(to, from->path);
-    else /* it is made up, and only has to have its znode */
+    else /* The znode is synthetic, so only check that the path of the quota exists. */
         add_check(to, of, false);
     return ZK_OK;
 }
@@ -320,7 +323,7 @@ static bool limits_exceeded(const struct node *limits, const struct node *node, 
     return true;
 }
 
-/* Goes down both trees: that of the znodes, and that of their limits. */
+/* Walks down the znode's path and the same path below /zookeeper/quota, and checks the limits at each level. */
 static bool node_exceeds(const struct state *state, const struct node *quotas, uint64_t id, char text[QUOTA_TEXT_BYTES])
 {
     char room[LIMIT_PATH_BYTES];

@@ -69,7 +69,7 @@ static struct asking asking_of(const struct zk_queue *queue)
     return (struct asking){state_of(queue), queue->session, queue->common->host->config};
 }
 
-/* `exists` may also wait for a znode. */
+/* Sets the requested watch after a successful read. `exists` also sets it on a missing znode. */
 static void leave_watch(struct zk_queue *queue, const struct zk_request *request, enum zk_error error)
 {
     const bool lists = request->op == ZK_OP_GET_CHILDREN || request->op == ZK_OP_GET_CHILDREN2;
@@ -85,7 +85,7 @@ static bool is_sound(struct jute_reader body, int32_t multi)
     return !body.bad;
 }
 
-/* An operation that fails is no matter to the others. */
+/* An operation that fails does not affect the others. */
 static void reply_multi_read(struct zk_queue *queue, int32_t xid, struct jute_reader body)
 {
     const struct zk_reply_header header = header_of(queue, xid, ZK_OK);
@@ -159,7 +159,7 @@ void reply_read(struct zk_queue *queue, int32_t xid, const struct zk_request *re
 
 /* --- changes --- */
 
-/* What one operation of a multi has to tell: before the one that failed 0, after it that it was not tried. */
+/* Returns the code for one operation of a failed multi: ZK_OK before the failed one, and "not tried" after it. */
 static enum zk_error fate_of(int64_t index, int64_t failed, enum zk_error error)
 {
     return index < failed ? ZK_OK : index == failed ? error : ZK_RUNTIMEINCONSISTENCY;
@@ -223,7 +223,7 @@ void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *
         reply_header(queue, xid, ZK_OK);
         return;
     }
-    assert(changes->outcome_count > 0); /* several: quota.h */
+    assert(changes->outcome_count > 0); /* A quota change may have several outcomes (quota.h). */
     answer_change(request, &changes->outcomes[changes->outcome_count - 1], &queue->common->scratch, &reply);
     reply_fields(queue, xid, &reply);
 }

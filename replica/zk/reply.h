@@ -1,17 +1,17 @@
-/* reply.h - whole replies, into the output of a connection. */
+/* reply.h - appends complete replies to the output of a connection. */
 #ifndef PACT_ZK_REPLY_H
 #define PACT_ZK_REPLY_H
 
 #include "replica/zk/queue.h"
 
-/* A header alone: an error, or what has nothing else to tell. */
+/* Writes a reply with only a header, for an error or for an operation that returns no fields. */
 void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error);
-/* Of what only reads, or only concerns the connection. `body`: the operations of a multiRead. */
+/* Answers a request that needs no log entry. `body` has the operations of a multiRead. */
 void reply_read(struct zk_queue *queue, int32_t xid, const struct zk_request *request, struct jute_reader body);
-/* Of a change whose entry has just been applied; `body`: the operations of a multi. */
+/* Answers a write whose entry has just been applied. `body` has the operations of a multi. */
 void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *request, struct jute_reader body,
                   const struct result *result, const struct changes *changes);
-/* Of a multi of which the operation `failed` cannot be. */
+/* Answers a multi whose operation at index `failed` was refused with `error`. */
 void reply_multi_refused(struct zk_queue *queue, int32_t xid, struct jute_reader body, int64_t failed,
                          enum zk_error error);
 

@@ -13,8 +13,10 @@ void reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned ki
 
 /* --- setWatches --- */
 
-/* The newest zxid at which this path may have come to mean something else: mv puts an old znode in a new place, which
- * shows only at the znode that was moved. */
+/*
+ * Returns the newest zxid at which this path may have begun to lead to another znode. All ancestors are checked,
+ * because a rename updates change_zxid only on the znode that was moved.
+ */
 static uint64_t placed_zxid(const struct state *state, const struct node *node)
 {
     uint64_t newest = 0;
@@ -26,7 +28,7 @@ static uint64_t placed_zxid(const struct state *state, const struct node *node)
     return newest;
 }
 
-/* What a client has missed of a path since `seen`; 0: nothing. */
+/* Returns the event that a client has missed on a path since the zxid `seen`, or 0 if there is none. */
 static int32_t missed(const struct state *state, struct jute_bytes path, enum zk_watch_list list, uint64_t seen)
 {
     const struct node *node = convert_find(state, path);
@@ -42,8 +44,10 @@ static int32_t missed(const struct state *state, struct jute_bytes path, enum zk
     return list == ZK_LIST_CHILD ? ZK_EVENT_CHILDREN_CHANGED : ZK_EVENT_DATA_CHANGED;
 }
 
-/* Who was connected to another replica brings its watches along. What has happened meanwhile is told at once, and not
- * watched any more, as if the watch had been here. */
+/*
+ * Restores the watches of a client that has reconnected. A one-time watch whose event was missed fires at once and is
+ * not set again, as if it had been on this replica all along.
+ */
 static void set_watches(struct zk_queue *queue, const struct zk_request *request)
 {
     static const unsigned kinds[ZK_WATCH_LISTS] = {WATCH_DATA, WATCH_DATA, WATCH_CHILD, WATCH_PERSISTENT,

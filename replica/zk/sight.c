@@ -58,8 +58,10 @@ static bool leads_to_grant(const struct state *state, uint64_t session, const st
     return node && state_session(state, session, &info) && principal_next_grant(state, info.principal, node, &index);
 }
 
-/* A name that has gone is judged where it was. If its directory has moved too, the nearest one that is left stands in,
- * and the directories that moved must let the client pass. */
+/*
+ * Checks access to a name that no longer exists, at its old position. If its directory has moved too, the nearest
+ * remaining ancestor is checked instead, and the client must also be able to pass the moved directories.
+ */
 static bool sees_former_name(const struct state *state, uint64_t session, const struct watch_event *event)
 {
     size_t steps;

@@ -1,12 +1,14 @@
-/* sight.h - which paths a client may hear of. A file's rights are those of all its names, but each name is told only to
- * clients that reach it. Pure. */
+/*
+ * sight.h - decides which paths a client may learn about. A file's permissions combine those of all its names, but each
+ * name is revealed only to the clients that can reach it. The functions are pure.
+ */
 #ifndef PACT_ZK_SIGHT_H
 #define PACT_ZK_SIGHT_H
 
 #include "proto/jute.h"
 #include "replica/zk/events.h"
 
-/* Returns whether a session may learn that a path leads nowhere. */
+/* Returns whether a session may learn that a path does not exist. */
 bool sight_of_missing(const struct state *state, uint64_t session, struct jute_bytes path);
 /* Returns whether a session may read the znode at a path, or may learn that there is none. */
 bool sight_of_path(const struct state *state, uint64_t session, struct jute_bytes path);

@@ -1,7 +1,9 @@
-/* Rules:
- *  1. A watch is in three places: in the pool, in the list of its name, and in that of its watcher.
- *  2. There is one watch for a watcher and a name; it has at least one kind.
- *  3. Whoever takes a watch away releases its name afterwards. */
+/*
+ * Rules:
+ *  1. A watch is in three places: the pool, the list of its name, and the list of its watcher.
+ *  2. A watcher has at most one watch on a name, and that watch has at least one kind.
+ *  3. A function that removes a watch must call name_release afterwards.
+ */
 #include "replica/zk/watches.h"
 
 #include <assert.h>
@@ -14,13 +16,13 @@
 
 struct watch {
     struct pool_head head;
-    uint32_t watcher; /* its seat */
+    uint32_t watcher; /* the number of the watcher's struct seat */
     uint32_t name : 28, kinds : 4;
     uint32_t name_next, name_prev;
     uint32_t own_next, own_prev; /* of the same watcher */
 };
 
-/* A watcher, by a number that fits into a watch. */
+/* Gives a watcher a 32-bit number, which takes less room in a watch than a pointer. */
 struct seat {
     struct pool_head head;
     struct watcher *watcher;
@@ -166,7 +168,7 @@ static void watch_remove(struct watches *watches, uint32_t number)
     }
 }
 
-/* No kinds: it is removed. */
+/* Sets the kinds of a watch, or removes the watch if `kinds` is 0. */
 static void watch_set_kinds(struct watches *watches, uint32_t number, unsigned kinds)
 {
     struct watch *watch = watch_at(watches, number);
@@ -271,7 +273,7 @@ struct telling {
     void *arg;
 };
 
-/* Tells those in a list whose watch has one of the kinds `wanted`; then takes the kinds `once` away from it. */
+/* Notifies the watches in a list that have one of the kinds `wanted`, then removes the kinds `once` from them. */
 static void tell_list(const struct telling *telling, uint32_t number, unsigned wanted, unsigned once)
 {
     struct watches *watches = telling->watches;
@@ -289,7 +291,7 @@ static void tell_list(const struct telling *telling, uint32_t number, unsigned w
     }
 }
 
-/* Tells those who watch all below a name that is above the path, or the path's own; returns the latter, or 0. */
+/* Notifies the recursive watches on a path and its ancestors. Returns the path's name, or 0 if it has none. */
 static uint32_t tell_recursive(const struct telling *telling, struct bytes path)
 {
     const struct names *names = &telling->watches->names;

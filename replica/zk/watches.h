@@ -1,8 +1,10 @@
-/* watches.h - who of ZooKeeper's clients watches what, by path, as ZooKeeper has it. Pure.
+/*
+ * watches.h - the watches of ZooKeeper clients. As in ZooKeeper, they are set on paths. The functions are pure.
  *
- * The watched names are a tree of their own, so that a recursive watch is met on the way down to a znode, and all that
- * is watched below a renamed directory can be listed. A watch takes 28 bytes and a place in a hash table, a watched
- * name about 80. events.h says what is told when an entry has been applied. */
+ * The watched names form a tree of their own. A recursive watch is therefore found on the way down to a znode, and all
+ * watches below a renamed directory can be listed. A watch takes 28 bytes and a slot in a hash table, and a watched
+ * name takes about 80 bytes. events.h derives the events from an applied entry.
+ */
 #ifndef PACT_ZK_WATCHES_H
 #define PACT_ZK_WATCHES_H
 
@@ -11,17 +13,19 @@
 #include "proto/jute.h"
 #include "proto/request.h"
 
-/* What a connection wants to know of a path; a set of these. DATA and CHILD are told once. */
+/* The kinds of watch, which are combined as bits. WATCH_DATA and WATCH_CHILD fire only once. */
 enum watch_kind {
-    WATCH_DATA = 1,  /* of getData, and of exists, which need not find a znode */
-    WATCH_CHILD = 2, /* of getChildren */
+    WATCH_DATA = 1,  /* set by getData, and by exists even on a missing znode */
+    WATCH_CHILD = 2, /* set by getChildren */
     WATCH_PERSISTENT = 4,
-    WATCH_RECURSIVE = 8, /* persistent, and for all below */
+    WATCH_RECURSIVE = 8, /* persistent, and covers the whole subtree */
     WATCH_ALL = 15
 };
 
-/* One connection. Its memory is the caller's, begins zeroed but for `owner`, and stays where it is until
- * watches_forget. */
+/*
+ * One connection. The caller owns the memory, zeroes all fields but `owner`, and must not move it before
+ * watches_forget.
+ */
 struct watcher {
     void *owner;    /* the caller's */
     uint32_t count; /* of its watches; for the caller to read */
@@ -34,19 +38,19 @@ struct watches;
 struct watches *watches_new(void);
 void watches_free(struct watches *watches); /* NULL is allowed; the watchers are left as they are */
 
-/* Paths are absolute, without "//" and a '/' at the end, at most LIMIT_PATH_BYTES. */
+/* Paths are absolute and have at most LIMIT_PATH_BYTES. They contain no "//" and do not end in '/'. */
 
-/* False: one of the limits is reached (LIMIT_WATCHES, LIMIT_WATCHED_NAMES), and nothing is changed. */
+/* Adds a watch. Returns false and changes nothing if LIMIT_WATCHES or LIMIT_WATCHED_NAMES is reached. */
 bool watches_add(struct watches *watches, struct watcher *watcher, struct bytes path, unsigned kinds);
-/* The kinds of a watcher's watch on just this path; 0: none. */
+/* Returns the kinds of a watcher's watch on exactly this path, or 0 if it has none. */
 unsigned watches_kinds(const struct watches *watches, const struct watcher *watcher, struct bytes path);
-/* Takes these kinds away. False: there was none of them. */
+/* Removes these kinds from a watch. Returns false if the watch had none of them. */
 bool watches_remove(struct watches *watches, struct watcher *watcher, struct bytes path, unsigned kinds);
-/* Takes away all that a connection watches, in a time that depends on nothing else. */
+/* Removes all watches of a connection. The time taken does not depend on the watches of others. */
 void watches_forget(struct watches *watches, struct watcher *watcher);
-/* The same, but at most so many watches. True: that was all. */
+/* Removes at most `most` watches of a connection. Returns true if none is left. */
 bool watches_forget_some(struct watches *watches, struct watcher *watcher, uint32_t most);
-/* The kinds that checkWatches and removeWatches mean; 0 for a number that is none of ZooKeeper's. */
+/* Converts the watcher type of checkWatches and removeWatches to kinds. Returns 0 for an unknown type. */
 unsigned watches_kinds_of(int32_t watcher_type);
 
 struct watches_count {
@@ -56,8 +60,10 @@ struct watches_count {
 };
 struct watches_count watches_count(const struct watches *watches);
 
-/* Says whom an event concerns: each connection once, however many of its watches it meets. Watches that are told once
- * are gone then. `tell` must not call any function of this header. */
+/*
+ * Calls `tell` once for each connection that watches for the event, however many of its watches match. Removes the
+ * one-time watches that fired. `tell` must not call any function of this header.
+ */
 void watches_tell(struct watches *watches, struct bytes path, enum zk_event_type type,
                   void (*tell)(void *arg, struct watcher *watcher), void *arg);
 

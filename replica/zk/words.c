@@ -7,8 +7,10 @@
 
 #include "proto/jute.h"
 
-/* Readers take the numbers up to the '-': what of ZooKeeper's protocol is known here. Go's client takes a server for
- * down without a date of just this form, that of ZooKeeper up to 3.6; it is the day of that protocol's version. */
+/*
+ * Clients parse the numbers before the '-' as the supported ZooKeeper version. The Go client treats a server as down
+ * unless the date has exactly this format, which ZooKeeper used up to 3.6. The date is that of version 3.8.4.
+ */
 #define VERSION "3.8.4-pactfs-" PACT_VERSION ", built on 02/12/2024 22:16 GMT"
 
 struct answer {
@@ -17,7 +19,7 @@ struct answer {
     void *to;
 };
 
-/* A line or a part of one; what is longer than a path is cut. */
+/* Appends a line or part of a line. Text beyond the buffer, which has room for a path, is cut off. */
 __attribute__((format(printf, 2, 3))) static void say(const struct answer *answer, const char *format, ...)
 {
     char text[8192];
@@ -107,7 +109,7 @@ static void answer_srvr(const struct answer *answer)
     say_srvr(answer);
 }
 
-/* kazoo's server_version() reads it. Of the host ZooKeeper tells more, which is nobody's business. */
+/* kazoo's server_version() reads this. ZooKeeper also reveals details of the host, which are deliberately omitted. */
 static void answer_envi(const struct answer *answer)
 {
     say(answer, "Environment:\nzookeeper.version=" VERSION "\n");
@@ -197,8 +199,8 @@ void words_metrics(const struct words_figures *figures, void (*visit)(void *arg,
 
 struct word {
     char text[5];
-    bool is_for_all;                             /* from other machines, too */
-    void (*answer)(const struct answer *answer); /* NULL: ZooKeeper has it, and does not answer it unless told to */
+    bool is_for_all;                             /* Remote clients may use the command too. */
+    void (*answer)(const struct answer *answer); /* NULL for a command that ZooKeeper disables by default */
 };
 
 static const struct word words[] = {
@@ -233,7 +235,7 @@ void words_answer(const void *four, bool is_local, const struct words_figures *f
 {
     const struct answer answer = {figures, add, to};
     const struct word *word = word_find(four);
-    if (is_word(four, "ruok")) /* these two say it without a line's end, and always */
+    if (is_word(four, "ruok")) /* ruok and isro always answer, and without a newline. */
         say(&answer, "imok");
     else if (is_word(four, "isro"))
         say(&answer, figures->is_serving ? "rw" : "null");

@@ -1,5 +1,8 @@
-/* words.h - the words of four letters that monitoring sends in place of a connect request, and what ZooKeeper 3.8
- * answers. kazoo, zkServer.sh, Datadog's agent and Prometheus's exporters read these texts. Pure. */
+/*
+ * words.h - ZooKeeper's four-letter commands, which monitoring tools send instead of a connect request. The answers
+ * follow ZooKeeper 3.8, because kazoo, zkServer.sh, Datadog's agent and Prometheus exporters parse them. The functions
+ * are pure.
+ */
 #ifndef PACT_ZK_WORDS_H
 #define PACT_ZK_WORDS_H
 
@@ -16,19 +19,19 @@ struct words_latency {
 struct words_client {
     const char *address; /* 10.0.0.7, fd00::7 */
     uint16_t port;
-    uint64_t queued, received, sent; /* requests that wait for an answer; frames */
-    uint64_t session;                /* 0: none yet, and nothing below counts */
+    uint64_t queued, received, sent; /* requests that await an answer; frames received; frames sent */
+    uint64_t session;                /* 0 if there is no session yet, and the fields below are then unused */
     int32_t last_op;                 /* enum zk_op; 0: none */
     int32_t last_xid;                /* negative: none */
     uint64_t last_zxid;
-    int64_t connected_ms, answered_ms; /* since 1970; when the last answer was sent */
+    int64_t connected_ms, answered_ms; /* the times of connecting and of the last answer, since 1970 */
     uint32_t timeout_ms;
     uint64_t last_latency_ms;
     struct words_latency latency;
 };
 
 struct words_figures {
-    bool is_serving;  /* else nearly all that is said is that it does not */
+    bool is_serving;  /* If false, most commands only answer that the server is not serving. */
     const char *mode; /* leader, follower, standalone */
     uint64_t zxid;
     uint64_t received, sent; /* frames of clients */
@@ -40,8 +43,8 @@ struct words_figures {
     uint64_t watchers, watched_paths, watches;
     uint64_t open_files, max_files;
 
-    /* Only of a leader, the first also of a follower. */
-    uint32_t quorum_size; /* replicas that vote; 0: a single one, and no ensemble */
+    /* These are set only on a leader, except that a follower also sets quorum_size. */
+    uint32_t quorum_size; /* the number of voters, or 0 for a standalone replica */
     uint32_t learners, synced_followers;
     uint64_t leader_uptime_ms;
 
@@ -51,20 +54,22 @@ struct words_figures {
     uint32_t id;             /* of the replica */
     uint32_t min_timeout_ms, max_timeout_ms;
 
-    /* The connections, one at each call; false: there are no more. Begins anew with each answer. */
+    /* Returns the next connection, or false at the end. The iteration restarts for each answer. */
     bool (*next_client)(void *arg, struct words_client *client);
     void *arg;
 };
 
-/* Whether these four bytes are one of ZooKeeper's words, and so no length. */
+/* Returns whether these four bytes are a four-letter command rather than the length of a frame. */
 bool words_is_one(const void *four);
 
-/* Passes the answer on in pieces; the connection ends after it. From elsewhere than this machine (`is_local`) only
- * srvr, ruok, isro and envi are answered: the others tell who is connected, or take long. */
+/*
+ * Passes the answer to `add` in pieces. The connection ends afterwards. Unless `is_local` is set, only srvr, ruok, isro
+ * and envi are answered, because the other commands reveal who is connected or take long.
+ */
 void words_answer(const void *four, bool is_local, const struct words_figures *figures,
                   void (*add)(void *to, const void *at, size_t len), void *to);
 
-/* The figures of `mntr` that are numbers, by ZooKeeper's names without "zk_", as its Prometheus listener has them. */
+/* Visits the numeric metrics of `mntr`. Their names lack the prefix "zk_", as in ZooKeeper's Prometheus listener. */
 void words_metrics(const struct words_figures *figures, void (*visit)(void *arg, const char *name, double value),
                    void *arg);
 
