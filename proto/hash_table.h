@@ -1,4 +1,4 @@
-/* hash_table.h - uthash, which aborts when memory runs out, as memory.h does. By itself it would exit in silence. */
+/* hash_table.h - makes uthash abort when memory runs out, as memory.h does. By default uthash exits silently. */
 #ifndef PACT_HASH_TABLE_H
 #define PACT_HASH_TABLE_H
 

@@ -17,7 +17,7 @@ const char *zk_error_name(int32_t error)
 
 /* --- reading --- */
 
-/* The next `len` bytes; NULL if they are not there. */
+/* Consumes the next `len` bytes. Returns NULL and marks the reader as bad if fewer are left. */
 static const uint8_t *reader_take(struct jute_reader *reader, size_t len)
 {
     if (reader->left < len) {
@@ -61,7 +61,7 @@ int32_t jute_frame_length(const void *at)
     return jute_read_int(&reader);
 }
 
-/* A length or a count: -1 is null; any other below 0 is no length. */
+/* Reads a length or a count. -1 means null, and any lower value marks the reader as bad. */
 static int32_t reader_length(struct jute_reader *reader)
 {
     const int32_t len = jute_read_int(reader);
@@ -104,8 +104,10 @@ static void skip_id(struct jute_reader *reader)
     read_id(reader);
 }
 
-/* Walks over the items, so that all of them are known to be there. An item has at least four bytes: a count that lies
- * costs no more steps than there are bytes. */
+/*
+ * Skips over the items to check that all of them are present. Each item has at least four bytes, so a false count
+ * cannot cost more steps than the input has bytes.
+ */
 static struct jute_list read_list(struct jute_reader *reader, void (*skip_item)(struct jute_reader *reader))
 {
     const int32_t count = reader_length(reader);

@@ -1,14 +1,15 @@
-/* jute.h - the records of ZooKeeper's client protocol (3.4 to 3.9) as plain structs, read from memory and written to
- * it.
+/*
+ * jute.h - encodes and decodes the records of ZooKeeper's client protocol (3.4 to 3.9) as plain structs.
  *
- * It serves both ends: a server reads requests and writes replies, a client the reverse. One table, jute_fields.c,
- * names the fields of each record, for reading and for writing. A connection carries frames: four bytes of length, then
+ * Servers and clients both use these functions. One table, jute_fields.c, lists the fields of each record for reading
+ * and for writing. A connection carries frames. Each frame has a length of four bytes, followed by one of these:
  *
- *   client: zk_connect                                    server: zk_connected
- *           zk_request_header, the request's fields               zk_reply_header, the reply's fields if error is 0
+ *     client: zk_connect                                 server: zk_connected
+ *             zk_request_header, the request's fields            zk_reply_header, the reply's fields if error is 0
  *
- * Numbers are big-endian. Nothing is allocated and nothing is copied: what was read borrows from the bytes it was read
- * from. No text is checked for being UTF-8, nor a path for being one. The functions are pure. */
+ * Numbers are big-endian. Nothing is allocated or copied, so a decoded record borrows from its input. Texts are not
+ * checked for valid UTF-8, and paths are not validated. The functions are pure.
+ */
 #ifndef PACT_JUTE_H
 #define PACT_JUTE_H
 
@@ -16,16 +17,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Text or data. ZooKeeper tells "null" from "empty" and gives each back as it came. */
+/* Text or data. ZooKeeper distinguishes null from empty, and preserves the difference. */
 struct jute_bytes {
     const void *at;
     int32_t len; /* bytes; -1: null */
 };
 
-/* The items of a vector, still encoded: texts (jute_next_text), ACL entries (jute_next_acl) or ids. What
- * was read is sound to its last item. */
+/*
+ * The items of a vector, still encoded: texts (jute_next_text), ACL entries (jute_next_acl) or ids. In a list that a
+ * reader has returned, every item is known to be well formed.
+ */
 struct jute_list {
-    int32_t count; /* items; -1: null, which has none */
+    int32_t count; /* the number of items, or -1 for a null list */
     const uint8_t *at;
     size_t len; /* bytes */
 };
@@ -124,15 +127,15 @@ enum zk_error {
 #undef X
 };
 
-/* "NONODE"; "UNKNOWN" for a number that is not in the table. Static. */
+/* Returns a static name such as "NONODE", or "UNKNOWN" for a number that is not in the table. */
 const char *zk_error_name(int32_t error);
 
-/* Xids of what answers no request, or is answered out of turn. */
+/* The special xids of events, and of requests that may be answered out of order. */
 enum zk_xid { ZK_XID_EVENT = -1, ZK_XID_PING = -2, ZK_XID_AUTH = -4, ZK_XID_SET_WATCHES = -8 };
 
 enum zk_perm { ZK_READ = 1, ZK_WRITE = 2, ZK_CREATE = 4, ZK_DELETE = 8, ZK_ADMIN = 16, ZK_ALL = 31 };
 
-/* The flags of a create. They are kinds, not bits: CONTAINER and the TTLs stand alone. */
+/* The flags of a create. They are an enumeration and cannot be combined as bits. */
 enum zk_create_mode {
     ZK_PERSISTENT = 0,
     ZK_EPHEMERAL = 1,
@@ -152,7 +155,7 @@ enum zk_event_type {
 
 enum zk_event_state { ZK_STATE_CONNECTED = 3 };
 
-/* `kind` of addWatch, and that of checkWatches and removeWatches. */
+/* The values of zk_request.kind: first for addWatch, then for checkWatches and removeWatches. */
 enum zk_add_watch_mode { ZK_ADD_PERSISTENT = 0, ZK_ADD_PERSISTENT_RECURSIVE = 1 };
 enum zk_watcher_type {
     ZK_WATCHER_CHILDREN = 1,
@@ -167,12 +170,12 @@ enum zk_watcher_type {
 enum { ZK_PASSWORD_BYTES = 16, ZK_STAT_BYTES = 68 };
 
 struct zk_connect {
-    int32_t protocol; /* any */
+    int32_t protocol; /* any value is accepted */
     int64_t seen_zxid;
     int32_t timeout_ms;
-    int64_t session;            /* 0: a new one */
-    struct jute_bytes password; /* any length: nothing is said of it here */
-    bool has_read_only;         /* clients older than 3.4, and Go's, end before it; the answer must then as well */
+    int64_t session;            /* 0 requests a new session. */
+    struct jute_bytes password; /* The length is not checked here. */
+    bool has_read_only; /* Clients before 3.4 and the Go client omit read_only. The reply must then omit it too. */
     bool read_only;
 };
 
@@ -211,7 +214,7 @@ enum zk_watch_list {
     ZK_WATCH_LISTS
 };
 
-/* Any request. Those that have no field: ping, closeSession, whoAmI. multi and multiRead: see jute_next_op. */
+/* The fields of all requests. ping, closeSession and whoAmI have none. For multi and multiRead, see jute_next_op. */
 struct zk_request {
     int32_t op;
     struct jute_bytes path;                      /* getEphemerals: a prefix */
@@ -229,8 +232,9 @@ struct zk_request {
     int64_t config;                              /* reconfig: the version it is meant for */
 };
 
-/* The fields of any reply. Those that have none: delete, ping, closeSession, auth, setWatches*, checkWatches,
- * removeWatches. */
+/*
+ * The fields of all replies. delete, ping, closeSession, auth, setWatches*, checkWatches and removeWatches have none.
+ */
 struct zk_reply {
     int32_t op;             /* of the request */
     struct jute_bytes path; /* create*, sync */
@@ -245,41 +249,52 @@ struct zk_reply {
 
 /* --- reading --- */
 
-/* What is left to read. Once something does not fit, `bad` stays true, nothing is left, and all that is read from then
- * on is zero and null: so a record is read as a whole and judged once. */
+/*
+ * The input that is left to read. After a read past the end, `bad` stays true and all further reads give zero or null.
+ * The caller can therefore read a whole record and check `bad` once.
+ */
 struct jute_reader {
     const uint8_t *at;
     size_t left; /* bytes */
     bool bad;
 };
 
-/* The length that a frame begins with: negative or over the limit of either side, and the connection must end. `at` has
- * four bytes. */
+/*
+ * Decodes the four-byte length of a frame. The caller must close the connection if the length is negative or too large.
+ */
 int32_t jute_frame_length(const void *at);
 
-/* These return false if it is no such record. Bytes that follow a record are none of its business, as in ZooKeeper. */
+/* These return false if the record is malformed. As in ZooKeeper, bytes after the record are ignored. */
 bool jute_read_connect(struct jute_reader *reader, struct zk_connect *connect);
 bool jute_read_connected(struct jute_reader *reader, struct zk_connected *connected);
 bool jute_read_request_header(struct jute_reader *reader, struct zk_request_header *header);
 bool jute_read_reply_header(struct jute_reader *reader, struct zk_reply_header *header);
 bool jute_read_event(struct jute_reader *reader, struct zk_event *event);
 
-/* The fields of the request, or the reply, of operation `op`; other fields become 0, false and null. ZK_OK;
- * ZK_MARSHALLINGERROR; ZK_UNIMPLEMENTED: there is no such operation. */
+/*
+ * These two read the fields of the request or reply of operation `op`, and set all other fields to 0, false or null.
+ * They return ZK_OK, ZK_MARSHALLINGERROR, or ZK_UNIMPLEMENTED for an unknown operation.
+ */
 enum zk_error jute_read_request(struct jute_reader *reader, int32_t op, struct zk_request *request);
 enum zk_error jute_read_reply(struct jute_reader *reader, int32_t op, struct zk_reply *reply);
 
-/* The next operation of a multi or a multiRead (`multi`: which of the two). False at its end, or, with `reader->bad`,
- * if it is no such thing: a multi has create*, delete, setData and check, a multiRead getData and getChildren. */
+/*
+ * Reads the next operation. `multi` is ZK_OP_MULTI or ZK_OP_MULTI_READ. A multi may contain create*, delete, setData
+ * and check, and a multiRead may contain getData and getChildren. Returns false at the end. For a malformed or
+ * forbidden operation, it returns false and sets `reader->bad`.
+ */
 bool jute_next_op(struct jute_reader *reader, int32_t multi, struct zk_request *request);
-/* The next result of either. With an error, `reply->op` is ZK_OP_ERROR; createContainer and createTTL are create2. */
+/*
+ * Reads the next result of a multi or multiRead. For an error, `reply->op` is ZK_OP_ERROR. The results of
+ * createContainer and createTTL appear as create2.
+ */
 bool jute_next_result(struct jute_reader *reader, struct zk_reply *reply, int32_t *error);
 
-/* Take the next item off a list; false: there is none. */
+/* These two remove the next item from a list and return it. They return false at the end. */
 bool jute_next_text(struct jute_list *list, struct jute_bytes *text);
 bool jute_next_acl(struct jute_list *list, struct zk_acl *acl);
 
-/* Single fields, for records that are not the client protocol's (ZooKeeper's files). */
+/* These read single fields, for records outside the client protocol, such as those in ZooKeeper's data files. */
 int32_t jute_read_int(struct jute_reader *reader);
 int64_t jute_read_long(struct jute_reader *reader);
 bool jute_read_flag(struct jute_reader *reader);
@@ -291,15 +306,17 @@ struct zk_stat jute_read_stat(struct jute_reader *reader);
 
 /* --- writing --- */
 
-/* Room for what is written, the caller's. `len` goes on counting when the room ends, and nothing more is written then:
- * with a size of 0 it measures. */
+/*
+ * Writes into the caller's buffer. When the buffer is full, nothing more is written but `len` keeps counting. A writer
+ * with size 0 therefore measures a record.
+ */
 struct jute_writer {
     uint8_t *at;
     size_t size; /* bytes */
-    size_t len;  /* bytes written, or wanted: the caller compares it with `size` */
+    size_t len;  /* bytes written or needed; the caller compares it with `size` */
 };
 
-/* A frame around what is written between the two: begin returns what end needs. */
+/* These two put a frame around what is written between them. Pass the result of the first to the second. */
 size_t jute_begin_frame(struct jute_writer *writer);
 void jute_end_frame(struct jute_writer *writer, size_t begun);
 
@@ -309,14 +326,16 @@ void jute_write_request_header(struct jute_writer *writer, const struct zk_reque
 void jute_write_reply_header(struct jute_writer *writer, const struct zk_reply_header *header);
 void jute_write_event(struct jute_writer *writer, const struct zk_event *event);
 
-/* The fields that `op` has. */
+/* These two write the fields that belong to the operation in `op`. */
 void jute_write_request(struct jute_writer *writer, const struct zk_request *request);
 void jute_write_reply(struct jute_writer *writer, const struct zk_reply *reply);
 
-/* A multi or multiRead is its operations, then the end; the answer its results, then the end. */
+/*
+ * Write a multi or multiRead as its operations followed by jute_write_multi_end, and its reply as the results likewise.
+ */
 void jute_write_op(struct jute_writer *writer, const struct zk_request *request);
 void jute_write_result(struct jute_writer *writer, const struct zk_reply *reply);
-void jute_write_failure(struct jute_writer *writer, int32_t error); /* a result that is an error, or 0 */
+void jute_write_failure(struct jute_writer *writer, int32_t error); /* `error` may be 0. */
 void jute_write_multi_end(struct jute_writer *writer);
 
 /* These write one item of a list, as jute_write_bytes does for a list of texts. */

@@ -113,7 +113,7 @@ static const struct shape requests[] = {
 #define TEXTS IN(TEXTS, zk_reply, texts)
 #define STAT  IN(STAT, zk_reply, stat)
 
-/* Those that are not here have no fields. */
+/* The reply of an operation that is not listed has no fields. */
 static const struct shape replies[] = {
     {ZK_OP_CREATE, {PATH}},
     {ZK_OP_CREATE2, {PATH, STAT}},
@@ -138,7 +138,7 @@ static const struct shape replies[] = {
 
 static const struct jute_field no_fields[] = {{FIELD_END, 0}};
 
-/* The fields that `op` has in a table; NULL: it is not there. */
+/* Returns the fields of `op` in a table, or NULL if it is not listed. */
 static const struct jute_field *shape_fields(const struct shape *shapes, size_t count, int32_t op)
 {
     for (size_t i = 0; i < count; i++)

@@ -22,7 +22,7 @@ struct jute_field {
     size_t offset; /* in the struct */
 };
 
-/* Heads of a multi's operations and results: the type, whether it is the end, an error. */
+/* The header before each operation or result of a multi. `done` marks the end of the list. */
 struct jute_multi_head {
     int32_t op;
     bool done;
@@ -38,8 +38,10 @@ extern const struct jute_field jute_reply_header_fields[];
 extern const struct jute_field jute_event_fields[];
 extern const struct jute_field jute_multi_head_fields[];
 
-/* The fields of an operation's request (in struct zk_request), of its reply, and of its result in a multi (both in
- * struct zk_reply); NULL: there is no such operation. */
+/*
+ * These return the fields of an operation's request (in struct zk_request), of its reply, and of its result in a multi
+ * (both in struct zk_reply). They return NULL for an unknown operation.
+ */
 const struct jute_field *jute_request_fields(int32_t op);
 const struct jute_field *jute_reply_fields(int32_t op);
 const struct jute_field *jute_result_fields(int32_t op);

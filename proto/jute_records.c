@@ -45,7 +45,7 @@ static void read_field(struct jute_reader *reader, enum jute_field_type type, vo
     }
 }
 
-/* Returns whether all of them were there. */
+/* Returns false if the input ends early or is malformed. */
 static bool read_fields(struct jute_reader *reader, const struct jute_field *fields, void *record)
 {
     for (; fields->type != FIELD_END; fields++)
@@ -146,7 +146,7 @@ static bool multi_has(int32_t multi, int32_t op)
     }
 }
 
-/* Reads up to the fields of the next operation or result; false: there is none. */
+/* Reads the header of the next operation or result. Returns false at the end or if the header is incomplete. */
 static bool read_multi_head(struct jute_reader *reader, struct jute_multi_head *head)
 {
     return read_fields(reader, jute_multi_head_fields, head) && !head->done;

@@ -1,11 +1,16 @@
-/* message.h - what mounts (and pactctl) and replicas say to each other over a link, as plain structs.
+/*
+ * message.h - the messages that mounts and pactctl exchange with replicas over a link, as plain structs.
  *
- * A conversation: the client attaches; the replica answers ATTACHED or REFUSED; then it sends, as the client's state
- * needs it, a snapshot or the entries it missed, and from then on every committed entry in order. The client learns
- * the result of a request it submitted by applying its entry. Everything borrows: a decoded message from its arena.
+ * The client sends ATTACH, and the replica answers ATTACHED or REFUSED. A mount attaches for a view
+ * (replica/state/view.h). It subscribes to parts of the tree with HOLD, and receives RECORDS that keep those parts up
+ * to date. The results of its own requests are among those records.
  *
- * A client that attaches for a view is sent records of what it holds instead, and results among them. It has to be told
- * that it is served so (attached.view): a replica that knows no views sends it everything. */
+ * A client that does not ask for a view replays the log instead. The replica sends it a snapshot or the entries that it
+ * missed, and then every committed entry in order. Such a client learns the result of a request by applying its entry.
+ * A replica that is too old for views serves every client in this way, so the client must check attached.view.
+ *
+ * All pointers are borrowed. A decoded message borrows from its arena.
+ */
 #ifndef PACT_MESSAGE_H
 #define PACT_MESSAGE_H
 

@@ -1,4 +1,4 @@
-/* number.h - the order of unsigned numbers. */
+/* number.h - compares unsigned numbers. */
 #ifndef PACT_NUMBER_H
 #define PACT_NUMBER_H
 

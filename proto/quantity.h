@@ -1,8 +1,10 @@
-/* quantity.h - spans of time and sizes as people write them.
+/*
+ * quantity.h - parses and formats durations and sizes.
  *
- * The parsers read all of text (len bytes, no terminator needed). They return ERR_OK and a value above 0, or
- * ERR_INVALID and leave it untouched: nothing else may stand in the text, no sign, no blank, no fraction; zero and what
- * exceeds 64 bits are refused too. Ranges are the caller's to judge. Pure. */
+ * The parsers read exactly `len` bytes, which need no terminator. They return ERR_OK and a value above 0, or
+ * ERR_INVALID without changing the value. They refuse signs, blanks, fractions, zero, and values that exceed 64 bits.
+ * The caller checks any further limits. The functions are pure.
+ */
 #ifndef PACT_QUANTITY_H
 #define PACT_QUANTITY_H
 

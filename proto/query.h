@@ -1,5 +1,7 @@
-/* query.h - what a client asks of the tree without having a copy of it: what is there now, once. The answer consists of
- * the records of replica/state/tell.h. */
+/*
+ * query.h - one-time queries, with which a client reads the tree without keeping a copy of it. The result consists of
+ * the records of replica/state/tell.h.
+ */
 #ifndef PACT_QUERY_H
 #define PACT_QUERY_H
 
@@ -7,19 +9,19 @@
 
 enum query_kind {
     QUERY_NODES = 1,      /* the znode at a path, and what is below it */
-    QUERY_SESSIONS = 2,   /* all, in order of id */
-    QUERY_LOCKS = 3,      /* of all znodes, in order of id */
+    QUERY_SESSIONS = 2,   /* all sessions, in order of id */
+    QUERY_LOCKS = 3,      /* the locks of all znodes, in order of znode id */
     QUERY_STATE = 4,      /* the state as a whole: its zxid and digest */
-    QUERY_ACCESS = 5,     /* who asks, and what he may do at a path */
-    QUERY_PAST = 6,       /* as NODES, of what stood at the path at a moment of the past */
-    QUERY_PRINCIPALS = 7, /* all, in order of id, each followed by its grants */
+    QUERY_ACCESS = 5,     /* the caller's principal, and its permissions at a path */
+    QUERY_PAST = 6,       /* like QUERY_NODES, for what was at the path at an earlier moment */
+    QUERY_PRINCIPALS = 7, /* all principals in order of id, each followed by its grants */
     QUERY_MEMBERS = 8,    /* the list of members that was logged last */
     QUERY_LAST = QUERY_MEMBERS
 };
 
-/* How much is told of each znode. */
+/* How much the result says about each znode. */
 enum query_detail {
-    TELL_LISTED = 0,  /* its name, and what stands first in the table of tell.c: what a list shows */
+    TELL_LISTED = 0,  /* its name and the first fields of the table in tell_record.c, for a listing */
     TELL_STAT = 1,    /* all of its stat */
     TELL_CONTENT = 2, /* its attributes, policy and data as well */
     TELL_LAST = TELL_CONTENT
@@ -27,7 +29,7 @@ enum query_detail {
 
 #define QUERY_ALL_BELOW UINT32_MAX
 
-/* When: after the last entry that is neither above `zxid` nor stamped after `ns`. Both 0: now. */
+/* The point after the last entry that is neither above `zxid` nor later than `ns`. If both are 0, it means now. */
 struct moment {
     uint64_t zxid;
     int64_t ns; /* since 1970 */
@@ -35,13 +37,16 @@ struct moment {
 
 struct query {
     enum query_kind kind;
-    struct where at; /* of NODES, ACCESS and PAST: of a znode that is there now */
-    uint32_t depth;  /* of NODES and PAST, as the next: so many levels below it; 0: the znode alone */
+    struct where at; /* for NODES, ACCESS and PAST; it is resolved in the current tree */
+    uint32_t depth;  /* for NODES and PAST, like `detail`: the levels below the znode; 0 for the znode alone */
     enum query_detail detail;
-    struct moment moment; /* of PAST */
-    uint64_t max_bytes;   /* of PAST: a longer answer is refused with TOO_BIG; 0: none is */
-    uint64_t way_from; /* of PAST: the answer begins with the directories of then from this one's path down (TOLD_WAY);
-                          0: it does not */
+    struct moment moment; /* for PAST */
+    uint64_t max_bytes;   /* for PAST: a longer result is refused with TOO_BIG; 0 means no limit */
+    /*
+     * For PAST, a directory's id or 0. If it is not 0, the result begins with a TOLD_WAY record for each old directory
+     * from that directory's path down to the queried znode.
+     */
+    uint64_t way_from;
 };
 
 #endif

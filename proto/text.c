@@ -12,7 +12,7 @@ static bool begins_with(const char *at, size_t len, const char *mark, size_t mar
     return len >= mark_len && memcmp(at, mark, mark_len) == 0;
 }
 
-/* UTF-16 without a mark shows by its zeros: a text begins with a character of ASCII. */
+/* UTF-16 without a byte-order mark is recognized by a zero byte, assuming that the first character is ASCII. */
 static const char *find_foreign_encoding(const char *at, size_t len)
 {
     if (begins_with(at, len, "\xff\xfe\0\0", 4) || begins_with(at, len, "\0\0\xfe\xff", 4))

@@ -1,5 +1,7 @@
-/* text.h - texts that people write: configuration, transactions, key files, what goes into control files. Editors and
- * other systems save the same text in their own way; the difference is taken out here, where such a text is read. */
+/*
+ * text.h - normalizes text that people write: configuration, transactions, key files and the input of control files.
+ * Editors and operating systems save the same text in different ways, so the differences are removed on reading.
+ */
 #ifndef PACT_TEXT_H
 #define PACT_TEXT_H
 
@@ -7,11 +9,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Cleans the `*len` bytes at `at` in place and ends them with a '\0', for which there must be room. The byte-order mark
- * of UTF-8 goes. Lines end in '\n' afterwards, whether it was CR LF or, in a text without any '\n', CR alone. Returns
- * NULL, or what is wrong if the text is in an encoding that cannot be read: it is left as it was then. */
+/*
+ * Normalizes the `*len` bytes at `at` in place, and appends a '\0', for which there must be room. It removes a UTF-8
+ * byte-order mark, and turns CR LF into LF. In a text without any LF, it turns CR into LF. Returns NULL on success. For
+ * an unsupported encoding it returns a static message and leaves the text unchanged.
+ */
 const char *text_clean(char *at, size_t *len);
-/* Takes out, in place, the blanks at both ends of a list and on both sides of its separators. */
+/* Removes, in place, the blanks at both ends of a list and on both sides of its separators. */
 void text_tighten(char *text, const char *separators);
 
 /* Decodes the UTF-8 character that begins the `len` bytes at `at`, which are at least one. Returns its length in bytes,
