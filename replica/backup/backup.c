@@ -16,7 +16,7 @@ enum {
 
 /* --- writing --- */
 
-/* False: errno says why. */
+/* Returns false with errno set if writing fails. */
 static bool put_block(FILE *to, struct bytes content, uint64_t *chain)
 {
     uint8_t head[BLOCK_HEAD_BYTES];
@@ -47,7 +47,7 @@ int backup_write(struct state *state, int64_t taken_ns, FILE *to)
     uint64_t chain = 0;
     assert(cursor != NULL && block != NULL);
     bool written = put_head(to, state, taken_ns, &chain);
-    for (size_t len = 1; written && len > 0;) { /* the empty one at the end is written, too */
+    for (size_t len = 1; written && len > 0;) { /* The loop also writes the final empty block. */
         len = snapshot_read(cursor, block, BACKUP_BLOCK_BYTES);
         written = put_block(to, (struct bytes){block, len}, &chain);
     }
@@ -61,7 +61,7 @@ int backup_write(struct state *state, int64_t taken_ns, FILE *to)
 
 struct backup_reader {
     FILE *from;
-    uint64_t chain, offset; /* offset: of the file, in bytes */
+    uint64_t chain, offset; /* `offset` is the position in the file, in bytes. */
     uint8_t *block;
     char *text;
     size_t text_len;
@@ -102,10 +102,11 @@ static int read_block(struct backup_reader *reader, size_t *len)
     return reader->chain == get_u64(&in) ? ERR_OK : damaged(reader, "a checksum fails in what is before");
 }
 
-/* What people may take for one. */
+/* Reports that the file is no backup. Files of a data directory get their own message, as they are a likely mix-up. */
 static int no_backup(const struct backup_reader *reader, const uint8_t *head)
 {
-    bool of_store = memcmp(head + MAGIC_BYTES, "PACT", 4) == 0; /* replica/store/format.h: a checksum, then a magic */
+    /* The store's magic follows a checksum (replica/store/format.h). */
+    bool of_store = memcmp(head + MAGIC_BYTES, "PACT", 4) == 0;
     return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len, "it is %s: `pactctl backup FILE` makes one",
                      of_store ? "a file of a data directory, and no backup" : "no backup");
 }

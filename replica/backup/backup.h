@@ -1,13 +1,17 @@
-/* backup.h - a backup file: the state of an ensemble at one zxid, of which another ensemble can be founded.
+/*
+ * backup.h - a backup file has the state of an ensemble at one zxid. A new ensemble can be founded from it.
  *
  * All numbers are little-endian.
  *
- *   magic "pactback", u32 format
- *   block  u32 length, u64 checksum, then length bytes. The checksum is hash_bytes of these, its seed the checksum of
- *          the block before (of the first: 0), so that no block can be missing, or another file's
+ *     magic   "pactback", u32 format
+ *     block   u32 length, u64 checksum, then `length` bytes
  *
- * The first block describes the rest: u64 zxid, u64 znodes, i64 when it was taken (ns since 1970), the cluster's id.
- * The next ones are a snapshot as replica/state/snapshot.h has it; one of length 0 ends the file. */
+ * The checksum is hash_bytes of the block's bytes. Its seed is the checksum of the previous block, or 0 for the first,
+ * so that a missing block or a block of another file is detected.
+ *
+ * The first block describes the backup: u64 zxid, u64 znodes, i64 when it was taken (ns since 1970), and the cluster's
+ * id. The next blocks contain a snapshot (replica/state/snapshot.h). A block of length 0 ends the file.
+ */
 #ifndef PACT_BACKUP_H
 #define PACT_BACKUP_H
 
@@ -24,12 +28,16 @@ struct backup_info {
     uint8_t cluster[CLUSTER_ID_BYTES];
 };
 
-/* Writes all of a state, which does not change meanwhile, and flushes. ERR_OK, or ERR_IO: errno says why. */
+/*
+ * Writes a whole state and flushes the file. The state must not change meanwhile. Returns ERR_OK, or ERR_IO with errno
+ * set.
+ */
 int backup_write(struct state *state, int64_t taken_ns, FILE *to);
 
-/* Reads such a file, to its end, which must be the file's. Everything is checked: the state is the caller's, and what
- * it was when it was written. *info is filled from the file. Else ERR_IO, ERR_CORRUPT or ERR_BAD_FORMAT, and text says
- * what is wrong. */
+/*
+ * Reads and verifies a whole backup, after which the file must end. On success, it fills *info and returns ERR_OK, and
+ * the caller owns *state. Otherwise it returns ERR_IO, ERR_CORRUPT or ERR_BAD_FORMAT with a message in `text`.
+ */
 int backup_read(FILE *from, struct backup_info *info, struct state **state, char *text, size_t text_len);
 
 #endif

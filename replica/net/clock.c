@@ -48,7 +48,7 @@ static uint64_t hash_file(uint64_t hash, const char *path)
     return hash;
 }
 
-/* A time namespace shifts the clock, so its offsets are part of the name. */
+/* A time namespace shifts the clock, so its offsets are part of the id. */
 uint64_t clock_boot_id(void)
 {
     const uint64_t id = hash_file(0, "/proc/sys/kernel/random/boot_id");

@@ -15,7 +15,7 @@
 #include "replica/net/socket.h"
 
 enum {
-    STEP_DESCRIPTORS = 1024, /* are looked at in one call, since ZooKeeper's clients may hold very many */
+    STEP_DESCRIPTORS = 1024, /* per call, since ZooKeeper clients may use very many descriptors */
     GREETING_BYTES = 8,      /* of nanomsg's protocol, before the first message */
     STATE_ESTABLISHED = 1,   /* These two are values of tcpi_state. */
     STATE_LISTEN = 10,
@@ -30,8 +30,8 @@ struct guest { /* a connection that nanomsg has accepted */
 struct doorman {
     const struct addresses *bound;
     DIR *descriptors; /* stays open, because a sweep is most needed when no descriptor is free */
-    int spare;        /* -1: given up */
-    size_t most;      /* connections */
+    int spare;        /* -1 after it was freed for nanomsg */
+    size_t most;      /* the limit on connections */
     bool sweeping;
     bool first;        /* No sweep has ended since nanomsg began to listen. */
     bool starved;      /* nanomsg lacked a descriptor before this sweep. */

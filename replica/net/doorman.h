@@ -1,17 +1,19 @@
-/* doorman.h - bounds the connections that nanomsg accepts.
+/*
+ * doorman.h - limits the connections that nanomsg accepts.
  *
- * nanomsg accepts every connection, keeps one that has greeted it for ever, and spins while it lacks a descriptor for
- * the next. It has no call that ends a single connection. So the doorman finds nanomsg's sockets among the process's
- * descriptors and shuts some of them down, which nanomsg takes for a hang-up. The doorman never reads, writes, accepts
- * or closes there.
+ * nanomsg accepts every connection, keeps it for ever after the protocol's greeting, and spins while it lacks a
+ * descriptor for the next. It has no call to close a single connection. The doorman therefore finds nanomsg's sockets
+ * among the process's descriptors and shuts some of them down, which nanomsg treats as a hang-up. The doorman never
+ * reads, writes, accepts on or closes those sockets.
  *
- * 1. At most LIMIT_CONNECTIONS stay, and at most a quarter of the process's descriptors. Beyond that the most silent
- *    connections end, until an eighth of the room is free. Links that are in use ping, so their connections stay.
- * 2. If nanomsg lacks a descriptor, it gets a spare one. The connections end that have brought no message, or none for
- *    LINK_SILENCE_MS.
- * 3. The kernel probes idle connections, so that the connection of a host that is gone ends.
+ *  1. At most LIMIT_CONNECTIONS are kept, and at most a quarter of the process's descriptors. Beyond that, those that
+ *     have been idle longest are shut down until an eighth of the room is free. Links in use send pings, so they stay.
+ *  2. If nanomsg lacks a descriptor, a spare one is freed for it. Connections that have sent no message at all, or none
+ *     for LINK_SILENCE_MS, are shut down.
+ *  3. TCP keepalive ends the connections of hosts that have disappeared.
  *
- * One thread. */
+ * Only one thread may use a doorman.
+ */
 #ifndef PACT_DOORMAN_H
 #define PACT_DOORMAN_H
 
@@ -23,7 +25,7 @@ struct doorman;
  * cannot be opened. */
 struct doorman *doorman_new(const struct addresses *bound);
 void doorman_free(struct doorman *doorman);       /* NULL is allowed. */
-void doorman_begin_anew(struct doorman *doorman); /* nanomsg has a new listener at one of the addresses. */
+void doorman_begin_anew(struct doorman *doorman); /* Call it when nanomsg has a new listener. */
 
 /* Takes nanomsg's count of accepted connections, and whether its last attempt to accept one failed. Makes no system
  * call unless a rule may apply, and then works for some 2 ms. Returns true if work is left. */

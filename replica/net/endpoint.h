@@ -1,11 +1,13 @@
-/* endpoint.h - a socket's connection to a host. A name may have several addresses, and may come to stand for another
- * host: one address at a time is connected to, and if it does not answer, the next. */
+/*
+ * endpoint.h - connects a socket to a host by its name. A name may have several addresses, and they may change. The
+ * endpoint tries one address at a time, and moves on to the next if there is no answer.
+ */
 #ifndef PACT_ENDPOINT_H
 #define PACT_ENDPOINT_H
 
 #include "replica/net/address.h"
 
-/* What it needs of a socket, which has one connection at most. */
+/* The operations that an endpoint needs of its socket. The socket has at most one connection. */
 struct endpoint_socket {
     void *arg;
     int (*connect)(void *arg, const struct address *address, char *text, size_t text_len);
@@ -18,19 +20,19 @@ struct endpoint {
     char name[ADDRESS_BYTES]; /* HOST:PORT, as given */
     struct endpoint_socket socket;
     struct address at;
-    bool connects;     /* false: the host has no address yet */
+    bool connects;     /* false while the name has no address */
     bool has_others;   /* the host has further addresses */
-    uint64_t refusals; /* as last seen */
+    uint64_t refusals; /* the socket's count when it was last read */
 };
 
-/* ERR_UNREACHABLE: a name without an address; endpoint_renew may find one later. */
+/* Starts to connect. Returns ERR_UNREACHABLE if the name has no address. endpoint_renew may find one later. */
 int endpoint_open(struct endpoint *endpoint, const struct endpoint_socket *socket, const char *name, char *text,
                   size_t text_len);
-/* Gives up the connection, as it does not answer, and makes a new one: to another address, if the host has one. */
+/* Drops a connection that does not answer and makes a new one, to another address if the host has one. */
 void endpoint_renew(struct endpoint *endpoint);
-/* Before its socket is closed: an address that is not connected then is the last that the next endpoint tries. */
+/* Call it before the socket is closed. If the address is not connected, later endpoints will try it last. */
 void endpoint_close(const struct endpoint *endpoint);
-/* While nothing is connected: goes on to the next address as soon as this one refuses. */
+/* Moves on to the next address as soon as the current one has refused the connection. */
 void endpoint_tend(struct endpoint *endpoint);
 
 #endif

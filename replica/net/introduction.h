@@ -15,7 +15,7 @@ enum { INTRODUCTION_MAX_BYTES = 12 * 1024 };
 /* Gets the `arg` of the mesh's events. The message is borrowed. The mesh need not have `peer`. */
 typedef void introduction_heard(void *arg, uint32_t peer, const void *message, size_t len);
 
-/* Has mesh_run call `heard` for each introduction that arrives. */
+/* Makes mesh_run call `heard` for each introduction that arrives. */
 void introduction_listen(struct mesh *mesh, introduction_heard *heard);
 /* Sends at most INTRODUCTION_MAX_BYTES to a peer of the mesh. Does nothing if the peer takes no connection. */
 void introduction_send(struct mesh *mesh, uint32_t peer, const void *message, size_t len);

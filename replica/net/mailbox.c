@@ -30,7 +30,7 @@ static int bind_one(struct mailbox *mailbox, const struct address *address, char
     return err;
 }
 
-/* [::] is to take IPv4 too. nanomsg leaves that to the sysctl net.ipv6.bindv6only, which may forbid it. */
+/* [::] should accept IPv4 too. nanomsg leaves that to the sysctl net.ipv6.bindv6only, which may forbid it. */
 static bool leaves_ipv4_out(const struct address *address)
 {
     const struct sockaddr_in6 *at = (const struct sockaddr_in6 *)(const void *)&address->at;

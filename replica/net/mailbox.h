@@ -7,7 +7,7 @@
 
 enum {
     MAILBOX_MESSAGE_BYTES = LIMIT_FRAME_BYTES + 32, /* A longer message ends its connection. */
-    /* nanomsg fails to forget some broken connections. If it has more than this many in all, every connection ends. */
+    /* nanomsg leaks some broken connections. If it counts more than this many in all, every connection is closed. */
     MAILBOX_REMEMBERED_MAX = 4 * LIMIT_CONNECTIONS,
 };
 

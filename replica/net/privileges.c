@@ -49,7 +49,7 @@ static const bool sanitized = true;
 static const bool sanitized = false;
 #endif
 
-/* A list of what is forbidden: the C library's next version may need calls that nobody knows today. */
+/* This is a deny list and not an allow list, because a later C library may need calls that are unknown today. */
 static const int forbidden[] = {
     SCMP_SYS(execve),
     SCMP_SYS(execveat),
@@ -115,7 +115,7 @@ void privileges_leave_memory_out(void)
     if (fd < 0)
         return;
     if (write(fd, "0", 1) != 1) {
-        /* an old kernel: a core is as it was */
+        /* On an old kernel, core dumps stay as they are. */
     }
     close(fd);
 }

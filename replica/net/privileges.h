@@ -1,16 +1,23 @@
-/* privileges.h - what a process may do and what is left of it when it crashes: as little as it needs. */
+/* privileges.h - reduces a process's privileges, and keeps its memory out of core dumps. */
 #ifndef PACT_PRIVILEGES_H
 #define PACT_PRIVILEGES_H
 
-/* Of a replica, before it starts any thread: started by root it keeps what files of another user, ports below 1024 and
- * its own priority need. What the system does not know stays as it is. */
+/*
+ * Drops a replica's capabilities. Call it before any thread starts. A replica that root has started keeps those needed
+ * for another user's files, ports below 1024, and its own priority. Steps that the kernel does not support are skipped.
+ */
 void privileges_shed(void);
-/* Of a replica, after that: whatever makes it do so, it starts no program, traces no process, mounts nothing and loads
- * nothing into the kernel, but gets EPERM. Not under sanitizers, which do the first two. */
+/*
+ * Installs a seccomp filter for a replica, after privileges_shed. Starting programs, tracing processes, mounting, and
+ * loading code into the kernel then fail with EPERM. Builds with sanitizers get no filter, because sanitizers need the
+ * first two.
+ */
 void privileges_forbid(void);
 
-/* A core then tells where the process was, but has none of its memory, where the keys are. Programs that this one
- * starts inherit that. */
+/*
+ * Excludes the process's memory from core dumps, because it contains keys. A core dump still shows where the process
+ * stopped. Child processes inherit the setting.
+ */
 void privileges_leave_memory_out(void);
 
 #endif

@@ -15,7 +15,7 @@
 
 const struct route route_request = {{0xff, 0xff, 0xff, 0xff}, 4}; /* the top bit ends a route */
 
-static const uint64_t listener_mark = 1ull << 32; /* in the data of its events; ids of connections are below */
+static const uint64_t listener_mark = 1ull << 32; /* Marks epoll events of listeners. Connection ids are lower. */
 
 static bool set_option(int fd, int level, int option, int value)
 {
@@ -116,7 +116,7 @@ static int listen_at(const struct sp *sp, int fd, struct address *at)
     if (at->at.ss_family != AF_UNIX && !set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1))
         return errno;
     if (at->at.ss_family == AF_INET6)
-        set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0); /* [::] is for both */
+        set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0); /* [::] accepts IPv4 too. */
     if (bind(fd, (const struct sockaddr *)&at->at, at->len) != 0 || listen(fd, SOMAXCONN) != 0 ||
         getsockname(fd, (struct sockaddr *)&at->at, &at->len) != 0 ||
         !watch_fd(sp, EPOLL_CTL_ADD, fd, listener_mark | (uint32_t)fd, EPOLLIN))
@@ -146,8 +146,10 @@ int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, 
     return address_listen(address, add_listener, sp, number, text, text_len);
 }
 
-/* Makes room for one more connection, by ending the oldest that carries no link. A few such connections are always
- * allowed, or two handshakes at a full port would end each other. Returns whether a connection had to go. */
+/*
+ * Makes room for one more connection by closing the oldest one that carries no link. A few such connections are always
+ * allowed, or two handshakes at a full port would close each other. Returns whether a connection was closed.
+ */
 static bool drop_stranger(struct sp *sp)
 {
     struct connection *oldest = NULL;
@@ -172,7 +174,7 @@ void sp_count_link(struct sp *sp, const struct route *route, bool up)
         connection->links = up ? connection->links + 1 : connection->links - 1;
 }
 
-/* Without a descriptor it cannot be accepted, nor turned away, and the kernel would tell of it for ever. */
+/* Uses the spare descriptor to accept and close a connection. Otherwise the listener would stay readable for ever. */
 static void turn_away(struct sp *sp, int listener)
 {
     close(sp->spare);
@@ -182,7 +184,7 @@ static void turn_away(struct sp *sp, int listener)
     sp->spare = open("/dev/null", O_RDONLY | O_CLOEXEC);
 }
 
-/* Only this process may connect to what is within it. */
+/* Only this process may connect to an inproc address. */
 static bool is_welcome(int fd)
 {
     struct ucred peer;

@@ -1,11 +1,13 @@
-/* sp.h - the connections of mounts: nanomsg's protocol for requests and replies (SP over TCP, raw REQ and REP), spoken
- * by the thread that wants the frames. nanomsg's own sockets receive in a thread of the library: another wake-up and
- * eight system calls for each message. Either end understands nanomsg's.
+/*
+ * sp.h - the connections of mounts. It implements nanomsg's request/reply protocol (SP over TCP, raw REQ and REP) in
+ * the calling thread. nanomsg's own sockets receive in a library thread, which costs another wake-up and eight system
+ * calls for each message. Both ends interoperate with nanomsg.
  *
- * A REP has listeners and many connections; a REQ has one, and makes it again when it ends. Within a process
- * ("inproc:NAME") it is a socket of the kernel as well, to which only this process can connect.
+ * A REP has listeners and many connections. A REQ has one connection, and reconnects when it ends. An address
+ * "inproc:NAME" is a kernel socket too, but accepts connections only from this process.
  *
- * One thread at a time for each; another may poll the descriptor. */
+ * Only one thread at a time may use a struct sp. Another thread may poll its descriptor.
+ */
 #ifndef PACT_SP_H
 #define PACT_SP_H
 
@@ -15,8 +17,11 @@ struct sp;
 
 enum sp_role { SP_REQ = 48, SP_REP = 49 }; /* as the protocol numbers them */
 
-/* The protocol's header of a frame: for a REQ the request id, for a REP first its connection (and any device on the
- * way). What a REP received leads back to the sender, any number of times. */
+/*
+ * A route is the protocol's header of a frame. For a REQ it is the request id. For a REP it begins with the
+ * connection's id, followed by those of any nanomsg devices in between. A REP can use a received route to reply any
+ * number of times.
+ */
 enum { ROUTE_BYTES = 32 };
 enum { SP_ID_BYTES = 4 }; /* of a connection, at the start of a route */
 struct route {
@@ -24,38 +29,42 @@ struct route {
     size_t len; /* bytes */
 };
 
-extern const struct route route_request; /* what a REQ sends with */
+extern const struct route route_request; /* the route with which a REQ sends */
 
-/* ERR_OK, or an error with a text. */
+/* Returns ERR_OK, or an error with a message in `text`. */
 int sp_open(enum sp_role role, struct sp **to, char *text, size_t text_len);
 void sp_close(struct sp *sp);
-int sp_fd(const struct sp *sp); /* readable when sp_next has something to do; never to be read */
+int sp_fd(const struct sp *sp); /* It is readable when sp_next has work. Never read it. */
 
-/* A REP: listens at an address as port.h has it; port 0 takes a free one. Of a name with several addresses:
- * at each that this host has. *number, if it is 0: the port, of TCP. */
+/*
+ * Makes a REP listen at an address in the form of port.h. Port 0 takes a free port. If a name has several addresses, it
+ * listens at each one that this host has. If *number is 0, it is set to the TCP port.
+ */
 int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, size_t text_len);
 
-/* A REP: a link over this route has shown its key, or such a link has ended. A full port ends the oldest connection
- * without such a link for each one that it accepts. */
+/*
+ * Tells a REP that a link over this route has authenticated (`up`) or has ended. For each connection that a full port
+ * accepts, it closes the oldest connection without such a link.
+ */
 void sp_count_link(struct sp *sp, const struct route *route, bool up);
 
-/* A REQ: connects to this address, and again SP_RECONNECT_MS after an attempt has failed or a connection has ended. */
+/* Makes a REQ connect to this address. It reconnects SP_RECONNECT_MS after a failed attempt or a lost connection. */
 enum { SP_RECONNECT_MS = 10 };
 void sp_connect(struct sp *sp, const struct address *address);
-void sp_disconnect(struct sp *sp);                /* and gives up the address */
-bool sp_connected(const struct sp *sp);           /* and the other end speaks the protocol */
+void sp_disconnect(struct sp *sp);                /* also forgets the address */
+bool sp_connected(const struct sp *sp);           /* true only after the peer's greeting has arrived */
 uint64_t sp_refusals(const struct sp *sp);        /* attempts to connect that have failed */
-uint64_t sp_tend(struct sp *sp, uint64_t now_ms); /* connects again if that is due; returns when it will be */
+uint64_t sp_tend(struct sp *sp, uint64_t now_ms); /* Reconnects if it is time. Returns the time of the next attempt. */
 
 enum sp_event {
-    SP_NOTHING, /* until the descriptor is readable again */
-    SP_FRAME,   /* valid until the next call for this sp */
-    SP_UP,      /* a connection has begun, … */
-    SP_DOWN,    /* … has ended: with `route` the routes of all its frames begin, of a REP */
+    SP_NOTHING, /* Nothing is left until the descriptor is readable again. */
+    SP_FRAME,   /* A frame has arrived. It is valid until the next call for this sp. */
+    SP_UP,      /* A connection is established. */
+    SP_DOWN,    /* A connection has ended. For a REP, `route` is the prefix of all its routes. */
 };
 enum sp_event sp_next(struct sp *sp, struct route *route, const uint8_t **frame, size_t *len);
 
-/* False: it could not go; true: it was handed to the connection, which may lose it. */
+/* Returns whether the frame was handed to a connection. The connection may still lose it. */
 bool sp_send(struct sp *sp, const struct route *route, const void *frame, size_t len);
 
 #endif

@@ -16,7 +16,10 @@ static uint64_t get_length(const uint8_t *at)
     return be64toh(length);
 }
 
-/* The header of a message: words up to the first with its top bit set. 0: it has none, or one that is too long. */
+/*
+ * Returns the length of a message's header, which ends with the first word whose top bit is set. Returns 0 if the
+ * header is missing or too long.
+ */
 static size_t header_bytes(const uint8_t *at, size_t len)
 {
     for (size_t end = 4; end <= len && end <= ROUTE_BYTES - SP_ID_BYTES; end += 4)
@@ -42,7 +45,7 @@ static enum sp_event lose(struct sp *sp, struct connection *connection, struct r
     return was_up ? SP_DOWN : SP_NOTHING;
 }
 
-/* What is left in the buffer is kept until more arrives. False: no memory. */
+/* Saves the incomplete message in the buffer until more arrives. Returns false if memory runs out. */
 static bool keep_rest(struct sp *sp)
 {
     struct connection *connection = sp->reading;
@@ -67,7 +70,7 @@ static bool take_greeting(struct sp *sp)
     return memcmp(at, expected, sizeof expected) == 0;
 }
 
-/* The next message in the buffer. SP_NOTHING: it is not whole yet, or none; the buffer is free again. */
+/* Takes the next message from the buffer. Returns SP_NOTHING and releases the buffer if no complete message is left. */
 static enum sp_event take_message(struct sp *sp, struct route *route, const uint8_t **frame, size_t *len)
 {
     struct connection *connection = sp->reading;
@@ -78,7 +81,7 @@ static enum sp_event take_message(struct sp *sp, struct route *route, const uint
             name_connection(connection, route);
             return SP_UP;
         }
-        connection->state = CONNECTION_GREETING; /* it never was up */
+        connection->state = CONNECTION_GREETING; /* The connection was never up, so no SP_DOWN is reported. */
         return lose(sp, connection, route);
     }
     const uint64_t length = connection->state == CONNECTION_UP && left >= SP_LENGTH_BYTES ? get_length(at) : 0;
@@ -93,10 +96,10 @@ static enum sp_event take_message(struct sp *sp, struct route *route, const uint
     route->len += header;
     *frame = at + SP_LENGTH_BYTES + header;
     *len = length - header;
-    return SP_FRAME; /* one without a header is of no use to anybody: no peer has such a route */
+    return SP_FRAME; /* A frame without a header is harmless, because no peer has such a route. */
 }
 
-/* Fills the buffer from this connection. False: it has ended. */
+/* Fills the buffer from this connection. Returns false if the connection has ended. */
 static bool read_connection(struct sp *sp, struct connection *connection)
 {
     const size_t kept = connection->rest_len;
@@ -124,7 +127,7 @@ static enum sp_event take_event(struct sp *sp, const struct epoll_event *event, 
     }
     HASH_FIND(hh, sp->connections, &id, sizeof id, connection);
     if (connection == NULL)
-        return SP_NOTHING; /* it ended since */
+        return SP_NOTHING; /* The connection has ended since the event. */
     if (connection->state == CONNECTION_CONNECTING) {
         sp_finish_connecting(sp, connection);
         return SP_NOTHING;
@@ -136,8 +139,7 @@ static enum sp_event take_event(struct sp *sp, const struct epoll_event *event, 
     return SP_NOTHING;
 }
 
-/* Returns how many descriptors may be ready. With a single one that is only read, reading it tells as much as asking.
- */
+/* Returns how many descriptors may be ready. A REQ with nothing to send skips epoll_wait and just tries to read. */
 static int ask_ready(struct sp *sp)
 {
     if (sp->role != SP_REQ || !sp_connected(sp) || sp->connections->unsent_len > 0)
@@ -146,7 +148,7 @@ static int ask_ready(struct sp *sp)
     return 1;
 }
 
-/* Asks the kernel once in each round: what comes meanwhile makes the descriptor readable again. */
+/* Polls the kernel only once in each round. Anything that arrives later makes the descriptor readable again. */
 static bool has_ready(struct sp *sp)
 {
     if (sp->ready_at < sp->ready_count)
@@ -223,7 +225,7 @@ static bool send_parts(const struct sp *sp, struct connection *connection, struc
         const struct msghdr message = {.msg_iov = parts, .msg_iovlen = count};
         const ssize_t done = sendmsg(connection->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
         if (done < 0 && errno != EAGAIN && errno != EINTR)
-            return false; /* who receives will find that it has ended */
+            return false; /* The next receive will find that the connection has ended. */
         sent = done > 0 ? (size_t)done : 0;
         if (sent == total)
             return true;
@@ -233,7 +235,7 @@ static bool send_parts(const struct sp *sp, struct connection *connection, struc
     }
     if (keep_unsent(connection, parts, count, sent))
         return true;
-    shutdown(connection->fd, SHUT_RDWR); /* half a message may have gone */
+    shutdown(connection->fd, SHUT_RDWR); /* Half a message may have been sent. */
     return false;
 }
 

@@ -6,7 +6,7 @@
 void stderr_vline(const char *prefix, const char *format, va_list arguments)
 {
     char *text;
-    /* clang-tidy 14 takes this list for that of another call. */
+    /* clang-tidy 14 confuses this va_list with that of another call. */
     if (vasprintf(&text, format, arguments) < 0) /* NOLINT(clang-analyzer-valist.Uninitialized) */
         abort();
     char *line = mem_format("%s: %s", prefix, text);

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 static const char blanks[] = " \t\r\n\v\f";
-static const char no_break_space[] = "\xc2\xa0"; /* comes with what is copied from a web page */
+static const char no_break_space[] = "\xc2\xa0"; /* appears in text that was copied from a web page */
 
 static bool is_comment(const char *at)
 {

@@ -2,9 +2,11 @@
 #ifndef PACT_CONFIG_H
 #define PACT_CONFIG_H
 
-/* Cuts the line into its parts, in place. `name: value` is the same; a name is given in small letters, with '-' for
- * '_' and for blanks. A value may be in quotes, single or double; after a blank, # and ; begin a comment. Returns NULL,
- * or what is wrong. *name NULL: the line sets nothing, being empty, a comment or the header [pactd]. */
+/*
+ * Splits a line into its name and value, in place. `name: value` is accepted too. The name is converted to lower case,
+ * with '-' for '_' and for blanks. A value may be in single or double quotes. After a blank, # and ; begin a comment.
+ * Returns NULL, or a static error message. *name is NULL for an empty line, a comment or the header [pactd].
+ */
 const char *config_cut(char *line, char **name, char **value);
 
 #endif

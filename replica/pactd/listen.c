@@ -1,7 +1,9 @@
-/* The list of members has the address by which the others know this replica. Its host may not have that address: behind
- * NAT or in a container no interface does. And Debian's installer puts the host's own name at 127.0.1.1 in /etc/hosts,
- * where no other host reaches it. Then the replica listens at all addresses. Without a key every member is on loopback,
- * and stays there; so does one whose whole list is. */
+/*
+ * listen.c - the list of members has the address by which the others know this replica, but listening there does not
+ * always work. Behind NAT or in a container, no interface has that address. Debian's installer maps the host's own name
+ * to 127.0.1.1 in /etc/hosts, which no other host can reach. In both cases the replica listens at all addresses. A
+ * replica stays on loopback if it has no key, or if all members are on loopback.
+ */
 #include "replica/pactd/listen.h"
 
 #include <stdio.h>
@@ -17,13 +19,13 @@ void listen_at(struct options *options, const char *host)
     snprintf(options->peer_listen, sizeof options->peer_listen, "%s:%u", host, self->peer_port);
 }
 
-/* Neither a numeric address nor the name that means loopback on every host. */
+/* Returns whether `host` is neither a numeric address nor "localhost". */
 static bool is_own_name(const char *host)
 {
     return host[0] != '[' && host[strspn(host, "0123456789.")] != '\0' && strcasecmp(host, "localhost") != 0;
 }
 
-/* One whose name has no address yet counts as elsewhere: at boot the name server may come later than we do. */
+/* A member whose name does not resolve yet counts as remote, because at boot the name server may start later. */
 static bool has_members_elsewhere(const struct options *options)
 {
     for (size_t i = 0; i < options->member_count; i++)
@@ -41,7 +43,7 @@ static void move_to_host(char address[HOST_PORT_BYTES], const char *host)
 
 static void listen_at_all(struct options *options)
 {
-    const char *all = address_is_here("[::]:0") ? "[::]" : "0.0.0.0"; /* the first takes IPv4, too */
+    const char *all = address_is_here("[::]:0") ? "[::]" : "0.0.0.0"; /* [::] accepts IPv4 too. */
     listen_at(options, all);
     if (options->zookeeper_follows)
         move_to_host(options->zookeeper, all);

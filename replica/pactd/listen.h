@@ -1,12 +1,18 @@
-/* listen.h - where this replica listens: at its address in the list of members, unless others cannot reach it there. */
+/*
+ * listen.h - chooses where this replica listens. That is its address in the list of members, unless others cannot reach
+ * it there.
+ */
 #ifndef PACT_LISTEN_H
 #define PACT_LISTEN_H
 
 #include "replica/pactd/options.h"
 
-/* At this host, and the ports of the list. */
+/* Sets the listening addresses to `host` with this replica's ports from the list of members. */
 void listen_at(struct options *options, const char *host);
-/* Changes it where --listen did not say, as listen.c tells. The note, for the log, is empty if it listens as listed. */
+/*
+ * Adjusts the addresses by the rules in listen.c, unless --listen was given. `note` gets a line for the log, which is
+ * empty if the replica listens as listed.
+ */
 void listen_choose(struct options *options, char *note, size_t note_len);
 
 #endif

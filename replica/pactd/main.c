@@ -16,7 +16,7 @@
 
 static struct replica *volatile serving;
 
-/* Before it serves there is nothing to close: what is on disk is whole at any time. */
+/* Before the replica serves, exiting at once is safe, because the data on disk is always consistent. */
 static void on_signal(int number)
 {
     (void)number;
@@ -34,7 +34,7 @@ static void handle_signals(void)
         if (sigismember(&signals, ending[i]))
             sigaction(ending[i], &stop, NULL);
     signal(SIGPIPE, SIG_IGN);
-    signal(SIGXFSZ, SIG_IGN); /* a limit on the size of files is a full disk */
+    signal(SIGXFSZ, SIG_IGN); /* A file size limit is treated as a full disk. */
     signals_mask_end(SIG_UNBLOCK);
 }
 
@@ -48,7 +48,7 @@ static int serve(struct replica *replica)
     return code;
 }
 
-/* The file may have had others since the start, and these, too, may have ended. */
+/* Rereads the key file, because keys may have been added or removed since the start. */
 static void read_keys_again(struct replica_options *options)
 {
     struct link_keys keys;
@@ -57,7 +57,7 @@ static void read_keys_again(struct replica_options *options)
         options->keys = keys;
 }
 
-/* An epoch found no space on disk: from what is there the replica begins anew, once there is some. */
+/* Restarts the replica after a new epoch could not be written to a full disk. It retries until there is space. */
 static int serve_again(const struct replica_options *options)
 {
     char text[512] = "";

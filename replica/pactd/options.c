@@ -118,7 +118,7 @@ __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const ch
     exit(2);
 }
 
-/* Where the settings that hold stand in the configuration file. */
+/* The line of the configuration file that each effective setting comes from, for error messages. */
 static struct {
     const char *path;
     unsigned lines[SETTINGS]; /* from 1; 0: not from the file */
@@ -150,7 +150,7 @@ static char **field_of(struct raw *raw, const struct setting *setting)
     return (char **)(void *)((char *)raw + setting->at);
 }
 
-/* On the command line it has no value, and means "yes". */
+/* A flag takes no value on the command line, where it means "yes". */
 static bool is_flag(const struct setting *setting)
 {
     return setting->at == offsetof(struct raw, zookeeper_plain) || setting->at == offsetof(struct raw, http_locks) ||
@@ -175,7 +175,7 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
             (struct option){settings[i].name, is_flag(&settings[i]) ? no_argument : required_argument, NULL, 0};
     static char name[] = "pactd", yes[] = "yes";
     int index = 0;
-    argv[0] = name; /* as getopt calls it */
+    argv[0] = name; /* getopt uses this name in its messages. */
     for (int option; (option = getopt_long(argc, argv, "", options, &index)) != -1;) {
         if (option == 'h' || option == 'V') {
             fputs(option == 'h' ? help : "pactd " PACT_VERSION "\n", stdout);
@@ -184,13 +184,13 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
         if (option == 0)
             *raw_field(raw, options[index].name) = optarg ? optarg : yes;
         else
-            exit(2); /* getopt has said it */
+            exit(2); /* getopt has printed the error. */
     }
     if (optind < argc)
         usage_error("not an option: %s (see --help)", argv[optind]);
 }
 
-/* A directory can be opened, and fails when it is read. */
+/* A directory needs no check here, because reading it fails later. */
 static FILE *open_config(const char *path)
 {
     struct stat stat;
@@ -202,7 +202,7 @@ static FILE *open_config(const char *path)
     return file;
 }
 
-/* All of the file, which lives as long as the process: the settings point into it. */
+/* Returns the whole file. The text is never freed, because the settings point into it. */
 static char *read_text(const char *path)
 {
     FILE *file = open_config(path);
@@ -221,8 +221,10 @@ static char *read_text(const char *path)
     return text;
 }
 
-/* Returns what is wrong with the line, or NULL. *name: whose line it is, if that can be told. What the command line has
- * set stays. */
+/*
+ * Applies one line, unless the command line has given that setting. Returns an error message or NULL. Sets *name to the
+ * line's setting if it could be parsed.
+ */
 static const char *take_line(struct raw *raw, char *line, unsigned number, char **name)
 {
     static bool seen[SETTINGS];
@@ -320,7 +322,7 @@ bool take_flag(const char *name, const char *value)
     return value && strcmp(value, "yes") == 0;
 }
 
-/* Nobody is asked who they are there: on this host alone, unless another address is given. */
+/* The HTTP port has no authentication, so it listens on loopback unless a host is given. */
 static void take_http(const struct raw *raw, struct options *options)
 {
     options->http_locks = take_flag("http-locks", raw->http_locks);

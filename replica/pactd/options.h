@@ -4,9 +4,9 @@
 
 #include "replica/runtime/options.h"
 
-enum { HOST_BYTES = 256, HOST_PORT_BYTES = HOST_BYTES + 44 }; /* with the end */
+enum { HOST_BYTES = 256, HOST_PORT_BYTES = HOST_BYTES + 44 }; /* including the NUL */
 enum { ENSEMBLE_MAX = LIMIT_ENSEMBLE, SILENCE_MIN_MS = 50, SILENCE_MAX_MS = 30000 };
-enum { EPOCH_MAX = 1000000000 };                                  /* to begin with: half of all are left */
+enum { EPOCH_MAX = 1000000000 }; /* the maximum of --first-epoch, which leaves half of all epochs */
 enum { SNAPSHOT_EVERY_MIN = 100, SNAPSHOT_EVERY_MAX = 10000000 }; /* entries */
 
 struct member {
@@ -28,18 +28,18 @@ struct options {
     uint32_t silence_ms;                                        /* 0: the default */
     uint32_t snapshot_every;                                    /* entries; 0: the default */
     char zookeeper[HOST_PORT_BYTES];                            /* HOST:PORT for ZooKeeper's clients; empty: none */
-    bool zookeeper_follows;                                     /* its host is wherever this replica listens */
-    bool zookeeper_plain;                                       /* on any address */
-    char zookeeper_tls[HOST_PORT_BYTES];                        /* HOST:PORT for those who speak TLS; empty: none */
+    bool zookeeper_follows;                                     /* The host of `zookeeper` follows `listen`. */
+    bool zookeeper_plain;                                       /* Unencrypted clients are allowed on any address. */
+    char zookeeper_tls[HOST_PORT_BYTES];                        /* HOST:PORT for TLS clients; empty: none */
     bool zookeeper_tls_follows;
     struct port_tls *tls;                        /* its certificates, for the process's life; NULL: none */
     const char *zookeeper_as;                    /* a principal; NULL: none */
-    char zookeeper_super[256];                   /* the digest of who may do everything; or empty */
-    uint32_t zookeeper_min_ms, zookeeper_max_ms; /* timeouts of their sessions; 0: the defaults */
+    char zookeeper_super[256];                   /* the superuser's digest, or empty */
+    uint32_t zookeeper_min_ms, zookeeper_max_ms; /* limits on clients' session timeouts; 0: the defaults */
     char http[HOST_PORT_BYTES];                  /* HOST:PORT for monitoring; empty: none */
     bool http_locks;                             /* its page shows who holds which locks */
-    uint32_t first_epoch;                        /* 0: not told */
-    bool listen_told;                            /* by --listen */
+    uint32_t first_epoch;                        /* 0 if not given */
+    bool listen_told;                            /* --listen was given. */
     bool adopt, recover;
     bool recover_stays; /* `recover` is in the configuration file */
     struct replica_history history;
@@ -54,12 +54,17 @@ struct options {
 const char *options_gather(int argc, char **argv, bool *repairs);
 void options_check(struct options *options);
 
-/* ID=HOST:PEERPORT:CLIENTPORT[,…] → 1 to ENSEMBLE_MAX members with different ids and ports. ERR_OK, or ERR_INVALID and
- * text. */
+/*
+ * Parses ID=HOST:PEERPORT:CLIENTPORT[,…] into 1 to ENSEMBLE_MAX members with different ids and ports. Returns ERR_OK,
+ * or ERR_INVALID with a message in `text`.
+ */
 int ensemble_parse(const char *spec, struct member *members, size_t *count, char *text, size_t text_len);
-/* HOST as it stands before a port: a bare IPv6 address gets its brackets. False: it is none. */
+/*
+ * Copies a host in the form that can precede a port, so a bare IPv6 address gets brackets. Returns false if the host is
+ * malformed.
+ */
 bool host_parse(const char *spec, char host[HOST_BYTES]);
-/* A decimal number from low to high and nothing else. */
+/* Returns false unless `spec` consists only of a decimal number from `low` to `high`. */
 bool number_parse(const char *spec, uint32_t low, uint32_t high, uint32_t *number);
 
 #endif

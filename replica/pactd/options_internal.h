@@ -1,10 +1,13 @@
-/* options_internal.h - between options.c, which reads names and values, and options_zookeeper.c, which checks some. */
+/*
+ * options_internal.h - shared by options.c, which reads all settings, and options_zookeeper.c, which checks those for
+ * ZooKeeper clients.
+ */
 #ifndef PACT_OPTIONS_INTERNAL_H
 #define PACT_OPTIONS_INTERNAL_H
 
 #include "replica/pactd/options.h"
 
-/* As given; NULL: not given. */
+/* The unchecked values of the settings. A setting that was not given is NULL. */
 struct raw {
     char *id, *data, *ensemble, *key, *config, *log_level, *state_version, *silence, *snapshot_every, *listen;
     char *zookeeper, *zookeeper_timeouts, *zookeeper_plain, *zookeeper_super, *zookeeper_as, *zookeeper_tls;
@@ -12,13 +15,13 @@ struct raw {
     char *history, *history_size, *adopt, *recover;
 };
 
-/* A value that cannot be used: ends the process. It is named by its line in the file, or as an option. */
+/* Reports an invalid value and exits with status 2. The message names the line of the file, or the option. */
 __attribute__((format(printf, 2, 3), noreturn)) void value_error(const char *name, const char *format, ...);
 
-/* Of a setting that is "yes" or "no"; not given: no. */
+/* Parses a setting that is "yes" or "no", where NULL means "no". Any other value ends the process. */
 bool take_flag(const char *name, const char *value);
 
-/* All of them that begin with "zookeeper"; where this replica listens is known. */
+/* Checks all settings that begin with "zookeeper". options->listen must already be set. */
 void options_take_zookeeper(const struct raw *raw, struct options *options);
 
 #endif

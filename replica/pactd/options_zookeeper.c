@@ -1,4 +1,4 @@
-/* The options for ZooKeeper's clients. */
+/* options_zookeeper.c - checks the options for ZooKeeper clients. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "replica/pactd/options_internal.h"
 #include "replica/zk/port_tls.h"
 
-/* Without a host it is that where this replica listens. */
+/* The host defaults to the one at which this replica listens. */
 static void take_address(const struct options *options, const char *name, const char *spec, char to[HOST_PORT_BYTES])
 {
     char host[HOST_PORT_BYTES];
@@ -32,7 +32,7 @@ static void take_plain(const struct raw *raw, struct options *options)
     options->zookeeper_follows = options->zookeeper_plain && !strchr(raw->zookeeper, ':');
 }
 
-/* Who gives a certificate and no port for it would take the plain one to be encrypted. */
+/* Refuses certificates without --zookeeper-tls, because the operator might assume that the plain port is encrypted. */
 static void refuse_unused(const struct raw *raw)
 {
     static const char unused[] = "it is for --zookeeper-tls, which is missing";
@@ -60,7 +60,7 @@ static void take_tls(const struct raw *raw, struct options *options)
         value_error("zookeeper-tls", "%s", text);
 }
 
-/* MIN-MAX */
+/* Parses MIN-MAX. */
 static void take_zookeeper_timeouts(const char *spec, struct options *options)
 {
     char low[16];
@@ -73,7 +73,7 @@ static void take_zookeeper_timeouts(const char *spec, struct options *options)
                     LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS, spec);
 }
 
-/* One line, as ZooKeeper's superDigest has it. */
+/* The file has one line, in the format of ZooKeeper's superDigest. */
 static void take_zookeeper_super(const char *path, struct options *options)
 {
     char *line = options->zookeeper_super, *colon;

@@ -65,7 +65,7 @@ static bool stat_above(const char *directory, struct stat *above)
     return stat(at, above) == 0;
 }
 
-/* The change of the filesystem's user drops the right to read any file. Keys and backups may be root's. */
+/* setfsuid drops the capability to read any file. It is restored, because keys and backups may belong to root. */
 static void create_files_as(const struct stat *owner)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};

@@ -1,4 +1,4 @@
-/* owner.h - a replica that root runs on the data directory of a service, as for a repair. */
+/* owner.h - keeps the service's user as the owner of the data when root runs a replica, as during a repair. */
 #ifndef PACT_OWNER_H
 #define PACT_OWNER_H
 
