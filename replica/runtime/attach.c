@@ -173,7 +173,8 @@ static bool check_attach(struct replica *replica, struct attachment *attachment,
 static void answer_attach(struct replica *replica, struct attachment *attachment)
 {
     const struct message_attach *asked = &attachment->asked;
-    const bool past = asked->observer && (asked->past_zxid != 0 || asked->past_ns != 0); /* the whole tree of then */
+    /* It asks for the whole tree of an earlier moment. */
+    const bool past = asked->observer && (asked->past_zxid != 0 || asked->past_ns != 0);
     struct session_info info;
     if (!check_attach(replica, attachment, asked) || !principals_admit(replica, attachment, asked->view && !past))
         return;
@@ -208,7 +209,7 @@ static bool may_read_alone(const struct replica *replica, const struct attachmen
 static void answer_level(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
 {
     (void)id;
-    attachment->level_zxid = zxid = zxid ? zxid : 1; /* the first entry names the cluster */
+    attachment->level_zxid = zxid = zxid ? zxid : 1; /* The first entry sets the cluster's id. */
     if (attachment->state == ASKING && pipeline_applied(replica) >= zxid && cluster_is_named(replica->state))
         answer_attach(replica, attachment);
 }
@@ -219,7 +220,7 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
         attachment_refuse(replica, attachment, ERR_INVALID, "attached twice");
         return;
     }
-    if (replica_is_alone(replica, clock_ms())) { /* else it waits here for the next leader */
+    if (replica_is_alone(replica, clock_ms())) { /* Otherwise the mount waits here for the next leader. */
         const uint64_t session = proven_session(replica, attach);
         if (attach_asks_stale(attach))
             attach_send_stale(replica, attachment, attach);
@@ -289,7 +290,8 @@ static void session_closed(struct replica *replica, const struct op_close_sessio
     report_applied(replica, "session %" PRIu64 ": closed", close->session);
     if (!attachment)
         return;
-    while (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment)) /* its last results first */
+    /* The session's last results are sent first. */
+    while (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment))
         continue;
     if (attachment->state == DETACHING)
         attachment_send(replica, attachment, &(struct message){.kind = MESSAGE_DETACHED});
@@ -308,7 +310,7 @@ void attach_applied(struct replica *replica, const struct entry *entry, const st
     principals_applied(replica, entry, result);
 }
 
-/* --- who rests --- */
+/* --- idle attachments --- */
 
 static void rest(struct replica *replica, struct attachment *attachment)
 {
@@ -317,7 +319,7 @@ static void rest(struct replica *replica, struct attachment *attachment)
     attachment->rests = true;
 }
 
-/* --- a full disk, another leader, none --- */
+/* --- a full disk, and a new or lost leader --- */
 
 void attach_withdrawn(struct replica *replica)
 {
@@ -392,7 +394,7 @@ void attach_send_away(struct replica *replica)
     }
 }
 
-/* --- all of them --- */
+/* --- all attachments --- */
 
 void attach_left(struct replica *replica, struct attachment *attachment)
 {

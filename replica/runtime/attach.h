@@ -13,12 +13,14 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
 /* Handles DETACH: closes the mount's session. */
 void attach_detach(struct replica *replica, struct attachment *attachment);
 
-/* Implements replica->left: ends the attachment's stream, view, leader queries and inquiries. */
+/* Implements replica->left: ends the attachment's stream, its view and its pending queries. */
 void attach_left(struct replica *replica, struct attachment *attachment);
 /* Runs after each apply: tracks sessions that opened or closed, and answers the mounts that wait for them. */
 void attach_applied(struct replica *replica, const struct entry *entry, const struct result *result);
-/* When the disk is full, proposals that are not durable are withdrawn. Once there is space again, attach_resend has the
- * mounts send their requests once more. */
+/*
+ * When the disk is full, proposals that are not durable are withdrawn. Once there is space again, attach_resend asks
+ * the mounts to resend their requests.
+ */
 void attach_withdrawn(struct replica *replica);
 void attach_resend(struct replica *replica);
 /* Resubmits to the new leader the requests that the old one had not logged. */
@@ -27,15 +29,17 @@ void attach_new_leader(struct replica *replica);
 uint32_t attach_clients_version(const struct replica *replica);
 /* Refuses the mounts that do not know the new state version, since they can no longer apply entries. */
 void attach_new_version(struct replica *replica);
-/* Sends clients away, as when this replica has had no leader for too long: another replica may have one. */
+/* Disconnects the clients, for example when this replica has long had no leader. Another replica may have one. */
 void attach_send_away(struct replica *replica);
-/* Streams to all attachments, and frees those whose link is down. Returns true if more may be left for another turn. It
- * lowers *due_ms (clock_ms) if something is to go on before. */
+/*
+ * Streams to all attachments, and frees those whose link is down. Returns true if more may be left for another turn. It
+ * lowers *due_ms (clock_ms) if a paused stream must continue earlier.
+ */
 bool attach_pump(struct replica *replica, uint64_t *due_ms);
 void attach_free(struct replica *replica);
-size_t attach_count(const struct replica *replica); /* of those attached */
+size_t attach_count(const struct replica *replica); /* counts only links that have completed ATTACH */
 
-/* --- attach_send.c: to one. Errors show as the link going down --- */
+/* --- attach_send.c: sends to one client. An error shows as the link going down --- */
 
 void attach_tell_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms);
 /* Starts streaming the entries after `asked.applied`. Returns false if this history has no such entry. */
@@ -56,10 +60,12 @@ void attach_tell_members(struct replica *replica, struct attachment *attachment)
 
 /* --- attach_stale.c --- */
 
-/* Returns whether the client asks for the whole tree of now, and takes it from a replica without a leader too. */
+/* Returns whether the client asks for the whole current tree and accepts it from a replica without a leader. */
 bool attach_asks_stale(const struct message_attach *attach);
-/* Begins to send a snapshot of the tree, or refuses the client. After a start the tree includes the end of the log,
- * which may not be committed. The client is sent away when a leader comes or the tree is replaced. */
+/*
+ * Begins to send a snapshot of the tree, or refuses the client. After a start the tree includes the end of the log,
+ * which may not be committed. The client is disconnected when a leader is elected or the tree is replaced.
+ */
 void attach_send_stale(struct replica *replica, struct attachment *attachment, const struct message_attach *attach);
 
 #endif

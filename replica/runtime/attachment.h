@@ -11,7 +11,7 @@ void attachment_refuse(struct replica *replica, struct attachment *attachment, i
 /* Closes the link: no more messages are read, but queued ones are still sent. */
 void attachment_leave(struct replica *replica, struct attachment *attachment);
 
-/* Moves a resting attachment back to the active list, because there may be something to send to it. */
+/* Moves an idle attachment back to the active list, because there may be something to send to it. */
 void attachment_wake(struct replica *replica, struct attachment *attachment);
 void attachment_wake_all(struct replica *replica);
 

@@ -3,11 +3,11 @@
 #include "replica/runtime/clocks.h"
 #include "replica/runtime/pipeline.h"
 
-/* A scan visits every znode that may become due. With a million of them it is slow, and then runs less often. */
+/* A scan visits every znode that can expire. With a million of them it is slow, and then runs less often. */
 enum {
     DUE_AT_ONCE = 1024, /* deletions proposed in one scan; the rest follow in the next */
-    DUE_SHARE = 50,     /* scans take at most 1/DUE_SHARE of the time … */
-    DUE_MAX_MS = 1000,  /* … but run at least this often */
+    DUE_SHARE = 50,     /* Scans take at most 1/DUE_SHARE of the time. */
+    DUE_MAX_MS = 1000,  /* Even so, a scan runs at least this often. */
 };
 
 static void propose_due(struct replica *replica, int64_t now_ns)
@@ -23,7 +23,7 @@ static void propose_due(struct replica *replica, int64_t now_ns)
     }
 }
 
-/* An empty write publishes an unborn file. Its writer still has it open. */
+/* An empty write commits a new file, and tells watchers that its writer still has it open. */
 static bool propose_birth(void *arg, uint64_t id)
 {
     struct replica *replica = arg;
@@ -49,8 +49,7 @@ void due_run(struct replica *replica, uint64_t now_ms)
 {
     if (now_ms < replica->due_ms)
         return;
-    if (clocks_need_entry(
-            replica)) /* History is looked up by the offset in the state, also while nothing is written. */
+    if (clocks_need_entry(replica)) /* History lookups need the state's offset, even without writes. */
         pipeline_propose_own(replica, &(struct request){.kind = OP_NOOP});
     propose_due(replica, zab_time(replica->zab, clocks_for_stamp(replica)));
     if (state_has_unborn(replica->state)) /* That spares a visit to each of many idle sessions. */
@@ -101,7 +100,7 @@ static bool propose_leftover(void *arg, const struct op_delete *op)
     return sweep->left > 0;
 }
 
-/* A round begins when the last one is applied, so that the requests of others wait for one round at most. */
+/* A round begins only when the previous one is applied, so that other requests wait for one round at most. */
 void due_sweep(struct replica *replica)
 {
     struct session_table *table = &replica->session_table;

@@ -1,8 +1,11 @@
-/* embedded.h - a replica inside the calling process, in a thread of its own: the one-machine default.
+/*
+ * embedded.h - a replica in a thread of the calling process. This is the default on a single machine.
  *
- * It serves its own process over inproc, and others over TCP on a loopback port with a key it makes itself:
- * DIR/address holds HOST:PORT, DIR/mount.key the key, so that `pactctl -s embedded:DIR` and further mounts find it. The
- * port is a free one at first, and then the same as long as that can be had: mounts elsewhere find it again. */
+ * The replica serves its own process over inproc, and other processes over TCP on a loopback port, with a key that it
+ * creates. DIR/address has HOST:PORT and DIR/mount.key has the key, so that `pactctl -s embedded:DIR` and further
+ * mounts find the replica. The first start takes any free port. Later starts reuse that port if it is free, so that
+ * other mounts can reconnect.
+ */
 #ifndef PACT_EMBEDDED_H
 #define PACT_EMBEDDED_H
 

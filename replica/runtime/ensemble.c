@@ -15,9 +15,9 @@
 #include "replica/runtime/restore.h"
 
 enum {
-    MANY_ENTRIES = 10000,   /* a replica that lacks this many lowers its priority … */
-    STAND_BACK_MS = 30000,  /* … for at most this long, or on a busy host it would never catch up */
-    CLIENTS_COME_MS = 3000, /* by then a client that lost its replica has told another its version */
+    MANY_ENTRIES = 10000,   /* A replica that lacks this many entries lowers its priority. */
+    STAND_BACK_MS = 30000,  /* The limit on that time. Without one, it might never catch up on a busy host. */
+    CLIENTS_COME_MS = 3000, /* By then, a client that lost its replica has reported its version to another. */
 };
 
 /* --- roles --- */
@@ -38,7 +38,7 @@ static void name_member(struct replica *replica, uint32_t id, const uint8_t *inc
     struct request request = {.kind = OP_SET_MEMBER, .set_member = {.id = id}};
     uint64_t zxid;
     if (state_version(replica->state) < STATE_VERSION_MEMBERS || members_logged(replica, &zxid).len > 0)
-        return; /* once every member knows it; where there is a list, that names it */
+        return; /* Older versions lack this entry, and a member list makes it needless. */
     if (state_member(replica->state, id, known) && memcmp(known, incarnation, sizeof known) == 0)
         return;
     memcpy(request.set_member.incarnation, incarnation, sizeof request.set_member.incarnation);
@@ -145,7 +145,7 @@ static void on_role(struct replica *replica, const struct zab_action *action)
         replica->alone_ms = clock_ms();
     replica->serving = serves;
     replica->elections += serves;
-    replica->taking_over = replica->turned_down = false; /* the next leader has all requests resent */
+    replica->taking_over = replica->turned_down = false; /* The next leader asks for all requests again. */
     priority_come_forward();
     replica->back_until_ms = 0;
     peers_untell(replica);
@@ -250,7 +250,7 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
         append_received(replica, action->skip);
         break;
     case ZAB_COMMITTED:
-        /* pipeline_apply sees to it at the end of the turn */
+        /* pipeline_apply handles it at the end of the turn. */
         break;
     case ZAB_ROLE:
         on_role(replica, action);
@@ -315,7 +315,7 @@ uint64_t ensemble_tick(struct replica *replica)
     return zab_deadline(replica->zab);
 }
 
-/* --- now and then --- */
+/* --- periodic work --- */
 
 /* Retries the naming done on ZAB_FOLLOWER_NEW: the state version may have been too old then, or a full disk may have
  * lost the entry. */

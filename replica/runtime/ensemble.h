@@ -13,8 +13,7 @@ void ensemble_drop(struct replica *replica, struct member *member, int code);
 void ensemble_snapshot_begun(struct replica *replica, uint32_t peer, uint64_t zxid);
 /* Runs Zab's overdue timers, and returns its next deadline in the time of clock_ms(). */
 uint64_t ensemble_tick(struct replica *replica);
-/* Runs every TICK_MS: does the leader's periodic work, and sends mounts away if this replica has been alone too
- * long. */
+/* Runs every TICK_MS. It does the leader's periodic work, and disconnects mounts if there has long been no leader. */
 void ensemble_look(struct replica *replica, uint64_t now_ms);
 /* Runs after each apply: handles entries that name members or set the state version. */
 void ensemble_applied(struct replica *replica, const struct entry *entry, const struct result *result);
@@ -22,9 +21,11 @@ void ensemble_applied(struct replica *replica, const struct entry *entry, const 
 void ensemble_mind_others(struct replica *replica);
 /* Runs once all committed entries are applied: a leader now does the work that it had to postpone. */
 void ensemble_caught_up(struct replica *replica);
-/* Returns whether the tree holds all that the ensemble had committed when this replica last led or followed. It does
- * not in a new data directory, nor while only a part of the first synchronisation has arrived or been applied. Such a
- * tree lacks names that exist, so nobody may be shown it. */
+/*
+ * Returns whether the tree contains all that the ensemble had committed when this replica last led or followed. That is
+ * false for a new data directory, and while the first synchronisation is only partly received or applied. Such a tree
+ * lacks names that exist, so it must not be shown to clients.
+ */
 bool ensemble_was_up_to_date(const struct replica *replica);
 
 /* --- peers.c --- */
@@ -32,7 +33,7 @@ bool ensemble_was_up_to_date(const struct replica *replica);
 /* Adds another member, without a link yet. The strings are copied, and the replica owns the result. */
 struct member *peers_new(struct replica *replica, uint32_t id, const char *address, const char *peer_address);
 int peers_open(struct replica *replica, char *text, size_t text_len);
-bool peers_begin(struct replica *replica); /* the same, of one that was alone until now */
+bool peers_begin(struct replica *replica); /* Works like peers_open, for a replica that had no peers until now. */
 /* Fills in this replica's greeting, which borrows from the replica. */
 void peers_hello(const struct replica *replica, struct peer_message *message);
 /* Tells Zab of the link to a member that has greeted. */
@@ -40,7 +41,7 @@ void peers_tell_zab(struct replica *replica, const struct member *member);
 /* Clears all state of a lost link. */
 void peers_lose(struct replica *replica, struct member *member);
 void peers_close(struct replica *replica);
-/* Has all mounts, including the followers', resend their unanswered requests, because some came too early. */
+/* Asks all mounts, including the followers', to resend their unanswered requests, because some came too early. */
 void peers_ask_again(struct replica *replica);
 /* The leader sends all members' roles to each member, for `status`. A replica whose disk is full reports that. */
 void peers_tell(struct replica *replica);

@@ -1,5 +1,7 @@
-/* holds.c - turns each entry into steps for the mounts whose holds it concerns: see holds.h. holds_table.c tracks who
- * holds what, and holds_list.c writes the listings. */
+/*
+ * holds.c - turns each entry into steps for the mounts that subscribe to what it changed. See holds.h. holds_table.c
+ * tracks the subscriptions, and holds_list.c writes the listings.
+ */
 #include "replica/runtime/holds_internal.h"
 
 #include <stdlib.h>
@@ -7,7 +9,7 @@
 #include "proto/memory.h"
 #include "replica/state/principal.h"
 
-/* --- whom an entry concerns --- */
+/* --- the holders that an entry concerns --- */
 
 /* Adds a holder to the current span only once, however many of its holds cover the node. */
 static struct told *add_told(struct holds *holds, struct holder *holder)
@@ -110,7 +112,7 @@ static void hold_moved_trees(struct holds *holds, const struct state *state)
     }
 }
 
-/* The tree before the entry in hand. */
+/* The tree before the current entry. */
 struct tree_before {
     const struct state *state;
     const struct touches *touches;
@@ -296,7 +298,7 @@ static void write_arrival(struct holds *holds, const struct state *state, const 
         tell_new_names(holds, holder, node, covered, session && holder->session == session);
 }
 
-/* Corrects `after` and `before` where they come from a user's HOLD_ALL that does not reach the node. */
+/* Corrects `after` and `before` if they come from a HOLD_ALL whose user is not allowed to reach the node. */
 static void check_reach(const struct holds *holds, const struct state *state, struct told *told,
                         const struct touched *touched)
 {
@@ -336,7 +338,7 @@ static void write_arrivals(struct holds *holds, const struct state *state, uint6
         holds->record_of = NULL;
         for (size_t j = 0; touched->is && j < holds->spans[index].count; j++) {
             struct told told = holds->told[holds->spans[index].from + j];
-            /* A mount has the files open that it creates or writes. */
+            /* A mount that creates or writes a file has it open. */
             told.needs_content |= (!touched->was || touched->written) && session && told.holder->session == session;
             check_reach(holds, state, &told, touched);
             write_arrival(holds, state, &told, touched, session);
@@ -344,8 +346,10 @@ static void write_arrivals(struct holds *holds, const struct state *state, uint6
     }
 }
 
-/* Removes from limited views what is out of their sight now. This follows the arrivals, since the same entry may have
- * taken something out of a directory that it hides. */
+/*
+ * Removes from limited views the nodes that their principals may no longer see. This follows the arrivals, since the
+ * same entry may have moved a node out of a directory that it hides.
+ */
 static void write_hidden(struct holds *holds, const struct state *state, const struct moments *moments)
 {
     for (size_t i = 0; holds->limited && i < holds->touches.count; i++) {
@@ -418,7 +422,7 @@ static void add_span(struct holds *holds, const struct touched *touched)
         add_told(holds, holds->told[span->from + i].holder);
 }
 
-/* A transaction may give a name that it takes away again. The touched node then does not say where that name was. */
+/* A transaction may create a name and remove it again. The touched node then does not say where that name was. */
 static void add_passed(struct holds *holds, const struct state *state, const struct change *change)
 {
     const uint64_t directories[] = {change->parent, change->kind == CHANGE_RENAME ? change->to_parent : 0};
@@ -428,15 +432,14 @@ static void add_passed(struct holds *holds, const struct state *state, const str
     }
 }
 
-/* Finds the holders that any of `count` changes concerns, which belong together. `alone` says that the entry has no
- * other changes. */
+/* Finds the holders that are concerned by any of `count` related changes. `alone` says that the entry has no others. */
 static struct span find_change_audience(struct holds *holds, const struct state *state, const struct change *change,
                                         size_t count, bool alone)
 {
     if (change->kind == CHANGE_LOCK)
         return find_watchers(holds, state, change->id, change->lock_session);
     struct span span = begin_span(holds);
-    if (change->kind == CHANGE_SESSION_CLOSE) { /* and who is told what went with it */
+    if (change->kind == CHANGE_SESSION_CLOSE) { /* Holders that saw its znodes deleted get it too. */
         tell_session(holds, change->id);
         for (size_t i = 0; i < holds->stepping_count; i++)
             add_told(holds, holds->stepping[i]);

@@ -86,8 +86,10 @@ void holder_write_content(struct holds *holds, struct holder *holder, const stru
         holder_write_file(holds, holder, state, file, NULL);
 }
 
-/* If content was on its way when the mount dropped the old content, the view has the new content. The file may be open
- * by now, so the request no longer counts. */
+/*
+ * If new content was in transit when the mount dropped the old content, the view has the new content. The file may be
+ * open by now, so the request is ignored.
+ */
 void holder_let_go_content(const struct holds *holds, struct holder *holder, const struct state *state, uint64_t id,
                            uint64_t installed)
 {

@@ -16,14 +16,14 @@ struct hold {
     enum hold_kind kind; /* HOLD_NODE, HOLD_NAMES or HOLD_ALL */
     bool keeps;          /* a HOLD_ALL that was asked for as HOLD_KEEP */
     struct holder *holder;
-    struct hold *prev, *next; /* of the same node */
+    struct hold *prev, *next; /* the other holds on the same node */
     UT_hash_handle hh;        /* in its holder's table */
     /* In holds.indirect, if the holder's right to read the file depends on the file's further names. */
     struct hold *prev_indirect, *next_indirect;
-    bool withheld; /* of such a file: as it was sent last */
+    bool withheld; /* for such a file: its content was withheld when it was last sent */
 };
 
-/* A node that somebody holds. */
+/* A node that has at least one hold. */
 struct held {
     uint64_t id;
     struct hold *list;
@@ -37,19 +37,19 @@ struct job {
     uint64_t id, number;
     uint64_t after; /* the child listed last; 0: none yet */
     bool begun;
-    bool ahead; /* nobody has asked for it */
+    bool ahead; /* It is a prefetch, which the mount has not requested. */
     bool keeps; /* as in struct hold */
     bool asked; /* the mount has asked for this very directory */
 };
 
 struct sent_file; /* holds_files.c */
-struct interest;  /* holds_missed.c, as the next */
+struct interest;  /* This and the next are defined in holds_missed.c. */
 struct past_entry;
 
 struct holder {
     struct holds *home;
     uint64_t session;
-    bool limited; /* to what its principal may read: */
+    bool limited; /* The holder sees only what `principal` may read. */
     uint64_t principal;
     bool knows_withheld, knows_content;
     uint32_t version;   /* the newest state version that the client knows */
@@ -60,29 +60,29 @@ struct holder {
     struct hold *holds; /* by id */
     size_t count;
     struct sent_file *files;    /* by id */
-    size_t absent;              /* how many of them the view has without content */
+    size_t absent;              /* how many of those files the view has without content */
     struct interest *interests; /* by id; what a pending HOLD_MISSED is about */
     bool asked_missed;
-    size_t missed_bytes; /* of `owed`; they do not count as lag */
+    size_t missed_bytes; /* bytes of missed changes in `owed`, which do not count as lag */
     struct job *jobs;    /* a utlist */
     size_t job_count;
-    uint64_t way;           /* the directory to which the way was written last */
-    size_t ahead;           /* bytes that may still be listed unasked */
+    uint64_t way;           /* the last directory for which holder_write_way wrote records */
+    size_t ahead;           /* bytes that may still be prefetched */
     struct view_bytes owed; /* records that are not sent yet, from `sent` on */
     size_t sent;
     uint64_t owed_from; /* how many bytes were sent before those in `owed` */
-    uint64_t told_zxid; /* the last position that it was told */
-    bool stepping;      /* its step is not ended; it began at … */
+    uint64_t told_zxid; /* the last position that was sent */
+    bool stepping;      /* A step is open. It began at offset `step_from` of `owed`. */
     size_t step_from;
-    uint64_t serial; /* as holds.serial, when it was found last … */
-    size_t told;     /* … and where */
+    uint64_t serial; /* the value of holds.serial when the holder was last added to a span */
+    size_t told;     /* its index in holds.told then */
     UT_hash_handle hh;
 };
 
 /* A holder that an entry's change of one node concerns. */
 struct told {
     struct holder *holder;
-    bool before, after; /* it sees the node's old place, its new place; neither: it is the owner */
+    bool before, after; /* It sees the node's old place, or its new place. With neither, its session owns the node. */
     bool all;           /* it held the whole subtree at the old place */
     bool needs_content; /* the mount is likely to open the file */
 };
@@ -96,13 +96,13 @@ struct span {
 struct holds {
     uint64_t spread_room;      /* state_tree_room when all holders were last told of it */
     struct held *nodes;        /* by id */
-    struct holder *by_session; /* those that have one */
-    size_t holders, count;     /* of holds, of all holders together … */
-    size_t all;                /* … and of those, how many are HOLD_ALL */
-    size_t owed;               /* bytes, of all */
+    struct holder *by_session; /* the holders that have a session */
+    size_t holders, count;     /* `count` is the number of holds of all holders. */
+    size_t all;                /* how many holds are HOLD_ALL */
+    size_t owed;               /* the bytes in the `owed` buffers of all holders */
     struct hold *indirect;     /* a utlist */
     size_t limited;            /* holders that may not read everything */
-    struct touches touches;    /* of the entry in hand, and what is made of them: */
+    struct touches touches;    /* of the current entry; the next fields are derived from them */
     struct span *spans;
     size_t *order; /* directories before what is in them */
     size_t span_capacity, ordered;
@@ -115,8 +115,8 @@ struct holds {
     const struct touched *record_of;
     enum view_content record_content;
     struct changes shown;       /* the changes of one entry, as one holder may see them */
-    uint64_t sized, sized_zxid; /* the directory that was measured last, and when … */
-    bool sized_large;           /* … and whether it was large */
+    uint64_t sized, sized_zxid; /* the directory that was measured last, and the zxid then */
+    bool sized_large;           /* whether that directory was large */
     struct past_entry *past;    /* a utlist, oldest first: every change after past_from, up to past_to */
     uint64_t past_from, past_to;
     size_t past_changes;
@@ -130,8 +130,8 @@ static inline bool changes_reach(const struct touched *touched)
 
 /* --- holds_table.c --- */
 
-struct held *held_find(const struct holds *holds, uint64_t id);   /* NULL: nobody holds it */
-struct hold *hold_find(const struct holder *holder, uint64_t id); /* NULL: it has none */
+struct held *held_find(const struct holds *holds, uint64_t id);   /* NULL if the node has no hold */
+struct hold *hold_find(const struct holder *holder, uint64_t id); /* NULL if there is none */
 void hold_add(struct holds *holds, struct holder *holder, uint64_t id, enum hold_kind kind);
 void hold_remove(struct holds *holds, struct hold *hold);
 
@@ -141,16 +141,20 @@ struct view_bytes *holder_step(struct holds *holds, struct holder *holder);
 void holder_write_shared(struct holds *holds, struct holder *holder, const struct node *node, enum view_content content,
                          const struct touched *touched);
 void holds_end_steps(struct holds *holds, const struct state *state, uint64_t session, uint64_t number);
-/* holder_covers returns whether the holder is told of everything below a directory; holder_keeps, whether that is by
- * HOLD_KEEP; holder_told_below, whether it is told of all names in the directory. */
+/*
+ * holder_covers returns whether the holder subscribes to everything below a directory. holder_keeps returns whether it
+ * does so by HOLD_KEEP. holder_told_below returns whether it receives all names in the directory.
+ */
 bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,
                    const struct node *directory);
 bool holder_keeps(const struct holds *holds, const struct state *state, const struct holder *holder,
                   const struct node *node);
 bool holder_told_below(const struct holds *holds, const struct state *state, const struct holder *holder,
                        const struct node *directory);
-/* Ensures at least a node hold on the directory and all its ancestors, and writes the records that the mount lacks. So
- * the ancestors of a held node are never let go. */
+/*
+ * Ensures at least a HOLD_NODE on the directory and all its ancestors, and writes the records that the mount lacks. The
+ * ancestors of a held node therefore always stay in the view.
+ */
 void holder_make_known(struct holds *holds, struct holder *holder, const struct state *state,
                        const struct node *directory);
 
@@ -183,15 +187,21 @@ size_t changes_together(const struct changes *changes, size_t index);
 /* Appends the changes that belong together from `index` on to `shown`, as far as the holder may see them. */
 void holder_show_change(const struct holder *holder, const struct state *state, const struct moments *moments,
                         const struct changes *changes, size_t index, struct changes *shown);
-/* Looks for directories that come into sight among holds->shown. If the holder covers one, it writes a creation for
- * each name below. It clears holds->shown. */
+/*
+ * Looks in holds->shown for directories that have become visible. If the holder subscribes to such a subtree, it writes
+ * a creation for each name in it. It clears holds->shown.
+ */
 void holder_reveal(struct holds *holds, struct holder *holder, const struct state *state);
-/* Removes a node that is out of sight now from the view, with all below it. `covered` says that the holder was told of
- * everything there. */
+/*
+ * Removes a node that is no longer visible from the view, with its subtree. `covered` says that the holder subscribed
+ * to the whole subtree.
+ */
 void holder_hide(struct holds *holds, struct holder *holder, const struct state *state, const struct moments *moments,
                  const struct node *node, bool covered);
-/* Notes how a file was sent, if only its further names can make it readable for the holder. A change of any directory
- * may then end that, also of one that the holder does not hold: holds_check_indirect looks after such a change. */
+/*
+ * Notes how a file was sent, if the holder can read it only through another hard link. A change of any directory, even
+ * one that the holder does not hold, may then end that access. holds_check_indirect checks after such a change.
+ */
 void holder_note_indirect(struct holds *holds, struct holder *holder, const struct state *state,
                           const struct node *file, bool withheld);
 void holds_check_indirect(struct holds *holds, const struct state *state);
@@ -210,7 +220,7 @@ struct file_news {
  * the view gets the file. `news` is NULL outside of an entry's own records. */
 void holder_write_file(struct holds *holds, struct holder *holder, const struct state *state, const struct node *name,
                        const struct file_news *news);
-/* Writes the file that a further name refers to and its locks, unless the view has all that it needs of the file. */
+/* Writes the file of a hard link and its locks, unless the view has all that it needs of the file. */
 void holder_write_linked(struct holds *holds, struct holder *holder, const struct state *state,
                          const struct node *name);
 /* Returns whether the view certainly has the data that a touched node had before the entry, going by the holds alone.
@@ -224,7 +234,8 @@ bool holder_want_content(struct holder *holder, uint64_t id);
 /* Writes a file for which holder_want_content was called, unless its content has been written since. */
 void holder_write_content(struct holds *holds, struct holder *holder, const struct state *state,
                           const struct node *file);
-bool holder_uses_content(const struct holder *holder, uint64_t id); /* it has asked for it, and not let go */
+/* It requested the content and has not dropped it. */
+bool holder_uses_content(const struct holder *holder, uint64_t id);
 /* Notes that the view no longer has the file. Any other id is ignored. */
 void holder_forget_file(struct holder *holder, uint64_t id);
 void holder_forget_files(struct holder *holder);
@@ -255,7 +266,7 @@ void holder_write_whole(struct holds *holds, struct holder *holder, const struct
  * yet. */
 void holder_write_way(struct holds *holds, struct holder *holder, const struct state *state,
                       const struct node *directory);
-/* Writes the znode that a further name (a hard link) refers to, and the path to it. */
+/* Writes the znode that a hard link refers to, and the path to it. */
 void holder_write_target(struct holds *holds, struct holder *holder, const struct state *state,
                          const struct node *name);
 /* Adds a hold on a file that the mount sees through another of its names, because that name may be removed. */
@@ -273,9 +284,9 @@ void holder_unkeep(struct holds *holds, struct holder *holder, const struct stat
 
 /* --- holds_room.c --- */
 
-/* Adds the room below the tree's limit to the holder's step, if the client's figure is too far off. */
+/* Adds the room below the tree's limit to the holder's step, if the value that the client has is too far off. */
 void holder_write_room(struct holder *holder, const struct state *state);
-/* Runs after each entry. While the tree is nearly full, it tells the room to writers that the entry did not concern. */
+/* Runs after each entry. While the tree is nearly full, it sends the room to writers that the entry did not concern. */
 void holds_spread_room(struct holds *holds, const struct state *state);
 
 #endif

@@ -41,7 +41,7 @@ static bool lists_a_tree(const struct holder *holder)
     return job;
 }
 
-/* The hold stays as it is while the view may lack a part of the tree, which is always so for a user. */
+/* The hold stays as it is while the view may lack a part of the tree. With a fixed user, that is always possible. */
 void holder_unkeep(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
 {
     const struct node *top = state_node(state, id), *at = top;
@@ -64,7 +64,9 @@ void holder_unkeep(struct holds *holds, struct holder *holder, const struct stat
 
 /* --- one directory or znode --- */
 
-/* Returns the ids of the children that keep their own holds when a directory is let go. The caller frees the array. */
+/*
+ * Returns the ids of the children that keep their own holds when a directory's hold ends. The caller frees the array.
+ */
 static uint64_t *keep_children(struct holds *holds, struct holder *holder, const struct state *state,
                                const struct node *directory, size_t *count)
 {
@@ -105,7 +107,7 @@ void holder_let_go(struct holds *holds, struct holder *holder, const struct stat
     if (hold->kind == HOLD_ALL)
         return;
     if (holder_covers(holds, state, holder, node)) {
-        if (!holder_is_user(holder, state)) /* A user may have the node by this hold alone. */
+        if (!holder_is_user(holder, state)) /* With a fixed user, this hold may be the only way to the node. */
             hold_remove(holds, hold);
         return;
     }

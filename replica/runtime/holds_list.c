@@ -39,7 +39,7 @@ int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t
     holder->ahead = kind == HOLD_NAMES ? HOLDS_AHEAD_BYTES : 0;
     const bool keeps = kind == HOLD_KEEP;
     struct job job = {.kind = keeps ? HOLD_ALL : kind, .id = id, .number = number, .keeps = keeps, .asked = true};
-    /* The file may be replaced before the job's turn, and its successor must inherit the use. */
+    /* The file may be replaced before the job runs, and the new file must then come with its content too. */
     job.begun = kind == HOLD_CONTENT && holder_want_content(holder, id);
     holder_add_job(holder, &job, false);
     return ERR_OK;
@@ -228,7 +228,7 @@ static void list_passages(struct holds *holds, struct holder *holder, const stru
         holder_add_job(holder, &(struct job){.number = job->number}, true);
     while ((granted = principal_next_grant(state, holder->principal, directory, &index))) {
         holder_make_known(holds, holder, state, granted);
-        if (job->kind == HOLD_ALL && granted != directory) /* which may be granted to a user who cannot read it */
+        if (job->kind == HOLD_ALL && granted != directory) /* A user may be granted a directory that it cannot read. */
             holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(granted), .keeps = job->keeps},
                            true);
     }
@@ -263,7 +263,7 @@ static bool list_names(struct holds *holds, struct holder *holder, const struct 
             list_passages(holds, holder, state, node, job);
         return true;
     }
-    /* A view that is being loaded after a reconnect has got these names with an earlier ask. */
+    /* A view that is being reloaded after a reconnect has already received these names for an earlier request. */
     if (holder->interests && job->kind == HOLD_NAMES && !job->begun && holder_covers(holds, state, holder, node))
         return true;
     if (!job->begun)

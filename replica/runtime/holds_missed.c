@@ -1,9 +1,11 @@
-/* holds_missed.c - keeps the newest changes of the tree, and sends a mount that reconnects those that it missed: see
+/*
+ * holds_missed.c - keeps the newest changes of the tree, and sends a mount that reconnects those that it missed. See
  * holds.h.
  *
- * Every replica keeps all changes, since a mount may come from another replica. Beside the changes, an entry keeps the
- * former place of each directory that it moved, removed or gave other modes. Those places tell where a directory was at
- * any kept moment. So a name is sent only if the mount held it then, and might list it then. */
+ * Every replica keeps all changes, since a mount may come from another replica. Each entry also keeps the former place
+ * of each directory that it moved, removed or gave other modes. Those places show where a directory was at any kept
+ * moment. A name is therefore sent only if the mount subscribed to it then, and was allowed to list it then.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,7 +25,7 @@ struct past_entry {
 struct interest {
     uint64_t id;
     enum hold_kind kind; /* 0: a file that had a name in a held directory, and whose other names do not count */
-    bool followed;       /* the mount did not ask for it: it has moved out of what the mount asked for */
+    bool followed;       /* The mount did not request it. It has moved out of what the mount requested. */
     UT_hash_handle hh;
 };
 

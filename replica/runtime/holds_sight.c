@@ -77,7 +77,7 @@ size_t changes_together(const struct changes *changes, size_t index)
     return (change->exchange || change->replaced) && index + 1 < changes->count ? 2 : 1;
 }
 
-/* One holder's look at the changes of one entry. */
+/* The context for filtering the changes of one entry for one holder. */
 struct look {
     const struct holder *holder;
     const struct state *state;
@@ -86,8 +86,9 @@ struct look {
     const struct changes *entry;
 };
 
-/* A name that an entry gives counts by the rights after the entry. A name that it takes away needs the rights before
- * the entry as well. Otherwise a transaction could show a name that existed only while its directory was out of sight.
+/*
+ * A name that an entry creates is checked with the permissions after the entry. A name that it removes needs those
+ * before the entry too. Otherwise a transaction could reveal a name that existed only while its directory was hidden.
  */
 static unsigned rights_of(const struct look *look, uint64_t directory, bool leaves)
 {
@@ -118,7 +119,7 @@ static bool was_on_way(const struct look *look, uint64_t id, bool before)
     return false;
 }
 
-/* Returns whether the entry both gives and takes the name that a change leaves or arrives at. */
+/* Returns whether the entry both creates and removes the old name (`leaves`) or the new name of a change. */
 static bool is_passing_name(const struct look *look, const struct change *change, bool leaves)
 {
     bool earlier = false, later = false;
@@ -259,7 +260,9 @@ static bool is_placed_now(const struct holds *holds, const struct node *name)
     return touched && (!touched->was || touched->placed);
 }
 
-/* Names that the entry itself has given have changes of their own. The depth of the recursion is at most LIMIT_DEPTH.
+/*
+ * Names that the entry itself has created are skipped, since they have changes of their own. The depth of the recursion
+ * is at most LIMIT_DEPTH.
  */
 static void reveal_below(struct holds *holds, struct holder *holder, const struct state *state,
                          const struct node *directory)
@@ -366,7 +369,7 @@ void holder_hide(struct holds *holds, struct holder *holder, const struct state 
     view_write_id(holder_step(holds, holder), VIEW_GONE, node_own_id(node));
 }
 
-/* --- files that are readable by a further name --- */
+/* --- files that are readable through another hard link --- */
 
 void holder_note_indirect(struct holds *holds, struct holder *holder, const struct state *state,
                           const struct node *file, bool withheld)

@@ -1,4 +1,4 @@
-/* holds_table.c - who holds what, and what each is owed: see holds.h. */
+/* holds_table.c - the table of subscriptions, and each subscriber's unsent records. See holds.h. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -104,7 +104,7 @@ struct holder *holder_new(struct holds *holds, const struct state *state, uint64
     holder->wake = wake;
     holder->arg = arg;
     HASH_FIND(hh, holds->by_session, &session, sizeof session, before);
-    if (before) /* a link that is being left */
+    if (before) /* The session's previous link is closing. */
         HASH_DELETE(hh, holds->by_session, before);
     if (session)
         HASH_ADD(hh, holds->by_session, session, sizeof holder->session, holder);
@@ -250,7 +250,7 @@ void holder_tell_principal(struct holds *holds, struct holder *holder, const str
 
 /* --- what a mount knows --- */
 
-/* A listing for a user does not go on below a directory that the user may not list. */
+/* A listing for a fixed user does not descend below a directory that the user may not list. */
 bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,
                    const struct node *directory)
 {

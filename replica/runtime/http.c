@@ -11,7 +11,7 @@
 #include "replica/runtime/metrics.h"
 #include "replica/runtime/page.h"
 
-enum { ROUNDS = 16 /* in one turn */ };
+enum { ROUNDS = 16 /* calls of MHD_run in one turn */ };
 
 struct http {
     struct replica *replica;
@@ -19,7 +19,7 @@ struct http {
     struct page page;
     uv_poll_t poll;
     uv_timer_t timer;
-    unsigned open; /* handles of the loop */
+    unsigned open; /* the number of open libuv handles */
 };
 
 /* --- answers --- */
@@ -27,7 +27,7 @@ struct http {
 struct answer {
     const char *path, *type;
     void (*print)(struct http *http, FILE *to);
-    bool (*is_well)(const struct replica *replica); /* NULL: always */
+    bool (*is_well)(const struct replica *replica); /* NULL if the status is always 200 */
 };
 
 /* Returns whether the replica can go on without intervention. */
@@ -114,7 +114,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     static char begun;
     (void)version;
     (void)upload;
-    if (!*request || *upload_len > 0) { /* answered when all of the request is there */
+    if (!*request || *upload_len > 0) { /* The answer waits until the whole request has arrived. */
         *request = &begun;
         *upload_len = 0;
         return MHD_YES;

@@ -11,6 +11,6 @@ enum { HTTP_CONNECTIONS = 64, HTTP_TIMEOUT_S = 10 };
 /* Listens at `address` (HOST:PORT), or not at all if it is NULL. With `locks`, the page shows locks and their names.
  * Returns ERR_OK, or an error with a message in `text`. */
 int http_open(struct replica *replica, const char *address, bool locks, char *text, size_t text_len);
-void http_close(struct replica *replica); /* the loop runs once more */
+void http_close(struct replica *replica); /* The loop must run once more afterwards. */
 
 #endif

@@ -11,14 +11,14 @@
 #include "replica/runtime/pipeline.h"
 #include "replica/state/tell.h"
 
-enum { ALIVE_MS = 1000 }; /* a client that waits for the past hears this often that it is being built */
+enum { ALIVE_MS = 1000 }; /* A client that waits for an earlier state gets a keepalive this often. */
 
 struct inquiry {
     struct inquiry *prev, *next;
     uint64_t id;             /* the client's */
-    uint64_t level_zxid;     /* to be applied before it is answered; 0: not known yet */
+    uint64_t level_zxid;     /* must be applied before the query is answered; 0: not known yet */
     struct telling *telling; /* NULL: not begun */
-    struct past *past;       /* what a QUERY_PAST is told from; NULL: not begun */
+    struct past *past;       /* the earlier state for a QUERY_PAST; NULL: not begun */
     uint64_t moved_ms;       /* when a part was last sent */
     struct query query;      /* at.path borrows from `path` */
     char path[];
@@ -56,7 +56,7 @@ static void level_inquiry(struct replica *replica, struct attachment *attachment
     DL_FOREACH(attachment->inquiries, inquiry)
     {
         if (inquiry->id == id && !inquiry->level_zxid) {
-            inquiry->level_zxid = zxid ? zxid : 1; /* the first entry names the cluster */
+            inquiry->level_zxid = zxid ? zxid : 1; /* The first entry sets the cluster's id. */
             return;
         }
     }
@@ -110,7 +110,7 @@ static int begin_past(struct replica *replica, const struct attachment *attachme
     rooted.at = (struct where){ROOT_ID, tell_past_path(replica->state, attachment->principal, &inquiry->query, &code)};
     if (code == ERR_OK && rooted.moment.zxid > pipeline_applied(replica))
         code = ERR_TOO_LATE;
-    if (code == ERR_OK && !replica->has_past) /* one at a time: else this one waits for its turn */
+    if (code == ERR_OK && !replica->has_past) /* Only one is built at a time, so this query may have to wait. */
         code = past_open(replica, &rooted, &inquiry->past);
     free((void *)(uintptr_t)rooted.at.path.at);
     return code;
@@ -165,7 +165,7 @@ static bool await_state(struct replica *replica, struct attachment *attachment, 
     }
     uint64_t id = inquiry->id;
     forget(attachment, inquiry);
-    replica_wake(replica, 0); /* for the next one */
+    replica_wake(replica, 0); /* so that the next query is served */
     refuse_inquiry(replica, attachment, id, code);
     return false;
 }
@@ -195,7 +195,7 @@ static void answer_next(struct replica *replica, struct attachment *attachment, 
     if (part.last)
         forget(attachment, inquiry);
     if (part.last || part.records.len)
-        send_part(replica, attachment, &part); /* the link may go down in it, and the inquiries with it */
+        send_part(replica, attachment, &part); /* Sending may end the link and free its queries. */
 }
 
 bool inquiries_pump(struct replica *replica, struct attachment *attachment)

@@ -2,7 +2,8 @@
 
 #include <sodium.h>
 
-enum { KEY_LOOK_MS = 1000 }; /* polled, as changes may go unreported, also behind a symbolic link */
+/* The file is polled, because change notifications can be missed, also behind a symbolic link. */
+enum { KEY_LOOK_MS = 1000 };
 
 static bool share_a_key(const struct link_keys *one, const struct link_keys *other)
 {

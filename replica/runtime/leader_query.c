@@ -32,7 +32,7 @@ static void forget(struct leader_queries *queries, struct leader_query *query)
     free(query);
 }
 
-/* --- what may be asked --- */
+/* --- queueing --- */
 
 /* Only a mount's newest heartbeat counts: acknowledging it acknowledges all earlier ones. */
 void leader_query_heartbeat(struct replica *replica, struct attachment *attachment,

@@ -1,8 +1,10 @@
-/* leader_query.h - what only the leader can answer, after a quorum has confirmed that it still leads: heartbeats of
- * sessions, the commit point for `sync` and for mounts that attach.
+/*
+ * leader_query.h - queries that only the leader can answer, after a quorum has confirmed that it still leads. They are
+ * the heartbeats of sessions, and the commit point for `sync` and for mounts that attach.
  *
- * Queries that came in one turn are asked together: by a barrier of Zab if this replica leads, else by one message
- * to the leader. After a change of leader all are asked again; followers resend their own queries. */
+ * The queries of one turn are sent together. If this replica leads, it uses one barrier of Zab. Otherwise it sends one
+ * message to the leader. After a change of leader all queries are repeated, and followers resend their own.
+ */
 #ifndef PACT_LEADER_QUERY_H
 #define PACT_LEADER_QUERY_H
 
@@ -12,10 +14,10 @@ struct attachment;
 struct replica;
 
 enum leader_query_kind {
-    LEADER_QUERY_HEARTBEAT, /* of a mount here: acknowledged if its session lives */
-    LEADER_QUERY_LEVEL,     /* of this replica: the commit point, for whoever has to be level with it */
-    LEADER_QUERY_SESSIONS,  /* of a follower: heartbeats of its mounts */
-    LEADER_QUERY_BARRIER,   /* of a follower: the commit point */
+    LEADER_QUERY_HEARTBEAT, /* from a local mount; acknowledged if its session is alive */
+    LEADER_QUERY_LEVEL,     /* from this replica: the commit point that it must catch up with */
+    LEADER_QUERY_SESSIONS,  /* from a follower: the heartbeats of its mounts */
+    LEADER_QUERY_BARRIER,   /* from a follower: the commit point */
 };
 
 /* Receives `zxid`, the leader's commit point at a time after the query with this id was asked. */
@@ -24,10 +26,10 @@ typedef void leader_query_answer(struct replica *replica, struct attachment *att
 struct leader_query {
     struct leader_query *prev, *next;
     enum leader_query_kind kind;
-    uint64_t token; /* asked under it; 0: not yet */
+    uint64_t token; /* of the batch in which it was sent; 0: not sent yet */
     struct attachment *attachment;
     struct message_heartbeat heartbeat;
-    leader_query_answer *answer; /* LEVEL: is told, with the id */
+    leader_query_answer *answer; /* for LEADER_QUERY_LEVEL: the callback, which gets `id` */
     uint64_t id;
     uint32_t peer; /* the follower, and its tag */
     uint64_t tag;

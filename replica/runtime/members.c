@@ -63,7 +63,7 @@ bool members_now(const struct replica *replica, struct membership *members, uint
     const struct bytes text = members_logged(replica, zxid);
     if (text.len > 0) {
         int code = membership_read(text, members);
-        assert(code == ERR_OK); /* the state takes no other */
+        assert(code == ERR_OK); /* The state accepts only valid lists. */
         return true;
     }
     if (replica->roster->overrides)
@@ -306,7 +306,7 @@ static int change(struct replica *replica, const struct op_set_members *op)
         return code;
     membership_write(&members, after);
     if (strcmp(before, after) == 0)
-        return ERR_OK; /* it is so already */
+        return ERR_OK; /* Nothing has to change. */
     if (membership_votes(&members) == 0)
         return ERR_INVALID;
     return members_log(replica, &members);

@@ -10,7 +10,7 @@
 
 /* --- Prometheus --- */
 
-/* Counters only grow; all others of ZooKeeper's figures go up and down. */
+/* The two packet counts are counters. All other ZooKeeper metrics are gauges. */
 static void print_zookeeper(void *arg, const char *name, double value)
 {
     const bool counts = strcmp(name, "packets_received") == 0 || strcmp(name, "packets_sent") == 0;

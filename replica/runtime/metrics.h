@@ -1,4 +1,4 @@
-/* metrics.h - the replica's figures for monitoring, as text. */
+/* metrics.h - prints the replica's metrics. */
 #ifndef PACT_METRICS_H
 #define PACT_METRICS_H
 
@@ -6,8 +6,10 @@
 
 struct replica;
 
-/* Prints the figures in Prometheus's text format 0.0.4. Those that ZooKeeper also has keep its names; the rest begin
- * with pactfs_. Only the number and size of the znodes are exposed. */
+/*
+ * Prints the metrics in Prometheus's text format 0.0.4. Those that ZooKeeper also has keep its names, and the rest
+ * begin with pactfs_. Of the znodes, only their number and size are exposed.
+ */
 void metrics_print(const struct replica *replica, FILE *to);
 
 #endif

@@ -1,4 +1,4 @@
-/* options.h - what a replica is told when it is opened. */
+/* options.h - the options for replica_open. */
 #ifndef PACT_REPLICA_OPTIONS_H
 #define PACT_REPLICA_OPTIONS_H
 
@@ -13,17 +13,17 @@ struct replica_member {
 /* The port for ZooKeeper's clients. */
 struct replica_zookeeper {
     const char *address;     /* to bind: HOST:PORT (port 0: any); NULL: there is none */
-    const char *tls_address; /* the same, for those who speak TLS … */
-    struct port_tls *tls;    /* … with these certificates (replica/zk/port_tls.h), which are borrowed */
-    const char *super;       /* USER:HASH, the digest of who may do everything; NULL: nobody */
-    const char *as; /* the principal for which they act, borrowed; NULL: the lists alone say what they may do */
-    uint32_t timeout_min_ms, timeout_max_ms; /* of their sessions; 0: LIMIT_SESSION_TIMEOUT_… */
+    const char *tls_address; /* the same for TLS clients */
+    struct port_tls *tls;    /* the certificates for tls_address (replica/zk/port_tls.h); borrowed */
+    const char *super;       /* the superuser's digest, USER:HASH; NULL: there is no superuser */
+    const char *as;          /* the principal for which clients act, borrowed; NULL: only ACL lists apply */
+    uint32_t timeout_min_ms, timeout_max_ms; /* limits on clients' session timeouts; 0: LIMIT_SESSION_TIMEOUT_… */
 };
 
-/* How far back the past is to be kept (retention.h). */
+/* How much history is kept (retention.h). */
 struct replica_history {
-    uint64_t span_ms;   /* at most LIMIT_HISTORY_MS; 0: as far as the log goes anyway */
-    uint64_t max_bytes; /* of the disk; 0: DEFAULT_HISTORY_BYTES */
+    uint64_t span_ms;   /* at most LIMIT_HISTORY_MS; 0: only what the log keeps anyway */
+    uint64_t max_bytes; /* of disk space; 0: DEFAULT_HISTORY_BYTES */
 };
 
 struct replica_options {
@@ -36,26 +36,29 @@ struct replica_options {
     size_t member_count;
     bool adopt;   /* take over a data directory that another replica wrote, or one of an ensemble of other members */
     bool recover; /* go on as an ensemble of one if the other members do not answer */
-    bool recover_stays;         /* If they do, go on as a member, and not end: the option is in a configuration file. */
+    /* If they answer, go on as a member instead of exiting, because the option is in a configuration file. */
+    bool recover_stays;
     const char *restore;        /* a backup that a new ensemble begins with (restore.h); NULL: none */
-    uint32_t state_version_max; /* does not go beyond it, though it could; 0: no such limit */
-    uint32_t first_epoch;       /* of a new ensemble: its zxids begin there; 0: 1 */
+    uint32_t state_version_max; /* the highest state version to move to; 0: no limit */
+    uint32_t first_epoch;       /* the epoch of a new ensemble's first zxids; 0 means 1 */
     uint32_t silence_ms;        /* a member that has been silent this long is down; 0: ZAB_SILENCE_MS */
     struct link_keys keys;
-    const char *key_file; /* that they are of: when it changes, its keys are taken (key_file.h); NULL: none */
+    const char *key_file; /* the file of `keys`, which is reloaded when it changes (key_file.h); NULL: none */
     struct replica_zookeeper zookeeper;
     const char *http;      /* HOST:PORT for monitoring; NULL: none */
-    bool http_locks;       /* its page names who holds which locks */
-    const char *log_level; /* error, warn, info, debug; NULL: the process's, as it is */
+    bool http_locks;       /* The status page shows locks and their holders. */
+    const char *log_level; /* error, warn, info or debug; NULL keeps the process's level */
     /* This many entries since the last snapshot call for a new one; 0: LOG_SNAPSHOT_EVERY_ENTRIES. */
     uint64_t snapshot_every_entries;
     struct replica_history history;
-    /* The process's memory sets the default limit of the tree, and is watched (memory_watch.h). If this is false, the
-     * replica tells the others nothing about its memory. */
+    /*
+     * The process's memory sets the default limit of the tree, and is watched (memory_watch.h). If this is false, the
+     * replica reports nothing about its memory to the others.
+     */
     bool watches_memory;
-    bool needs_space;                        /* begins only where an epoch can be made durable, else ERR_NO_SPACE */
-    bool ends_quickly;                       /* no last snapshot: who starts next waits for the data directory */
-    void (*ready)(void *arg, uint16_t port); /* serving: in the loop's thread; NULL: none */
+    bool needs_space;  /* Opening fails with ERR_NO_SPACE unless an epoch can be made durable. */
+    bool ends_quickly; /* Skip the last snapshot, because the next process waits for the data directory. */
+    void (*ready)(void *arg, uint16_t port); /* called in the loop's thread when serving begins; may be NULL */
     void *ready_arg;
 };
 

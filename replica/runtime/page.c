@@ -23,7 +23,7 @@ static bool is_well(const struct message_member *member)
            bytes_are(member->role, "observer") || bytes_are(member->role, "learner");
 }
 
-/* --- whether all is well --- */
+/* --- health --- */
 
 /* Prints a sentence such as "Replica 3 is unreachable. " for each other member that is not healthy. */
 static void print_unwell(const struct message_status *status, FILE *to)
@@ -49,7 +49,7 @@ static bool all_are_well(const struct message_status *status)
 }
 
 struct verdict {
-    const char *class, *sign; /* how it looks; what the browser's tab begins with */
+    const char *class, *sign; /* the CSS class, and the prefix of the page's title */
     const char *text;
 };
 
@@ -122,7 +122,7 @@ static void print_members(const struct message_status *status, FILE *to)
     fputs("</table>\n", to);
 }
 
-/* --- figures --- */
+/* --- metrics --- */
 
 static struct page_sample sample(const struct replica *replica)
 {

@@ -1,5 +1,7 @@
-/* page.h - the replica's page for people, at / of its port for monitoring: whether all is well, the members, how much
- * there is to do and, if that is asked for, the locks. */
+/*
+ * page.h - the status page at / of the HTTP port. It shows the ensemble's health, its members, its load and, if
+ * enabled, the locks.
+ */
 #ifndef PACT_PAGE_H
 #define PACT_PAGE_H
 

@@ -12,7 +12,7 @@ struct table {
     const struct state *state;
     FILE *to;
     int64_t now_ns;
-    unsigned looks, shown; /* at locks and znodes; of locks */
+    unsigned looks, shown; /* locks and znodes examined; locks printed */
 };
 
 /* Prints the znode's path. A long path loses its beginning, since the end says more. */

@@ -1,4 +1,4 @@
-/* page_locks.h - who holds which locks, and who waits, on the replica's page. */
+/* page_locks.h - the table of lock holders and waiters on the status page. */
 #ifndef PACT_PAGE_LOCKS_H
 #define PACT_PAGE_LOCKS_H
 

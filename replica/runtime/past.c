@@ -16,7 +16,7 @@
 enum {
     SLICE_BYTES = 256 * 1024,
     NAME_BYTES = 320,      /* about the memory of one name while a whole snapshot is loaded */
-    TRIMS_BYTES = 16 * MIB /* The memory of a larger past is given back to the system at once. */
+    TRIMS_BYTES = 16 * MIB /* The memory of a larger state is returned to the system at once. */
 };
 
 /* What the worker does with a slice. */
@@ -40,7 +40,7 @@ struct past {
     enum phase phase;
     struct moment until; /* The zxid is never 0. */
     struct scratch *scratch;
-    struct excerpt *excerpt;        /* NULL: the whole state is built, or the state is there */
+    struct excerpt *excerpt;        /* NULL if the whole state is being built, or after building */
     struct snapshot_loader *loader; /* of a whole state */
     uint64_t loaded;                /* bytes that the loader has got */
     struct state *state;
@@ -110,7 +110,7 @@ static int end_entries(struct past *past)
 {
     past->until = (struct moment){.zxid = zxid_reached(past)};
     if (past->until.zxid == 0)
-        return ERR_TOO_EARLY; /* There was nothing at all. */
+        return ERR_TOO_EARLY; /* No entry existed at that moment. */
     const int code = past->excerpt ? excerpt_finish(past->excerpt, &past->state) : ERR_OK;
     past->phase = past->state ? BUILT : AGAIN;
     if (past->state)
@@ -143,7 +143,7 @@ static void work_on_slice(uv_work_t *request)
     past->code = past->phase == LOADING ? load_slice(past) : apply_slice(past);
 }
 
-/* Each worker allocates from an arena of its own, which would keep the memory of its last past. */
+/* Each worker has a malloc arena of its own, which would keep the freed memory without malloc_trim. */
 static void work_on_freeing(uv_work_t *request)
 {
     struct past *past = request->data;
@@ -258,8 +258,10 @@ static void after_slice(uv_work_t *request, int status)
     go_on(past);
 }
 
-/* A client learns only the error, so the log has the numbers. A directory that is too large for the client is no
- * matter of the replica. */
+/*
+ * A client learns only the error, so the details go to the log. A directory that only exceeds the client's own limit is
+ * not logged.
+ */
 static void report_refusal(const struct past *past)
 {
     char text[256];
@@ -283,7 +285,7 @@ static void go_on(struct past *past)
     replica_wake(past->replica, 0);
 }
 
-/* The other half is for the living tree, which goes on growing, and for errors of the estimates. */
+/* Returns half of the free memory. The other half is for the current tree to grow, and for errors in the estimates. */
 static uint64_t memory_to_spare(void)
 {
     const struct process_memory limit = process_memory_limit("");

@@ -1,10 +1,14 @@
-/* past.h - the tree as it was: built beside the living one from a snapshot and the log after it, for who asks for it.
+/*
+ * past.h - builds an earlier state of the tree on request, beside the current one, from a snapshot and the log after
+ * it.
  *
- *   the loop reads a slice from the disk ─► a worker loads or applies it ─► slice … ─► the state is there
+ *     the loop reads a slice from the disk ─► a worker loads or applies it ─► next slice … ─► the state is ready
  *
- * So serving goes on between slices. One directory takes the memory of that directory (replica/state/excerpt.h), and
- * the whole tree that of a second tree. Either may take half of the memory that is left, and is refused beyond that.
- * There is one past at a time, until its memory is free again, so the number of clients does not matter. */
+ * The replica goes on serving between slices. Building one directory needs only the memory of that directory
+ * (replica/state/excerpt.h), while the whole tree needs that of a second tree. Either may use half of the free memory,
+ * and is refused beyond that. Only one earlier state exists at a time, so the memory does not grow with the number of
+ * clients.
+ */
 #ifndef PACT_PAST_H
 #define PACT_PAST_H
 
@@ -13,8 +17,10 @@
 
 struct past;
 
-/* Starts building the state of query->moment. A QUERY_PAST must have its path from the root, and gets only what is
- * there. QUERY_STATE gets the whole state. Returns ERR_OK, or ERR_TOO_MANY if another past is open. */
+/*
+ * Starts building the state of query->moment. A QUERY_PAST must have its path from the root, and gets only that
+ * subtree. QUERY_STATE gets the whole state. Returns ERR_OK, or ERR_TOO_MANY if another earlier state is open.
+ */
 int past_open(struct replica *replica, const struct query *query, struct past **past);
 /* Returns whether building has ended. *code is then ERR_OK, ERR_TOO_EARLY (the log does not go back so far),
  * ERR_TOO_BIG (for the query or for the memory), ERR_NO_SPACE (for the scratch file), ERR_CORRUPT or ERR_IO. */

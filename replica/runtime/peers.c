@@ -135,7 +135,7 @@ static void on_refused(struct replica *replica, struct member *member, const str
         replica_give_up(replica, ERR_CORRUPT, "this replica's state is not that of the others");
 }
 
-/* --- what they say --- */
+/* --- messages from peers --- */
 
 static void on_zab(struct replica *replica, const struct member *member, const struct zab_message *zab)
 {
@@ -349,7 +349,7 @@ static void dispatch(struct replica *replica, struct member *member, const struc
     case PEER_CLOCK:
         clocks_hear(replica, member->id, &message->clock);
         break;
-    default: /* greetings: on_message */
+    default: /* on_message handles greetings. */
         break;
     }
 }

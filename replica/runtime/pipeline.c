@@ -155,7 +155,8 @@ uint64_t pipeline_applied(const struct replica *replica)
 static void note_times(struct replica *replica, const struct entry *entry, uint64_t from_ns)
 {
     histogram_add(&replica->applies, clock_ns() - from_ns);
-    if (!replica_leads(replica) || entry->zxid >> 32 != zab_epoch(replica->zab)) /* what an earlier leader left */
+    /* An earlier leader proposed the entry. */
+    if (!replica_leads(replica) || entry->zxid >> 32 != zab_epoch(replica->zab))
         return;
     const int64_t since_ns = time_minus(clocks_for_stamp(replica).wall_ns, entry->stamp_ns);
     histogram_add(&replica->writes, since_ns > 0 ? (uint64_t)since_ns : 0);
@@ -173,7 +174,7 @@ static bool apply(struct replica *replica, struct bytes bytes)
         replica_fail(replica, ERR_CORRUPT, "applying an entry");
         return false;
     }
-    if (!replica_knows(replica, &entry)) { /* it was raised while this replica was on its way back */
+    if (!replica_knows(replica, &entry)) { /* The version was raised while this replica was rejoining. */
         replica_fail(replica, ERR_BAD_FORMAT, "going on to a state version that this replica does not know");
         return false;
     }

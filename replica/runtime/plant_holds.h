@@ -1,5 +1,7 @@
-/* plant_holds.h - bugs that can be planted in holds.c and holds_list.c to try tests/unit/test_holds.c. Off, and no code
- * at all, but with -DPACT_PLANT. */
+/*
+ * plant_holds.h - deliberate bugs in holds.c and holds_list.c, which show that tests/unit/test_holds.c detects them.
+ * They are compiled only with -DPACT_PLANT, and are off by default.
+ */
 #ifndef PACT_PLANT_HOLDS_H
 #define PACT_PLANT_HOLDS_H
 
@@ -7,11 +9,11 @@
 
 enum holds_bug {
     HOLDS_BUG_NONE,
-    HOLDS_BUG_MOVED_AWAY,     /* what moves to where nothing is held is told of for the last time */
-    HOLDS_BUG_NO_LEAVE,       /* nothing leaves its place before others come there: an exchange is torn in two */
-    HOLDS_BUG_HALF_TOLD,      /* while a listing is under way, the view is taken to have what it will have */
-    HOLDS_BUG_LET_GO,         /* the view is not told that a directory is told of no longer */
-    HOLDS_BUG_OTHER_NAME,     /* a file that is seen by another of its names is not held for that */
+    HOLDS_BUG_MOVED_AWAY,     /* A node that moves out of all holds gets no further updates. */
+    HOLDS_BUG_NO_LEAVE,       /* Nodes are not lifted before others arrive, which breaks an exchange. */
+    HOLDS_BUG_HALF_TOLD,      /* During a listing, the view is assumed to have the whole result already. */
+    HOLDS_BUG_LET_GO,         /* The view does not learn that a directory's updates have ended. */
+    HOLDS_BUG_OTHER_NAME,     /* A file that is seen through another hard link gets no hold. */
     HOLDS_BUG_CONTENT_AGAIN,  /* a file is sent whole for each of its names */
     HOLDS_BUG_NO_BORDER,      /* a limited view is sent the names outside its grants */
     HOLDS_BUG_NOTHING_MISSED, /* a mount that reconnects is told that it missed no change */

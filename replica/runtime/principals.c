@@ -15,14 +15,17 @@
 bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
     uint64_t principal;
-    if (name == KEY_OF_MOUNT) /* The older one ends with the newest, also if the leader did not have it any more. */
+    /* When the newest mount.key ends, the older one does too, even if the leader lacked it. */
+    if (name == KEY_OF_MOUNT)
         return state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key)) &&
                state_mount_key_is_valid(replica->state, principal_key_name(public_key));
     return name == KEY_OF_REPLICA || state_principal_key(replica->state, name, &principal, public_key);
 }
 
-/* Looks up the key of a link that is up. If any mount.key is valid, that of the newest replica.key is. A link that came
- * with another one was sent away when its key ended, because at first all of them end. */
+/*
+ * Looks up the key of a link that is up. For mount.key it is enough to check that of the newest replica.key, which is
+ * valid if any is. A link with an older one was closed when its key ended, because at first all of them end.
+ */
 static bool owner_of_key(const struct replica *replica, uint64_t name, uint64_t *principal)
 {
     uint8_t public_key[LINK_KEY_BYTES];
@@ -37,11 +40,13 @@ void principals_welcome(const struct replica *replica, struct attachment *attach
 {
     attachment->key = peer_key(attachment->peer);
     if (!owner_of_key(replica, attachment->key, &attachment->principal))
-        attachment->principal = UINT64_MAX; /* revoked since its HELLO: nobody's */
+        attachment->principal = UINT64_MAX; /* The key was revoked since the link's HELLO. */
 }
 
-/* The state knows no key of the replicas, so the leader says which mount.key a rekey has ended. The one that
- * `keygen --after` makes later is then valid, as the procedure for changing replica.key needs. */
+/*
+ * The state does not know the replicas' keys, so the leader records which mount.key a rekey has ended. A mount.key that
+ * `keygen --after` makes later is then valid, which the procedure for changing replica.key needs.
+ */
 static void record_end_of_mount_key(struct replica *replica)
 {
     struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text("mount")}};
@@ -97,7 +102,7 @@ static void look_at_links(struct replica *replica, struct bytes name)
         uint64_t principal;
         if (attachment->state == CLOSING)
             continue;
-        while (attachment->state == ATTACHED && /* its last results first */
+        while (attachment->state == ATTACHED && /* Its last results are sent first. */
                (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment)))
             continue;
         if (!owner_of_key(replica, attachment->key, &principal))
@@ -105,7 +110,7 @@ static void look_at_links(struct replica *replica, struct bytes name)
         else if (attachment->state != FRESH && principals_admit(replica, attachment, attachment->asked.view) &&
                  attachment->state == ATTACHED && is_named(replica, attachment, name) &&
                  (attachment->judged || !principal_may_all(replica->state, attachment->principal)))
-            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "what it may do has changed"); /* it comes again */
+            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "what it may do has changed"); /* It reconnects. */
     }
 }
 

@@ -1,6 +1,8 @@
-/* priority.h - lowers the priority of a replica that catches up ("stands back"). Its backlog can wait; other services
- * on the machine, perhaps other replicas and mounts, cannot. The functions affect the calling thread, and do nothing if
- * the system would not let it restore its priority (CAP_SYS_NICE, RLIMIT_NICE). */
+/*
+ * priority.h - lowers the priority of a replica while it catches up. Its backlog can wait, but other services on the
+ * machine, perhaps other replicas and mounts, cannot. The functions affect the calling thread. They do nothing if the
+ * system would not let the thread restore its priority (CAP_SYS_NICE, RLIMIT_NICE).
+ */
 #ifndef PACT_PRIORITY_H
 #define PACT_PRIORITY_H
 
@@ -10,13 +12,18 @@
  * suits only work that is not urgent. */
 enum { BACK_A_LITTLE = 10, BACK_FAR = 19 };
 
-/* Both may be called again. A thread that is made meanwhile inherits the lower priority. */
+/*
+ * These two lower and restore the priority, and may be called repeatedly. A thread that is started in between inherits
+ * the lower priority.
+ */
 void priority_stand_back(int steps);
 void priority_come_forward(void);
-/* Yields the processor if the thread stands back. Call it between pieces of long work, each some 50 us at most. A low
- * weight alone is not enough: Linux 6.6 and later let a running thread continue for some ms while others are ready.
- * Only a thread that wakes up preempts it, not one that was itself preempted and is still ready. If the processors are
- * always busy, yielding costs the thread a tenth of its time. */
+/*
+ * Yields the processor if the thread's priority is lowered. Call it between pieces of long work, each some 50 us at
+ * most. A low weight alone is not enough, because Linux 6.6 and later let a running thread continue for some ms while
+ * others are ready. Only a thread that wakes up preempts it, and not one that was itself preempted and is still ready.
+ * If the processors are always busy, yielding costs the thread a tenth of its time.
+ */
 void priority_give_way(void);
 
 #endif

@@ -35,7 +35,7 @@
 /* Handles messages from peers and mounts, up to appending them. Returns when the next timeout is due (clock_ms). */
 static uint64_t receive(struct replica *replica)
 {
-    bool more = false; /* the descriptors stay readable */
+    bool more = false; /* It is ignored, because the descriptors stay readable. */
     uint64_t due_ms = UINT64_MAX;
     if (replica->mesh)
         due_ms = mesh_run(replica->mesh, clock_ms(), RECEIVE_BUDGET, &more);
@@ -65,14 +65,14 @@ static void turn(struct replica *replica)
     tree_room_begin(replica);
     ensemble_mind_others(replica);
     if (replica->failure != ERR_OK)
-        return; /* what could not be made durable must not be seen */
+        return; /* What could not be made durable must not be sent. */
     leader_queries_ask(replica);
     ensemble_run(replica);
     more |= zk_run(replica);
     more |= attach_pump(replica, &due_ms);
     peers_flush(replica);
     more |= replica->event_count > 0 || (replica->serving && replica->leader_queries.fresh);
-    more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* what answers led to */
+    more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* appended after the sync */
     replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->zab)));
 }
 
@@ -90,7 +90,7 @@ static void on_tick(uv_timer_t *timer)
     }
     if (replica_leads(replica)) {
         due_expire(replica);
-        if (!pipeline_lags(replica)) /* else it would ask again for what it has asked for */
+        if (!pipeline_lags(replica)) /* Otherwise it would propose the same deletions again. */
             due_run(replica, now_ms);
     }
     clocks_look(replica, now_ms);
@@ -289,7 +289,7 @@ static int load(struct replica *replica, const struct replica_options *options, 
     if (code != ERR_OK)
         return code;
     if (replica->member_count > 0)
-        priority_stand_back(BACK_A_LITTLE); /* but the threads of the store and of the ports do not */
+        priority_stand_back(BACK_A_LITTLE); /* The threads of the store and the ports keep their priority. */
     code = start_load(replica, text, text_len);
     if (code == ERR_OK && replica->checkpoint.retention)
         retention_note_snapshots(replica->checkpoint.retention, replica->store);
@@ -387,7 +387,7 @@ int replica_begin(struct replica *replica)
     key_file_watch(replica);
     replica->session_table.clock_ms = clock_ms();
     members_follow(replica, clock_ms());
-    turn(replica); /* alone, it leads from here */
+    turn(replica); /* A single replica becomes leader in this turn. */
     return replica->failure;
 }
 
@@ -402,7 +402,7 @@ int replica_end(struct replica *replica)
     priority_come_forward();
     replica->full |= replica->failure == ERR_NO_SPACE;
     if (replica->full)
-        peers_tell(replica); /* it will not be there to be asked */
+        peers_tell(replica); /* The peers cannot ask once this replica is gone. */
     hang_up(replica);
     if (replica->failure == ERR_OK && !replica->full)
         checkpoint_last(replica);
@@ -426,7 +426,7 @@ void replica_free(struct replica *replica)
 {
     if (!replica)
         return;
-    hang_up(replica); /* if it never ran */
+    hang_up(replica); /* in case it never ran */
     close_loop(replica);
     zk_free(replica);
     tree_room_close(replica);

@@ -9,8 +9,10 @@
 
 struct replica;
 
-/* Opens the data directory, recovers (printing progress of a long load to stderr), binds. On error text says why.
- * ERR_BUSY: another process has the directory. */
+/*
+ * Opens the data directory, recovers the state, and binds the ports. A long load prints its progress to stderr. On
+ * error, `text` has the reason. ERR_BUSY means that another process uses the directory.
+ */
 int replica_open(const struct replica_options *options, struct replica **replica, char *text, size_t text_len);
 /* Serves until replica_stop, or until a fatal error such as a failed sync, which it logs and returns. It may return
  * without having served or called `ready`. ERR_NO_SPACE means that a new epoch could not be stored; the replica can be

@@ -54,5 +54,5 @@ void report(enum report_level level, const char *format, ...)
     len += text_escape(text, "", line + len, sizeof line - len);
     line[len++] = '\n';
     ssize_t written = write(STDERR_FILENO, line, len);
-    (void)written; /* nowhere else to say it */
+    (void)written; /* There is nowhere to report a failure. */
 }

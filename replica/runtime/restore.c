@@ -17,7 +17,7 @@
 #define CLOCK_NS_PER_EPOCH INT64_C(500000000)
 enum {
     EPOCHS_UNSEEN = 1000
-}; /* Where the clock cannot tell, an ensemble is taken to have used at most so many more. */
+}; /* If the clock is no guide, an ensemble is assumed to have used at most this many more epochs. */
 enum { PACED_EPOCHS = 20, NS_PER_SECOND = 1000000000 };
 
 bool cluster_is_named(const struct state *state)

@@ -1,20 +1,24 @@
-/* restore.h - a data directory made of a backup, for an ensemble that begins with it, and the epochs of an ensemble
- * that takes the place of another. */
+/*
+ * restore.h - fills a data directory from a backup to found a new ensemble, and chooses the epochs of an ensemble that
+ * replaces another.
+ */
 #ifndef PACT_RESTORE_H
 #define PACT_RESTORE_H
 
 #include "replica/runtime/runtime.h"
 
-/* A restore waits this long for a member that has data. The wait also puts its epoch above that of a restore just
- * before. */
+/*
+ * A restore waits this long for a member that has data. The wait also puts its epoch above that of a restore that ran
+ * just before.
+ */
 enum { RESTORE_WAIT_MS = 1000 };
 
-/* A backup that waits in memory until it is known that a new ensemble begins. All zeros: there is none. */
+/* A backup that stays in memory until it is certain that a new ensemble is founded. All zeros mean no backup. */
 struct restore {
     char *path;          /* owned */
-    struct state *state; /* owned; NULL if the file cannot be used, … */
-    int code;            /* … which this … */
-    char text[512];      /* … and this explain */
+    struct state *state; /* owned; NULL if the file cannot be used */
+    int code;            /* the error in that case */
+    char text[512];      /* the message for that error */
 };
 
 /* Reads the backup, or ignores it if the store is in use. */

@@ -6,7 +6,7 @@
 #include "proto/memory.h"
 #include "replica/state/state.h"
 
-enum { HEAD_BYTES = 256 }; /* of a snapshot: its stamp is among them */
+enum { HEAD_BYTES = 256 }; /* The stamp is within this many bytes at the start of a snapshot. */
 
 /* A snapshot on the disk. */
 struct point {
@@ -14,13 +14,13 @@ struct point {
     int64_t stamp_ns;
     uint64_t bytes;
     uint64_t log_offset; /* as store_log_offset counts */
-    struct point *next;  /* the one before it */
+    struct point *next;  /* the next older snapshot */
 };
 
 struct retention {
     int64_t span_ns;
     uint64_t max_bytes;
-    bool is_cut;          /* a limit has removed a part of the span, and time has not made up for it yet */
+    bool is_cut;          /* A limit has shortened the history, which has not regained its span yet. */
     struct point *points; /* owned; the newest first */
 };
 
@@ -95,7 +95,7 @@ bool retention_plan(struct retention *retention, struct store *store, int64_t no
         reaches = fits && point->stamp_ns <= now_ns - retention->span_ns;
         count += fits;
     }
-    if (fits && !reaches) { /* A store that has fewer snapshots than it is to keep keeps all of its log. */
+    if (fits && !reaches) { /* A store with fewer snapshots than it may keep also keeps its whole log. */
         fits = bytes + store_log_bytes(store) <= retention->max_bytes;
         count += fits;
     }

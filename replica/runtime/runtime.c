@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { DENIED_MS = 10000 }; /* what is refused is reported this often */
+enum { DENIED_MS = 10000 }; /* Denials are reported at most this often. */
 
 /* --- time --- */
 
@@ -66,7 +66,7 @@ void replica_watch(struct replica *replica, uv_poll_t *poll, int fd, bool *polli
 void replica_give_up(struct replica *replica, int code, const char *why)
 {
     if (replica->failure != ERR_OK)
-        return; /* the first cause is the one to tell */
+        return; /* Only the first cause is reported. */
     report(REPORT_ERROR, "%s; the replica ends%s", why, code == ERR_NO_SPACE ? "" : " and must be started again");
     replica->failure = code;
     uv_stop(&replica->loop);
@@ -92,7 +92,7 @@ void replica_denied(struct replica *replica, const char *who, const char *what)
     report(REPORT_WARN, "%s: %s (%" PRIu64 " refused so far)", who, what, replica->denied);
 }
 
-/* --- among the others --- */
+/* --- role and state --- */
 
 bool replica_leads(const struct replica *replica)
 {

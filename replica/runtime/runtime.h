@@ -1,16 +1,17 @@
-/* runtime.h - what the parts of the replica's runtime share. Only files of replica/runtime include it.
+/*
+ * runtime.h - what the parts of the replica's runtime share. Only files of replica/runtime include it.
  *
- * One turn of the loop: receive what arrived from peers (peers.c) and mounts (messages.c), give each request its place
- * and append it (pipeline.c), send it to the followers (follower.c), sync once, apply what is committed, stream to the
- * mounts (attach.c). What Zab (replica/zab) is told waits in `events`; ensemble.c hands it over, and carries out what
- * Zab asks for. The parts run in the loop's thread; only the writing of snapshots (checkpoint.c) does not.
+ * One turn of the loop receives messages from peers (peers.c) and mounts (messages.c), gives each request a zxid and
+ * appends it (pipeline.c), sends it to the followers (follower.c), syncs once, applies what is committed, and streams
+ * to the mounts (attach.c). Events for Zab (replica/zab) wait in `events`. ensemble.c delivers them, and carries out
+ * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c).
  *
  *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
- *  2. `recent` holds every entry that is appended and not yet applied, but for those that pipeline.c reads from the
- * log.
+ *  2. `recent` has every entry that is appended and not yet applied, except those that pipeline.c reads from the log.
  *  3. A stream has no gap: it sends what follows `position` and nothing else.
- *  4. A link may go down inside any send: after one, attachment->peer must be looked at again.
- *  5. Only while it `serves` (leads or follows in Zab's broadcast phase) does a replica answer mounts. */
+ *  4. A link may go down inside any send, so attachment->peer must be checked again after each send.
+ *  5. A replica answers mounts only while it is `serving`, which means leading or following in Zab's broadcast phase.
+ */
 #ifndef PACT_RUNTIME_H
 #define PACT_RUNTIME_H
 
@@ -38,18 +39,22 @@ enum {
     TICK_MS = 100,         /* the pace of expiry, TTL, containers and checkpoints */
     FULL_RETRY_MS = 2000,  /* a full disk is tried again this often */
     RECEIVE_BUDGET = 1024, /* frames received in one turn */
-    APPLY_BUDGET_MS = 10,  /* a turn applies, and streams, so long: pings (ZAB_PING_MS) must be answered meanwhile */
-    TURNED_AWAY_MS = 1000, /* failed handshakes are reported this often */
+    /* A turn applies, and streams, for at most this long, so that pings (ZAB_PING_MS) are answered in time. */
+    APPLY_BUDGET_MS = 10,
+    TURNED_AWAY_MS = 1000,            /* failed handshakes are reported this often */
     SNAPSHOT_STALL_MS = 30000,        /* a mount that takes nothing of its snapshot this long is dropped */
-    ZAB_EVENTS = MESH_PEERS_MAX + 16, /* that wait, at most */
-    MEMBERS_MAX = MESH_PEERS_MAX + 1, /* this replica, and all to whom it has links */
+    ZAB_EVENTS = MESH_PEERS_MAX + 16, /* the most events that can wait for Zab */
+    MEMBERS_MAX = MESH_PEERS_MAX + 1, /* this replica and all its peers */
     ALONE_MS = 500,                   /* without a leader this long, the mounts are sent to another replica */
     COMPARE_MARKS = 8192, /* a power of two: how many entries a follower may be behind and still be compared */
 };
 
-/* FRESH ──ATTACH──► ASKING ──level with the leader──► ATTACHED ──DETACH──► DETACHING ──session closed──► CLOSING
- *                     └─new session─► CREATING ──session created──► ATTACHED
- * CLOSING: what is queued is still sent, nothing more is heard. The link may go down in any of them. */
+/*
+ *     FRESH ──ATTACH──► ASKING ──caught up with the leader──► ATTACHED ──DETACH──► DETACHING ──closed──► CLOSING
+ *                          └─new session─► CREATING ──session created──► ATTACHED
+ *
+ * In CLOSING, queued messages are still sent, but none are received. The link may go down in any state.
+ */
 enum attachment_state { FRESH, ASKING, CREATING, ATTACHED, DETACHING, CLOSING };
 
 /* A mount (or pactctl) on its link. */
@@ -58,20 +63,20 @@ struct attachment {
     struct replica *replica;
     struct peer *peer; /* NULL once down; freed at the end of the turn */
     enum attachment_state state;
-    uint64_t key;                /* the link was made with: its name … */
-    uint64_t principal;          /* … and whose it is (replica/state/principal.h) */
-    bool judged;                 /* as ATTACHED said */
+    uint64_t key;                /* the name of the key that the link was made with */
+    uint64_t principal;          /* the owner of that key (replica/state/principal.h) */
+    bool judged;                 /* the value of `judged` in its ATTACHED message */
     uint64_t session;            /* 0: an observer */
-    struct message_attach asked; /* ASKING, CREATING: what it said; asked.host borrows from `host` */
+    struct message_attach asked; /* its ATTACH message; asked.host borrows from `host` */
     char host[LIMIT_HOST_BYTES];
-    uint64_t level_zxid; /* ASKING: to be applied before it is answered; 0: not known yet */
+    uint64_t level_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
     uint64_t applied;    /* by the mount, as its last heartbeat said */
     struct stream stream;
-    struct holder *holder;     /* of a view: what it holds; NULL: it is sent everything, by `stream` */
-    uint64_t due_zxid;         /* of a view: the position that it waits for */
-    bool rests;                /* it is among replica->resting */
-    bool reads;                /* it is a view's, which there is no leader for: it can only read */
-    struct past *past;         /* it is to get an older state, which is being built; or whose snapshot is sent */
+    struct holder *holder;     /* a view's subscriptions; NULL if `stream` sends the client everything */
+    uint64_t due_zxid;         /* the position that a view waits for */
+    bool rests;                /* It is idle, and in replica->resting. */
+    bool reads;                /* It is a read-only view, attached while there is no leader. */
+    struct past *past;         /* the earlier state that is being built for it, or sent to it */
     struct inquiry *inquiries; /* a utlist: inquiries.h */
 };
 
@@ -90,14 +95,14 @@ struct leader_queries {
     struct leader_query *list; /* a utlist */
     size_t count;
     uint64_t last_token;
-    bool fresh; /* some are not asked yet */
+    bool fresh; /* Some queries are not sent yet. */
     uint64_t last_ticket;
-    bool ticket_open; /* more may ask under it */
+    bool ticket_open; /* More callers may still share last_ticket. */
 };
 
 /* What a member last reported about itself on its present link. */
 struct own_report {
-    uint64_t at_ms; /* 0: nothing */
+    uint64_t at_ms; /* 0 if there is no report */
     uint64_t zxid;
     char role[16];
 };
@@ -114,32 +119,32 @@ struct member_said {
 struct member {
     uint32_t id;
     struct mesh *mesh;
-    char *address;       /* as `status` calls it */
+    char *address;       /* as `status` shows it */
     char *peer_address;  /* where the link goes */
-    uint64_t leaving_ms; /* since when it is not in the list, or not there; 0: it is */
+    uint64_t leaving_ms; /* since when the list lacks it, or has it at another address; 0 if it is listed */
     uint64_t tried_ms;   /* since when it has not answered at this address; 0: since the start */
     struct member_said said;
-    bool up;      /* the link */
-    bool greeted; /* it said HELLO and fits: Zab knows of it */
-    int refused;  /* why it does not fit, as last reported; 0: it does */
-    bool full;    /* its disk is, as it said last */
+    bool up;      /* The link is up. */
+    bool greeted; /* Its HELLO was accepted, so Zab knows of it. */
+    int refused;  /* the last reported reason for refusing it, or 0 */
+    bool full;    /* It last reported that its disk is full. */
     uint8_t identity[REPLICA_IDENTITY_BYTES];
     uint32_t state_version_max;
-    uint32_t clients_version; /* as in struct message_member, and as it said last */
-    uint64_t tree_room_bytes; /* the same */
-    uint64_t applied;         /* zxid, lag and role, as the leader last told */
+    uint32_t clients_version; /* as it last reported; see struct message_member */
+    uint64_t tree_room_bytes; /* likewise */
+    uint64_t applied;         /* This zxid, `lag` and `role` are as the leader last reported them. */
     int64_t lag;              /* -1: not known */
-    char role[16];            /* empty: not told in this term */
+    char role[16];            /* empty if not reported in this term */
     struct own_report report;
     uint64_t heard_ms;      /* when its last message came */
-    enum compared compared; /* its state with this leader's, since the link came up … */
-    uint64_t compared_zxid; /* … lately at this zxid; if it is another one: first at this zxid */
-    struct stream stream;   /* this replica feeds it */
+    enum compared compared; /* the result of comparing its state with this leader's, on this link */
+    uint64_t compared_zxid; /* the zxid of the last match, or of the first mismatch */
+    struct stream stream;   /* the entries that this replica sends to it */
 };
 
 /* A snapshot from the leader on its way to disk and into memory. */
 struct install {
-    uint32_t peer; /* from whom; 0: none is coming */
+    uint32_t peer; /* the sender, or 0 if no snapshot is coming */
     uint64_t zxid; /* as announced */
     struct snapshot_loader *loader;
     struct snapshot_writer *writer;
@@ -150,12 +155,12 @@ struct checkpoint {
     struct snapshot_cursor *cursor; /* NULL: none under way */
     struct snapshot_writer *writer;
     uint8_t *slice;
-    size_t slice_len; /* 0: the end, commit */
+    size_t slice_len; /* 0 at the end, when the worker commits the snapshot */
     int code;
-    bool working; /* the worker has the writer and the slice */
+    bool working; /* The worker owns the writer and the slice. */
     bool stopping;
     bool none_at_end;
-    uint64_t every_entries; /* log since the last one that calls for the next */
+    uint64_t every_entries; /* the number of entries between two snapshots */
     uint64_t begun_ms, not_before_ms;
     struct retention *retention; /* NULL: no more is kept than a start needs */
     uv_work_t work;
@@ -166,19 +171,19 @@ struct tree_room {
     struct memory_watch *watch; /* NULL: this replica does not know its memory */
     uint64_t memory_bytes;      /* that the process may use; 0: not known */
     uint64_t own_bytes;         /* the largest tree that fits into that memory; 0: not known */
-    uint64_t reported_bytes;    /* own_bytes as the log has told it */
+    uint64_t reported_bytes;    /* own_bytes as it was last logged */
     uint64_t proposed_zxid;     /* the default that this replica proposed last is at or before this entry */
-    uint64_t refusals;          /* entries that ended with ERR_TREE_FULL … */
-    uint64_t refusal_due_ms;    /* … and when the log may tell of the next */
-    bool nearly_full;           /* the log has said so */
-    bool outgrown;              /* the log has said that the tree or its limit exceeds own_bytes */
+    uint64_t refusals;          /* the number of entries that failed with ERR_TREE_FULL */
+    uint64_t refusal_due_ms;    /* when the next refusal may be logged */
+    bool nearly_full;           /* This warning has been logged. */
+    bool outgrown;              /* It has been logged that the tree or its limit exceeds own_bytes. */
 };
 
 struct replica {
     uint32_t id;
     char *member_address;
     char *ensemble;             /* all members, as on the command line, in order of id */
-    uint32_t state_version_max; /* this replica applies */
+    uint32_t state_version_max; /* the newest that this replica applies */
     uint32_t silence_ms;        /* a member that has been silent this long is down */
     void (*ready)(void *arg, uint16_t port);
     void *ready_arg;
@@ -192,79 +197,79 @@ struct replica {
     struct clocks clocks;
     struct tree_room tree_room;
     struct port *port;
-    struct attachment *attachments; /* a utlist: who may be owed something */
-    struct attachment *resting;     /* and views that are owed nothing: a turn does not look at them */
+    struct attachment *attachments; /* a utlist of those that may have something to be sent */
+    struct attachment *resting;     /* a utlist of idle views, which a turn skips */
     struct zk *zk;                  /* ZooKeeper's clients; NULL: they are not served */
-    bool zk_is_told;                /* events of the newest entry are still being sent: the next waits */
-    bool clients_resend;     /* a number of one of them is missing: they are to send again what is not answered */
-    struct holds *holds;     /* what the views hold … */
-    struct changes changes;  /* of the entry in hand, for them and for `zk` */
-    struct removed *removed; /* where znodes were (removed.h); NULL: nothing is known */
+    bool zk_is_told;         /* Watch events of the last entry are still being sent, so the next entry must wait. */
+    bool clients_resend;     /* A client's request number is missing, so clients must resend unanswered requests. */
+    struct holds *holds;     /* the subscriptions of all views */
+    struct changes changes;  /* of the current entry, for `holds` and `zk` */
+    struct removed *removed; /* the parents of removed znodes (removed.h); NULL: none are known */
     size_t cursors;          /* snapshots being sent */
-    char *data_directory;    /* for the scratch file of the past */
+    char *data_directory;    /* for the scratch file of past.h */
     bool has_past;           /* an older state is built or sent (past.h) */
     struct stream_cache mount_cache, follower_cache;
 
     struct zab *zab;
     struct zab_update update;
-    struct zab_event events[ZAB_EVENTS]; /* that it is to be told, in order */
+    struct zab_event events[ZAB_EVENTS]; /* the queue of events for Zab */
     size_t event_count;
-    struct mesh *mesh;                      /* NULL: alone */
+    struct mesh *mesh;                      /* NULL for a replica without peers */
     struct member *members[MESH_PEERS_MAX]; /* owned */
     size_t member_count;                    /* of the others */
-    char *peer_listen;                      /* the mesh listens there, … */
-    struct link_keys keys;                  /* … with these keys, … */
-    char *key_file;                         /* … which are of this file; NULL: they stay as they are */
-    struct membership before;               /* the last change of the list found in the log: from this one */
-    uint64_t followed_zxid;                 /* the list that the links are by */
+    char *peer_listen;                      /* the address at which the mesh listens */
+    struct link_keys keys;                  /* the keys of the links */
+    char *key_file;                         /* the file of `keys`; NULL if they are never reloaded */
+    struct membership before;               /* the list before the last change that was found in the log */
+    uint64_t followed_zxid;                 /* the zxid of the list that the links follow */
     uint64_t proposed_zxid;                 /* the last list that this leader has logged */
     uint64_t confirmed_zxid;                /* the list that this leader has confirmed; 0: none */
-    bool mesh_failed;                       /* that was reported */
+    bool mesh_failed;                       /* The failure to open the mesh was reported. */
     struct roster *roster;                  /* how it finds its ensemble (members.h); owned */
     bool serving;                           /* leads or follows */
-    int64_t lag;                            /* of this replica, as the leader last told; -1: not known */
-    uint64_t back_until_ms;                 /* it stands back until then at most; 0: it does not */
-    uint64_t alone_ms;                      /* not serving: since when */
-    uint64_t led_ms;                        /* since when it leads, if it does */
-    char notice[512];                       /* why nobody can lead, at the last look; or empty */
-    bool noticed;                           /* it was the same at the one before */
+    int64_t lag;                            /* of this replica, as the leader last reported; -1: not known */
+    uint64_t back_until_ms;                 /* when its lowered priority ends at the latest; 0 if it is not lowered */
+    uint64_t alone_ms;                      /* since when it has not been serving */
+    uint64_t led_ms;                        /* since when it has been leader */
+    char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
+    bool noticed;                           /* The check before that found the same reason. */
     uint32_t raising;                       /* the state version proposed last, in this term; 0: none */
-    uint32_t agreed;                        /* the state version that all members and clients know; 0: not known … */
-    uint64_t agreed_ms;                     /* … and since when it is this one */
-    bool taking_over;                       /* it leads, and has yet to apply what was in the log before */
-    bool turned_down; /* requests came for which it was too early: the mounts are to send them again */
+    uint32_t agreed;                        /* the state version that all members and clients know; 0: not known */
+    uint64_t agreed_ms;                     /* since when `agreed` has had this value */
+    bool taking_over;                       /* It leads, but has not applied the older entries of its log yet. */
+    bool turned_down; /* Requests arrived too early and were dropped, so the mounts must resend them. */
     struct leader_queries leader_queries;
     struct compare_marks marks;
     struct install install;
     const struct peer_entries *entries_in_hand; /* ZAB_APPEND takes from these */
 
     size_t pending_bytes;    /* appended and not synced */
-    uint64_t apply_until_ms; /* this turn's time for applying ends */
+    uint64_t apply_until_ms; /* the end of this turn's time for applying */
     bool full;               /* no space on disk: nothing is accepted */
-    bool told_full;          /* the others know */
-    bool told_clients;       /* the others know of clients that are older than this replica */
+    bool told_full;          /* The peers were told that the disk is full. */
+    bool told_clients;       /* The peers were told of clients that are older than this replica. */
     uint64_t retry_ms;       /* full: when to try again */
     uint64_t started_ms;     /* for the uptime */
     uint64_t elections;      /* how often it has begun to serve */
     struct histogram writes, syncs, applies;
     struct slow slow_writes, slow_syncs;
     struct http *http;       /* NULL: no port for monitoring */
-    uint64_t due_ms;         /* of the last look for TTLs that ran out */
+    uint64_t due_ms;         /* when the next scan for expired znodes is due */
     uint64_t turned_away_ms; /* when a failed handshake was last reported */
-    uint64_t denied;         /* requests and links that principals, or ACL lists, did not allow … */
-    uint64_t denied_ms;      /* … and when one was last reported */
+    uint64_t denied;         /* the number of requests and links that principals or ACL lists did not allow */
+    uint64_t denied_ms;      /* when a denial was last reported */
     bool principals_changed; /* a principal may have lost all its rights */
-    uint32_t unlisted;       /* a replica that is no member here, as last reported; 0: none */
+    uint32_t unlisted;       /* the non-member that was last reported; 0: none */
     int failure;             /* what replica_run returns */
 
-    struct arena *arena;         /* of the message in hand */
-    struct arena *request_arena; /* of the request or entry in hand */
+    struct arena *arena;         /* for the current message */
+    struct arena *request_arena; /* for the current request or entry */
     struct buffer encoded;       /* the message being sent */
     struct buffer entry;         /* the entry being appended */
-    uint8_t *scratch;            /* STREAM_SCRATCH_BYTES, for the stream in hand */
+    uint8_t *scratch;            /* STREAM_SCRATCH_BYTES, for the stream being served */
 
-    void (*turn)(struct replica *replica); /* of the loop */
-    /* Runs when an attachment leaves, and drops all that it waits for or is owed. */
+    void (*turn)(struct replica *replica); /* runs one turn of the loop */
+    /* Runs when an attachment leaves, and drops its pending queries and unsent data. */
     void (*left)(struct replica *replica, struct attachment *attachment);
     /* After each apply. */
     void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result);
@@ -272,7 +277,7 @@ struct replica {
     uv_poll_t poll, mesh_poll;
     uv_timer_t due_timer, tick_timer;
     uv_fs_poll_t key_poll;
-    uv_idle_t more; /* active: another turn at once */
+    uv_idle_t more; /* While it is active, the next turn runs at once. */
     uv_async_t stop;
     bool disk_open, polling, mesh_polling;
 };
@@ -286,7 +291,7 @@ void replica_wake(struct replica *replica, uint64_t due_ms);
 /* Runs a turn whenever fd is readable. Sets *polling to show that `poll` belongs to the loop and must be closed. */
 void replica_watch(struct replica *replica, uv_poll_t *poll, int fd, bool *polling);
 
-/* The replica cannot go on: logs it and ends replica_run with this code. */
+/* Logs that `what` has failed, and makes replica_run return this code. */
 void replica_fail(struct replica *replica, int code, const char *what);
 /* Works like replica_fail, for a failure that the store's error does not explain. */
 void replica_give_up(struct replica *replica, int code, const char *why);
@@ -323,7 +328,7 @@ void peers_flush(struct replica *replica);
 int start_load(struct replica *replica, char *text, size_t text_len);
 /* Does what start_load does in a replica that has no leader, after its disk or its list of voters was changed. */
 int start_again(struct replica *replica, char *text, size_t text_len);
-/* Ends all that reads the state, which is about to be replaced. */
+/* Ends everything that reads the state, which is about to be replaced. */
 void start_let_go(struct replica *replica);
 /* Resets what depends on the state, after the state was replaced. */
 void start_over(struct replica *replica);
@@ -332,14 +337,14 @@ void start_reload(struct replica *replica);
 
 /* checkpoint.c */
 void checkpoint_tick(struct replica *replica, uint64_t now_ms);
-void checkpoint_stop(struct replica *replica); /* waits for the worker, gives up what is under way */
+void checkpoint_stop(struct replica *replica); /* Waits for the worker, and abandons an unfinished snapshot. */
 /* Writes a snapshot at a clean shutdown, after serving has stopped, so that the next start need not replay a long log.
  * A failure is reported, and loses only that snapshot. */
 void checkpoint_last(struct replica *replica);
 /* Writes all of a cursor to the store as a snapshot, in one go, and calls store_snapshot_done. */
 int checkpoint_write(struct store *store, struct snapshot_cursor *cursor);
 
-/* due.c: proposes the deletion of what TTLs and empty containers make due. */
+/* due.c: proposes the deletion of znodes whose TTL has expired, and of empty containers. */
 void due_run(struct replica *replica, uint64_t now_ms);
 /* Proposes the close of each session that was silent for its timeout. */
 void due_expire(struct replica *replica);

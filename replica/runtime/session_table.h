@@ -1,5 +1,7 @@
-/* session_table.h - the sessions as the leader must know them beside the state: when each was last heard of, and the
- * number of its newest proposal. */
+/*
+ * session_table.h - what the leader must know about sessions beyond the state: when each was last heard from, and the
+ * number of its newest proposal.
+ */
 #ifndef PACT_SESSION_TABLE_H
 #define PACT_SESSION_TABLE_H
 
@@ -17,9 +19,9 @@ struct live_session {
     uint64_t number; /* the newest proposed; the next must be one more */
     uint64_t heard;  /* the table's now_ms of the last sign of life */
     uint32_t timeout_ms;
-    bool closing;                  /* its close is proposed: no acknowledgement any more */
+    bool closing;                  /* Its close is proposed, so heartbeats are no longer acknowledged. */
     bool has_leftovers;            /* that close is applied, and has left znodes for the leader to delete */
-    bool asked_resend;             /* after a gap in its numbers, once */
+    bool asked_resend;             /* A resend was already requested for the current gap in its numbers. */
     struct attachment *attachment; /* NULL: no link carries it */
     UT_hash_handle hh;
 };
@@ -27,7 +29,7 @@ struct live_session {
 struct session_table {
     struct live_session *sessions;
     uint64_t now_ms;     /* running time: pauses of this process do not count against the sessions */
-    uint64_t clock_ms;   /* when it was that */
+    uint64_t clock_ms;   /* the clock when now_ms was last advanced */
     uint64_t expiry_ms;  /* no session expires before this running time */
     bool sweeps;         /* a session may have leftovers */
     uint64_t sweep_zxid; /* the last entry that this replica has proposed for them */
@@ -40,7 +42,7 @@ struct live_session *session_table_find(struct session_table *table, uint64_t id
 struct live_session *session_table_add(struct session_table *table, uint64_t id, uint32_t timeout_ms);
 void session_table_remove(struct session_table *table, struct live_session *session);
 void session_table_heard(struct session_table *table, struct live_session *session);
-/* Every session has its full timeout from now on: a new leader has heard of none yet. */
+/* Restarts the timeout of every session, because a new leader has not heard from any yet. */
 void session_table_hear_all(struct session_table *table);
 /* When a client's session is taken over, its next request has the number that OP_TAKE_SESSION gives it. Call the first
  * function when that entry is proposed, the second when it is applied. */
@@ -55,7 +57,7 @@ void session_table_withdraw(struct session_table *table, const struct state *sta
 /* Advances the running time to clock_ms, so that later signs of life carry the present time. */
 void session_table_pass_time(struct session_table *table, uint64_t clock_ms);
 
-/* A session's secret is kept as its BLAKE2b hash (crypto_generichash, 32 bytes, no key): every mount sees the tree. */
+/* The state keeps only a hash of a session's secret (BLAKE2b, 32 bytes, no key), because clients can read the state. */
 void session_hash_secret(const uint8_t *secret, uint8_t *hash);
 bool session_has_secret(const struct session_info *info, const uint8_t *secret);
 

@@ -5,7 +5,7 @@
 #include "proto/limits.h"
 #include "replica/runtime/report.h"
 
-enum { TOLD_MS = 10000 }; /* so often at most */
+enum { TOLD_MS = 10000 }; /* the least time between two log lines */
 
 bool slow_note(struct slow *slow, uint64_t ns, uint64_t now_ms)
 {

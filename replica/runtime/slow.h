@@ -1,4 +1,4 @@
-/* slow.h - a line in the log when something takes longer than mounts can be asked to wait for. */
+/* slow.h - logs operations that take longer than mounts should have to wait. */
 #ifndef PACT_SLOW_H
 #define PACT_SLOW_H
 
@@ -6,11 +6,11 @@
 #include <stdint.h>
 
 struct slow {
-    const char *what;   /* "a write" */
-    const char *advice; /* what to look at */
-    uint64_t count;     /* since the last line … */
-    uint64_t worst_ns;  /* … the longest of them */
-    uint64_t told_ms;   /* when that was; 0: never */
+    const char *what;   /* for example "a write" */
+    const char *advice; /* what the operator should check */
+    uint64_t count;     /* slow operations since the last log line */
+    uint64_t worst_ns;  /* the longest of them */
+    uint64_t told_ms;   /* the time of the last log line; 0: never */
 };
 
 /* Records an operation that took `ns`. The first slow one is logged at once, later ones in summaries. Returns true if

@@ -65,8 +65,10 @@ static void ask_resend(struct replica *replica, uint64_t session, struct attachm
         peers_send(replica, peer, &message);
 }
 
-/* A number that was proposed already is dropped: its result comes, or came, by the stream. After a gap the mount is
- * asked, once, to send again. */
+/*
+ * Returns whether a request has the session's next number. A number that was already proposed is dropped, since its
+ * result reaches the mount anyway. After a gap, the mount is asked once to resend.
+ */
 static bool is_next(struct replica *replica, struct live_session *session, uint64_t number,
                     struct attachment *attachment, uint32_t peer)
 {
@@ -134,8 +136,10 @@ static int submit_own(struct replica *replica, const struct peer_forward *from, 
     return ERR_OK;
 }
 
-/* A leader that lags may not know a session yet that a follower knows; one that has only begun to lead does not know
- * the numbers of any. */
+/*
+ * A leader that lags may not yet know a session that a follower knows. A new leader does not know the request numbers
+ * of any session yet.
+ */
 static bool is_too_early(const struct replica *replica, const struct live_session *session)
 {
     return replica->taking_over || (!session && pipeline_lags(replica));

@@ -168,7 +168,7 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
     return more;
 }
 
-/* A view rests only once its link's queue is empty, so that a stalled link is still detected. */
+/* A view becomes idle only once its link's queue is empty, so that a stalled link is still detected. */
 bool views_may_rest(const struct attachment *attachment)
 {
     const struct holder *holder = attachment->holder;

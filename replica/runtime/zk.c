@@ -26,7 +26,7 @@ static bool reach_levels(struct zk *zk)
     if (!replica_is_committed(zk->replica))
         return false;
     for (; count < zk->level_count && zk->levels[count].zxid <= applied; count++)
-        if (zk->levels[count].ticket > zk->reached) /* a later question may be answered first */
+        if (zk->levels[count].ticket > zk->reached) /* A later query may be answered first. */
             zk->reached = zk->levels[count].ticket;
     zk->level_count -= count;
     memmove(zk->levels, zk->levels + count, zk->level_count * sizeof *zk->levels);
@@ -43,7 +43,8 @@ static void note_level(struct replica *replica, struct attachment *none, uint64_
         return;
     if (zk->level_count == LEVELS)
         zk->level_count--;
-    zk->levels[zk->level_count++] = (struct level){ticket, zxid ? zxid : 1}; /* the first entry names the cluster */
+    /* The first entry sets the cluster's id. */
+    zk->levels[zk->level_count++] = (struct level){ticket, zxid ? zxid : 1};
 }
 
 static uint64_t ask_level(void *arg)
@@ -115,7 +116,7 @@ void zk_applied(struct replica *replica, const struct entry *entry, const struct
     zk->result = *result;
 }
 
-/* --- what clients want of the replica --- */
+/* --- the callbacks of struct zk_host --- */
 
 static const struct state *current_state(void *arg)
 {
@@ -141,7 +142,7 @@ static void close_session(void *arg, uint64_t session)
 {
     const struct zk *zk = arg;
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session, CLOSE_BY_OWNER}};
-    pipeline_propose_own(zk->replica, &close); /* what fails is asked for again, by the next leader */
+    pipeline_propose_own(zk->replica, &close); /* If this fails, it is requested again under the next leader. */
 }
 
 static void on_heard(void *arg, const uint64_t *sessions, size_t count)
@@ -176,7 +177,7 @@ static void on_wake(void *arg)
     replica_wake(zk->replica, 0);
 }
 
-/* --- what was lost --- */
+/* --- resending and disconnecting --- */
 
 /* Requests for sessions are repeated in the next turn, because this call may come in the middle of other work. */
 void zk_resend(struct replica *replica)

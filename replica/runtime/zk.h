@@ -1,7 +1,9 @@
-/* zk.h - ZooKeeper's clients of this replica (replica/zk): their sessions, and their place among its parts.
+/*
+ * zk.h - connects the port for ZooKeeper clients (replica/zk) to the replica, and manages the clients' sessions.
  *
- * A client's session is one like a mount's, but that it moves: the replica that it connects to takes it over by an
- * entry of its own, which voids what the older connection has under way. */
+ * A client's session is like a mount's, except in how it moves. The replica that the client reconnects to takes the
+ * session over with a log entry, which voids the requests that the older connection has in flight.
+ */
 #ifndef PACT_REPLICA_ZK_H
 #define PACT_REPLICA_ZK_H
 
@@ -12,10 +14,10 @@ struct replica_zookeeper;
 struct zk;
 struct words_figures;
 
-/* Listens for clients. ERR_OK, or an error and a text. */
+/* Listens for clients. Returns ERR_OK, or an error with a message in `text`. */
 int zk_open(struct replica *replica, const struct replica_zookeeper *options, char *text, size_t text_len);
-void zk_close(struct replica *replica); /* the loop runs once more */
-void zk_free(struct replica *replica);  /* after that */
+void zk_close(struct replica *replica); /* The loop must run once more afterwards. */
+void zk_free(struct replica *replica);  /* Call it after that run. */
 
 /* Serves clients for one turn. Returns true if there is more to do. */
 bool zk_run(struct replica *replica);
@@ -30,7 +32,7 @@ void zk_resend(struct replica *replica);
 /* Disconnects the clients, because another replica may have a leader or a complete state. */
 void zk_send_away(struct replica *replica);
 
-/* Fills in the monitoring figures of the replica and its clients. */
+/* Fills in the metrics of the replica and its clients. */
 void zk_figures(const struct replica *replica, struct words_figures *figures);
 
 #endif

@@ -1,14 +1,17 @@
-/* zk_internal.h - between zk.c, which stands among the replica's parts, zk_session.c and zk_status.c. */
+/* zk_internal.h - shared by zk.c, zk_principal.c, zk_session.c and zk_status.c. */
 #ifndef PACT_REPLICA_ZK_INTERNAL_H
 #define PACT_REPLICA_ZK_INTERNAL_H
 
 #include "replica/runtime/zk.h"
 #include "replica/zk/port.h"
 
-enum { TELL_QUOTA_MS = 60000, LEVELS = 64, TURN_SESSIONS = 256 /* begin in one turn */ };
+enum { TELL_QUOTA_MS = 60000, LEVELS = 64, TURN_SESSIONS = 256 /* sessions that may begin in one turn */ };
 
-/* LINK_ASKING ──level with the leader──► LINK_CREATING or LINK_TAKING ──applied──► LINK_OPEN. LINK_ENDED: its client
- * has yet to hang up. */
+/*
+ *     LINK_ASKING ──caught up with the leader──► LINK_CREATING or LINK_TAKING ──applied──► LINK_OPEN
+ *
+ * In LINK_ENDED the link has no session, and its client has yet to hang up.
+ */
 enum link_stage { LINK_ASKING, LINK_CREATING, LINK_TAKING, LINK_OPEN, LINK_ENDED };
 
 /* The connections of one principal. */
@@ -19,13 +22,13 @@ struct zk_seats {
 
 /* A client's connection, and the session that it has or wants. */
 struct zk_link {
-    struct zk_link *prev, *next; /* while it is not LINK_OPEN: of `asking` or `waiting` */
+    struct zk_link *prev, *next; /* in `asking` or `waiting`, unless it is LINK_OPEN */
     struct zk_client *client;
     enum link_stage stage;
     uint64_t ticket;  /* LINK_ASKING */
     uint64_t session; /* 0: a new one */
     uint64_t principal;
-    struct zk_seats *seats; /* where it is counted; NULL: nowhere */
+    struct zk_seats *seats; /* the counter that includes it, or NULL */
     uint64_t seen;          /* the newest zxid that the client knows */
     uint32_t timeout_ms;
     uint8_t password[SESSION_SECRET_BYTES];
@@ -45,20 +48,21 @@ struct zk {
     struct zk_host host;
     uint32_t timeout_min_ms, timeout_max_ms;
     struct zk_link *asking;     /* a utlist, by ticket: those that are LINK_ASKING */
-    struct zk_link *waiting;    /* a utlist: those that are neither that nor LINK_OPEN */
+    struct zk_link *waiting;    /* a utlist of those that are neither LINK_ASKING nor LINK_OPEN */
     struct zk_link *by_session; /* LINK_OPEN */
     struct zk_seats *seats;     /* by principal */
     uint64_t seated;            /* the sum of their counts */
-    struct entry told;          /* zk_is_told: the answer to it comes last; nothing that it borrows is there any more */
-    struct result result;       /* of it */
-    uint64_t told_quota_ms;     /* when it was last told that a soft limit is exceeded … */
-    uint64_t untold_quotas;     /* … and how often it was not, since */
-    struct buffer request;      /* being submitted */
-    struct level levels[LEVELS]; /* not reached yet */
+    /* While zk_is_told is set, the entry to answer after its events. Its pointers are no longer valid. */
+    struct entry told;
+    struct result result;        /* the result of that entry */
+    uint64_t told_quota_ms;      /* the time of the last warning about a soft limit */
+    uint64_t untold_quotas;      /* warnings suppressed since then */
+    struct buffer request;       /* being submitted */
+    struct level levels[LEVELS]; /* answered tickets whose zxid is not applied yet */
     size_t level_count;
-    uint64_t reached; /* the newest ticket that is */
-    bool resend;      /* sessions that are asked for */
-    bool opens_root;  /* that has been asked for */
+    uint64_t reached; /* the newest ticket whose zxid is applied */
+    bool resend;      /* Pending requests for sessions must be repeated. */
+    bool opens_root;  /* The root's ACL list has been proposed. */
     char config[2 * LIMIT_ENSEMBLE_BYTES];
     char *super;    /* as in struct replica_zookeeper */
     const char *as; /* likewise */

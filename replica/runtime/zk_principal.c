@@ -1,4 +1,4 @@
-/* For which principal a client of ZooKeeper acts. */
+/* Finds the principal for which a ZooKeeper client acts. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -65,7 +65,7 @@ void zk_principal_unseat(struct zk *zk, struct zk_link *link)
     free(seats);
 }
 
-/* If the port acts for no principal, its clients have nobody to share it with. */
+/* If the port acts for no principal, it is not shared, so no count is needed. */
 bool zk_principal_seat(struct zk *zk, struct zk_link *link)
 {
     struct zk_seats *seats;

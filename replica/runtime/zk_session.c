@@ -103,8 +103,10 @@ static bool may_have_session(const struct zk *zk, const struct zk_link *link)
            info.principal == link->principal && session_has_secret(&info, link->password);
 }
 
-/* ZooKeeper's root lets everybody do everything, or no client could begin. Ours has no list until the first client
- * comes, and mounts do not go by it. */
+/*
+ * Gives the root an open ACL list when the first client connects, since no client could begin otherwise. ZooKeeper's
+ * root is open too. Mounts ignore the list.
+ */
 static void open_root(struct zk *zk)
 {
     const struct node *root = state_node(zk->replica->state, ROOT_ID);

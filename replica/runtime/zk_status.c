@@ -1,4 +1,4 @@
-/* What monitoring and ZooKeeper's clients are told of the replica. */
+/* Reports the replica's metrics and configuration in ZooKeeper's terms. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
