@@ -31,8 +31,7 @@ void attachment_refuse(struct replica *replica, struct attachment *attachment, i
     struct message message = {.kind = MESSAGE_REFUSED, .refused = {code, {text, strlen(text)}}};
     if (code == ERR_ACCESS)
         replica_denied(replica, "a mount is refused", text);
-    /* NO_QUORUM is frequent. */
-    else
+    else /* NO_QUORUM is frequent, so it is logged only for debugging. */
         report(code == ERR_NO_QUORUM ? REPORT_DEBUG : REPORT_INFO, "a mount is refused: %s", text);
     attachment_send(replica, attachment, &message);
     if (attachment->state != CLOSING)
