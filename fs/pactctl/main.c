@@ -20,58 +20,93 @@ struct command {
 
 static const struct command commands[] = {
     {"keygen", command_keygen, "", "[--after FILE] DIR",
-     "make replica.key and mount.key; DIR is made if missing; --after: the replica.key in use, which stays valid"},
-    {"status", command_status, "", "", "members, roles, epoch, zxids"},
-    {"health", command_health, "", "", "exit status 0 if a leader is known and answers, 1 if not"},
-    {"ls", command_ls, "R", "[-R] [PATH]", "list children (with all below: -R)"},
-    {"stat", command_stat, "", "PATH", "a znode's metadata"},
-    {"get", command_get, "", "PATH", "print a znode's data"},
-    {"set", command_set, "", "[--if-version N] PATH VALUE", "replace data (VALUE -: from standard input)"},
-    {"edit", command_edit, "", "PATH", "change a znode's data in $VISUAL or $EDITOR, unless another was faster"},
+     "Create replica.key and mount.key in DIR. DIR is created if it is missing.\n"
+     "--after FILE  create successors of the replica.key in FILE, which stays valid"},
+    {"status", command_status, "", "", "Show the epoch, and the members with their roles and zxids."},
+    {"health", command_health, "", "", "Exit with status 0 if a leader is known and answers, and with 1 otherwise."},
+    {"ls", command_ls, "R", "[-R] [PATH]",
+     "List the children of a znode.\n"
+     "-R  list the whole subtree"},
+    {"stat", command_stat, "", "PATH", "Print a znode's metadata."},
+    {"get", command_get, "", "PATH", "Print a znode's data."},
+    {"set", command_set, "", "[--if-version N] PATH VALUE",
+     "Replace a znode's data. If VALUE is -, read it from standard input.\n"
+     "--if-version N  replace the data only if the znode has version N"},
+    {"edit", command_edit, "", "PATH",
+     "Edit a znode's data in $VISUAL or $EDITOR.\n"
+     "Nothing is written if another client has changed the znode in the meantime."},
     {"create", command_create, "dsect:p", "[-p] [-d] [-s] [-e | -t TTL | -c] PATH [VALUE]",
-     "a file with VALUE (-: from standard input), or without one a directory (-d: a directory with data); -s "
-     "sequential, -e ephemeral (stays until interrupted), -t 30s TTL, -c container, -p with the directories above"},
+     "Create a file that contains VALUE, or a directory if there is no VALUE.\n"
+     "If VALUE is -, read it from standard input.\n"
+     "-p      also create missing parent directories\n"
+     "-d      create a directory that has VALUE as its data\n"
+     "-s      append a sequence number to the name\n"
+     "-e      create an ephemeral znode, which exists until pactctl is interrupted\n"
+     "-t TTL  set a time to live, such as 30s\n"
+     "-c      create a container"},
     {"mkdir", command_mkdir, "p", "[-p] PATH…",
-     "make directories (-p: with those above; one that is there is no error)"},
-    {"rm", command_rm, "r", "[-r | --if-version N] PATH", "delete (with all below: -r)"},
-    {"txn", command_txn, "", "FILE", "create, set, rm and check lines of FILE (-: standard input), all or nothing"},
+     "Create directories.\n"
+     "-p  also create missing parents; an existing directory is not an error"},
+    {"rm", command_rm, "r", "[-r | --if-version N] PATH",
+     "Delete a znode.\n"
+     "-r              delete the whole subtree\n"
+     "--if-version N  delete the znode only if it has version N"},
+    {"txn", command_txn, "", "FILE",
+     "Run the create, set, rm and check lines of FILE as one transaction.\n"
+     "If FILE is -, read the lines from standard input."},
     {"export", command_export, "", "[--at ZXID|-10m] [PATH] FILE",
-     "write a directory, with all below it, as a tar archive (-: standard output); --at: as it was then"},
+     "Write a directory and everything below it to a tar archive.\n"
+     "If FILE is -, write to standard output.\n"
+     "--at  export the state after a zxid, or at a relative time such as -10m"},
     {"import", command_import, "fna:", "[-f] [-n] [-a FILE] SOURCE [PATH]",
-     "take over what is in SOURCE: a tar archive (-: standard input); or a ZooKeeper's znodes: version-2, the "
-     "directory "
-     "of a stopped one, or HOST:PORT of one that runs; -f replace what is here, -n only say what there is, -a be the "
-     "user that FILE names"},
+     "Copy znodes from SOURCE. SOURCE is a tar archive (- for standard input), the\n"
+     "directory version-2 of a stopped ZooKeeper, or HOST:PORT of a running one.\n"
+     "-f       replace existing znodes\n"
+     "-n       only report what SOURCE contains\n"
+     "-a FILE  authenticate to ZooKeeper with the first line of FILE"},
     {"backup", command_backup, "", "[--check | --stale] FILE",
-     "write all there is to FILE (-: standard output), for pactd --restore; --check: only read FILE, and say whether "
-     "it "
-     "is whole; --stale: without a majority, take what a replica that is left has"},
+     "Write the whole state to FILE, for use with pactd --restore.\n"
+     "If FILE is -, write to standard output.\n"
+     "--check  only read and verify FILE\n"
+     "--stale  if no majority is left, back up a surviving replica"},
     {"watch", command_watch, "r", "[-r] [PATH] [-- COMMAND…]",
-     "a line, or a run of COMMAND, for each change of PATH and its children (all below: -r), until PATH itself is "
-     "gone"},
-    {"sync", command_sync, "", "", "wait until all that was committed before is seen here"},
-    {"sessions", command_sessions, "", "", "who is connected"},
-    {"locks", command_locks, "", "", "who holds a lock, who waits for one"},
+     "Print a line, or run COMMAND, for each change to PATH or its children.\n"
+     "Stop when PATH itself is deleted or replaced.\n"
+     "-r  watch the whole subtree"},
+    {"sync", command_sync, "", "", "Wait until every transaction committed before the call is visible."},
+    {"sessions", command_sessions, "", "", "List the sessions of connected clients."},
+    {"locks", command_locks, "", "", "List the holders of locks, and the processes that wait for locks."},
     {"lock", command_lock, "sxnw:E:", "[-s] [-n | -w SECONDS] [-E STATUS] PATH COMMAND…",
-     "run a command while holding a lock, the one that flock takes on a mount; -s shared, -n do not wait, -w wait so "
-     "long, -E exit status if it was not to be had (1)"},
+     "Run COMMAND while holding a lock. flock takes the same lock on a mount.\n"
+     "-s          take a shared lock\n"
+     "-n          give up at once if the lock is not available\n"
+     "-w SECONDS  give up after waiting for SECONDS\n"
+     "-E STATUS   set the exit status for giving up (default: 1)"},
     {"elect", command_elect, "d:", "[-d DATA] PATH COMMAND…",
-     "run a command while leading: the first entry below PATH leads; -d what others read in it"},
+     "Wait to become the leader of an election, and then run COMMAND.\n"
+     "Each candidate has an entry in the directory PATH. The first entry leads.\n"
+     "-d DATA  store DATA in this candidate's entry"},
     {"grant", command_grant, "", "[--as UID:GID] [--key-out FILE] NAME PATH r|rw",
-     "let the holders of a key read, or read and change, a directory and all below it; for a new NAME --key-out makes "
-     "the key; --as: whoever they are on their hosts, they act as this user"},
+     "Give the principal NAME read (r) or read and write (rw) access to a subtree.\n"
+     "--key-out FILE  write the key of a new principal to FILE\n"
+     "--as UID:GID    make all requests of the principal act as this user"},
     {"revoke", command_revoke, "", "NAME [PATH]",
-     "take a directory away from them again, or all: then they are cut off"},
+     "Revoke a principal's access to PATH.\n"
+     "Without PATH, revoke all access and disconnect the principal."},
     {"rekey", command_rekey, "", "(--key-out FILE | --end-old) NAME",
-     "make another key for NAME, beside the one that it has; then, when all hosts have it, end the old one"},
-    {"whoami", command_whoami, "", "[PATH]", "whose key this is, and what it lets one do there"},
-    {"principals", command_principals, "", "", "who may do what"},
+     "Replace a principal's key, in two steps.\n"
+     "--key-out FILE  create a new key; the old key stays valid\n"
+     "--end-old       revoke the old key, once all hosts have the new key"},
+    {"whoami", command_whoami, "", "[PATH]", "Show whose key is in use, and what the key may do at PATH."},
+    {"principals", command_principals, "", "", "List the principals and their permissions."},
     {"member", command_member, "", "add ID=HOST:PEERPORT:CLIENTPORT [--observer] | remove ID | replace ID=…",
-     "change who the replicas are, while they run; waits until a new one has caught up. --observer: it never votes"},
+     "Change the members of a running ensemble. Wait until a new member has caught up.\n"
+     "--observer  add a member that never votes"},
     {"limits", command_limits, "", "[tree=SIZE|tree=default]",
-     "print the limit on the memory of the whole tree and how much is used, or set the limit, such as tree=512M"},
-    {"digest", command_digest, "", "", "a hash of the whole state, and its zxid"},
-    {"completion", command_completion, "", "bash|zsh", "print what makes a shell complete commands and paths"},
+     "Show the memory limit of the whole tree and the amount in use.\n"
+     "With an argument such as tree=512M, set the limit."},
+    {"digest", command_digest, "", "", "Print a hash of the whole state, and the zxid of that state."},
+    {"completion", command_completion, "", "bash|zsh", "Print a shell script that completes commands and paths."},
 };
 enum { COMMANDS = sizeof commands / sizeof commands[0] };
 
@@ -112,25 +147,39 @@ int usage(const char *format, ...)
     return EXIT_USAGE;
 }
 
-/* Of one command, or of all if it is NULL. */
+static void print_indented(const char *text, int indent)
+{
+    while (*text != '\0') {
+        const int len = (int)strcspn(text, "\n");
+        printf("%*s%.*s\n", indent, "", len, text);
+        text += text[len] == '\n' ? len + 1 : len;
+    }
+}
+
+/* Prints the help of one command, or of all commands if `command` is NULL. */
 static void print_help(const struct command *command)
 {
     if (command != NULL) {
-        printf("usage: pactctl [OPTION]… %s %s\n\n  %s\n\nOptions of every command: see pactctl --help\n",
-               command->name, command->arguments, command->help);
+        printf("usage: pactctl [OPTION]… %s %s\n\n", command->name, command->arguments);
+        print_indented(command->help, 2);
+        puts("\nFor the options that all commands take, see pactctl --help.");
         return;
     }
-    puts("usage: pactctl [-s SERVERS] [--key FILE] [--json] COMMAND …\n");
-    for (size_t i = 0; i < COMMANDS; i++)
-        printf("  %s %s\n      %s\n", commands[i].name, commands[i].arguments, commands[i].help);
-    puts("  help [COMMAND]\n      this, or what one command takes");
-    puts("\n  -s, --servers SERVERS   HOST:CLIENTPORT[,…] or embedded:DIR; else $PACTFS_SERVERS, else what"
-         "\n                          /etc/pactfs/servers lists, else " DEFAULT_SERVERS
-         "\n  -k, --key FILE          the cluster's mount.key or replica.key; else $PACTFS_KEY, else"
-         "\n                          /etc/pactfs/mount.key"
-         "\n  -j, --json              answers as JSON, one object a line"
-         "\n  -h, --help  -V, --version"
-         "\n\nExit status: 0 done, 1 it failed, 2 the call's words are wrong.");
+    puts("usage: pactctl [-s SERVERS] [--key FILE] [--json] COMMAND …\n\nCommands:");
+    for (size_t i = 0; i < COMMANDS; i++) {
+        printf("  %s %s\n", commands[i].name, commands[i].arguments);
+        print_indented(commands[i].help, 6);
+    }
+    puts("  help [COMMAND]\n      Print this help, or the help of one command.");
+    puts("\nOptions:"
+         "\n  -s, --servers SERVERS   the replicas: HOST:CLIENTPORT[,…] or embedded:DIR; the default is"
+         "\n                          $PACTFS_SERVERS, then /etc/pactfs/servers, then " DEFAULT_SERVERS
+         "\n  -k, --key FILE          mount.key, replica.key or a granted key; the default is"
+         "\n                          $PACTFS_KEY, then /etc/pactfs/mount.key"
+         "\n  -j, --json              print JSON, one object per line"
+         "\n  -h, --help              print this help"
+         "\n  -V, --version           print the version"
+         "\n\nExit status: 0 on success, 1 on failure, 2 for an invalid command line.");
 }
 
 void wait_for_signal(void)
