@@ -60,6 +60,19 @@ static uint64_t block_hash(const void *at, size_t len, size_t index)
     return hash_bytes(at, len, index);
 }
 
+/* A sparse file has up to BLOCKS_MAX holes, and every write sums their hashes, so each hash is computed once. Threads
+ * that race store the same value. */
+static uint64_t hole_hash(size_t index)
+{
+    static _Atomic uint64_t known[BLOCKS_MAX]; /* 0: not computed yet */
+    uint64_t hash = atomic_load_explicit(&known[index], memory_order_relaxed);
+    if (hash == 0) {
+        hash = block_hash(zeros, BLOCK, index);
+        atomic_store_explicit(&known[index], hash, memory_order_relaxed);
+    }
+    return hash;
+}
+
 static struct block *block_new(void)
 {
     struct block *block = mem_alloc(sizeof *block + BLOCK);
@@ -285,7 +298,7 @@ static struct data *seal_large(struct draft *draft)
         size_t len = min_size(BLOCK, draft->size - (uint64_t)i * BLOCK);
         struct block *block = seal_block(draft, i, len);
         blocks_of(data)[i] = block;
-        data->hash += block != NULL ? block->hash : block_hash(zeros, BLOCK, i);
+        data->hash += block != NULL ? block->hash : hole_hash(i);
     }
     return data;
 }

@@ -235,6 +235,26 @@ static void old_znodes_with_a_ttl_come_back_quickly(void **arg)
     assert_timed(timed_ms < 10 * plain_ms);
 }
 
+static double write_often(struct story *story, const char *path, uint64_t size)
+{
+    static struct request ops[OPS];
+    const struct edit grow = {.kind = EDIT_TRUNCATE, .offset = size}, put = {EDIT_PUT, 5, {"x", 1}};
+    story_make(story, path, KIND_FILE);
+    for (int i = 0; i < OPS; i++)
+        ops[i] = (struct request){
+            .kind = OP_WRITE,
+            .write = {.at = story_at(path), .version = NO_VERSION_CHECK, .edits = i == 0 ? &grow : &put, .count = 1}};
+    return apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, OPS}}, ERR_OK);
+}
+
+/* A write still visits each of the 256 blocks, but it hashes only the block that it changes. */
+static void a_write_does_not_hash_the_holes_of_its_file(void **arg)
+{
+    const double short_ms = write_often(*arg, "short", LIMIT_BLOCK_BYTES);
+    const double sparse_ms = write_often(*arg, "sparse", LIMIT_DATA_BYTES);
+    assert_timed(sparse_ms < 20 * short_ms);
+}
+
 #define STORY_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -246,6 +266,7 @@ int main(void)
         cmocka_unit_test(a_long_acl_is_converted_in_linear_time),
         STORY_TEST(a_long_acl_costs_a_multi_little),
         STORY_TEST(old_znodes_with_a_ttl_come_back_quickly),
+        STORY_TEST(a_write_does_not_hash_the_holes_of_its_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
