@@ -198,11 +198,12 @@ const struct lock *lock_blocker(const struct state *state, const struct lock *lo
     return other;
 }
 
-bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach)
+bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach,
+                const struct lock_cover *cover)
 {
     if (!hook_alone(&waiter->kept))
         return true;
-    struct lock *holder = blocking_holder(waiter->locked, waiter);
+    struct lock *holder = lock_cover_admits(cover, waiter) ? NULL : blocking_holder(waiter->locked, waiter);
     if (holder == NULL)
         return blocking_waiter(state, waiter, reach) != NULL;
     hook_insert(&waiter->kept, &holder->kept);
