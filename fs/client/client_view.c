@@ -9,7 +9,8 @@
 #include "proto/number.h"
 #include "replica/net/clock.h"
 
-enum { LISTING_STEP_BYTES = 4096 }; /* a step of this size that changes nothing is part of a listing */
+/* A step of at least this size that reports no change is taken to be part of a directory listing. */
+enum { LISTING_STEP_BYTES = 4096 };
 
 /* --- opening --- */
 
@@ -51,9 +52,10 @@ bool client_tell_missed(struct client *client, struct changes *difference,
     return missed_tell(&client->view.missed, difference, tell, arg);
 }
 
-/* --- asking --- */
+/* --- sending subscriptions --- */
 
-/* An older replica sends all content, and goes on telling of a tree until the link ends. */
+/* Rewrites an ask for a replica of an earlier release. Such a replica always sends file content, and it cannot end the
+ * subscription to a subtree before the link ends. */
 static void ask_as_of_old(struct hold_ask *ask)
 {
     if (ask->kind == HOLD_KEEP)
@@ -70,7 +72,7 @@ void client_view_send(struct client *client, struct hold_ask *asks, size_t count
         client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {asks, count}});
 }
 
-/* --- who waits --- */
+/* --- waiting for answers --- */
 
 void hold_waits_tell(struct hold_wait *taken, int code)
 {
@@ -88,7 +90,7 @@ uint64_t hold_waits_deadline(const struct hold_wait *waits)
     return waits != NULL ? waits->until_ms : UINT64_MAX;
 }
 
-/* The first waits up to this number. */
+/* Removes the waits with numbers up to `last_number` from the list, and returns them. */
 static struct hold_wait *take_waits(struct client_view *view, uint64_t last_number)
 {
     struct hold_wait *taken = view->waits, **end = &view->waits;
@@ -116,7 +118,7 @@ bool nobody_answers(const struct client *client)
     return learner_no_leader(client->learner) && !learner_reads(client->learner);
 }
 
-/* The next three need the mutex. */
+/* The caller of this function and of the next two holds the mutex. */
 static struct hold_wait *find_joinable(const struct client_view *view, enum hold_kind kind, uint64_t id)
 {
     struct hold_wait *wait = view->waits;
@@ -141,7 +143,8 @@ static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind,
     return wait;
 }
 
-/* Waits for the same answer as `first`: each ask would have the replica send the whole directory or file again. */
+/* Adds a wait for the same answer as `first`. A second ask would make the replica send the whole directory or file
+ * again. */
 static struct hold_wait *join_wait(struct hold_wait *first)
 {
     struct hold_wait *wait = mem_alloc(sizeof *wait);
@@ -190,17 +193,18 @@ void client_hold_ahead(struct client *client, uint64_t id)
     pthread_mutex_unlock(&client->mutex);
 }
 
-/* --- letting go --- */
+/* --- unsubscribing --- */
 
-/* Whether the view is told of a znode for its own sake. */
+/* Returns whether the znode has its own subscription, rather than being part of its directory's listing. */
 static bool is_held(const struct state *state, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
     return (node_has_names(node) && !node_is_partial(node)) || (above != NULL && node_is_partial(above));
 }
 
-/* Whoever needs one of these znodes from now on must ask behind this message, which undoes earlier requests. So it is
- * sent before anybody reads the tree again, and nobody may join what was asked for before. */
+/* Unsubscribes. The message cancels earlier asks for these znodes, so a thread that needs one of them must ask again
+ * afterwards. The message is therefore sent before any thread reads the tree again, and earlier waits can no longer be
+ * joined. */
 static void send_let_go(struct client *client, const struct message_let_go *let_go)
 {
     pthread_mutex_lock(&client->mutex);
@@ -211,7 +215,7 @@ static void send_let_go(struct client *client, const struct message_let_go *let_
     pthread_mutex_unlock(&client->mutex);
 }
 
-/* Takes a znode, or its content, out of what the view is told of. Returns false if that must stay. */
+/* Removes a znode, or only its content, from the view. Returns false if it must stay. */
 typedef bool leaver(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id), void *arg);
 
 static bool leave_node(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id),
@@ -249,7 +253,7 @@ static bool leave_content(struct client *client, const struct node *node, bool (
     return drops;
 }
 
-/* As long as the next view is on its way nothing is let go: it will have what this one has. */
+/* Nothing is unsubscribed while the next view is being loaded, because that view will have all that this one has. */
 static void let_go(struct client *client, const uint64_t *ids, size_t count, leaver *leave,
                    bool (*unused)(void *arg, uint64_t id), void *arg)
 {
@@ -284,7 +288,7 @@ void client_let_go_content(struct client *client, const uint64_t *ids, size_t co
     let_go(client, ids, count, leave_content, unused, arg);
 }
 
-/* --- what comes --- */
+/* --- receiving records --- */
 
 void client_view_answered(struct client *client, uint64_t last_number)
 {
@@ -294,7 +298,7 @@ void client_view_answered(struct client *client, uint64_t last_number)
     hold_waits_tell(taken, ERR_OK);
 }
 
-/* The last ask gets a number, because its answer is the occasion to follow the paths further. */
+/* Resolves the kept paths again. The last ask gets a number, because its answer triggers the next resolution. */
 static void follow_keeps(struct client *client)
 {
     struct asks asks = {0};
@@ -308,7 +312,7 @@ static void follow_keeps(struct client *client)
     free(asks.list);
 }
 
-/* What an entry has told of it, in the order in which a client that applies it does: client_thread.c. */
+/* Runs the callbacks for a step, in the same order as client_apply_entries does for an entry. */
 static void announce_step(struct client *client)
 {
     struct view_step *step = &client->view.step;
@@ -334,7 +338,8 @@ static void announce_step(struct client *client)
         events->told(events->arg);
 }
 
-/* The replica lists in the order in which it was asked, so nobody has waited in vain as long as names keep coming. */
+/* Restarts the timeouts of all waits. The replica sends listings in the order of the asks, so a wait has not failed
+ * while names keep arriving. */
 static void prolong_waits(struct client *client)
 {
     const uint64_t until_ms = clock_boot_ms() + client->op_timeout_ms;
@@ -363,7 +368,7 @@ static int take_live_step(struct client *client, struct bytes records)
     return ERR_OK;
 }
 
-/* Takes the first step off, if it is there whole. */
+/* Installs the first step of *records and removes it from there. Sets *len to 0 if that step is incomplete. */
 static int take_step(struct client *client, struct bytes *records, size_t *len)
 {
     int code = view_step_len(*records, len);

@@ -1,5 +1,7 @@
-/* client_view.h - a client that is told only of what it holds: its tree is a view (replica/state/view.h). Only
- * client*.c include it. */
+/* client_view.h - the part of a client that maintains a view (replica/state/view.h). Only client*.c include it.
+ *
+ * A hold is a subscription to a znode, to a directory's names or to a file's content. An ask is the request for a hold,
+ * and to let go is to unsubscribe. The replica answers numbered asks in order. */
 #ifndef PACT_CLIENT_VIEW_H
 #define PACT_CLIENT_VIEW_H
 
@@ -8,42 +10,43 @@
 #include "fs/client/missed.h"
 #include "replica/state/view.h"
 
-/* Somebody waits for something to be in the view. */
+/* A caller that waits for the answer to an ask. */
 struct hold_wait {
     struct hold_wait *next;
-    struct hold_ask ask; /* without a path */
+    struct hold_ask ask; /* Its path is empty. */
     uint64_t until_ms;
-    client_done done; /* NULL: it was asked for ahead */
+    client_done done; /* NULL for a prefetch, for which no caller waits. */
     void *arg;
-    bool joinable; /* others who need these names may wait for the same answer, under the same number */
+    bool joinable; /* Other callers that need the same data may wait for this answer, under the same number. */
 };
 
 struct client_view {
-    struct keeps *keeps;    /* NULL: the client wants no view */
-    uint64_t *known, *open; /* as in client_options; `open` is sorted */
+    struct keeps *keeps;    /* NULL if the client wants no view. */
+    uint64_t *known, *open; /* These are copies from client_options. `open` is sorted. */
     size_t known_count, open_count;
     uint64_t missed_since;
 
-    /* The client thread's own. */
-    struct state *loading;     /* the next view, until all is there that was asked for when the link came up; or NULL */
-    uint64_t last_number;      /* the ask that is answered last of those */
-    unsigned rounds;           /* of asks for it, so far */
-    struct missed missed;      /* the changes that lead to it */
-    bool all;                  /* it is told of the whole tree, as so much is used, or nobody knows what is */
-    uint64_t installed;        /* bytes of this link's records */
-    struct view_bytes pending; /* a step whose end has not come */
+    /* Only the client thread uses these fields. */
+    struct state *loading; /* The view that is being loaded on a new link, or NULL. */
+    uint64_t last_number;  /* The number of the last ask in the current round of loading. */
+    unsigned rounds;       /* How many rounds of asks the loading has taken. */
+    struct missed missed;  /* The changes between the old view and the new one. */
+    /* The client subscribes to the whole tree, because it uses too much of it or does not know which parts it uses. */
+    bool all;
+    uint64_t installed;        /* Bytes of records that were installed on this link. */
+    struct view_bytes pending; /* The start of a step whose end has not arrived yet. */
     struct view_step step;
 
-    /* Under the client's mutex. */
-    struct hold_wait *waits; /* in the order of their numbers */
-    uint64_t asked;          /* the last number given */
-    bool attached;           /* to a replica that serves views: what is asked for is sent at once */
-    bool knows_content;      /* as that replica's ATTACHED said */
+    /* The client's mutex protects these fields. */
+    struct hold_wait *waits; /* Sorted by number. */
+    uint64_t asked;          /* The number of the newest ask. */
+    bool attached;           /* The link leads to a replica that serves views, so asks are sent at once. */
+    bool knows_content;      /* The replica can send a file without its content, as its ATTACHED message said. */
 };
 
 void client_view_open(struct client *client, const struct client_options *options);
-void client_view_close(struct client *client); /* when the client thread has ended */
-/* The link is down: what is being loaded is forgotten. In the client thread. */
+void client_view_close(struct client *client); /* Call it after the client thread has ended. */
+/* Discards the view that is being loaded, when the link has gone down. Only the client thread calls it. */
 void client_view_stop(struct client *client);
 void client_view_take(struct client *client, struct bytes records);
 /* Sends asks, with the mutex held. For a replica of an earlier release it changes their kinds to those that it knows.
@@ -52,15 +55,19 @@ void client_view_send(struct client *client, struct hold_ask *asks, size_t count
 /* Completes the waits up to this number. The mutex is not held. */
 void client_view_answered(struct client *client, uint64_t last_number);
 
-/* client_load.c: asks for all that the present tree has, and more that somebody waits for; installs a step of the view
- * that is being loaded, and returns what view_install does. */
+/* These two are in client_load.c. client_view_begin starts to load a new view: it asks for all that the current tree
+ * has, and for all that callers wait for. client_view_load installs one step of that view, and returns the code of
+ * view_install. */
 void client_view_begin(struct client *client, bool knows_content);
 int client_view_load(struct client *client, struct bytes records);
 
-bool nobody_answers(const struct client *client); /* nor will soon. With the mutex held */
-/* With the mutex held: takes out those who have waited too long, or all; without it they are told so. */
+/* Returns whether no replica can answer now or soon. The caller holds the mutex. */
+bool nobody_answers(const struct client *client);
+/* client_view_late removes and returns the waits that have timed out, or all waits. Its caller holds the mutex.
+ * hold_waits_tell then completes them with `code` and frees them, without the mutex. */
 struct hold_wait *client_view_late(struct client *client, bool all);
 void hold_waits_tell(struct hold_wait *taken, int code);
-uint64_t hold_waits_deadline(const struct hold_wait *waits); /* UINT64_MAX: none */
+/* Returns the earliest timeout, or UINT64_MAX if nothing waits. */
+uint64_t hold_waits_deadline(const struct hold_wait *waits);
 
 #endif

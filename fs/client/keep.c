@@ -7,16 +7,16 @@
 
 struct keep {
     char *path;
-    uint64_t id;   /* the znode at the path, for which HOLD_KEEP was asked; 0: there is none */
-    uint64_t was;  /* the same, before the path was resolved last */
-    uint64_t *way; /* the directories on the path, whose names the view has or was asked for */
+    uint64_t id;   /* The znode at the path, for which HOLD_KEEP was sent, or 0 if there is none. */
+    uint64_t was;  /* The value of `id` before the last resolution. */
+    uint64_t *way; /* The directories along the path. The view has their names, or has asked for them. */
     size_t way_count, way_capacity;
-    uint64_t content; /* of a file: the zxid of the last change for which its content was asked */
+    uint64_t content; /* For a file, the zxid of the last version whose content was asked for. */
 };
 
 struct keeps {
     char *root;
-    uint64_t root_id;   /* 0: not known yet */
+    uint64_t root_id;   /* 0 until the id is known. */
     bool asked_by_path; /* HOLD_KEEP of the root was asked for before its id was known */
     size_t count;
     struct keep list[];
@@ -122,8 +122,9 @@ static bool is_within(const struct state *view, const struct node *node, const s
     return node != NULL;
 }
 
-/* A replica keeps a directory that the key may not read by keeping the grants below it. So a path is asked for again if
- * another keep has ended below it. */
+/* Returns whether HOLD_KEEP must be sent for this path. For a directory that the key may not read, the replica keeps
+ * the granted directories below it instead. Ending another keep below the path can undo that, so the path is then asked
+ * for again. */
 static bool must_ask(const struct keeps *keeps, const struct keep *keep, const struct state *view)
 {
     const struct node *node = state_node(view, keep->id);
@@ -175,7 +176,7 @@ void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *ask
         asks_add(asks, keeps_root ? HOLD_KEEP : HOLD_NAMES, ROOT_ID, keeps->root);
 }
 
-/* --- what must not be let go --- */
+/* --- subscriptions that must stay --- */
 
 bool keeps_cover(const struct keeps *keeps, const struct state *view, const struct node *node)
 {

@@ -23,7 +23,7 @@ struct keeps;
 struct keeps *keeps_new(const char *root, uint64_t root_id, const char *const *paths);
 void keeps_free(struct keeps *keeps); /* NULL is allowed */
 
-/* Adds what a new link must be asked for first. `view` is the tree that the last link left. */
+/* Adds the first asks for a new link. `view` is the tree that the previous link left. */
 void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *asks);
 /* Resolves the paths in the view, and adds what has not been asked for on this link yet. */
 void keeps_follow(struct keeps *keeps, const struct state *view, struct asks *asks);

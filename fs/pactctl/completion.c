@@ -1,12 +1,12 @@
-/* completion: prints what makes a shell complete pactctl's commands and the tree's paths. Names of znodes are other
- * people's text: the scripts never let the shell evaluate them. */
+/* completion: prints a script with which a shell completes pactctl's commands and the tree's paths. Names of znodes are
+ * untrusted, so the scripts never let the shell evaluate them. */
 #include <stdio.h>
 #include <string.h>
 
 #include "fs/pactctl/pactctl.h"
 
-/* Words come from the line as it was typed, as bash splits them at the colon of HOST:PORT. `read` takes a backslash
- * from before what it quotes. */
+/* The script splits the typed line itself, because bash would split HOST:PORT at the colon. `read` without -r removes
+ * the backslashes that quote characters. */
 static const char bash[] =
     "_pactctl() {\n"
     "    local line=${COMP_LINE:0:COMP_POINT} command='' current='' split name i\n"
