@@ -65,10 +65,10 @@ static void print_created(const struct tool *tool, struct where at, const struct
     if (tool->json)
         json_print(json_pack("{s:o,s:I,s:I}", "path", json_text(path, strlen(path)), "id", (json_int_t)result->id,
                              "zxid", (json_int_t)result->zxid));
-    else if (text_has_control(path))
+    else if (isatty(STDOUT_FILENO) && text_has_control(path))
         print_path(path, NULL);
     else
-        puts(path); /* Scripts use this path as it is, also with a backslash. */
+        puts(path); /* Scripts use this path as it is, whatever bytes it has. */
     fflush(stdout);
     free(path);
 }

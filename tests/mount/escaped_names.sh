@@ -25,7 +25,8 @@ check "pactctl locks escapes a host" escapes ctl locks
 check "pactctl sessions escapes a host" escapes ctl sessions
 check "an error escapes a name that a pattern has matched" escapes ctl rm '/d/*'
 check "a usage error escapes its argument" escapes ctl "$hostile"
-check "pactctl create escapes the path that it prints" escapes ctl create "/d/$hostile/new" ''
+on_terminal() { python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' "$@" </dev/null | tr -d '\r'; }
+check "pactctl create escapes the path that it prints on a terminal" escapes on_terminal "$PACT_BIN/pactctl" -s "$SERVERS" create "/d/$hostile/new" ''
 check "pactctl create leaves a backslash for scripts" test "$(ctl create '/a\b' '')" = '/a\b'
 tar -C "$m/d" -cf "$WORK/d.tar" .
 check "pactctl import escapes a name only once" escapes ctl import "$WORK/d.tar" /d
