@@ -286,8 +286,7 @@ DATA=$whole
 
 start_pactd
 check "a write before" "$pactctl" -s "$SERVERS" create /before
-: >"$WORK/pactd.log" # The limit holds for this file too, and the reason must fit.
-prlimit --pid "$PACTD_PID" --fsize=512 # every write behind the first sector fails from now on
+prlimit --pid "$PACTD_PID" --fsize=2048 # Every write behind the fourth sector fails from now on, also to pactd.log.
 "$pactctl" -s "$SERVERS" create /after >"$WORK/out" 2>/dev/null &
 writer=$!
 status=0
