@@ -82,33 +82,30 @@ static void merge(struct state *state, struct lock *lock)
 /* --- granting --- */
 
 /* Makes a lock, not in the table, a holder. */
-static void take(struct apply *apply, struct lock *lock, struct lock_cover *cover)
+static void take(struct apply *apply, struct lock *lock)
 {
-    if (!lock_cover_isolates(cover, lock)) {
-        clear_range(apply->state, lock->locked, lock);
-        merge(apply->state, lock);
-    }
+    clear_range(apply->state, lock->locked, lock);
+    merge(apply->state, lock);
     lock->granted_zxid = apply->state->zxid;
     lock->since_ns = apply->now_ns;
     lock_enter(apply->state, lock);
-    lock_cover_note(cover, lock);
 }
 
 /* One round through the queue. True: somebody was granted; a lock that took the place of a stronger one may let others
  * in that came earlier. */
-static bool grant_round(struct apply *apply, struct locked *locked, struct lock_cover *cover)
+static bool grant_round(struct apply *apply, struct locked *locked)
 {
     bool any = false;
     struct lock_reach reach = {0};
     for (struct lock *lock = lock_first(&locked->waiters), *next; lock != NULL; lock = next) {
         next = lock_next(&locked->waiters, lock);
-        if (lock_waits(apply->state, lock, &reach, cover) || (STATE_BUG(LAST_FIRST) && next != NULL))
+        if (lock_waits(apply->state, lock, &reach) || (STATE_BUG(LAST_FIRST) && next != NULL))
             continue;
         lock_reach_forget(&reach);
         lock_leave(apply->state, lock);
         if (STATE_BUG(GRANTED_TWICE) && lock->handle != 0)
             plant_wait_again(apply->state, part_of(lock, lock->start, lock->end));
-        take(apply, lock, cover);
+        take(apply, lock);
         note(apply, locked, lock);
         any = true;
     }
@@ -119,11 +116,9 @@ static bool grant_round(struct apply *apply, struct locked *locked, struct lock_
 /* The locks of a znode have changed: tells, grants what waits no more for anybody, and ends what is empty. */
 static void settle(struct apply *apply, struct locked *locked)
 {
-    struct lock_cover cover = {0};
     note(apply, locked, NULL);
-    while (grant_round(apply, locked, &cover))
+    while (grant_round(apply, locked))
         ;
-    lock_cover_free(&cover);
     locked_trim(apply->state, locked);
 }
 
@@ -131,9 +126,8 @@ static void settle(struct apply *apply, struct locked *locked)
 static bool grantable(const struct apply *apply, const struct locked *locked)
 {
     struct lock_reach reach = {0};
-    const struct lock_cover no_cover = {0};
     struct lock *lock = lock_first(&locked->waiters);
-    while (lock != NULL && lock_waits(apply->state, lock, &reach, &no_cover))
+    while (lock != NULL && lock_waits(apply->state, lock, &reach))
         lock = lock_next(&locked->waiters, lock);
     lock_reach_forget(&reach);
     return lock != NULL;
@@ -194,9 +188,7 @@ static int join_queue(struct apply *apply, const struct op_lock *op)
 static int hold(struct apply *apply, const struct op_lock *op)
 {
     struct lock *lock = lock_made(apply, op);
-    struct lock_cover cover = {0};
-    take(apply, lock, &cover);
-    lock_cover_free(&cover);
+    take(apply, lock);
     settle(apply, lock->locked);
     return ERR_OK;
 }

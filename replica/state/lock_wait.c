@@ -198,12 +198,11 @@ const struct lock *lock_blocker(const struct state *state, const struct lock *lo
     return other;
 }
 
-bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach,
-                const struct lock_cover *cover)
+bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach)
 {
     if (!hook_alone(&waiter->kept))
         return true;
-    struct lock *holder = lock_cover_admits(cover, waiter) ? NULL : blocking_holder(waiter->locked, waiter);
+    struct lock *holder = blocking_holder(waiter->locked, waiter);
     if (holder == NULL)
         return blocking_waiter(state, waiter, reach) != NULL;
     hook_insert(&waiter->kept, &holder->kept);

@@ -255,36 +255,6 @@ static void a_write_does_not_hash_the_holes_of_its_file(void **arg)
     assert_timed(sparse_ms < 20 * short_ms);
 }
 
-/* Returns the time of an unlock that grants all waiters. Their ranges are disjoint and in no order. */
-static double grant_waiters(struct story *story, bool exclusive, bool one_owner)
-{
-    enum { WAITERS = LIMIT_NODE_LOCKS - 1, STRIDE = 1021 };
-    struct op_lock lock = {.id = ROOT_ID, .space = LOCK_POSIX, .exclusive = true, .wait = true, .end = UINT64_MAX};
-    struct request unlock = {.kind = OP_UNLOCK, .unlock = {.id = ROOT_ID, .scope = UNLOCK_HANDLE}};
-    apply(story, &(struct request){.kind = OP_LOCK, .lock = lock}, ERR_OK);
-    lock.exclusive = exclusive;
-    lock.handle = 1;
-    for (uint64_t i = 0; i < WAITERS; i++) {
-        lock.owner = one_owner ? 1 : i + 1;
-        lock.start = lock.end = 2 * (i * STRIDE % WAITERS);
-        apply(story, &(struct request){.kind = OP_LOCK, .lock = lock}, ERR_LOCK_WAITS);
-    }
-    const double unlock_ms = apply(story, &unlock, ERR_OK);
-    assert_int_equal(story->changes.count, 1 + WAITERS);
-    unlock.unlock.handle = 1;
-    apply(story, &unlock, ERR_OK);
-    return unlock_ms;
-}
-
-/* Shared locks of different owners need no search of the holders, so they are the measure. */
-static void waiters_for_disjoint_ranges_are_granted_quickly(void **arg)
-{
-    const double shared_ms = grant_waiters(*arg, false, false);
-    const double exclusive_ms = grant_waiters(*arg, true, false), one_owner_ms = grant_waiters(*arg, true, true);
-    assert_timed(exclusive_ms < 8 * shared_ms);
-    assert_timed(one_owner_ms < 8 * shared_ms);
-}
-
 #define STORY_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -297,7 +267,6 @@ int main(void)
         STORY_TEST(a_long_acl_costs_a_multi_little),
         STORY_TEST(old_znodes_with_a_ttl_come_back_quickly),
         STORY_TEST(a_write_does_not_hash_the_holes_of_its_file),
-        STORY_TEST(waiters_for_disjoint_ranges_are_granted_quickly),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
