@@ -11,21 +11,14 @@
 
 #include <stdio.h>
 
+#include "fs/client/diff.h"
+#include "fs/client/learner_types.h"
 #include "proto/message.h"
 #include "replica/net/link.h"
 #include "replica/state/state.h"
 #include "replica/state/view.h"
 
 struct client;
-struct client_handover;
-
-enum client_state {
-    CLIENT_CONNECTING, /* never attached yet */
-    CLIENT_CONNECTED,
-    CLIENT_SUSPENDED, /* the session may live, no replica answers; reads go on */
-    CLIENT_EXPIRED,   /* the session was lost; a new one is being made */
-    CLIENT_CLOSED,
-};
 
 struct client_events {
     void *arg;
@@ -54,12 +47,6 @@ struct client_events {
     void (*refused)(void *arg, int code);
     /* Progress while a snapshot or a view is copied: znodes so far and in all. Of a view the total is 0: unknown. */
     void (*progress)(void *arg, uint64_t nodes, uint64_t of);
-};
-
-/* What a session is known by; the secret is the mount's own. */
-struct client_identity {
-    uint64_t session; /* 0: none */
-    uint8_t nonce[SESSION_NONCE_BYTES], secret[SESSION_SECRET_BYTES], cluster[CLUSTER_ID_BYTES];
 };
 
 struct client_options {
@@ -116,23 +103,11 @@ const char *client_ready_text(const struct link_keys *keys, int code); /* such a
 
 /* --- requests --- */
 
-/* Called once for each submitted request, in the client thread with no lock held (or, if it is refused at once, by
- * the submitting thread before client_submit returns). Must not wait; result is borrowed. */
-typedef void (*client_done)(void *arg, const struct result *result);
-
 /* Sends a request under the session. The result's code is what apply gave; or, if it never got a number: NO_QUORUM
  * (no leader for NO_LEADER_GRACE_MS, or op_timeout over while unsent), SESSION_EXPIRED, TOO_MANY, INVALID …; or
  * OUTCOME_UNKNOWN at op_timeout. Encodes at once: the request may go on return. Returns a ticket for
  * client_withdraw. */
 uint64_t client_submit(struct client *client, const struct request *request, client_done done, void *arg);
-/* On which terms a request is submitted. */
-struct client_terms {
-    uint64_t session; /* under this session alone, else SESSION_EXPIRED; 0: any */
-    /* After an OUTCOME_UNKNOWN `done` is called once more, with what became of the request after all; or with
-     * OUTCOME_UNKNOWN again, if its session has ended or nobody can tell. An id of 0: nothing was done. */
-    bool late;
-    uint64_t tag; /* by which it is found in the handover; 0: it is not looked for */
-};
 uint64_t client_submit_on(struct client *client, const struct request *request, const struct client_terms *terms,
                           client_done done, void *arg);
 /* Withdraws a request that was not yet sent: true, and done gets INTERRUPTED (in the client thread, soon). False: it
@@ -196,21 +171,6 @@ typedef void (*client_answered)(void *arg, const struct client_answer *answer);
  * client needs neither a tree nor a session. */
 void client_query(struct client *client, const struct query *query, client_answered answered, void *arg);
 
-struct client_info {
-    enum client_state state;
-    uint64_t session, applied;
-    uint32_t session_timeout_ms, op_timeout_ms;
-    int64_t remaining_ms; /* until this client considers its session expired */
-    uint32_t replica, leader;
-    bool judged;        /* the replicas may refuse what the kernel allows (message_attached) */
-    uint64_t in_flight; /* requests not yet answered */
-    uint64_t names;     /* in the tree as this client has it */
-    uint64_t bytes;     /* of a view: about the memory that it takes */
-    uint8_t cluster[CLUSTER_ID_BYTES];
-    char server[128]; /* the address it is attached to, or last tried */
-    bool answers;     /* the replica has said that it answers client_query */
-    int refusal;      /* why the last attempt to attach failed (enum error); ERR_OK while attached */
-};
 void client_info(struct client *client, struct client_info *info);
 /* The session there is now, if any. */
 void client_identity(struct client *client, struct client_identity *identity);
@@ -230,9 +190,5 @@ void status_print_members(FILE *to, const struct message_status *status);
 struct buffer;
 int client_status(const char *address, const struct link_keys *keys, uint32_t timeout_ms, struct buffer *reply,
                   char *text, size_t text_len);
-
-/* The difference between two trees as changes, in an order that can be carried out: renames, deletes from the leaves
- * up, creates from the root down, data, attributes. */
-void state_diff(const struct state *before, const struct state *after, struct changes *changes);
 
 #endif

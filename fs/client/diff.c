@@ -3,8 +3,9 @@
 
 #include <stdlib.h>
 
-#include "fs/client/client.h"
+#include "fs/client/diff.h"
 #include "fs/client/diff_internal.h"
+#include "replica/state/view.h"
 
 /* --- places --- */
 

@@ -14,7 +14,7 @@
 #ifndef PACT_LEARNER_H
 #define PACT_LEARNER_H
 
-#include "fs/client/client.h"
+#include "fs/client/learner_types.h"
 
 enum {
     LEARNER_HEARTBEAT_MAX_MS = 500, /* between heartbeats; less if the session's timeout is short */

@@ -10,8 +10,7 @@
 
 #include <stdatomic.h>
 
-#include "fs/client/client.h"
-#include "fs/client/servers.h"
+#include "fs/client/learner_types.h"
 
 enum {
     /* Answered requests need slots too, because their callers may not have the result yet. */

@@ -5,7 +5,7 @@
 #ifndef PACT_LEARNER_REQUESTS_H
 #define PACT_LEARNER_REQUESTS_H
 
-#include "fs/client/client.h"
+#include "fs/client/learner_types.h"
 
 struct pending {
     struct pending *next, *previous;

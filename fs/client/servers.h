@@ -2,25 +2,13 @@
 #ifndef PACT_SERVERS_H
 #define PACT_SERVERS_H
 
+#include "fs/client/learner_types.h"
 #include "proto/limits.h"
 #include "proto/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-enum { SERVER_ADDRESS_BYTES = 128 };
-
-struct server {
-    char address[SERVER_ADDRESS_BYTES];
-    uint64_t not_before_ms; /* it refused us: leave it alone until then */
-    bool gone;              /* it is no member any more: forgotten once it is left */
-};
-
-struct servers {
-    struct server list[LIMIT_SERVERS];
-    size_t count, current;
-};
 
 /* HOST:PORT[,…] or inproc:NAME[,…]; `seed` picks the first. ERR_OK, or text says what is wrong: ERR_INVALID (no
  * address, or too many) or ERR_UNREACHABLE (the name server knows none of the hosts). If it does not know one of

@@ -1,7 +1,6 @@
 /* pactctl - the tool for people and scripts. */
 #include <getopt.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +8,6 @@
 #include "fs/pactctl/pactctl.h"
 #include "replica/net/descriptors.h"
 #include "replica/net/signals.h"
-#include "replica/net/stderr_line.h"
 
 struct command {
     const char *name;
@@ -110,8 +108,6 @@ static const struct command commands[] = {
 };
 enum { COMMANDS = sizeof commands / sizeof commands[0] };
 
-size_t usage_line;
-
 void list_commands(const char *argument, char *to, size_t cap)
 {
     size_t len = 0;
@@ -119,32 +115,6 @@ void list_commands(const char *argument, char *to, size_t cap)
     for (size_t i = 0; i < COMMANDS && len < cap; i++)
         if (strstr(commands[i].arguments, argument) != NULL)
             len += (size_t)snprintf(to + len, cap - len, " %s", commands[i].name);
-}
-
-__attribute__((format(printf, 2, 0))) static void complain(size_t line, const char *format, va_list arguments)
-{
-    char prefix[48] = "pactctl";
-    if (line != 0)
-        snprintf(prefix, sizeof prefix, "pactctl: line %zu", line);
-    stderr_vline(prefix, format, arguments);
-}
-
-int fail(const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    complain(0, format, arguments);
-    va_end(arguments);
-    return EXIT_FAILED;
-}
-
-int usage(const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    complain(usage_line, format, arguments);
-    va_end(arguments);
-    return EXIT_USAGE;
 }
 
 static void print_indented(const char *text, int indent)
@@ -180,18 +150,6 @@ static void print_help(const struct command *command)
          "\n  -h, --help              print this help"
          "\n  -V, --version           print the version"
          "\n\nExit status: 0 on success, 1 on failure, 2 for an invalid command line.");
-}
-
-void wait_for_signal(void)
-{
-    const sigset_t set = signals_to_end();
-    int number;
-    sigwait(&set, &number);
-}
-
-void block_signals(void)
-{
-    signals_mask_end(SIG_BLOCK);
 }
 
 #define LETTERS "s:k:jhV"

@@ -77,7 +77,7 @@ bool drop_default_key(struct tool *tool);
 /* Why the replicas refuse, in words. */
 const char *refusal_text(const struct tool *tool, int code);
 
-/* --- status.c --- */
+/* --- survey.c --- */
 
 struct arena;
 /* tool_find, then asks the servers until one answers that knows a leader, else takes the first answer. EXIT_DONE, or
@@ -107,6 +107,9 @@ uint32_t last_name_bytes(struct where at);
 /* "-10m": so long ago; or a zxid. EXIT_DONE, or EXIT_USAGE after a message. */
 int parse_moment(const char *text, struct moment *moment);
 bool parse_number(const char *text, int64_t *number); /* 0 … INT64_MAX */
+enum { TIME_TEXT_BYTES = 40 };
+/* A time since 1970, to the second. */
+void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
 
 /* --- parents.c --- */
 
@@ -178,9 +181,6 @@ void progress_end(struct progress *progress);
 /* --- read.c --- */
 
 const char *kind_name(enum node_kind kind);
-enum { TIME_TEXT_BYTES = 40 };
-/* A time since 1970, to the second. */
-void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
 
 /* --- json.c --- */
 

@@ -1,6 +1,7 @@
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "fs/client/moment.h"
 #include "fs/pactctl/pactctl.h"
@@ -181,4 +182,11 @@ int parse_request(int count, char **words, struct request *request, struct edit 
 int parse_moment(const char *text, struct moment *moment)
 {
     return moment_parse(text, moment) == ERR_OK ? EXIT_DONE : usage("not a zxid, nor a time as -10m: %s", text);
+}
+
+void time_text(int64_t ns, char text[TIME_TEXT_BYTES])
+{
+    time_t seconds = (time_t)(ns / 1000000000);
+    struct tm tm;
+    strftime(text, TIME_TEXT_BYTES, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &tm));
 }

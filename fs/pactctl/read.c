@@ -139,13 +139,6 @@ int command_sync(struct tool *tool, int count, char **words)
     return EXIT_DONE;
 }
 
-void time_text(int64_t ns, char text[TIME_TEXT_BYTES])
-{
-    time_t seconds = (time_t)(ns / 1000000000);
-    struct tm tm;
-    strftime(text, TIME_TEXT_BYTES, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &tm));
-}
-
 static void print_session_text(const struct session_info *info)
 {
     char opened[TIME_TEXT_BYTES], host[ESCAPED * LIMIT_HOST_BYTES + 1];

@@ -16,6 +16,7 @@
 
 #include "fs/pactctl/pactctl.h"
 #include "replica/net/clock.h"
+#include "replica/net/signals.h"
 
 /* The time between SIGTERM and SIGKILL. It is less than the eighth of session_timeout that remains when a client gives
  * up its session. */
@@ -212,4 +213,16 @@ int runner_finish(struct runner *runner)
     while (runner->child != 0)
         runner_wait(runner, NO_LIMIT_MS);
     return runner->status;
+}
+
+void wait_for_signal(void)
+{
+    const sigset_t set = signals_to_end();
+    int number;
+    sigwait(&set, &number);
+}
+
+void block_signals(void)
+{
+    signals_mask_end(SIG_BLOCK);
 }

@@ -7,7 +7,6 @@
 #include <utlist.h>
 
 #include "replica/runtime/attachment.h"
-#include "replica/runtime/ensemble.h"
 #include "replica/runtime/inquiries.h"
 #include "replica/runtime/leader_query.h"
 #include "replica/runtime/past.h"
@@ -29,20 +28,12 @@ static const char *no_quorum(const struct replica *replica)
 static const char another_history[] = "the mount has seen another history of this cluster";
 static const char later_history[] = "the mount has seen a later history than this replica has";
 
-/* Returns whether the client applies entries itself and knows only versions before `version`. A view receives only the
- * results of entries, so its version does not matter. */
-static bool applies_only(const struct attachment *attachment, uint32_t version)
-{
-    bool follows = attachment->state != FRESH && attachment->state != CLOSING && !attachment->asked.view;
-    return follows && attachment->asked.state_version_max < version;
-}
-
 /* Logs a client that keeps the ensemble from moving to a state version that its replicas know. */
 static void name_older(const struct replica *replica, const struct attachment *attachment)
 {
     const struct message_attach *asked = &attachment->asked;
     if (asked->state_version_max > state_version(replica->state) ||
-        !applies_only(attachment, replica->state_version_max))
+        !attachment_applies_only(attachment, replica->state_version_max))
         return;
     report(REPORT_INFO,
            "a mount or pactctl of %.*s, pid %" PRIu32 ", knows no later state version than %" PRIu32
@@ -224,8 +215,8 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
         const uint64_t session = proven_session(replica, attach);
         if (attach_asks_stale(attach))
             attach_send_stale(replica, attachment, attach);
-        else if (!attach->view || !attach->reads || !ensemble_was_up_to_date(replica) ||
-                 !replica_is_committed(replica) || !may_read_alone(replica, attachment, session))
+        else if (!attach->view || !attach->reads || !status_was_up_to_date(replica) || !replica_is_committed(replica) ||
+                 !may_read_alone(replica, attachment, session))
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
         else if (has_seen_later(replica, attach)) /* Without a leader that only shows that this replica is behind. */
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, later_history);
@@ -360,23 +351,13 @@ void attach_new_leader(struct replica *replica)
     attach_resend(replica);
 }
 
-uint32_t attach_clients_version(const struct replica *replica)
-{
-    const struct attachment *attachment;
-    uint32_t version = replica->state_version_max;
-    DL_FOREACH(replica->attachments, attachment)
-    if (applies_only(attachment, version))
-        version = attachment->asked.state_version_max;
-    return version < replica->state_version_max ? version : 0;
-}
-
 void attach_new_version(struct replica *replica)
 {
     struct attachment *attachment;
     attachment_wake_all(replica);
     DL_FOREACH(replica->attachments, attachment)
     {
-        if (applies_only(attachment, state_version(replica->state)))
+        if (attachment_applies_only(attachment, state_version(replica->state)))
             attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the ensemble has gone on to a newer state version");
     }
 }
@@ -456,15 +437,4 @@ void attach_free(struct replica *replica)
     attachment_wake_all(replica);
     DL_FOREACH_SAFE(replica->attachments, attachment, next)
     remove_attachment(replica, attachment);
-}
-
-size_t attach_count(const struct replica *replica)
-{
-    const struct attachment *attachment;
-    size_t count = 0;
-    DL_FOREACH(replica->attachments, attachment)
-    count += attachment->state == ATTACHED;
-    DL_FOREACH(replica->resting, attachment)
-    count++;
-    return count;
 }

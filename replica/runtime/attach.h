@@ -25,8 +25,6 @@ void attach_withdrawn(struct replica *replica);
 void attach_resend(struct replica *replica);
 /* Resubmits to the new leader the requests that the old one had not logged. */
 void attach_new_leader(struct replica *replica);
-/* Returns the newest state version that all clients here can apply, or 0 if they know this replica's newest. */
-uint32_t attach_clients_version(const struct replica *replica);
 /* Refuses the mounts that do not know the new state version, since they can no longer apply entries. */
 void attach_new_version(struct replica *replica);
 /* Disconnects the clients, for example when this replica has long had no leader. Another replica may have one. */
@@ -37,7 +35,6 @@ void attach_send_away(struct replica *replica);
  */
 bool attach_pump(struct replica *replica, uint64_t *due_ms);
 void attach_free(struct replica *replica);
-size_t attach_count(const struct replica *replica); /* counts only links that have completed ATTACH */
 
 /* --- attach_send.c: sends to one client. An error shows as the link going down --- */
 

@@ -54,3 +54,30 @@ void attachment_wake_all(struct replica *replica)
     while (replica->resting)
         attachment_wake(replica, replica->resting);
 }
+
+bool attachment_applies_only(const struct attachment *attachment, uint32_t version)
+{
+    bool follows = attachment->state != FRESH && attachment->state != CLOSING && !attachment->asked.view;
+    return follows && attachment->asked.state_version_max < version;
+}
+
+size_t attach_count(const struct replica *replica)
+{
+    const struct attachment *attachment;
+    size_t count = 0;
+    DL_FOREACH(replica->attachments, attachment)
+    count += attachment->state == ATTACHED;
+    DL_FOREACH(replica->resting, attachment)
+    count++;
+    return count;
+}
+
+uint32_t attach_clients_version(const struct replica *replica)
+{
+    const struct attachment *attachment;
+    uint32_t version = replica->state_version_max;
+    DL_FOREACH(replica->attachments, attachment)
+    if (attachment_applies_only(attachment, version))
+        version = attachment->asked.state_version_max;
+    return version < replica->state_version_max ? version : 0;
+}

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "replica/runtime/attach.h"
+#include "replica/runtime/attachment.h"
 #include "replica/runtime/compare.h"
 #include "replica/runtime/leader_query.h"
 #include "replica/runtime/members.h"
@@ -97,17 +98,6 @@ void ensemble_caught_up(struct replica *replica)
     }
     if (replica->turned_down)
         peers_ask_again(replica);
-}
-
-/* Zab stores a current epoch only once the leader's whole history is durable here. The tree has that history if all of
- * the log is applied, as after a start, or if the replica has served since and has applied what is committed. */
-bool ensemble_was_up_to_date(const struct replica *replica)
-{
-    if (store_epochs(replica->store).current == 0 || !cluster_is_named(replica->state))
-        return false;
-    if (replica->elections > 0)
-        return !pipeline_lags(replica);
-    return state_zxid(replica->state) >= store_last_zxid(replica->store);
 }
 
 /* The whole log is committed, and the sessions' timeouts restart now. Usually all or nearly all of the log is applied
@@ -207,7 +197,7 @@ static void reset(struct replica *replica, struct member *member, int code)
     report(REPORT_DEBUG, "the link to member %u is reset: %s", member->id, error_text(code));
     follower_unfeed(replica, member);
     leader_queries_forget_peer(replica, member->id);
-    if (member->id == install_from(replica))
+    if (member->id == replica->install.peer)
         install_abort(replica);
     member->up = member->greeted = false;
     mesh_drop(replica->mesh, member->id, clock_ms());

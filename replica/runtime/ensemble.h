@@ -21,12 +21,6 @@ void ensemble_applied(struct replica *replica, const struct entry *entry, const 
 void ensemble_mind_others(struct replica *replica);
 /* Runs once all committed entries are applied: a leader now does the work that it had to postpone. */
 void ensemble_caught_up(struct replica *replica);
-/*
- * Returns whether the tree contains all that the ensemble had committed when this replica last led or followed. That is
- * false for a new data directory, and while the first synchronisation is only partly received or applied. Such a tree
- * lacks names that exist, so it must not be shown to clients.
- */
-bool ensemble_was_up_to_date(const struct replica *replica);
 
 /* --- peers.c --- */
 
@@ -59,8 +53,6 @@ bool followers_pump(struct replica *replica);
 
 /* Notes that `peer` has announced a snapshot at `zxid`. */
 void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid);
-/* Returns the peer that sends the snapshot, or 0 if there is none. */
-uint32_t install_from(const struct replica *replica);
 /* Feeds snapshot bytes of any length to loader_feed in small pieces, and gives way between them. */
 int install_feed(struct snapshot_loader *loader, const uint8_t *at, size_t len);
 void install_chunk(struct replica *replica, struct bytes chunk);

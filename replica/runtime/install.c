@@ -35,11 +35,6 @@ void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid)
     replica->install.zxid = zxid;
 }
 
-uint32_t install_from(const struct replica *replica)
-{
-    return replica->install.peer;
-}
-
 /* A disk error stops the replica. Bad data from the leader, or a full disk, only resets the link. */
 static void failed(struct replica *replica, int code)
 {

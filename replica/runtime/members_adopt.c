@@ -6,8 +6,6 @@
 #include "replica/runtime/members_internal.h"
 #include "replica/runtime/pipeline.h"
 
-enum { DONE_TICKS = 2000 / TICK_MS }; /* A leader has had the time to log what it can. */
-
 static bool read_logged(const struct replica *replica, struct membership *members)
 {
     uint64_t zxid;
@@ -133,16 +131,6 @@ bool adopt_lead(struct replica *replica)
 
 /* --- the end of an adoption --- */
 
-/* A leader's first entry is the list, so a state that has an entry of this term has the list that counts. */
-static void end_override(struct replica *replica)
-{
-    if (state_zxid(replica->state) >> 32 != zab_epoch(replica->zab) || !zab_list_settled(replica->zab) ||
-        pipeline_lags(replica) || (replica_leads(replica) && !adopt_is_logged(replica)))
-        return;
-    replica->roster->overrides = false;
-    members_loaded(replica);
-}
-
 void members_changed_by_request(struct replica *replica)
 {
     if (replica->roster->adopts && replica->serving && !replica->roster->overrides) {
@@ -151,45 +139,4 @@ void members_changed_by_request(struct replica *replica)
     }
     for (size_t i = 0; i < replica->member_count && replica_leads(replica); i++)
         replica->members[i]->said.adopts = false;
-}
-
-static void warn_of_own_address(struct replica *replica)
-{
-    struct roster *roster = replica->roster;
-    struct membership members;
-    uint64_t zxid;
-    if (members_logged(replica, &zxid).len == 0 || zxid == roster->warned_zxid || pipeline_lags(replica))
-        return;
-    members_now(replica, &members, &zxid);
-    roster->warned_zxid = zxid;
-    const struct listed *listed = membership_find(&members, replica->id);
-    const struct listed *given = membership_find(&roster->given, replica->id);
-    if (members.count > 1 && listed && given && members_names(listed, store_identity(replica->store)) &&
-        !member_is_same_place(&listed->place, &given->place))
-        report(REPORT_WARN,
-               "--ensemble has replica %u at %s:%u:%u, but the ensemble's list has it at %s:%u:%u, and mounts are told "
-               "that. If the replica has moved, start it with --adopt",
-               replica->id, given->place.host, given->place.peer_port, given->place.client_port, listed->place.host,
-               listed->place.peer_port, listed->place.client_port);
-}
-
-void adopt_tick(struct replica *replica)
-{
-    struct roster *roster = replica->roster;
-    if (!replica->serving)
-        return;
-    if (roster->overrides)
-        end_override(replica);
-    if (!roster->adopts)
-        warn_of_own_address(replica);
-    if (!roster->adopts || roster->overrides)
-        return;
-    roster->adopts = !adopt_is_logged(replica);
-    if (roster->adopts && ++roster->served_ticks != DONE_TICKS)
-        return;
-    members_adopt_done(replica);
-    if (roster->adopts)
-        report(REPORT_WARN,
-               "--adopt: the members are not yet those of --ensemble. That needs a leader with --adopt, and "
-               "no running member outside the list (see pactctl member remove)");
 }

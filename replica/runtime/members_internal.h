@@ -5,6 +5,8 @@
  *   members_start.c    collects the facts for that rule, and takes its steps
  *   members_answers.c  what the peers answer, in greetings and introductions
  *   members_adopt.c    --adopt
+ *   members_adopt_tick.c  the end of an adoption
+ *   members_notes.c    which options have acted
  *   members_recover.c  --recover
  *   members_links.c    where the links to the others go
  *   members_notice.c   says why nobody leads */
@@ -64,9 +66,6 @@ void members_parse(struct bytes text, struct membership *members);
 
 /* --- members_start.c --- */
 
-/* Records on disk that --adopt has acted. */
-void members_adopt_done(struct replica *replica);
-
 /* --- members_answers.c --- */
 
 /* Forgets old answers, and introduces this replica to the members that have no link with it. Runs every tick. */
@@ -90,8 +89,21 @@ uint32_t adopt_left_out(const struct replica *replica);
 void adopt_overriding_list(const struct replica *replica, struct membership *members);
 /* On a settled leader, logs what --adopt asks for, here or on a follower. Returns true if it logged a list. */
 bool adopt_lead(struct replica *replica);
+
+/* --- members_adopt_tick.c --- */
+
 /* Ends an adoption that has taken effect. Runs every tick. */
 void adopt_tick(struct replica *replica);
+
+/* --- members_notes.c --- */
+
+/* Returns the number by which the disk remembers --adopt. Another id or another list makes it another request. */
+uint32_t members_adoption_of(const struct replica *replica);
+int members_keep_notes(struct replica *replica, struct start_notes notes);
+/* Records on disk that these options have acted, or must not act any more. */
+int members_spend(struct replica *replica, unsigned options);
+/* Records on disk that --adopt has acted. */
+void members_adopt_done(struct replica *replica);
 
 /* --- members_recover.c --- */
 

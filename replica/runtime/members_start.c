@@ -78,38 +78,6 @@ bool members_await_list(const struct replica *replica)
 
 /* --- options that act once --- */
 
-/* Returns the number by which the disk remembers --adopt. Another id or another list makes it another request. */
-static uint32_t adoption_of(const struct replica *replica)
-{
-    return (uint32_t)hash_bytes(replica->ensemble, strlen(replica->ensemble), replica->id) | 1;
-}
-
-static int keep_notes(struct replica *replica, struct start_notes notes)
-{
-    const struct start_notes kept = store_start_notes(replica->store);
-    if (notes.adopted == kept.adopted && notes.recovered == kept.recovered && notes.superseded == kept.superseded)
-        return ERR_OK;
-    return store_set_start_notes(replica->store, notes);
-}
-
-/* Records on disk that these options have acted, or must not act any more. */
-static int spend(struct replica *replica, unsigned options)
-{
-    struct start_notes notes = store_start_notes(replica->store);
-    if (options & ASKS_ADOPT)
-        notes.adopted = adoption_of(replica);
-    notes.recovered |= (options & ASKS_RECOVER) != 0;
-    replica->roster->options &= ~options;
-    return keep_notes(replica, notes);
-}
-
-void members_adopt_done(struct replica *replica)
-{
-    const int code = spend(replica, ASKS_ADOPT);
-    if (code != ERR_OK)
-        replica_fail(replica, code, "recording that --adopt has acted");
-}
-
 /* An earlier release kept no notes, and ignored --adopt once the ids were those on the disk. If such an option was left
  * on the command line of a single replica, it must not now cut that replica off from the members added since. */
 static bool was_adopted_unnoted(const struct replica *replica, struct start_notes notes)
@@ -126,9 +94,9 @@ static int take_options(struct replica *replica, const struct replica_options *o
     if (!options->adopt)
         notes.adopted = 0;
     else if (was_adopted_unnoted(replica, notes))
-        notes.adopted = adoption_of(replica);
+        notes.adopted = members_adoption_of(replica);
     notes.recovered &= options->recover;
-    if (options->adopt && notes.adopted != adoption_of(replica))
+    if (options->adopt && notes.adopted != members_adoption_of(replica))
         roster->options |= ASKS_ADOPT;
     else if (options->adopt)
         report(REPORT_INFO, "--adopt is ignored: it has acted already. It acts again after a start without it");
@@ -136,7 +104,7 @@ static int take_options(struct replica *replica, const struct replica_options *o
         roster->options |= ASKS_RECOVER;
     else if (options->recover)
         report(REPORT_WARN, "--recover is ignored: it acts once. To recover again, first start once without it");
-    return keep_notes(replica, notes);
+    return members_keep_notes(replica, notes);
 }
 
 static bool votes_alone(const struct replica *replica)
@@ -160,7 +128,7 @@ static int spend_idle_options(struct replica *replica)
     }
     if (disk != HAS_LIST || adopt_is_logged(replica) || (roster->options & ASKS_RECOVER))
         idle |= roster->options & ASKS_ADOPT;
-    const int code = spend(replica, idle);
+    const int code = members_spend(replica, idle);
     roster->adopts = (roster->options & ASKS_ADOPT) != 0;
     return code;
 }
@@ -203,7 +171,7 @@ static int take_over(struct replica *replica)
     notes.superseded = false;
     int code = cluster_is_named(replica->state) ? restore_skip_epochs(replica->store, replica->state) : ERR_OK;
     if (code == ERR_OK)
-        code = keep_notes(replica, notes);
+        code = members_keep_notes(replica, notes);
     if (code == ERR_OK)
         code = store_set_member_ids(replica->store, replica->roster->ids);
     return code;
@@ -277,7 +245,7 @@ static int recover(struct replica *replica, char *text, size_t text_len)
     start_let_go(replica);
     int code = recover_alone(replica);
     if (code == ERR_OK)
-        code = spend(replica, ASKS_RECOVER);
+        code = members_spend(replica, ASKS_RECOVER);
     if (code != ERR_OK)
         return error_say(code, text, text_len, "--recover failed: %s", store_error(replica->store));
     replica->roster->told_zxid = 0;
@@ -297,7 +265,7 @@ static int decline(struct replica *replica, char *text, size_t text_len)
     if (!replica->roster->recover_stays)
         return ERR_EXISTS;
     report(REPORT_WARN, "%s", text);
-    const int code = spend(replica, ASKS_RECOVER);
+    const int code = members_spend(replica, ASKS_RECOVER);
     return code == ERR_OK ? ERR_OK : error_say(code, text, text_len, "%s", store_error(replica->store));
 }
 
@@ -305,7 +273,7 @@ static int retire(struct replica *replica, char *text, size_t text_len)
 {
     struct start_notes notes = store_start_notes(replica->store);
     notes.superseded = true;
-    if (keep_notes(replica, notes) != ERR_OK)
+    if (members_keep_notes(replica, notes) != ERR_OK)
         report(REPORT_ERROR, "%s", store_error(replica->store));
     return error_say(ERR_OTHER_CLUSTER, text, text_len,
                      "the ensemble of replica %u has gone on without this data directory: move the directory away, "

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <time.h>
 
-#include "replica/runtime/ensemble.h"
 #include "replica/runtime/html.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/page_locks.h"
@@ -234,7 +233,7 @@ void page_print(struct page *page, const struct replica *replica, FILE *to)
     print_verdict(replica, status, &verdict, to);
     fprintf(to, "<h1>Replica %" PRIu32 "</h1>\n", replica->id);
     print_members(status, to);
-    if (!replica->serving && !ensemble_was_up_to_date(replica))
+    if (!replica->serving && !status_was_up_to_date(replica))
         fputs("<p>This replica has not received the ensemble's tree yet, and serves nobody.</p>\n", to);
     else if (page->locks)
         page_print_locks(replica->state, now_ns, to);

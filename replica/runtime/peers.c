@@ -139,7 +139,7 @@ static void on_refused(struct replica *replica, struct member *member, const str
 
 static void on_zab(struct replica *replica, const struct member *member, const struct zab_message *zab)
 {
-    if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != install_from(replica))
+    if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != replica->install.peer)
         install_announced(replica, member->id, zab->zxid);
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_RECEIVE, .peer = member->id, .message = zab});
     ensemble_run(replica); /* The event borrows the message, so Zab must run now. */
@@ -170,7 +170,7 @@ static void on_entries(struct replica *replica, const struct member *member, con
 
 static void on_snapshot(struct replica *replica, const struct member *member, const struct peer_message *message)
 {
-    if (member->id != install_from(replica))
+    if (member->id != replica->install.peer)
         return;
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_HEARD, .peer = member->id});
     if (message->kind == PEER_SNAPSHOT_CHUNK)
@@ -396,7 +396,7 @@ void peers_lose(struct replica *replica, struct member *member)
     member->report = (struct own_report){0};
     if (!known)
         return;
-    if (member->id == install_from(replica))
+    if (member->id == replica->install.peer)
         install_abort(replica);
     follower_unfeed(replica, member);
     leader_queries_forget_peer(replica, member->id);

@@ -353,6 +353,12 @@ void due_sweep(struct replica *replica);
 
 /* status.c: fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message);
+/*
+ * Returns whether the tree contains all that the ensemble had committed when this replica last led or followed. That is
+ * false for a new data directory, and while the first synchronisation is only partly received or applied. Such a tree
+ * lacks names that exist, so it must not be shown to clients.
+ */
+bool status_was_up_to_date(const struct replica *replica);
 /* members_notice.c: periodically finds out why no leader can be elected, and reports it once. `alone` means that there
  * has been no leader for a while. */
 void status_look(struct replica *replica, bool alone);

@@ -1,9 +1,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "replica/runtime/attach.h"
+#include "replica/runtime/attachment.h"
 #include "replica/runtime/members.h"
 #include "replica/runtime/pipeline.h"
+#include "replica/runtime/restore.h"
 #include "replica/state/tree_limit.h"
 
 enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at each tick. */
@@ -185,4 +186,15 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .members_zxid = zxid,
     };
     memcpy(message->status.cluster, state_cluster(state), CLUSTER_ID_BYTES);
+}
+
+/* Zab stores a current epoch only once the leader's whole history is durable here. The tree has that history if all of
+ * the log is applied, as after a start, or if the replica has served since and has applied what is committed. */
+bool status_was_up_to_date(const struct replica *replica)
+{
+    if (store_epochs(replica->store).current == 0 || !cluster_is_named(replica->state))
+        return false;
+    if (replica->elections > 0)
+        return !pipeline_lags(replica);
+    return state_zxid(replica->state) >= store_last_zxid(replica->store);
 }

@@ -1,4 +1,4 @@
-/* access.c - checks whether a session may do what it requests, and stores the ACL lists of znodes. */
+/* access.c - checks whether a session may do what it requests. */
 #include <string.h>
 
 #include "proto/memory.h"
@@ -12,54 +12,6 @@ struct lost_access {
 };
 
 enum { OTHERS_READ = 04, OTHERS_WRITE = 02, OTHERS_SEARCH = 01, MODE_STICKY = 01000 };
-
-/* The length includes the NUL. */
-static const struct bytes open_list = {"\037world:anyone", sizeof "\037world:anyone"};
-
-/* --- the lists of znodes --- */
-
-bool access_is_open(struct bytes acl)
-{
-    return bytes_equal(acl, open_list);
-}
-
-struct bytes node_acl(const struct node *name)
-{
-    const struct node *node = node_target(name);
-    if (node->attr.flags & NODE_OPEN)
-        return open_list;
-    return blob_bytes(node->more == NULL ? NULL : node->more->attr.acl);
-}
-
-static struct blob *own_list(const struct node *node)
-{
-    return node->more == NULL ? NULL : node->more->attr.acl;
-}
-
-void access_share(struct node *node, const struct node *like)
-{
-    struct blob *own = own_list(node), *other = own_list(like);
-    if (own == NULL || other == NULL || own == other || !bytes_equal(blob_bytes(own), blob_bytes(other)))
-        return;
-    node->more->attr.acl = blob_ref(other);
-    blob_unref(own);
-}
-
-void access_set(struct node *node, struct bytes acl, const struct node *like)
-{
-    bool open = access_is_open(acl);
-    node->attr.flags = (uint8_t)((node->attr.flags & ~NODE_OPEN) | (open ? NODE_OPEN : 0));
-    if (node->more != NULL) {
-        blob_unref(node->more->attr.acl);
-        node->more->attr.acl = NULL;
-    }
-    if (open || acl.len == 0)
-        return;
-    node_need_more(node)->attr.acl = blob_new(acl.at, acl.len);
-    access_share(node, like);
-}
-
-/* --- authorization --- */
 
 static bool any_is_super(struct bytes ids)
 {
@@ -307,54 +259,9 @@ bool change_allows(const struct state *state, const struct change *change, uint6
     return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(&actor, parent);
 }
 
-int apply_may(const struct apply *apply, const struct node *node, unsigned perms)
+bool access_may_take(const struct actor *actor, const struct node *name)
 {
-    return access_judge(&apply->actor, node, perms) ? ERR_OK : ERR_ACCESS;
-}
-
-int apply_may_take(const struct apply *apply, const struct node *name)
-{
-    if (apply->actor.limits != NULL && !grant_may_take(apply->actor.limits, name))
-        return ERR_ACCESS;
-    if (apply->actor.name_rights && is_plain_client(&apply->actor) && !is_clients_name(name) &&
-        !others_may_take(&apply->actor, name))
-        return ERR_ACCESS;
-    return apply_may(apply, name->parent, ACL_DELETE);
-}
-
-int apply_may_take_others(const struct apply *apply, const struct node *name, const struct host_user *user)
-{
-    if (!apply->actor.name_rights)
-        return ERR_OK;
-    for (const struct node *other = node_target(name); other != NULL; other = node_next_name(other))
-        if (other != name &&
-            (apply_may_take(apply, other) != ERR_OK || (user != NULL && !host_user_may_take(user, other))))
-            return ERR_ACCESS;
-    return ERR_OK;
-}
-
-int apply_set_acl(struct apply *apply, const struct op_set_acl *op)
-{
-    int code;
-    struct node *node = apply_find(apply, op->at, &code);
-    if (node == NULL)
-        return code;
-    node = node_target(node);
-    code = apply_may(apply, node, ACL_ADMIN);
-    if (code != ERR_OK)
-        return code;
-    if (op->aversion != NO_VERSION_CHECK && op->aversion != node->attr.aversion)
-        return ERR_BAD_VERSION;
-    if (apply->client != NULL && op->acl.len == 0)
-        return ERR_INVALID;
-    apply_changed(apply, node);
-    node->attr.aversion++;
-    access_set(node, op->acl, node->parent == NULL ? node : node->parent);
-    if (apply->client != NULL && (node->attr.flags & NODE_ANY_KIND) != 0) {
-        uint32_t others = node_is_directory(node) ? op->others : op->others & 06;
-        node->attr.mode = (uint16_t)((node->attr.mode & ~07u) | others);
-    }
-    changes_add(apply->changes, CHANGE_ATTR, node);
-    apply_result_id(apply, node);
-    return ERR_OK;
+    if (actor->limits != NULL && !grant_may_take(actor->limits, name))
+        return false;
+    return !actor->name_rights || !is_plain_client(actor) || is_clients_name(name) || others_may_take(actor, name);
 }

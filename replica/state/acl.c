@@ -2,9 +2,11 @@
 
 #include <string.h>
 
+#include "proto/errors.h"
 #include "replica/state/address.h"
-#include "replica/state/internal.h"
+#include "replica/state/blob.h"
 #include "replica/state/text_set.h"
+#include "replica/state/wire.h"
 
 /* Removes `skip` bytes, an id and its NUL from the start of the list. Returns false if the id is incomplete. */
 static bool take_id(struct bytes *list, size_t skip, struct bytes *id)
@@ -197,4 +199,26 @@ unsigned acl_of_everybody(struct bytes acl)
         if (bytes_equal(item.id, everybody))
             perms |= item.perms;
     return perms;
+}
+
+size_t id_public_len(struct bytes id)
+{
+    static const char scheme[] = "digest:";
+    const size_t user = sizeof scheme - 1;
+    const char *colon = bytes_begin_with(id, scheme) ? memchr((const char *)id.at + user, ':', id.len - user) : NULL;
+    return colon == NULL ? id.len : (size_t)(colon + 1 - (const char *)id.at);
+}
+
+struct bytes acl_mask(struct bytes acl, uint8_t room[LIMIT_ACL_BYTES])
+{
+    struct writer out = {room};
+    for (struct acl_item item; acl_next(&acl, &item);) {
+        const size_t len = id_public_len(item.id);
+        put_u8(&out, (uint8_t)item.perms);
+        put_bytes(&out, item.id.at, len);
+        if (len < item.id.len)
+            put_u8(&out, 'x');
+        put_u8(&out, 0);
+    }
+    return (struct bytes){room, (size_t)(out.at - room)};
 }

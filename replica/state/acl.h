@@ -61,4 +61,9 @@ bool acl_allows(struct acl_verdicts *verdicts, struct bytes acl, struct bytes id
 /* The permissions that the list gives to "world:anyone". */
 unsigned acl_of_everybody(struct bytes acl);
 
+/* Returns how many bytes of an id come before its digest; all of them if it has none. */
+size_t id_public_len(struct bytes id);
+/* Returns a copy of a list with "x" for each digest. The copy is in `room`, and is not longer than the list. */
+struct bytes acl_mask(struct bytes acl, uint8_t room[LIMIT_ACL_BYTES]);
+
 #endif

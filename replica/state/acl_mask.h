@@ -9,7 +9,5 @@
 
 /* Returns whether the list of a znode has a digest that the principal may not know. */
 bool acl_is_masked(const struct state *state, uint64_t principal, const struct node *node);
-/* Returns a copy of a list with "x" for each digest. The copy is in `room`, and is not longer than the list. */
-struct bytes acl_mask(struct bytes acl, uint8_t room[LIMIT_ACL_BYTES]);
 
 #endif

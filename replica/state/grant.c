@@ -107,12 +107,6 @@ bool grant_modes_allow(const struct principal_info *who, const struct node *name
     return true;
 }
 
-void directory_place_of(const struct node *directory, struct directory_place *place)
-{
-    const struct node_attr *attr = &directory->attr;
-    *place = (struct directory_place){directory->id, node_parent_id(directory), attr->mode, attr->uid, attr->gid};
-}
-
 unsigned grant_directory_rights(const struct principal_info *who, uint64_t id, directory_finder *find, const void *arg)
 {
     struct directory_place at;

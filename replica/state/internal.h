@@ -21,6 +21,7 @@
 
 #include "replica/state/blob.h"
 #include "replica/state/hook.h"
+#include "replica/state/path.h"
 #include "replica/state/principal.h"
 #include "replica/state/state.h"
 #include "replica/state/table.h"
@@ -233,6 +234,8 @@ struct state {
     uint64_t view_room;      /* state_tree_room of the whole state, as last told */
     struct walk *walks;      /* under way: walk.h */
     struct pager *pager;     /* has the znodes that are not in memory (pager.h); NULL: all are */
+    struct node *(*page_in)(struct pager *pager, uint64_t id);
+    struct node *(*page_in_child)(struct pager *pager, const struct node *parent, struct bytes name);
 };
 
 struct state *state_blank(void); /* without even a root: what the loader starts with */
@@ -385,6 +388,10 @@ bool member_add(struct state *state, const struct member_info *member);
 const struct principal_info *principal_find(const struct state *state, uint64_t id);
 /* Adds it in its place, or replaces that of the same id. False: there are too many. */
 bool principal_put(struct state *state, const struct principal_info *info);
+void principal_drop(struct state *state, uint64_t id); /* The principal must exist. */
+const struct principal_info *principal_find_named(const struct state *state, struct bytes name); /* NULL: none */
+/* Returns the initial record of a built-in principal. */
+struct principal_info principal_built_in(uint64_t id);
 
 /* --- grant.c: what a principal's grants allow; a `who` may be one that was revoked: it has none --- */
 
@@ -438,10 +445,12 @@ struct actor {
     bool name_rights;                    /* the state has STATE_VERSION_NAME_RIGHTS */
 };
 struct actor access_actor(const struct state *state, const struct session *session, uint64_t principal);
-/* The one judge: whether he may do any of `perms`. */
+/* Returns whether the actor has any of `perms`. All checks of rights end here. */
 bool access_judge(const struct actor *actor, const struct node *node, unsigned perms);
 /* Returns whether the actor may use this name of a znode, whatever the znode's other names allow. */
 bool access_judge_name(const struct actor *actor, const struct node *name);
+/* Returns whether grants and modes let the actor remove this name. The directory's ACL list is not checked. */
+bool access_may_take(const struct actor *actor, const struct node *name);
 /* What change_allows needs of a znode that goes. */
 struct lost_access *access_lose(const struct node *node);
 
@@ -575,14 +584,5 @@ int apply_find_place(struct apply *apply, struct where at, const struct lifetime
 void apply_take_place(struct apply *apply, struct node *node, const struct place *place);
 /* Takes a name out of its directory, with its weight. */
 void apply_take_out(struct apply *apply, struct node *node);
-
-/* --- path.c --- */
-
-/* Takes the first component off a path. False if nothing is left. */
-bool path_next(struct bytes *path, struct bytes *component);
-/* The last component and what comes before it, without the '/' between. */
-void path_split(struct bytes path, struct bytes *before, struct bytes *last);
-int path_check(struct bytes path);
-int name_check(struct bytes name);
 
 #endif

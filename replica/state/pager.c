@@ -330,6 +330,8 @@ bool pager_attach(struct pager *pager, struct state *state, uint64_t nodes)
 {
     pager->state = state;
     state->pager = pager;
+    state->page_in = pager_find;
+    state->page_in_child = pager_find_child;
     if (state->root == NULL)
         build_top(pager, nodes);
     return pager_error(pager) == ERR_OK;

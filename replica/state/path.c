@@ -1,6 +1,8 @@
 #include <string.h>
 
-#include "replica/state/internal.h"
+#include "proto/errors.h"
+#include "proto/limits.h"
+#include "replica/state/path.h"
 
 static struct bytes part(struct bytes of, size_t from, size_t len)
 {

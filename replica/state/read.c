@@ -197,3 +197,9 @@ bool node_xattr(const struct node *node, struct bytes name, struct bytes *value)
 {
     return xattr_find(node_xattrs(node), name, value);
 }
+
+void directory_place_of(const struct node *directory, struct directory_place *place)
+{
+    const struct node_attr *attr = &directory->attr;
+    *place = (struct directory_place){directory->id, node_parent_id(directory), attr->mode, attr->uid, attr->gid};
+}

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "proto/memory.h"
-#include "replica/state/snapshot.h"
 #include "replica/state/wire.h"
 
 /* `head` has the frame and the copied parts. `data` is sent after them. */

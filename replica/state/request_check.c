@@ -26,17 +26,6 @@ int timeout_check(uint32_t timeout_ms)
     return within ? ERR_OK : ERR_INVALID;
 }
 
-int xattr_name_check(struct bytes name)
-{
-    if (!bytes_begin_with(name, "user."))
-        return ERR_NOT_SUPPORTED;
-    if (bytes_begin_with(name, "user.pact."))
-        return ERR_NOT_PERMITTED; /* those are computed */
-    if (name.len > LIMIT_XATTR_NAME_BYTES)
-        return ERR_NAME_TOO_LONG;
-    return name.len == strlen("user.") || has_nul(name) ? ERR_INVALID : ERR_OK;
-}
-
 static int where_check(struct where at)
 {
     if (at.id == 0 || at.id > LIMIT_NODE_ID)

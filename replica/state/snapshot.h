@@ -11,6 +11,7 @@
 #define PACT_SNAPSHOT_H
 
 #include "proto/limits.h"
+#include "replica/state/wire.h"
 
 enum record_kind {
     RECORD_GLOBALS = 1,
@@ -27,7 +28,6 @@ enum record_kind {
 
 #define SNAPSHOT_MAGIC "pactsnap"
 enum { SNAPSHOT_MAGIC_BYTES = 8, SNAPSHOT_FORMAT = 1 };
-enum { RECORD_FRAME_BYTES = 5 };
 /* The largest payload: a znode's head, xattrs with their framing, data. A session with all its results is smaller. */
 enum { RECORD_MAX_BYTES = 4096 + 4 * LIMIT_XATTRS_BYTES + LIMIT_DATA_BYTES };
 

@@ -2,7 +2,7 @@
 
 #include "proto/memory.h"
 #include "replica/state/hash.h"
-#include "replica/state/pager.h"
+#include "replica/state/internal.h"
 #include "replica/state/walk.h"
 
 /* Ids made one after the other lie side by side, as they are likely to be used together; runs of them lie anywhere. */
@@ -38,7 +38,7 @@ struct node *tree_entry(const struct state *state, uint64_t id)
     struct node *node = node_of(table_chain(&state->by_id, tree_hash_of(id)));
     while (node != NULL && node->id != id)
         node = node_of(node->by_id.next);
-    return node == NULL && state->pager != NULL ? pager_find(state->pager, id) : node;
+    return node == NULL && state->pager != NULL ? state->page_in(state->pager, id) : node;
 }
 
 struct node *tree_node(const struct state *state, uint64_t id)
@@ -58,7 +58,7 @@ static struct node *child_hashed(const struct state *state, const struct node *p
 struct node *tree_child(const struct state *state, const struct node *parent, struct bytes name)
 {
     struct node *node = child_hashed(state, parent, name, tree_hash_below(parent->id, name));
-    return node == NULL && state->pager != NULL ? pager_find_child(state->pager, parent, name) : node;
+    return node == NULL && state->pager != NULL ? state->page_in_child(state->pager, parent, name) : node;
 }
 
 struct node *tree_find(const struct state *state, struct where at, int *code)

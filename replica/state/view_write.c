@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "proto/memory.h"
-#include "replica/state/acl_mask.h"
 #include "replica/state/lock.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"

@@ -109,4 +109,6 @@ static inline int64_t get_i64(struct reader *reader)
     return (int64_t)get_u64(reader);
 }
 
+enum { RECORD_FRAME_BYTES = 5 }; /* a record's kind and length, as replica/state/snapshot.h describes them */
+
 #endif

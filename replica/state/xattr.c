@@ -80,3 +80,14 @@ enum node_special xattr_special(struct bytes packed)
     }
     return SPECIAL_NONE;
 }
+
+int xattr_name_check(struct bytes name)
+{
+    if (!bytes_begin_with(name, "user."))
+        return ERR_NOT_SUPPORTED;
+    if (bytes_begin_with(name, "user.pact."))
+        return ERR_NOT_PERMITTED; /* those are computed */
+    if (name.len > LIMIT_XATTR_NAME_BYTES)
+        return ERR_NAME_TOO_LONG;
+    return name.len == strlen("user.") || memchr(name.at, 0, name.len) != NULL ? ERR_INVALID : ERR_OK;
+}

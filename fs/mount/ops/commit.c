@@ -15,7 +15,6 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/close_report.h"
-#include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/origin_commit.h"
 #include "fs/mount/ops/release.h"
 #include "fs/mount/processes/fence.h"

@@ -69,4 +69,8 @@ void commit_timed(struct handle *handle);
 /* Commits the handle's writes if they are due and can be sent now. Takes over a reference to the handle. */
 void commit_due(struct handle *handle);
 
+/* The handlers of the kernel's requests, as ops.h describes them. */
+void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
+void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
+
 #endif

@@ -2,6 +2,8 @@
 #ifndef PACT_OPS_H
 #define PACT_OPS_H
 
+#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/release.h"
 #include "fs/mount/view/mount.h"
 
 /* lookup.c: what only reads. */
@@ -47,14 +49,6 @@ void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t 
 /* Opens the first handle of an unnamed file. */
 int io_open_unnamed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void io_close(struct mount *mount, uint64_t fh); /* of a handle that the kernel never saw */
-
-/* release.c */
-void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
-void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
-
-/* commit.c */
-void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
-void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
 
 /* flock.c: advisory locks. */
 void op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock);

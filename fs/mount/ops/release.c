@@ -9,7 +9,6 @@
 #include "fs/mount/ops/call.h"
 #include "fs/mount/ops/close_report.h"
 #include "fs/mount/ops/commit.h"
-#include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/release.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/process.h"

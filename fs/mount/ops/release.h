@@ -16,4 +16,8 @@ void release_unseen(struct handle *handle);
 /* Retries removing a handle's unborn file after an attempt that reached no replica. */
 void release_again(struct handle *handle);
 
+/* The handlers of the kernel's requests, as ops.h describes them. */
+void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+
 #endif
