@@ -6,7 +6,7 @@
 #ifndef PACT_CODEC_H
 #define PACT_CODEC_H
 
-#include "proto/errors.h"
+#include "proto/base/errors.h"
 #include "proto/message.h"
 #include "proto/peer.h"
 #include "proto/request.h"

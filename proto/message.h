@@ -14,7 +14,7 @@
 #ifndef PACT_MESSAGE_H
 #define PACT_MESSAGE_H
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 #include "proto/query.h"
 
 enum message_kind {
@@ -42,7 +42,7 @@ enum message_kind {
     MESSAGE_RECORDS = 22, /* replica → client: the next bytes of its view (replica/state/view.h) */
 };
 
-/* What a view wants to be told of: see replica/runtime/holds.h. */
+/* What a view wants to be told of: see replica/view/subscriptions.h. */
 enum hold_kind {
     HOLD_NODE = 1,  /* a znode itself */
     HOLD_NAMES = 2, /* a directory and its names */

@@ -37,7 +37,7 @@ struct peer_hello {
     uint32_t state_version_min, state_version_max; /* what it can apply */
     uint32_t state_version;                        /* what its state is at */
     struct bytes version;                          /* of the program */
-    struct bytes list;  /* the list that was logged last (replica/state/membership.h); empty: none was */
+    struct bytes list;  /* the list that was logged last (replica/state/base/membership.h); empty: none was */
     uint64_t list_zxid; /* … by this entry */
     /* Earlier releases send zeros for the rest. */
     uint32_t leader;    /* whom it follows, or itself; 0: it has no leader */

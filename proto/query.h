@@ -1,6 +1,6 @@
 /*
  * query.h - one-time queries, with which a client reads the tree without keeping a copy of it. The result consists of
- * the records of replica/state/tell.h.
+ * the records of replica/view/query_result.h.
  */
 #ifndef PACT_QUERY_H
 #define PACT_QUERY_H
@@ -21,7 +21,7 @@ enum query_kind {
 
 /* How much the result says about each znode. */
 enum query_detail {
-    TELL_LISTED = 0,  /* its name and the first fields of the table in tell_record.c, for a listing */
+    TELL_LISTED = 0,  /* its name and the first fields of the table in query_record.c, for a listing */
     TELL_STAT = 1,    /* all of its stat */
     TELL_CONTENT = 2, /* its attributes, policy and data as well */
     TELL_LAST = TELL_CONTENT

@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "proto/bytes.h"
-#include "proto/little_endian.h"
+#include "proto/base/bytes.h"
+#include "proto/base/little_endian.h"
 
 enum { ROOT_ID = 1 };           /* the root's znode id; others count up from 2 and are never reused */
 enum { NO_VERSION_CHECK = -1 }; /* an expected version that accepts any */
@@ -418,9 +418,9 @@ enum member_change { MEMBER_ADD = 1, MEMBER_REMOVE = 2, MEMBER_REPLACE = 3 };
 
 /*
  * Changes the list of members. A session requests a `change`, and the leader checks it. If the change is possible, the
- * leader first logs an entry of its own, which has the whole new list (replica/state/membership.h) but no session and
- * no `change`. That entry needs a majority of both the old and the new list. The leader then logs the request with its
- * result in `code`.
+ * leader first logs an entry of its own, which has the whole new list (replica/state/base/membership.h) but no session
+ * and no `change`. That entry needs a majority of both the old and the new list. The leader then logs the request with
+ * its result in `code`.
  */
 struct op_set_members {
     enum member_change change;
@@ -539,7 +539,7 @@ struct request {
     };
 };
 
-/* How the stamps of entries relate to clocks. replica/runtime/timekeeper.h has the rules. */
+/* How the stamps of entries relate to clocks. replica/runtime/core/timekeeper.h has the rules. */
 struct time_base {
     int64_t offset_ns;     /* an entry's date is its stamp plus this */
     uint64_t boot;         /* identifies the current boot of the leader's host; 0 if unknown */

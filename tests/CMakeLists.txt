@@ -3,8 +3,8 @@
 #   threads  those of them with more than one thread: ThreadSanitizer runs these
 #   scenario tests/scenario/*.txt: traces of the Zab core, played by run_scenarios (--rewrite FILE… takes what it says now)
 #   rules    tests/unit/*.sh: who may know whom, what the pure libraries may touch, the documentation
-#   mount    tests/mount/*.sh (but lib.sh): whole programs, as root. They find the programs in $PACT_BIN and the
-#            helpers built of tests/mount/*.c in $PACT_TESTS
+#   mount    tests/mount/*/*.sh (but support/): whole programs, as root. They find the programs in $PACT_BIN and the
+#            helpers built of tests/mount/*/*.c in $PACT_TESTS
 #   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
 #   sim      tests/sim: whole ensembles in simulated time: seeds, planted bugs, the checkers themselves
 #   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus/NAME, and seeds_*.c make some
@@ -23,7 +23,7 @@ endif()
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.c)
 if(support_sources)
   add_library(pact_test_support STATIC ${support_sources})
-  target_link_libraries(pact_test_support PUBLIC pact_import pact_tar pact_client pact_replica pact_store pact_net pact_state)
+  target_link_libraries(pact_test_support PUBLIC pact_import pact_tar pact_client pact_replica)
   if(PACT_SANITIZE STREQUAL thread)
     target_link_options(pact_test_support INTERFACE LINKER:--undefined=syscall) # support/seen_close.c has it
   endif()
@@ -48,10 +48,10 @@ foreach(source ${unit_sources})
   set_tests_properties(unit.${name} PROPERTIES LABELS "${labels}" TIMEOUT 600 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-# What finds views that are wrong is tried as well: each bug that can be planted (replica/runtime/plant_holds.h) must fail it.
+# What finds views that are wrong is tried as well: each bug that can be planted (replica/view/plant_view.h) must fail it.
 # Planted bugs tell a sanitizer nothing.
 if(NOT PACT_SANITIZE)
-file(GLOB holds_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/runtime/holds*.c)
+file(GLOB holds_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/view/subscriptions*.c)
 add_executable(holds_planted unit/test_holds.c ${holds_sources})
 target_compile_definitions(holds_planted PRIVATE PACT_PLANT)
 target_link_libraries(holds_planted PRIVATE pact_test_support pact_replica pact_state PkgConfig::CMOCKA)
@@ -84,7 +84,7 @@ foreach(script ${rule_scripts})
 endforeach()
 
 # Helpers of the mount tests: one program for each C file.
-file(GLOB helper_sources CONFIGURE_DEPENDS mount/*.c)
+file(GLOB helper_sources CONFIGURE_DEPENDS mount/*/*.c)
 foreach(source ${helper_sources})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
@@ -92,11 +92,11 @@ foreach(source ${helper_sources})
   target_link_libraries(${name} PRIVATE Threads::Threads)
 endforeach()
 
-# Those of several files: the cases of mount/posix.sh, the models and the calls of mount/fsx.sh and mount/fsx_tree.sh.
-add_library(pact_journal STATIC mount/fsx/journal.c)
+# Those of several files: the cases of mount/files/posix.sh, the models and the calls of mount/files/fsx.sh and mount/files/fsx_tree.sh.
+add_library(pact_journal STATIC mount/files/fsx/journal.c)
 target_include_directories(pact_journal PUBLIC ${PROJECT_SOURCE_DIR})
 foreach(name posix fsx fsx_tree)
-  file(GLOB parts CONFIGURE_DEPENDS mount/${name}/*.c)
+  file(GLOB parts CONFIGURE_DEPENDS mount/files/${name}/*.c)
   list(FILTER parts EXCLUDE REGEX "/journal[.]c$")
   add_executable(${name} ${parts})
   target_link_libraries(${name} PRIVATE pact_journal)
@@ -104,24 +104,24 @@ endforeach()
 # The cases ignore the results of their preparations, since the calls that follow show them and are compared with tmpfs.
 target_compile_options(posix PRIVATE -Wno-unused-result)
 
-# Writes a ZooKeeper's files for mount/import.sh.
-add_executable(zk_sample mount/import/zk_sample.c)
+# Writes a ZooKeeper's files for mount/zookeeper/import.sh.
+add_executable(zk_sample mount/zookeeper/import/zk_sample.c)
 target_link_libraries(zk_sample PRIVATE pact_test_support)
 
-# A unit test that fails on demand, for mount/second_try.sh.
-add_executable(timed_sample mount/second_try/timed_sample.c support/timed.c)
+# A unit test that fails on demand, for mount/operations/second_try.sh.
+add_executable(timed_sample mount/operations/second_try/timed_sample.c support/timed.c)
 target_include_directories(timed_sample PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(timed_sample PRIVATE PkgConfig::CMOCKA)
 
-# pactd with the bugs that mount/zookeeper_histories.sh must find.
+# pactd with the bugs that mount/zookeeper/zookeeper_histories.sh must find.
 file(GLOB pactd_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/pactd/*.c)
-add_executable(pactd_planted mount/zookeeper/plant.c ${pactd_sources} ${PROJECT_SOURCE_DIR}/replica/state/apply_session.c
+add_executable(pactd_planted mount/zookeeper/planted/plant.c ${pactd_sources} ${PROJECT_SOURCE_DIR}/replica/state/apply/apply_session.c
                              ${PROJECT_SOURCE_DIR}/replica/zk/queue.c ${PROJECT_SOURCE_DIR}/replica/zk/reply.c)
 target_compile_definitions(pactd_planted PRIVATE PACT_PLANT)
 target_link_libraries(pactd_planted PRIVATE pact_replica)
 
-file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*.sh)
-list(FILTER mount_scripts EXCLUDE REGEX "/lib[.]sh$")
+file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
+list(FILTER mount_scripts EXCLUDE REGEX "/support/")
 # What counts milliseconds or takes both processors has them for itself.
 set(alone catchup crash failover netns storm)
 # These count the names that a mount has kept.
@@ -129,8 +129,6 @@ set(counts_kept mounting)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
 set(essential at backup borders missed export fsx fsx_tree holds links locks members metrics posix restore session zookeeper)
-# Label soak: only with --soak.
-set(soak ghost_overflow upgrade_released upgrade_views container debian_13 fetched zookeeper_patroni zookeeper_clickhouse zookeeper_curator)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without
@@ -142,11 +140,14 @@ foreach(script ${mount_scripts})
     mount.${name}
     PROPERTIES LABELS mount TIMEOUT 900 SKIP_RETURN_CODE 77
                ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment}")
-  foreach(label essential soak)
-    if(name IN_LIST ${label})
-      set_property(TEST mount.${name} APPEND PROPERTY LABELS ${label})
-    endif()
-  endforeach()
+  if(name IN_LIST essential)
+    set_property(TEST mount.${name} APPEND PROPERTY LABELS essential)
+  endif()
+  # A script with the line "# Label: soak" runs only with --soak.
+  file(STRINGS ${script} is_long REGEX "^# Label: soak$")
+  if(is_long)
+    set_property(TEST mount.${name} APPEND PROPERTY LABELS soak)
+  endif()
   # drop_caches acts on the whole machine, so it must not happen beside a test that counts what a mount has kept.
   file(STRINGS ${script} uses_caches REGEX drop_caches)
   if(uses_caches OR name IN_LIST counts_kept)

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 void ask_add(struct ask **asks, uint64_t until_ms, client_told told, void *arg)
 {

@@ -11,10 +11,10 @@
 
 #include <stdio.h>
 
-#include "fs/client/diff.h"
-#include "fs/client/learner_types.h"
+#include "fs/client/diff/diff.h"
+#include "fs/client/learner/learner_types.h"
 #include "proto/message.h"
-#include "replica/net/link.h"
+#include "replica/net/link/link.h"
 #include "replica/state/state.h"
 #include "replica/state/view.h"
 
@@ -163,7 +163,7 @@ struct client_answer {
     int code;      /* ERR_OK; as state_find says; NOT_SUPPORTED: the replica is an older one and knows no such query; or
                       UNREACHABLE, NO_QUORUM …, if nobody has answered for op_timeout */
     uint64_t zxid; /* of the state when it began */
-    struct bytes records; /* replica/state/tell.h, checked; borrowed */
+    struct bytes records; /* replica/view/query_result.h, checked; borrowed */
 };
 /* Called once, in the client thread with no lock held, or before client_query returns. Must not wait. */
 typedef void (*client_answered)(void *arg, const struct client_answer *answer);

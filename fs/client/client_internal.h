@@ -13,7 +13,7 @@
 #include "fs/client/ask.h"
 #include "fs/client/client_view.h"
 #include "fs/client/inbox.h"
-#include "fs/client/learner.h"
+#include "fs/client/learner/learner.h"
 #include "fs/client/queries.h"
 #include "fs/client/servers.h"
 #include "fs/client/tree.h"

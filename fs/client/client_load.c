@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "fs/client/client_internal.h"
-#include "proto/memory.h"
-#include "proto/number.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 /* A tree that changes faster than it is loaded must not keep the new view back for ever. */
 enum { LOAD_ROUNDS = 256 };

@@ -11,9 +11,9 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/client_turn.h"
-#include "fs/client/learner_handover.h"
-#include "proto/number.h"
-#include "replica/net/clock.h"
+#include "fs/client/learner/learner_handover.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
 
 /* --- carrying out what the learner asks for --- */
 

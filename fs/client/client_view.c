@@ -5,9 +5,9 @@
 #include <utlist.h>
 
 #include "fs/client/client_internal.h"
-#include "proto/memory.h"
-#include "proto/number.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
 
 /* A step of at least this size that reports no change is taken to be part of a directory listing. */
 enum { LISTING_STEP_BYTES = 4096 };

@@ -4,7 +4,7 @@
 #define PACT_FETCH_H
 
 #include "proto/query.h"
-#include "replica/net/link.h"
+#include "replica/net/link/link.h"
 #include "replica/state/state.h"
 
 struct fetch_options {

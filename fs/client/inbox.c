@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { KEPT_BYTES = 1024 * 1024 }; /* room kept when empty; a rare larger burst gives it back */
 

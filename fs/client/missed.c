@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "proto/memory.h"
-#include "proto/number.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 void missed_free(struct missed *missed)
 {

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "proto/memory.h"
-#include "replica/state/tell.h"
+#include "proto/base/memory.h"
+#include "replica/view/query_result.h"
 
 void queries_add(struct queries *queries, const struct query *query, uint64_t now_ms, client_answered answered,
                  void *arg)

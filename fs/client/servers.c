@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/errors.h"
+#include "proto/base/errors.h"
 #include "replica/net/address.h"
 
 static int add_server(struct servers *servers, const char *at, size_t len, char *text, size_t text_len)

@@ -2,8 +2,8 @@
 #ifndef PACT_SERVERS_H
 #define PACT_SERVERS_H
 
-#include "fs/client/learner_types.h"
-#include "proto/limits.h"
+#include "fs/client/learner/learner_types.h"
+#include "proto/base/limits.h"
 #include "proto/message.h"
 
 #include <stdbool.h>

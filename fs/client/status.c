@@ -3,8 +3,8 @@
 #include <poll.h>
 
 #include "fs/client/client_internal.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 struct exchange {
     bool up, answered;

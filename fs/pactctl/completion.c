@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fs/pactctl/pactctl.h"
+#include "fs/pactctl/tool/pactctl.h"
 
 /* The script splits the typed line itself, because bash would split HOST:PORT at the colon. `read` without -r removes
  * the backslashes that quote characters. */

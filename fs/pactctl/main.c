@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/pactctl/pactctl.h"
-#include "replica/net/descriptors.h"
-#include "replica/net/signals.h"
+#include "fs/pactctl/tool/pactctl.h"
+#include "replica/os/descriptors.h"
+#include "replica/os/signals.h"
 
 struct command {
     const char *name;

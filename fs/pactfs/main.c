@@ -13,9 +13,9 @@
 
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/supervisor.h"
-#include "replica/net/descriptors.h"
-#include "replica/net/privileges.h"
-#include "replica/net/stderr_line.h"
+#include "replica/os/descriptors.h"
+#include "replica/os/privileges.h"
+#include "replica/os/stderr_line.h"
 
 static int complain(const char *text)
 {

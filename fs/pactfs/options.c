@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "fs/client/servers.h"
-#include "proto/quantity.h"
-#include "proto/text.h"
+#include "proto/base/quantity.h"
+#include "proto/base/text.h"
 #include "replica/net/port.h"
-#include "replica/net/stderr_line.h"
+#include "replica/os/stderr_line.h"
 
 /* What the options point into lives as long as the process, however many -o there are. */
 static void keep(char *list)

@@ -2,7 +2,7 @@
 #ifndef PACT_SIGNALS_H
 #define PACT_SIGNALS_H
 
-#include "replica/net/signals.h"
+#include "replica/os/signals.h"
 
 static inline sigset_t signals_awaited(void)
 {

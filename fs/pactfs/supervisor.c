@@ -42,11 +42,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
-#include "replica/net/clock.h"
+#include "replica/os/clock.h"
 
 enum {
     CRASHES = 5, /* within … */

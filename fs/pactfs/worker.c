@@ -10,11 +10,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
-#include "replica/net/descriptors.h"
-#include "replica/net/stderr_line.h"
+#include "replica/os/descriptors.h"
+#include "replica/os/stderr_line.h"
 #include "replica/runtime/embedded.h"
 
 enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "replica/state/hash.h"
-#include "replica/state/wire.h"
+#include "replica/state/base/hash.h"
+#include "replica/state/base/wire.h"
 
 enum {
     MAGIC_BYTES = 8,

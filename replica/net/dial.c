@@ -1,5 +1,5 @@
 #include "replica/net/endpoint.h"
-#include "replica/net/frame.h"
+#include "replica/net/link/frame.h"
 #include "replica/net/port.h"
 #include "replica/net/sp.h"
 

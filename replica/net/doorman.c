@@ -10,8 +10,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "proto/memory.h"
-#include "proto/number.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/net/socket.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "proto/little_endian.h"
+#include "proto/base/little_endian.h"
 #include "replica/net/mesh_internal.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "proto/little_endian.h"
+#include "proto/base/little_endian.h"
 #include "replica/net/mesh_internal.h"
 
 #include <assert.h>

@@ -8,7 +8,7 @@
 #ifndef PACT_MESH_H
 #define PACT_MESH_H
 
-#include "replica/net/link.h"
+#include "replica/net/link/link.h"
 
 struct mesh;
 

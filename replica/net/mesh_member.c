@@ -15,7 +15,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "proto/little_endian.h"
+#include "proto/base/little_endian.h"
 
 /* --- events of its link --- */
 

@@ -1,7 +1,7 @@
 #include "replica/net/port.h"
-#include "proto/hash_table.h"
-#include "replica/net/frame.h"
-#include "replica/net/seal.h"
+#include "proto/base/hash_table.h"
+#include "replica/net/link/frame.h"
+#include "replica/net/link/seal.h"
 #include "replica/net/sp.h"
 
 #include <sodium.h>

@@ -6,7 +6,7 @@
 #ifndef PACT_PORT_H
 #define PACT_PORT_H
 
-#include "replica/net/link.h"
+#include "replica/net/link/link.h"
 
 /* "[HOST:]PORT" → "HOST:PORT", with `host` where there is none. False: it is neither. */
 bool address_complete(const char *spec, const char *host, char *to, size_t to_len);

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 struct host { /* as long as the process: a thread may be asking for it */
     struct host *next;

@@ -1,7 +1,7 @@
 #include "replica/net/sp_internal.h"
 
-#include "replica/net/descriptors.h"
 #include "replica/net/socket.h"
+#include "replica/os/descriptors.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #ifndef PACT_SP_INTERNAL_H
 #define PACT_SP_INTERNAL_H
 
-#include "proto/hash_table.h"
+#include "proto/base/hash_table.h"
 #include "replica/net/sp.h"
 
 #include <sys/epoll.h>

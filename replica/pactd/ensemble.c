@@ -3,9 +3,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "proto/text.h"
+#include "proto/base/text.h"
 #include "replica/pactd/options.h"
-#include "replica/state/membership.h"
+#include "replica/state/base/membership.h"
 
 enum { PART_BYTES = 320 };
 

@@ -4,15 +4,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "replica/net/descriptors.h"
-#include "replica/net/privileges.h"
-#include "replica/net/signals.h"
-#include "replica/net/stderr_line.h"
+#include "replica/os/descriptors.h"
+#include "replica/os/privileges.h"
+#include "replica/os/report.h"
+#include "replica/os/signals.h"
+#include "replica/os/stderr_line.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/owner.h"
 #include "replica/runtime/replica.h"
-#include "replica/runtime/report.h"
-#include "replica/zk/port_tls.h"
+#include "replica/zk/port/port_tls.h"
 
 static struct replica *volatile serving;
 

@@ -8,15 +8,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "proto/memory.h"
-#include "proto/quantity.h"
-#include "proto/text.h"
+#include "proto/base/memory.h"
+#include "proto/base/quantity.h"
+#include "proto/base/text.h"
 #include "replica/net/port.h"
-#include "replica/net/stderr_line.h"
+#include "replica/os/report.h"
+#include "replica/os/stderr_line.h"
 #include "replica/pactd/config.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/options_internal.h"
-#include "replica/runtime/report.h"
 #include "replica/state/state.h"
 
 static const char help[] =

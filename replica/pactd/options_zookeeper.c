@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/errors.h"
-#include "proto/limits.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
 #include "replica/net/port.h"
 #include "replica/pactd/options_internal.h"
-#include "replica/zk/port_tls.h"
+#include "replica/zk/port/port_tls.h"
 
 /* The host defaults to the one at which this replica listens. */
 static void take_address(const struct options *options, const char *name, const char *spec, char to[HOST_PORT_BYTES])

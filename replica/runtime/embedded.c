@@ -16,10 +16,10 @@
 
 #include <sodium.h>
 
-#include "proto/memory.h"
-#include "replica/net/signals.h"
+#include "proto/base/memory.h"
+#include "replica/os/report.h"
+#include "replica/os/signals.h"
 #include "replica/runtime/replica.h"
-#include "replica/runtime/report.h"
 #include "replica/store/disk.h"
 #include "replica/store/store.h"
 

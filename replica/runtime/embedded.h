@@ -9,7 +9,7 @@
 #ifndef PACT_EMBEDDED_H
 #define PACT_EMBEDDED_H
 
-#include "replica/runtime/options.h"
+#include "replica/runtime/core/options.h"
 
 struct embedded;
 

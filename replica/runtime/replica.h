@@ -5,7 +5,7 @@
 #ifndef PACT_REPLICA_H
 #define PACT_REPLICA_H
 
-#include "replica/runtime/options.h"
+#include "replica/runtime/core/options.h"
 
 struct replica;
 

@@ -1,7 +1,7 @@
 /* digest.c - one number for everything that a later entry can depend on: a sum of hashes, kept up to date. */
 #include <string.h>
 
-#include "replica/state/hash.h"
+#include "replica/state/base/hash.h"
 #include "replica/state/record.h"
 
 enum {

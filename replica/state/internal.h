@@ -19,13 +19,13 @@
 #ifndef PACT_STATE_INTERNAL_H
 #define PACT_STATE_INTERNAL_H
 
-#include "replica/state/blob.h"
-#include "replica/state/hook.h"
-#include "replica/state/path.h"
+#include "replica/state/base/blob.h"
+#include "replica/state/base/hook.h"
+#include "replica/state/base/path.h"
+#include "replica/state/base/table.h"
+#include "replica/state/base/treap.h"
 #include "replica/state/principal.h"
 #include "replica/state/state.h"
-#include "replica/state/table.h"
-#include "replica/state/treap.h"
 #include "replica/state/tree_limit.h"
 #include "replica/state/view.h"
 

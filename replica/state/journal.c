@@ -14,7 +14,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/internal.h"
 
 static void image_take(struct image *image, const struct node *node)

@@ -2,10 +2,10 @@
  * follow from the znodes. */
 #include <assert.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/plant.h"
+#include "replica/state/base/time_math.h"
 #include "replica/state/internal.h"
-#include "replica/state/plant.h"
-#include "replica/state/time_math.h"
 
 static bool may_become_due(const struct node *node)
 {

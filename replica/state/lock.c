@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 static struct locked *locked_of(struct branch *by_id)
 {

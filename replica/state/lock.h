@@ -19,7 +19,7 @@
 #ifndef PACT_LOCK_H
 #define PACT_LOCK_H
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/internal.h"
 
 struct lock {

@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "proto/memory.h"
-#include "replica/state/hash.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/hash.h"
 #include "replica/state/lock.h"
 
 static struct lock_owner *owner_at(const struct link *by_owner)

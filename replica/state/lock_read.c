@@ -1,7 +1,7 @@
 /* lock_read.c - locks as readers see them. */
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/lock.h"
 
 static bool fill_info(const struct lock *lock, struct lock_info *info)

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/internal.h"
 
 struct node *node_new(uint64_t id, unsigned kind)

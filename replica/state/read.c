@@ -1,7 +1,7 @@
 /* read.c - the tree as readers see it. */
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/internal.h"
 
 const struct node *state_node(const struct state *state, uint64_t id)

@@ -2,7 +2,7 @@
  * record_read.c is the reverse. Each state has exactly one encoding: what is zero is left out. */
 #include "replica/state/record.h"
 
-#include "replica/state/wire.h"
+#include "replica/state/base/wire.h"
 
 /* By length and hash. */
 static void put_blob(struct writer *out, const struct blob *blob)

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
-#include "replica/state/hash.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/hash.h"
 #include "replica/state/internal.h"
 
 static struct session *session_of_id(const struct link *link)

@@ -19,10 +19,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/record_queue.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/record.h"
-#include "replica/state/record_queue.h"
-#include "replica/state/wire.h"
 
 struct snapshot_cursor {
     struct state *state;

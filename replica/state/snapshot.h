@@ -10,8 +10,8 @@
 #ifndef PACT_SNAPSHOT_H
 #define PACT_SNAPSHOT_H
 
-#include "proto/limits.h"
-#include "replica/state/wire.h"
+#include "proto/base/limits.h"
+#include "replica/state/base/wire.h"
 
 enum record_kind {
     RECORD_GLOBALS = 1,

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/lock.h"
 
 struct state *state_blank(void)

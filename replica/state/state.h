@@ -13,11 +13,11 @@
 #ifndef PACT_STATE_H
 #define PACT_STATE_H
 
-#include "proto/errors.h"
-#include "proto/limits.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
 #include "proto/request.h"
-#include "replica/state/acl.h"
-#include "replica/state/data.h"
+#include "replica/state/base/acl.h"
+#include "replica/state/base/data.h"
 
 /* The versions of the rules that this code can apply; proto/README.md says what each one adds. A state begins at
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above

@@ -1,7 +1,7 @@
 /* time_base.c - the state's time base (proto/request.h), and its record in snapshots. */
+#include "replica/state/base/time_math.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/record.h"
-#include "replica/state/time_math.h"
-#include "replica/state/wire.h"
 
 const struct time_base *state_time_base(const struct state *state)
 {

@@ -1,9 +1,9 @@
 /* touched.c - records which nodes and locks an entry has changed, so that views can be updated. See view.h. */
 #include <stdlib.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/lock.h"
-#include "replica/state/wire.h"
 
 void state_watch(struct state *state, struct touches *touches)
 {

@@ -1,7 +1,7 @@
 #include <assert.h>
 
-#include "proto/memory.h"
-#include "replica/state/hash.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/hash.h"
 #include "replica/state/internal.h"
 #include "replica/state/walk.h"
 

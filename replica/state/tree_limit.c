@@ -1,8 +1,8 @@
 #include "replica/state/tree_limit.h"
 
-#include "proto/number.h"
+#include "proto/base/number.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/internal.h"
-#include "replica/state/wire.h"
 
 enum {
     RESERVE_SHARE = 16, /* The reserve is the limit divided by this number. */

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/lock.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
-#include "replica/state/wire.h"
 
 void view_bytes_free(struct view_bytes *bytes)
 {

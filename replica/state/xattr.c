@@ -1,9 +1,9 @@
 /* xattr.c - the xattrs of a znode, packed one behind the other: u8 length of the name, u32 of the value, both. */
 #include <stdlib.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/internal.h"
-#include "replica/state/wire.h"
 
 enum { FRAME_BYTES = 5 };
 

@@ -5,7 +5,7 @@
  * cache serves as well: the store never changes a sector that was synced. */
 #include "replica/store/disk.h"
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 #include <dirent.h>
 #include <errno.h>

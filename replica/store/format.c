@@ -8,7 +8,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "proto/little_endian.h"
+#include "proto/base/little_endian.h"
 
 static uint64_t hash(const void *at, size_t len, uint64_t seed)
 {

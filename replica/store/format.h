@@ -12,7 +12,7 @@
 #ifndef PACT_STORE_FORMAT_H
 #define PACT_STORE_FORMAT_H
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 #include "proto/request.h"
 
 #include <stdbool.h>

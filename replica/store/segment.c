@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { SEGMENT_NUMBER, SEGMENT_SECTORS };
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* An open snapshot file, read block by block. It has no use of the store, so that any thread may. */
 struct source {

@@ -1,4 +1,4 @@
-#include "proto/number.h"
+#include "proto/base/number.h"
 #include "replica/store/internal.h"
 
 #include <assert.h>
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* --- errors --- */
 

@@ -10,8 +10,8 @@
 #ifndef PACT_STORE_H
 #define PACT_STORE_H
 
-#include "proto/errors.h"
-#include "proto/limits.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
 #include "proto/request.h"
 #include "replica/store/disk.h"
 

@@ -8,7 +8,7 @@
  * zxid from the log's base on. */
 #include "replica/store/internal.h"
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 static void add_mark(struct store *store, uint64_t batch, uint64_t zxid, bool restart)
 {

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/zab/internal.h"
 
 /* Trap: this commit point is the latest, not the one from before the synchronisation: the follower serves from it. */

@@ -45,7 +45,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/zab/internal.h"
 
 enum { LATE_MS = 5 }; /* of a step that comes later than asked for, at most this much counts as running time */

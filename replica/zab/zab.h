@@ -27,8 +27,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "proto/errors.h"
-#include "proto/limits.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
 
 /* --- the words --- */
 

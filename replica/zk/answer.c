@@ -4,9 +4,9 @@
 
 #include "replica/state/principal.h"
 #include "replica/zk/builtin.h"
-#include "replica/zk/convert_acl.h"
+#include "replica/zk/convert/convert_acl.h"
 #include "replica/zk/quota.h"
-#include "replica/zk/sight.h"
+#include "replica/zk/watch/visibility.h"
 
 /* --- reads --- */
 

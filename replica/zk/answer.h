@@ -2,8 +2,8 @@
 #ifndef PACT_ZK_ANSWER_H
 #define PACT_ZK_ANSWER_H
 
-#include "replica/zk/convert.h"
-#include "replica/zk/output.h"
+#include "replica/zk/convert/convert.h"
+#include "replica/zk/convert/output.h"
 
 /* The context of a read: the state to read, and the session that reads it. */
 struct asking {

@@ -7,8 +7,8 @@
 #ifndef PACT_ZK_BUILTIN_H
 #define PACT_ZK_BUILTIN_H
 
-#include "proto/jute.h"
-#include "replica/zk/output.h"
+#include "proto/jute/jute.h"
+#include "replica/zk/convert/output.h"
 
 #define BUILTIN_NAME "zookeeper" /* in the root */
 enum { BUILTIN_ZNODES = 3 };     /* /zookeeper, /zookeeper/config and /zookeeper/quota */

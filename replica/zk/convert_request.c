@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/zk/builtin.h"
-#include "replica/zk/convert_acl.h"
+#include "replica/zk/convert/convert_acl.h"
 #include "replica/zk/quota.h"
 
 /* Memory of one conversion. */

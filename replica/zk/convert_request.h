@@ -2,7 +2,7 @@
 #ifndef PACT_ZK_CONVERT_REQUEST_H
 #define PACT_ZK_CONVERT_REQUEST_H
 
-#include "replica/zk/convert.h"
+#include "replica/zk/convert/convert.h"
 
 struct conversion {
     struct request request; /* borrows from the client's request and from `blocks` */

@@ -1,6 +1,7 @@
 /*
- * plant_zk.h - deliberate bugs in the replies to ZooKeeper clients, which show that mount/zookeeper_histories.sh
- * detects them. They are compiled only with -DPACT_PLANT, and are off by default.
+ * plant_zk.h - deliberate bugs in the replies to ZooKeeper clients, which show that
+ * mount/zookeeper/zookeeper_histories.sh detects them. They are compiled only with -DPACT_PLANT, and are off by
+ * default.
  */
 #ifndef PACT_ZK_PLANT_H
 #define PACT_ZK_PLANT_H

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
+#include "replica/zk/convert/identity.h"
 #include "replica/zk/convert_request.h"
-#include "replica/zk/identity.h"
 #include "replica/zk/plant_zk.h"
 #include "replica/zk/reply.h"
 

@@ -13,9 +13,9 @@
 #ifndef PACT_ZK_QUEUE_H
 #define PACT_ZK_QUEUE_H
 
+#include "replica/zk/convert/output.h"
 #include "replica/zk/host.h"
-#include "replica/zk/output.h"
-#include "replica/zk/watches.h"
+#include "replica/zk/watch/watches.h"
 
 /* Counters for monitoring. */
 struct zk_counts {

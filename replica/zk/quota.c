@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/zk/names.h"
-#include "replica/zk/sight.h"
+#include "replica/zk/watch/names.h"
+#include "replica/zk/watch/visibility.h"
 
 #define TOP    "/zookeeper/quota"
 #define LIMITS "zookeeper_limits"

@@ -1,8 +1,8 @@
 #include "replica/zk/reply_watches.h"
 
-#include "replica/zk/convert.h"
-#include "replica/zk/sight.h"
-#include "replica/zk/watches.h"
+#include "replica/zk/convert/convert.h"
+#include "replica/zk/watch/visibility.h"
+#include "replica/zk/watch/watches.h"
 
 void reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned kind)
 {

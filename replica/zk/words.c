@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 /*
  * Clients parse the numbers before the '-' as the supported ZooKeeper version. The Go client treats a server as down

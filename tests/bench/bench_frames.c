@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 #include "tests/bench/bench.h"
 
 enum { OUTSTANDING_MAX = 1024, REQUEST_BYTES = BENCH_VALUE_BYTES + 128, TIMEOUT_MS = 10000 };

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/hash.h"
-#include "replica/state/wire.h"
+#include "replica/state/base/hash.h"
+#include "replica/state/base/wire.h"
 #include "tests/support/snapshot_mend.h"
 #include "tests/support/state_check.h"
 

@@ -1,7 +1,7 @@
 /* Any bytes as what a ZooKeeper client sends, and as what a server answers: no read out of bounds, and whatever is
  * understood is written again as the same record. The first byte says which of the two it is; then come frames, each
  * with its length. tests/fuzz/seeds_jute.c makes the seeds. */
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 #include <stdlib.h>
 #include <string.h>

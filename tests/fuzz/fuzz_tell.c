@@ -1,6 +1,6 @@
 /* Any bytes as an answer to a query: no crash, and nothing is read beyond their end. The first byte says how many of
  * them are taken for attributes alone. */
-#include "replica/state/tell.h"
+#include "replica/view/query_result.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* Any bytes as the files of a ZooKeeper that `pactctl import` reads. The first byte says as which; the checksums are
  * made right, as no damage would get past them otherwise. What is understood can be walked, asked for as requests and
  * freed. */
-#include "fs/pactctl/zk_files.h"
+#include "fs/pactctl/zookeeper/zk_files.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
 
-#include "fs/pactctl/zk_restore.h"
+#include "fs/pactctl/zookeeper/zk_restore.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* Writes the seeds of fuzz_jute into a directory: seeds_jute tests/fuzz/corpus/fuzz_jute. One for each operation: a
  * connection as its client sends it, and one as it is answered. */
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Editors and what deploys: on A; B then has the same, and never anything half done (tests/mount/versions.sh).
+# Editors and what deploys: on A; B then has the same, and never anything half done (tests/mount/files/versions.sh).
 . "$(dirname "$0")/lib.sh"
 start_hosts
 cd "$A" || exit 1

@@ -1,4 +1,4 @@
-# Sourced by the legacy tests, after tests/mount/lib.sh's own rules: an ensemble of three replicas and two mounts of it,
+# Sourced by the legacy tests, after tests/mount/support/lib.sh's own rules: an ensemble of three replicas and two mounts of it,
 # $A and $B, each at a replica of its own, as two hosts would have them.
 #
 #   row PROGRAM WHAT COMMAND...               what an unmodified program does there: it works
@@ -13,7 +13,7 @@
 #   watches PID PATH                          the process, or a child of it, has an inotify watch on PATH
 #   says NAME PATTERN                         NAME.out has a line like that
 # shellcheck shell=bash
-. "$(dirname "${BASH_SOURCE[0]}")/../mount/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../mount/support/lib.sh"
 LEGACY=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 A=$WORK/a B=$WORK/b
 ROWS=() STARTED_ALL=()

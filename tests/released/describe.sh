@@ -1,4 +1,4 @@
-# Sourced beside tests/mount/lib.sh: what a namespace has in it, as text that can be compared between revisions. Only what
+# Sourced beside tests/mount/support/lib.sh: what a namespace has in it, as text that can be compared between revisions. Only what
 # the first release told is printed: a later one may tell more.
 # shellcheck shell=bash
 

@@ -48,7 +48,7 @@ endif()
 # The simulator itself is tried: it must find each of the bugs that can be planted (plant.h, and the files of that name
 # in replica/).
 file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/zab/*.c ${PROJECT_SOURCE_DIR}/replica/state/*.c
-     ${PROJECT_SOURCE_DIR}/replica/runtime/holds*.c)
+     ${PROJECT_SOURCE_DIR}/replica/state/*/*.c ${PROJECT_SOURCE_DIR}/replica/view/*.c)
 file(GLOB plants CONFIGURE_DEPENDS plant*.c)
 add_executable(sim_planted ${plants} ${planted_sources} ${sim_sources} ${sim_disk})
 target_compile_definitions(sim_planted PRIVATE PACT_PLANT)

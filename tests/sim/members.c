@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "replica/runtime/members.h"
+#include "replica/runtime/leader/members.h"
 #include "replica/zab/plant.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "fs/client/client_turn.h"
-#include "fs/client/learner_handover.h"
-#include "proto/memory.h"
+#include "fs/client/learner/learner_handover.h"
+#include "proto/base/memory.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/tree.h"

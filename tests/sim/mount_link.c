@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/net/port.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/mount.h"

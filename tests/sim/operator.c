@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "replica/backup/backup.h"
-#include "replica/runtime/members.h"
-#include "replica/runtime/pipeline.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/leader/members.h"
 #include "tests/sim/server_internal.h"
 #include "tests/sim/wrap.h"
 

@@ -6,7 +6,7 @@
 #ifndef PACT_SIM_OPERATOR_H
 #define PACT_SIM_OPERATOR_H
 
-#include "replica/runtime/members_rule.h"
+#include "replica/runtime/leader/members_rule.h"
 #include "tests/sim/server.h"
 
 enum { SETTLE_MS = 12000 }; /* longer than all waits of a replica together */

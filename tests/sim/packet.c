@@ -5,7 +5,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 struct packet *packet_new(const void *message, size_t len, bool urgent)
 {

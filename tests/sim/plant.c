@@ -1,12 +1,12 @@
 /* The planted bugs of the runtime. Each wrapper does what the product does unless its bug is planted. */
 #include "tests/sim/plant.h"
 
-#include "replica/runtime/attach.h"
-#include "replica/runtime/attachment.h"
-#include "replica/runtime/leader_query.h"
-#include "replica/runtime/pipeline.h"
-#include "replica/runtime/plant_holds.h"
-#include "replica/runtime/submit.h"
+#include "replica/runtime/core/attachment.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/leader/submit.h"
+#include "replica/runtime/mounts/attach.h"
+#include "replica/view/plant_view.h"
 #include "tests/sim/wrap.h"
 
 enum sim_bug sim_planted;

@@ -1,6 +1,6 @@
 /* plant.h - bugs put into replicas and clients on purpose, to try the simulator. Only sim_planted has them. Those of
- * zab itself stand in replica/zab/plant.h, those of the state machine in replica/state/plant.h, and some of views in
- * replica/runtime/plant_holds.h. The ones here need no line in the product: plant.c wraps its functions (wrap.h). */
+ * zab itself stand in replica/zab/plant.h, those of the state machine in replica/state/base/plant.h, and some of views
+ * in replica/view/plant_view.h. The ones here need no line in the product: plant.c wraps its functions (wrap.h). */
 #ifndef PACT_SIM_PLANT_H
 #define PACT_SIM_PLANT_H
 

@@ -1,7 +1,7 @@
 /* The planted bugs that reach into the client. */
 #include "tests/sim/plant.h"
 
-#include "fs/client/learner_internal.h"
+#include "fs/client/learner/learner_internal.h"
 #include "tests/sim/wrap.h"
 
 WRAP(learner_message);

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "replica/runtime/plant_holds.h"
-#include "replica/state/plant.h"
+#include "replica/state/base/plant.h"
+#include "replica/view/plant_view.h"
 #include "replica/zab/plant.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/plant.h"

@@ -1,8 +1,8 @@
 /* The planted bugs that reach into the state machine. */
 #include "tests/sim/plant.h"
 
+#include "replica/state/base/plant.h"
 #include "replica/state/lock.h"
-#include "replica/state/plant.h"
 #include "tests/sim/wrap.h"
 
 enum state_bug state_planted;

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/memory.h"
-#include "proto/number.h"
-#include "replica/runtime/pipeline.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/replica.h"
 #include "tests/sim/members.h"
 

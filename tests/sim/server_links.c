@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
-#include "proto/number.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/net/introduction.h"
 #include "tests/sim/mount.h"
 

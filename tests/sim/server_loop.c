@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "proto/number.h"
+#include "proto/base/number.h"
 
 /* A turn takes no simulated time, so a replica that asks for one after another would stop the clock without this. */
 enum { IDLE_US = 20 };

@@ -4,8 +4,8 @@
  * once it is both applied and committed, whichever comes last. */
 #include "tests/sim/server_internal.h"
 
-#include "replica/runtime/ensemble.h"
-#include "replica/runtime/pipeline.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/ensemble/ensemble.h"
 #include "tests/sim/wrap.h"
 
 WRAP(zab_new);

@@ -1,6 +1,6 @@
-/* Walks the table of replica/runtime/members_rule.c with the product's replicas in simulated time. Each script runs
- * with several seeds, which choose the delays, the order of the starts and when snapshots are made. The last test fails
- * if no script has led to one of the rule's steps.
+/* Walks the table of replica/runtime/leader/members_rule.c with the product's replicas in simulated time. Each script
+ * runs with several seeds, which choose the delays, the order of the starts and when snapshots are made. The last test
+ * fails if no script has led to one of the rule's steps.
  *
  * `sim_test_members NAME SEED` traces one run. SEEDS=N runs more of them. */
 #include <setjmp.h>
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/members_rule.h"
+#include "replica/runtime/leader/members_rule.h"
 #include "tests/sim/operator.h"
 
 static uint64_t traced_seed;

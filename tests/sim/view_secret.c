@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { KEYS_LIMITED = 2 }; /* KEY_CREW and KEY_USER */
 

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 static const char *kind_name(enum change_kind kind)
 {

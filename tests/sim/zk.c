@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/runtime/pipeline.h"
-#include "replica/runtime/submit.h"
-#include "replica/runtime/zk.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/leader/submit.h"
+#include "replica/runtime/zookeeper/zk.h"
 #include "tests/sim/server_internal.h"
 
 enum { LINKS = 8, ASKED = 8, PATIENCE_US = 1500 * MS, TURN_SHIFT = 8 };
@@ -258,7 +258,7 @@ static struct connection *next_link(struct server *server, size_t *at, struct cl
     return NULL;
 }
 
-/* --- what the runtime calls (replica/runtime/zk.h) --- */
+/* --- what the runtime calls (replica/runtime/zookeeper/zk.h) --- */
 
 void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {

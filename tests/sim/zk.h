@@ -1,6 +1,6 @@
 /* zk.h - ZooKeeper's clients, and what a replica does for those that are connected to it. The sockets and
- * the protocol of that port are left out: zk.c takes the place of replica/runtime/zk.h, and hands numbered requests to
- * the runtime as the port does.
+ * the protocol of that port are left out: zk.c takes the place of replica/runtime/zookeeper/zk.h, and hands numbered
+ * requests to the runtime as the port does.
  *
  * A client does not number its requests: its replica does, and goes on where the state says when the client comes from
  * another one. Clients often change replicas with requests under way, which the old replica hands on none the less:

@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 enum {
     PING_MS = CROWD_TIMEOUT_MS / 3,

@@ -1,5 +1,5 @@
 #include "tests/support/relay.h"
-#include "replica/net/frame.h"
+#include "replica/net/link/frame.h"
 
 #include <assert.h>
 #include <stdlib.h>

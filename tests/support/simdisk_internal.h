@@ -7,7 +7,7 @@
 
 #include "tests/support/simdisk.h"
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 enum { SIM_SECTOR = LOG_SECTOR_BYTES };
 

@@ -1,7 +1,7 @@
 #include "tests/support/snapshot_mend.h"
 
+#include "replica/state/base/wire.h"
 #include "replica/state/record.h"
-#include "replica/state/wire.h"
 #include "tests/support/state_check.h"
 
 enum { GLOBALS_AT = SNAPSHOT_MAGIC_BYTES + 4 };

@@ -1,6 +1,6 @@
 #include "tests/support/state_check.h"
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/lock.h"
 
 struct sums {

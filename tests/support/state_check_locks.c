@@ -1,5 +1,5 @@
 /* The part of state_check that looks at locks and their owners. */
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 #include "replica/state/lock.h"
 #include "tests/support/state_check.h"
 

@@ -2,7 +2,7 @@
 #ifndef PACT_STATE_CLIENT_H
 #define PACT_STATE_CLIENT_H
 
-#include "replica/state/acl.h"
+#include "replica/state/base/acl.h"
 #include "tests/support/state_story.h"
 
 /* Opens a client's session and lets it ask from now on. `id`: "scheme:id". Its id. */

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <sys/mman.h>
 
-#include "fs/pactctl/tar.h"
+#include "fs/pactctl/tar/tar.h"
 #include "tests/support/state_check.h"
 
 static const struct where top = {ROOT_ID, {"top", 3}};

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "replica/runtime/holds.h"
+#include "replica/view/subscriptions.h"
 #include "tests/support/state_workload.h"
 
 enum { ENTRIES_BEFORE = 60, ENTRIES_AFTER = 60 };

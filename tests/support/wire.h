@@ -2,7 +2,7 @@
 #ifndef PACT_TESTS_WIRE_H
 #define PACT_TESTS_WIRE_H
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -2,7 +2,7 @@
 #ifndef PACT_TESTS_ZK_WRITER_H
 #define PACT_TESTS_ZK_WRITER_H
 
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 enum { ZK_WRITER_BYTES = 64 * 1024 };
 

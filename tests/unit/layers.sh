@@ -8,8 +8,8 @@ cd "$(dirname "$0")/../.."
 # directory | what it may include of the project (prefixes or whole files)
 rules='
 proto              | proto/ replica/zab/zab.h pact.pb-c.h
-replica/zab        | replica/zab/ proto/limits.h proto/errors.h proto/memory.h
-replica/state      | replica/state/ proto/limits.h proto/errors.h proto/memory.h proto/number.h proto/request.h proto/query.h
+replica/zab        | replica/zab/ proto/base/limits.h proto/base/errors.h proto/base/memory.h
+replica/state      | replica/state/ proto/base/limits.h proto/base/errors.h proto/base/memory.h proto/base/number.h proto/request.h proto/query.h
 replica/backup     | replica/backup/ proto/ replica/state/
 replica/zk         | replica/zk/ proto/ replica/state/
 replica/store      | replica/store/ proto/
@@ -17,16 +17,16 @@ replica/net        | replica/net/ proto/
 replica/runtime    | replica/ proto/
 replica/pactd      | replica/ proto/
 fs/client          | fs/client/ proto/ replica/state/ replica/net/
-fs/mount/session   | fs/mount/session/ fs/mount/ops/ fs/mount/control/ fs/mount/locks/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/past/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/ops       | fs/mount/ops/ fs/mount/control/ fs/mount/locks/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/past/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/control   | fs/mount/control/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/past/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/locks     | fs/mount/locks/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/events    | fs/mount/events/ fs/mount/cache/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/files     | fs/mount/files/ fs/mount/cache/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/cache     | fs/mount/cache/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/past      | fs/mount/past/ fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/processes | fs/mount/processes/ fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
-fs/mount/view      | fs/mount/view/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/session   | fs/mount/session/ fs/mount/ops/ fs/mount/control/ fs/mount/locks/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/past/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/ops       | fs/mount/ops/ fs/mount/control/ fs/mount/locks/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/past/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/control   | fs/mount/control/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/past/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/locks     | fs/mount/locks/ fs/mount/events/ fs/mount/files/ fs/mount/cache/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/events    | fs/mount/events/ fs/mount/cache/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/files     | fs/mount/files/ fs/mount/cache/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/cache     | fs/mount/cache/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/past      | fs/mount/past/ fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/processes | fs/mount/processes/ fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
+fs/mount/base      | fs/mount/base/ fs/client/ proto/ replica/state/ replica/net/
 fs/pactfs          | fs/ proto/ replica/state/ replica/net/ replica/runtime/embedded.h
 fs/pactctl         | fs/pactctl/ fs/client/ proto/ replica/state/ replica/backup/ replica/net/ replica/runtime/embedded.h
 '
@@ -102,19 +102,19 @@ plant() {
 plant replica/state/tree.c '#include "proto/codec.h"' proto/codec.h
 plant replica/state/tree.c '  #  include <time.h>' time.h
 plant replica/zab/vote.h '#include "replica/state/state.h"' replica/state/state.h
-plant replica/zk/watches.c '#include "replica/pactd/replica.h"' replica/pactd/replica.h
-plant fs/client/learner.c '#include <pthread.h>' pthread.h
+plant replica/zk/watch/watches.c '#include "replica/pactd/replica.h"' replica/pactd/replica.h
+plant fs/client/learner/learner.c '#include <pthread.h>' pthread.h
 plant fs/client/client.c '#include "replica/store/store.h"' replica/store/store.h
 plant fs/mount/ops/open.c '#include "replica/runtime/embedded.h"' embedded.h
 plant fs/mount/cache/cache.c '#include "fs/mount/files/file.h"' files/file.h
 plant fs/mount/ops/open.c '#include "pact.pb-c.h"' pact.pb-c.h
 plant replica/store/log.c '#include "replica/state/state.h"' replica/state/state.h
-plant proto/limits.h '#include "fs/client/client.h"' fs/client/client.h
+plant proto/base/limits.h '#include "fs/client/client.h"' fs/client/client.h
 mkdir -p "$planted/fs/new" && echo '#include <stdio.h>' >"$planted/fs/new/a.c"
 [[ $(violations "$planted") == *"fs/new: no rule"* ]] || { echo "FAIL: a directory without a rule was not found"; exit 1; }
 rm -rf "${planted:?}"/*
 mkdir -p "$planted"/{proto,replica/state,fs}
-printf '#include "replica/state/state.h"\n#include "proto/errors.h"\n#include <string.h>\n' >"$planted/replica/state/tree.c"
+printf '#include "replica/state/state.h"\n#include "proto/base/errors.h"\n#include <string.h>\n' >"$planted/replica/state/tree.c"
 [[ -z $(violations "$planted") ]] || { echo "FAIL: what is allowed was refused: $(violations "$planted")"; exit 1; }
 
 found=$(violations .)

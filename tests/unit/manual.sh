@@ -44,9 +44,9 @@ while read -r option; do
 done < <(text_of fs/man/pactfs.8 | sed -nE 's/^ +-o ([a-z_]+).*/\1/p')
 # The errors that calls on a mount return. The others of the table stay between programs, or become one of these.
 internal='EBUSY|ECANCELED|EIO|EPROTO|EXDEV'
-difference=$(diff <(grep -oE ', E[A-Z]+,' proto/errors.h | tr -d ' ,' | grep -vxE "$internal" | sort -u) \
+difference=$(diff <(grep -oE ', E[A-Z]+,' proto/base/errors.h | tr -d ' ,' | grep -vxE "$internal" | sort -u) \
     <(grep '^\.It Bq Er' fs/man/pactfs-semantics.7 | grep -oE '\bE[A-Z]{3,}' | sort)) ||
-    fault "pactfs-semantics.7 (>) and proto/errors.h (<) differ in their errors: $difference"
+    fault "pactfs-semantics.7 (>) and proto/base/errors.h (<) differ in their errors: $difference"
 # The metrics of replicas and mounts.
 metrics_in_code() {
     grep -rhoE 'figures_[a-z]+\(to, "[a-z_]+' replica fs | sed 's/.*"/pactfs_/'

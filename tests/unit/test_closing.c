@@ -17,7 +17,7 @@
 
 #include "fs/mount/files/last_close.h"
 #include "fs/mount/processes/fdtable.h"
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 enum { LOW = 5, HIGH = LOW + 2 * LIMIT_KEPT_INFOS }; /* descriptors: between them lie more than are kept */
 

@@ -16,8 +16,8 @@
 
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/call.h"
 #include "fs/mount/processes/fence.h"
 #include "tests/support/state_story.h"
 

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "proto/errors.h"
-#include "proto/limits.h"
-#include "replica/state/data.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
+#include "replica/state/base/data.h"
 #include "tests/support/effort.h"
 #include "tests/support/state_workload.h"
 

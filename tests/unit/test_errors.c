@@ -1,6 +1,6 @@
 /* The table of errors: every code has a name, a text and an errno, and keeps its number, as it is part of the wire
  * and log formats. */
-#include "proto/errors.h"
+#include "proto/base/errors.h"
 
 #include <limits.h>
 #include <setjmp.h>

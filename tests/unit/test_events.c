@@ -2,7 +2,7 @@
  *
  * Random operations are judged by the tree itself: whoever watches hears of each path that is different afterwards, as
  * ZooKeeper would name it. And an entry of many operations tells what they would have told one by one. */
-#include "replica/zk/events.h"
+#include "replica/zk/watch/events.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

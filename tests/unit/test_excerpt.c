@@ -6,10 +6,10 @@
 
 #include <cmocka.h>
 
-#include "proto/memory.h"
-#include "replica/state/excerpt.h"
+#include "proto/base/memory.h"
+#include "replica/state/load/excerpt.h"
 #include "replica/state/principal.h"
-#include "replica/state/tell.h"
+#include "replica/view/query_result.h"
 #include "tests/support/state_workload.h"
 
 enum { BEFORE = 1500, AFTER = 700, PART_BYTES = 50000 };

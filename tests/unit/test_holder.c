@@ -11,11 +11,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fs/mount/base/mount.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/processes/record.h"
-#include "fs/mount/view/mount.h"
 
 enum { LIMIT = 2, CHILDREN = 3 };
 

@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/holds.h"
-#include "replica/runtime/plant_holds.h"
 #include "replica/state/internal.h"
+#include "replica/view/plant_view.h"
+#include "replica/view/subscriptions.h"
 #include "tests/support/effort.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"

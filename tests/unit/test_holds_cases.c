@@ -5,8 +5,8 @@
 
 #include <cmocka.h>
 
-#include "proto/memory.h"
-#include "replica/runtime/holds.h"
+#include "proto/base/memory.h"
+#include "replica/view/subscriptions.h"
 #include "tests/support/state_story.h"
 
 enum { LARGE_BYTES = 16 * LIMIT_BLOCK_BYTES };

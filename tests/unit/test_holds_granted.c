@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/holds_internal.h"
 #include "replica/state/internal.h"
 #include "replica/state/principal.h"
+#include "replica/view/subscriptions_internal.h"
 #include "tests/support/effort.h"
 #include "tests/support/state_workload.h"
 

@@ -8,9 +8,9 @@
 
 #include <stdlib.h>
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/view/handover.h"
-#include "replica/net/clock.h"
+#include "replica/os/clock.h"
 
 enum { DIRECTORY = 7, NEVER_LOOKED_AT = 8 };
 

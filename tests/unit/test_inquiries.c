@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "fs/client/client.h"
-#include "replica/state/tell.h"
+#include "replica/view/query_result.h"
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 

@@ -1,6 +1,6 @@
 /* ZooKeeper's records: bytes as its own clients and servers write them, each operation there and back, and what ends
  * early or lies about a length. */
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

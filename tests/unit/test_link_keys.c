@@ -1,6 +1,6 @@
 /* Which key a link was opened with, though other handshakes come in between: a client that holds one key, and names
  * another in a second HELLO, gets the link of the first. */
-#include "replica/net/frame.h"
+#include "replica/net/link/frame.h"
 #include "tests/support/keys.h"
 
 #include <setjmp.h>

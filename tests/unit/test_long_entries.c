@@ -12,8 +12,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "replica/zk/convert_acl.h"
-#include "replica/zk/events.h"
+#include "replica/zk/convert/convert_acl.h"
+#include "replica/zk/watch/events.h"
 #include "tests/support/state_client.h"
 #include "tests/support/timed.h"
 

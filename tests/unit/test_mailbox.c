@@ -1,7 +1,7 @@
 /* A replica's mailbox keeps the bounds that nanomsg lacks: on the size of a message, on the number of connections, when
  * descriptors run out, and for hosts that are gone. */
-#include "replica/net/descriptors.h"
 #include "replica/net/mailbox.h"
+#include "replica/os/descriptors.h"
 #include "tests/support/loop.h"
 
 #include <endian.h>

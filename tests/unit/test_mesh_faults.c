@@ -1,6 +1,6 @@
 /* Meshes when things go wrong: replicas that die, hang, come back or have forgotten; wrong keys; lists that disagree;
  * strangers on the peer port. */
-#include "replica/net/frame.h"
+#include "replica/net/link/frame.h"
 #include "replica/net/mesh_internal.h"
 #include "tests/support/keys.h"
 #include "tests/support/meshes.h"

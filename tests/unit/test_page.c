@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/html.h"
-#include "replica/runtime/page_locks.h"
+#include "replica/runtime/http/html.h"
+#include "replica/runtime/http/page_locks.h"
 #include "tests/support/state_story.h"
 
 static const char *html_of(const char *text, size_t len, size_t most)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "replica/zk/port_subject.h"
+#include "replica/zk/port/port_subject.h"
 
 /* One more attribute; with `same_part` beside the last one. */
 static void add(X509_NAME *name, const char *attribute, const char *value, bool same_part)

@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "replica/net/privileges.h"
+#include "replica/os/privileges.h"
 
 static bool is_confined(void)
 {

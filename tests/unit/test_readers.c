@@ -12,7 +12,7 @@
 #include <sched.h>
 
 #include "fs/mount/session/readers.h"
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 enum { PROGRAM = 100, OTHER = 200, KERNEL = 0, MANY = 1000, SOON_US = 10, LATE_US = 10 * SOLO_POLL_US, US = 1000 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/compare.h"
+#include "replica/runtime/ensemble/compare.h"
 
 static void nobody_differs(void **state)
 {

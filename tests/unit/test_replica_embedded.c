@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 
 #include "fs/client/client.h"
+#include "replica/os/report.h"
 #include "replica/runtime/embedded.h"
-#include "replica/runtime/report.h"
 
 struct place {
     char directory[64];

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/limits.h"
-#include "replica/runtime/recent.h"
+#include "proto/base/limits.h"
+#include "replica/runtime/core/recent.h"
 
 static void push(struct recent *recent, uint64_t zxid, size_t len, uint64_t committed)
 {

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/restore.h"
+#include "replica/runtime/history/restore.h"
 
 #define SECOND_NS INT64_C(1000000000)
 #define DAY_NS    (86400 * SECOND_NS)

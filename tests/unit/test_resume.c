@@ -10,8 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/session/resend.h"
-#include "fs/mount/view/handover.h"
 
 enum { BEFORE_5_17 = 16, INIT_BYTES = 64, RESEND_IN_FLAGS2 = 1 << (39 - 32) };
 

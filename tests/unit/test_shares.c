@@ -7,8 +7,8 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "replica/state/access/share.h"
 #include "replica/state/principal.h"
-#include "replica/state/share.h"
 #include "tests/support/state_client.h"
 
 /* Unlike story_apply, this does not check the whole state after each entry. */

@@ -1,5 +1,5 @@
 /* What took too long is told at once, and then not more often than somebody can read. */
-#include "replica/runtime/slow.h"
+#include "replica/runtime/core/slow.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Connections that speak nanomsg's protocol: with nanomsg's own sockets at either end, as mounts and replicas of the
  * first release have them, with strangers, and with ends that do not read. */
-#include "replica/net/descriptors.h"
 #include "replica/net/sp.h"
+#include "replica/os/descriptors.h"
 #include "tests/support/loop.h"
 
 #include <errno.h>

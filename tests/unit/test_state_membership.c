@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "replica/state/membership.h"
+#include "replica/state/base/membership.h"
 #include "tests/support/state_story.h"
 
 #define NAMED "0123456789abcdef0123456789abcdef"

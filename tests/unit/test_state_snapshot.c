@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "replica/state/hash.h"
+#include "replica/state/base/hash.h"
 #include "replica/state/snapshot.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_client.h"

@@ -10,7 +10,7 @@
 #include <archive.h>
 #include <archive_entry.h>
 
-#include "fs/pactctl/tar.h"
+#include "fs/pactctl/tar/tar.h"
 #include "tests/support/state_client.h"
 #include "tests/support/tar_tree.h"
 

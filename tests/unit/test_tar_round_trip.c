@@ -12,8 +12,8 @@
 
 #include <zlib.h>
 
-#include "fs/pactctl/tar_block.h"
-#include "proto/memory.h"
+#include "fs/pactctl/tar/tar_block.h"
+#include "proto/base/memory.h"
 #include "tests/support/tar_tree.h"
 
 enum { TEXT_BYTES = 8192, NAMES = 40, SMALL_STACK_BYTES = 256 * 1024 };

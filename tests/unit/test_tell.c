@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "replica/state/principal.h"
-#include "replica/state/tell.h"
 #include "replica/state/view.h"
+#include "replica/view/query_result.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 

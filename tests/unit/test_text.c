@@ -1,6 +1,6 @@
 /* Texts as editors and other systems save them: what they add is taken out, and an encoding that cannot be read is
  * named. */
-#include "proto/text.h"
+#include "proto/base/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

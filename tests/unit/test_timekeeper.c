@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/timekeeper.h"
+#include "replica/runtime/core/timekeeper.h"
 #include "tests/support/state_story.h"
 
 #define MS    INT64_C(1000000)

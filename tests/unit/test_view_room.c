@@ -5,8 +5,8 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/holds.h"
 #include "replica/state/tree_limit.h"
+#include "replica/view/subscriptions.h"
 #include "tests/support/state_story.h"
 
 enum { OLDER_VERSION = STATE_VERSION_LIMITS - 1 };

@@ -1,7 +1,7 @@
 /* Watches of ZooKeeper's clients: each kind by itself, then random operations beside a model that is nothing but a
  * table, then what a million of them cost. */
-#include "replica/zk/names.h"
-#include "replica/zk/watches.h"
+#include "replica/zk/watch/names.h"
+#include "replica/zk/watch/watches.h"
 
 #include <malloc.h>
 #include <setjmp.h>
@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 #include "tests/support/effort.h"
 
 enum { WATCHERS = 5, PATHS = 12 };

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "proto/jute.h"
+#include "proto/jute/jute.h"
 
 static char said[4096];
 static size_t said_len;

@@ -1,5 +1,5 @@
 /* `pactctl import` reads a ZooKeeper's files: a snapshot, what the log has after it, and both when they are damaged. */
-#include "fs/pactctl/zk_files.h"
+#include "fs/pactctl/zookeeper/zk_files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include <zlib.h>
 
-#include "fs/pactctl/zk_restore.h"
+#include "fs/pactctl/zookeeper/zk_restore.h"
 #include "replica/state/state.h"
 #include "tests/support/zk_writer.h"
 

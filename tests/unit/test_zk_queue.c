@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "proto/codec.h"
-#include "replica/zk/convert.h"
+#include "replica/zk/convert/convert.h"
 
 enum { LOG_ENTRIES = 1024, TEXT_BYTES = 65536 };
 

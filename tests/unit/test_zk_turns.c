@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "replica/runtime/replica.h"
-#include "replica/runtime/zk_internal.h"
+#include "replica/runtime/zookeeper/zk_internal.h"
 #include "tests/support/crowd.h"
 
 extern char **environ;

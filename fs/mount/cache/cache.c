@@ -23,12 +23,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache_names.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 /* No name in a directory is cached for this long after a local change of names there: the next change by another host
  * would find the kernel holding the directory's lock. */

@@ -6,7 +6,7 @@
 #ifndef PACT_CACHE_H
 #define PACT_CACHE_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct cache;
 

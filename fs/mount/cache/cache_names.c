@@ -19,13 +19,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/submounts.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
-#include "replica/net/signals.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
+#include "replica/os/signals.h"
 
 enum {
     EXPIRE_MS = 1,

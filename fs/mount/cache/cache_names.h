@@ -2,7 +2,7 @@
 #ifndef PACT_CACHE_NAMES_H
 #define PACT_CACHE_NAMES_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct cache_names;
 

@@ -5,8 +5,8 @@
 #include <pthread.h>
 #include <uthash.h>
 
+#include "fs/mount/base/xattrs.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/view/xattrs.h"
 
 /* The last state that this mount has shown for a znode. */
 struct last_state {

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_internal.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 /* Returns NULL if the inode has no state. The caller holds the lock. */
 static struct inode *find_with_state(struct inodes *inodes, uint64_t id)

@@ -13,8 +13,8 @@
 
 #include <sys/stat.h>
 
-#include "fs/mount/view/mount.h"
-#include "fs/mount/view/xattrs.h"
+#include "fs/mount/base/mount.h"
+#include "fs/mount/base/xattrs.h"
 
 /* --- following the view: in the client thread, or inside the gate of cache.h --- */
 

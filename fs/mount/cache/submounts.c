@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/mount/view/mount.h"
-#include "proto/memory.h"
+#include "fs/mount/base/mount.h"
+#include "proto/base/memory.h"
 
 /* A place where this file system is mounted: the mount itself, or a bind mount of a part of it. */
 struct mine {

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "fs/mount/view/mountinfo.h"
+#include "fs/mount/base/mountinfo.h"
 
 struct mount;
 

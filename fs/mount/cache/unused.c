@@ -6,12 +6,12 @@
 #include <sys/uio.h>
 #include <uthash.h>
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */

@@ -18,7 +18,7 @@
 #ifndef PACT_UNUSED_H
 #define PACT_UNUSED_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 enum { UNUSED_CHANGES = 16, WALK_AHEAD = 8 };
 

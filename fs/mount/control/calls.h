@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "proto/figures.h"
+#include "proto/base/figures.h"
 
 struct calls;
 

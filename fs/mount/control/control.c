@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/token.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/control/lock_text.h"
@@ -18,10 +20,8 @@
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/token.h"
-#include "proto/memory.h"
-#include "proto/text.h"
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
 
 static const struct {
     const char *name;

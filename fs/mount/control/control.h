@@ -3,8 +3,8 @@
 #ifndef PACT_CONTROL_H
 #define PACT_CONTROL_H
 
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/mount.h"
 
 struct handle;
 

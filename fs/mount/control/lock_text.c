@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "fs/client/lock_words.h"
-#include "proto/memory.h"
+#include "fs/client/text/lock_words.h"
+#include "proto/base/memory.h"
 
 static void print_lock(FILE *to, const struct state *state, const char *name, const struct lock_info *info)
 {

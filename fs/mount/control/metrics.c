@@ -10,8 +10,8 @@
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
-#include "proto/figures.h"
-#include "proto/memory.h"
+#include "proto/base/figures.h"
+#include "proto/base/memory.h"
 
 static void print_request(void *arg, const char *kind, uint64_t count)
 {

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "fs/mount/processes/process.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 enum {
     SLOTS = 256,       /* templates remembered at once; the oldest goes first */

@@ -1,10 +1,10 @@
 /* This file decides which changes are announced, and as which events. */
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/base/control_ino.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/processes/owner.h"
-#include "fs/mount/view/control_ino.h"
-#include "replica/net/clock.h"
+#include "replica/os/clock.h"
 
 static bool kernel_knows(struct mount *mount, uint64_t id)
 {

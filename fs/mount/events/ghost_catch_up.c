@@ -26,7 +26,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_thread.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { BATCH = 256 }; /* znodes looked at under one lock of the tree */
 

@@ -21,7 +21,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 struct slot {
     uint64_t parent;

@@ -5,9 +5,9 @@
 #include <uthash.h>
 #include <utlist.h>
 
-#include "fs/mount/view/request_id.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "fs/mount/base/request_id.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 enum {
     OPEN_FOR_EXEC = 0x20, /* the kernel's __FMODE_EXEC, in the flags of OPEN and RELEASE */

@@ -9,7 +9,7 @@
 #ifndef PACT_GHOST_EXEC_H
 #define PACT_GHOST_EXEC_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct execs;
 

@@ -3,7 +3,7 @@
 #include <utlist.h>
 
 #include "fs/mount/events/ghost_queue_internal.h"
-#include "replica/state/hash.h"
+#include "replica/state/base/hash.h"
 
 enum { AGAIN_MAX = 65536 /* own changes that are told once more, over the limit */ };
 

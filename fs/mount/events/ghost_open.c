@@ -12,9 +12,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "fs/mount/base/control_ino.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost_thread.h"
-#include "fs/mount/view/control_ino.h"
 
 enum { HANDLE_TYPE = 0x81 }; /* FUSE's file handle: the node id's high and low halves, and a generation. */
 

@@ -11,8 +11,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "fs/mount/view/mountinfo.h"
-#include "proto/memory.h"
+#include "fs/mount/base/mountinfo.h"
+#include "proto/base/memory.h"
 
 /* How long the mount may outlive its last copy in another namespace. */
 enum { LOOK_MS = 200 };

@@ -10,13 +10,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/mount/base/log.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_place.h"
 #include "fs/mount/events/ghost_thread.h"
-#include "fs/mount/view/log.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
-#include "replica/net/signals.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
+#include "replica/os/signals.h"
 
 /* --- whose requests are ghosts' --- */
 

@@ -4,8 +4,8 @@
 #include <utlist.h>
 
 #include "fs/mount/events/ghost_queue_internal.h"
-#include "proto/limits.h"
-#include "proto/memory.h"
+#include "proto/base/limits.h"
+#include "proto/base/memory.h"
 
 enum {
     MOVES = 0,     /* the lane of directories that go to other directories */

@@ -2,12 +2,12 @@
 
 #include <stdlib.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/file.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
-#include "proto/number.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
 
 enum {
     SLOTS = 4096,     /* Files share a slot by their ids. A collision only makes content stay longer. */

@@ -5,7 +5,7 @@
 #ifndef PACT_CONTENT_H
 #define PACT_CONTENT_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct contents;
 

@@ -2,12 +2,12 @@
 #include <time.h>
 #include <utlist.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 struct files *files_new(void)
 {

@@ -12,7 +12,7 @@
 #include <sys/types.h>
 #include <uthash.h>
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct files;
 struct handle;

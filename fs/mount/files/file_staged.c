@@ -1,10 +1,10 @@
 /* Tracks what each handle has staged, and decides which version of a file a thread sees. */
 #include <utlist.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/files/file_internal.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/inode_attr.h"
 
 void staged_clear(struct staged *staged)
 {

@@ -3,7 +3,7 @@
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
-#include "replica/net/clock.h"
+#include "replica/os/clock.h"
 
 void file_set_queued(struct files *files, struct file *file, bool queued)
 {

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/listing.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/request_id.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 struct slot {
     uint64_t fh;

@@ -7,11 +7,11 @@
 
 #include <pthread.h>
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/mount.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/stage.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/mount.h"
 
 struct call;
 struct listing;

@@ -4,7 +4,7 @@
 
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
-#include "replica/net/clock.h"
+#include "replica/os/clock.h"
 #include "replica/state/tree_limit.h"
 
 /* --- reading --- */
@@ -137,7 +137,8 @@ void handle_has_read(struct handle *handle, uint64_t offset, size_t len)
 
 /* --- writing --- */
 
-/* Returns whether the quotas of the directories above the znode allow this growth. It mirrors replica/state/quota.c. */
+/* Returns whether the quotas of the directories above the znode allow this growth. It mirrors
+ * replica/state/access/quota.c. */
 static bool quota_allows(struct handle *handle, uint64_t growth)
 {
     struct node_stat stat;

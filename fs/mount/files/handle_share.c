@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "fs/mount/files/handle.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* Unlocks and releases `held`, then locks `next`, so that two handles are never locked at once. The caller has a
  * reference to each. */

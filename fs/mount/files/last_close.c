@@ -13,7 +13,7 @@
 
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/process.h"
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 /* Returns the number that follows `name` in the text, or -1 if the name is missing. */
 static int64_t field(const char *text, const char *name, int base)

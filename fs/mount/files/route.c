@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "fs/mount/files/origin.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 enum {
     MOVES = 4096,    /* Znodes share these slots, and the latest move wins. */

@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct route {
     uint64_t base; /* the directory from which `path` leads */

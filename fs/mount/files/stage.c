@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/memory.h"
-#include "proto/number.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 /* Replaces ranges [first, last) by one. */
 static void replace(struct stage *stage, size_t first, size_t last, struct range by)

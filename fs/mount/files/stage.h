@@ -12,9 +12,9 @@
 #ifndef PACT_STAGE_H
 #define PACT_STAGE_H
 
-#include "proto/errors.h"
-#include "proto/limits.h"
-#include "replica/state/data.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
+#include "replica/state/base/data.h"
 
 /* The edits of a commit leave room for an append and for another handle's earlier truncation to zero. Beyond
  * STAGE_RANGES ranges, the nearest two are merged, including the view's bytes between them. */

@@ -6,10 +6,10 @@
 #include <utlist.h>
 
 #include "fs/mount/files/handle.h"
-#include "proto/memory.h"
-#include "proto/number.h"
-#include "replica/net/clock.h"
-#include "replica/net/signals.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
+#include "replica/os/signals.h"
 
 struct writeback {
     void (*commit)(struct handle *handle);

@@ -11,11 +11,11 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/processes/fence.h"
-#include "fs/mount/view/unnamed.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { RETRY_MS = 100 }; /* between attempts to submit an unlock */
 

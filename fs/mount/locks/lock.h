@@ -10,8 +10,8 @@
 #ifndef PACT_LOCKS_H
 #define PACT_LOCKS_H
 
+#include "fs/mount/base/mount.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/view/mount.h"
 
 /* A signal ends a wait at once, but with SA_RESTART the request comes again. Its place in the queue is kept this
  * long. */

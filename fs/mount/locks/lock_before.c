@@ -5,7 +5,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 static bool is_of(const struct wait *wait, enum lock_space space, uint64_t owner, uint64_t start, uint64_t end)
 {

@@ -4,7 +4,7 @@
 
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/processes/holder.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 struct lock_node *lock_node_find(struct locks *locks, uint64_t id)
 {

@@ -5,7 +5,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 struct op_unlock lock_unlock_of(const struct op_lock *op)
 {

@@ -3,7 +3,7 @@
 
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/processes/holder.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { RESTORED_KEEP_MS = 1000 }; /* until a call that waited must have been sent again */
 

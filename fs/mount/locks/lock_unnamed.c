@@ -6,7 +6,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* A lock that is held or awaited. The list is in the order in which the locks were granted or began to wait. */
 struct own_lock {

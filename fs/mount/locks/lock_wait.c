@@ -4,7 +4,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* --- under the mutex --- */
 

@@ -2,9 +2,9 @@
 #ifndef PACT_CREATE_H
 #define PACT_CREATE_H
 
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/path_check.h"
-#include "fs/mount/view/token.h"
+#include "fs/mount/base/token.h"
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/path_check.h"
 
 struct making {
     enum node_kind kind;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
@@ -10,14 +11,13 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/listing.h"
-#include "fs/mount/ops/access.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/hold.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/rules.h"
 #include "fs/mount/past/past.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 static void list_children(struct mount *mount, const struct node *directory, struct listing *listing)
 {

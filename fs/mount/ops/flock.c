@@ -2,17 +2,17 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/close_report.h"
-#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/commit/close_report.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/unnamed.h"
 
 /* Returns the error that rules out locking through this handle, or ERR_OK. Locking a directory's data file locks the
  * directory. */

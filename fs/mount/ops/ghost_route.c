@@ -3,7 +3,7 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_exec.h"
-#include "fs/mount/ops/rules.h"
+#include "fs/mount/ops/common/rules.h"
 
 static const struct fuse_lowlevel_ops *real;
 

@@ -3,7 +3,7 @@
 #ifndef PACT_GHOST_ROUTE_H
 #define PACT_GHOST_ROUTE_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 /* Returns `operations` wrapped in a check for whether the caller is a ghost. `operations` outlives the mount. */
 struct fuse_lowlevel_ops ghost_route(const struct fuse_lowlevel_ops *operations);

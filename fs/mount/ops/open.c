@@ -1,19 +1,19 @@
 #include "fs/mount/ops/open.h"
 
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
-#include "fs/mount/ops/access.h"
+#include "fs/mount/ops/commit/release.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/retry.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/release.h"
-#include "fs/mount/ops/retry.h"
-#include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fdtable.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/unnamed.h"
 
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
  * It is opened for writing only if the path is current: the file was then removed during the call, which can happen on

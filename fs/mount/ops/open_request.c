@@ -7,24 +7,24 @@
  *  4. The handle is made. With commit=0 its truncation is committed. */
 #include <errno.h>
 
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/commit.h"
-#include "fs/mount/ops/hold.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/retry.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/open.h"
 #include "fs/mount/ops/open_wait.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/retry.h"
-#include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/unnamed.h"
-#include "proto/memory.h"
-#include "replica/state/acl.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/acl.h"
 #include "replica/state/principal.h"
 
 /* Returns a call that carries the opening to the next step. */

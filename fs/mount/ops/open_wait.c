@@ -2,13 +2,13 @@
 
 #include <stdlib.h>
 
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
-#include "fs/mount/ops/commit.h"
-#include "fs/mount/view/request_id.h"
-#include "proto/memory.h"
-#include "proto/number.h"
-#include "replica/net/clock.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
 
 enum { NS_PER_MS = 1000000 };
 

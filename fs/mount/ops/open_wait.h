@@ -6,7 +6,7 @@
 #ifndef PACT_OPEN_WAIT_H
 #define PACT_OPEN_WAIT_H
 
-#include "fs/mount/ops/call.h"
+#include "fs/mount/ops/common/call.h"
 
 /* Returns whether the file has uncommitted writes that the caller does not see. */
 bool open_must_wait(fuse_req_t req, fuse_ino_t ino);

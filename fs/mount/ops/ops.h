@@ -2,9 +2,9 @@
 #ifndef PACT_OPS_H
 #define PACT_OPS_H
 
-#include "fs/mount/ops/commit.h"
-#include "fs/mount/ops/release.h"
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/release.h"
 
 /* lookup.c: what only reads. */
 void op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);

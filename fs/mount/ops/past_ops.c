@@ -5,13 +5,13 @@
 #include <string.h>
 #include <sys/file.h>
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/control/control.h"
-#include "fs/mount/ops/access.h"
-#include "fs/mount/ops/past_access.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/past_access.h"
 #include "fs/mount/past/past.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/inode_attr.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* The kernel may cache attributes for this many seconds: a past never changes, but a key may be taken away. */
 #define KEEP_S 1.0

@@ -3,7 +3,7 @@
 #ifndef PACT_PAST_OPS_H
 #define PACT_PAST_OPS_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 /* Returns `living` wrapped so that requests on a past are answered here. `living` outlives the mount. */
 struct fuse_lowlevel_ops past_route(const struct fuse_lowlevel_ops *living);

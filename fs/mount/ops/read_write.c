@@ -7,12 +7,12 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/release.h"
+#include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/release.h"
 #include "fs/mount/processes/fence.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* --- reading --- */
 

@@ -4,19 +4,19 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/ops/access.h"
-#include "fs/mount/ops/attr.h"
-#include "fs/mount/ops/by_path.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/attr.h"
+#include "fs/mount/ops/common/by_path.h"
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/rules.h"
 #include "fs/mount/processes/fence.h"
-#include "fs/mount/view/inode_attr.h"
 
 /* Extracts the attribute changes from the kernel's request. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)

@@ -4,21 +4,21 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/locks/lock_unnamed.h"
-#include "fs/mount/ops/access.h"
-#include "fs/mount/ops/commit.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/create.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/rules.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/request_id.h"
-#include "fs/mount/view/unnamed.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 /* --- open(O_TMPFILE) --- */
 

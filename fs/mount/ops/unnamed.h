@@ -2,7 +2,7 @@
 #ifndef PACT_UNNAMED_OPS_H
 #define PACT_UNNAMED_OPS_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 /* Creates a file that nobody else sees and that ends with its last descriptor. */
 void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct fuse_file_info *fi);

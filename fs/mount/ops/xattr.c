@@ -5,18 +5,18 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
-#include "fs/mount/ops/access.h"
-#include "fs/mount/ops/acl_text.h"
-#include "fs/mount/ops/by_path.h"
-#include "fs/mount/ops/call.h"
-#include "fs/mount/ops/hold.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/acl_text.h"
+#include "fs/mount/ops/common/by_path.h"
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
-#include "fs/mount/ops/rules.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/unnamed.h"
 
 #define USER    "user."
 #define VIRTUAL "user.pact."

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/client/moment.h"
+#include "fs/client/text/moment.h"
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 #define PAST_BIT (1ull << 62)
 

@@ -9,9 +9,9 @@
 #ifndef PACT_PAST_H
 #define PACT_PAST_H
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/mount.h"
 #include "fs/mount/past/past_tree.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/mount.h"
 
 struct pasts;
 

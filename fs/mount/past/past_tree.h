@@ -5,7 +5,7 @@
 #ifndef PACT_PAST_TREE_H
 #define PACT_PAST_TREE_H
 
-#include "replica/state/tell.h"
+#include "replica/view/query_result.h"
 
 struct past_tree;
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "fs/mount/processes/process.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 struct backup {
     uint64_t id, directory; /* `id` is 0 in a free slot. */

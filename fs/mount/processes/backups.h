@@ -5,7 +5,7 @@
 #ifndef PACT_BACKUPS_H
 #define PACT_BACKUPS_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct backups *backups_new(void);
 void backups_free(struct backups *backups);

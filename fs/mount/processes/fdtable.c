@@ -12,10 +12,10 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "fs/mount/base/log.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/log.h"
-#include "proto/limits.h"
-#include "proto/memory.h"
+#include "proto/base/limits.h"
+#include "proto/base/memory.h"
 
 struct fdtable {
     pid_t pid;

@@ -5,13 +5,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/inherited.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/processes/record.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum { FIRST = 1 }; /* init: fencing it, or its group, would fence every process */
 

@@ -10,7 +10,7 @@
 #ifndef PACT_FENCE_H
 #define PACT_FENCE_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct fence;
 

@@ -8,13 +8,13 @@
 #include <unistd.h>
 #include <uthash.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/mount.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/processes/record.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/mount.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 enum {
     IDLE = 64,       /* idle processes that are remembered, as most will hold something again */

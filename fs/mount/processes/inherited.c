@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
-#include "proto/limits.h"
-#include "proto/memory.h"
+#include "proto/base/limits.h"
+#include "proto/base/memory.h"
 
 /* An open description of a file. */
 struct opening {

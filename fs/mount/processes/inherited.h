@@ -7,7 +7,7 @@
 #ifndef PACT_INHERITED_H
 #define PACT_INHERITED_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct inherited;
 

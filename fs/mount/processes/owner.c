@@ -7,12 +7,12 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/handover.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 enum { RETRY_MS = 50 };
 

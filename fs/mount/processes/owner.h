@@ -14,8 +14,8 @@
 #ifndef PACT_OWNER_H
 #define PACT_OWNER_H
 
-#include "fs/mount/view/mount.h"
-#include "fs/mount/view/token.h"
+#include "fs/mount/base/mount.h"
+#include "fs/mount/base/token.h"
 
 struct owners;
 struct owners *owners_new(struct handover *handover);

@@ -14,10 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/mount/view/mountinfo.h"
-#include "proto/errors.h"
-#include "proto/little_endian.h"
-#include "replica/net/clock.h"
+#include "fs/mount/base/mountinfo.h"
+#include "proto/base/errors.h"
+#include "proto/base/little_endian.h"
+#include "replica/os/clock.h"
 
 /* Reads a whole file of /proc/PID, of any size: `status` names up to 65,536 groups. Returns NULL if it cannot be read.
  * The caller frees the text. */

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "proto/limits.h"
+#include "proto/base/limits.h"
 
 enum {
     PROCESS_NAMESPACES = 33, /* nested pid namespaces: the kernel's limit is 32 below the first */

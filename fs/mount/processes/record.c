@@ -14,9 +14,9 @@
 #include <unistd.h>
 #include <uthash.h>
 
-#include "fs/mount/view/log.h"
-#include "proto/memory.h"
-#include "replica/state/hash.h"
+#include "fs/mount/base/log.h"
+#include "proto/base/memory.h"
+#include "replica/state/base/hash.h"
 
 enum {
     RECORD_BYTES = 16 * 1024 * 1024, /* a larger file is none of ours */

@@ -15,13 +15,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/mountinfo.h"
 #include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
 #include "fs/mount/session/replace_dead.h"
 #include "fs/mount/session/start.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/mountinfo.h"
 
 enum {
     /* libfuse 3.14 knows only the first 32 flags. An older kernel ignores these two. */

@@ -2,7 +2,7 @@
 #ifndef PACT_MOUNT_ATTACH_H
 #define PACT_MOUNT_ATTACH_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 struct mount_options;
 struct fuse_init_out;

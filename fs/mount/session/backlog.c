@@ -1,7 +1,7 @@
 #include "fs/mount/session/backlog.h"
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/events/ghost.h"
-#include "fs/mount/view/handover.h"
 
 /* The previous worker delayed the events for its own writes (ghost_queue.h), so those can be unannounced although they
  * are older than `announced`. */

@@ -7,7 +7,7 @@
 #ifndef PACT_BACKLOG_H
 #define PACT_BACKLOG_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 /* Begins as {0}. */
 struct backlog {

@@ -1,7 +1,7 @@
 #include "fs/mount/session/outage.h"
 
-#include "fs/mount/view/log.h"
-#include "replica/net/clock.h"
+#include "fs/mount/base/log.h"
+#include "replica/os/clock.h"
 
 enum {
     ASK_EVERY_MS = 1500, /* This exceeds the timeout of a status request, so only one is in flight. */

@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include <time.h>
 
-#include "proto/limits.h"
-#include "replica/net/clock.h"
+#include "proto/base/limits.h"
+#include "replica/os/clock.h"
 
 /* A request that follows a reply at once earns 1 credit. A late one costs more, because a whole SOLO_POLL_US of polling
  * was wasted on it. The few requests of a ghost between those of a busy program must not end the polling. */

@@ -5,16 +5,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/log.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/process.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/log.h"
-#include "fs/mount/view/request_id.h"
-#include "fs/mount/view/unnamed.h"
-#include "proto/memory.h"
+#include "proto/base/memory.h"
 
 /* Linux 6.1 added this request; libfuse 3.14 does not know it. */
 enum { REQUEST_TMPFILE = 51 };

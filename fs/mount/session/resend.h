@@ -3,7 +3,7 @@
 #ifndef PACT_RESEND_H
 #define PACT_RESEND_H
 
-#include "fs/mount/view/mount.h"
+#include "fs/mount/base/mount.h"
 
 /* Reads the next call to handle, as fuse_custom_io.read. It notes the call's number, keeps INIT for the next worker,
  * and refuses calls from the ghost threads of previous workers. */

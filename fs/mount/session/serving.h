@@ -2,11 +2,11 @@
 #ifndef PACT_SERVING_H
 #define PACT_SERVING_H
 
+#include "fs/mount/base/mount.h"
 #include "fs/mount/session/backlog.h"
 #include "fs/mount/session/outage.h"
 #include "fs/mount/session/readers.h"
 #include "fs/mount/session/start.h"
-#include "fs/mount/view/mount.h"
 
 struct serving {
     struct mount mount; /* It comes first, so that one pointer serves for both structures. */

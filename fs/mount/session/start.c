@@ -16,6 +16,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/unused.h"
@@ -30,8 +32,8 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
-#include "fs/mount/ops/commit.h"
-#include "fs/mount/ops/rules.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/fdtable.h"
@@ -42,10 +44,8 @@
 #include "fs/mount/session/attach.h"
 #include "fs/mount/session/resend.h"
 #include "fs/mount/session/serving.h"
-#include "fs/mount/view/handover.h"
-#include "fs/mount/view/log.h"
-#include "proto/memory.h"
-#include "replica/net/clock.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 enum {
     FUSE_THREADS = 4,

@@ -2,7 +2,7 @@
 #ifndef PACT_START_H
 #define PACT_START_H
 
-#include "replica/net/link.h"
+#include "replica/net/link/link.h"
 
 struct mount;
 

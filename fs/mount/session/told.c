@@ -2,6 +2,9 @@
  * follow them, and tracks the session. */
 #include <string.h>
 
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/unused.h"
@@ -10,16 +13,13 @@
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock.h"
-#include "fs/mount/ops/rules.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/record.h"
 #include "fs/mount/session/serving.h"
-#include "fs/mount/view/control_ino.h"
-#include "fs/mount/view/inode_attr.h"
-#include "fs/mount/view/log.h"
-#include "replica/net/clock.h"
+#include "replica/os/clock.h"
 
 static void drop_changed_pages(struct mount *mount, const struct changes *changes)
 {

@@ -1,0 +1,31 @@
+#include "fs/mount/base/control_ino.h"
+
+#include "proto/base/limits.h"
+
+#define CONTROL_BIT   (1ull << 63)
+#define CONTROL_SHIFT 56
+
+bool control_is(fuse_ino_t ino)
+{
+    return ino & CONTROL_BIT;
+}
+
+enum control control_kind(fuse_ino_t ino)
+{
+    return (enum control)((ino & ~CONTROL_BIT) >> CONTROL_SHIFT);
+}
+
+uint64_t control_id(fuse_ino_t ino)
+{
+    return ino & LIMIT_NODE_ID;
+}
+
+fuse_ino_t control_ino(enum control kind, uint64_t id)
+{
+    return CONTROL_BIT | (uint64_t)kind << CONTROL_SHIFT | id;
+}
+
+bool control_writable(enum control kind)
+{
+    return kind == CONTROL_CHILDREN || kind == CONTROL_QUOTA || kind == CONTROL_DATA;
+}

@@ -1,0 +1,124 @@
+/* handover.h - the state that a killed worker leaves to the next. It lives in memory that the supervisor keeps, and is
+ * updated as things happen. A worker may die between any two writes, so each table has one word, written last, that
+ * says which of its contents are valid.
+ *
+ * With it the next worker goes on with the same session, the same descriptors and the same kernel:
+ *
+ *   session, requests   learner_handover.h; a call that the kernel sends again finds what became of its request by its
+ *                       number (`unique`), which is the request's tag
+ *   INIT                as the kernel sent it, for libfuse
+ *   root                the znode that is mounted: root=/DIR may be another's path by now
+ *   handles             one slot for each open description, by its fh
+ *   owned               which process owns or has made which znode
+ *   fenced              who lost something under an earlier session
+ *   ghosts              the ghost threads of previous workers: calls that they still make are refused
+ *   retries             threads whose call the kernel is expected to repeat
+ *   known               a bit for each inode that the kernel has looked up: it may be watched */
+#ifndef PACT_HANDOVER_H
+#define PACT_HANDOVER_H
+
+#include <stdatomic.h>
+#include <sys/types.h>
+
+#include "fs/client/learner/learner_handover.h"
+
+enum {
+    HANDOVER_INIT_BYTES = 256,
+    /* Nodes beyond this number lose their owner if the worker is killed, and end with the session. */
+    HANDOVER_OWNED = 65536,
+    HANDOVER_GHOSTS = 1024, /* This counts the ghost threads of all workers that the kernel still holds. */
+    HANDOVER_RETRIES = 1024,
+};
+#define HANDOVER_KNOWN_IDS  (1ull << 32) /* higher ids are assumed to be known */
+#define HANDOVER_KNOWN_PAGE 32768u       /* The number of ids whose bits fit into one page of memory. */
+
+enum handover_handle_bit {
+    HANDOVER_DIRECTORY = 1,
+    HANDOVER_WRITABLE = 2,
+    HANDOVER_UNBORN = 4,
+    HANDOVER_BY_USER = 8,
+    HANDOVER_STAGED = 16,    /* It has uncommitted writes, which are lost if the worker dies. */
+    HANDOVER_LOCKED = 32,    /* it holds a lock, as long as the session lives */
+    HANDOVER_LOCK_LOST = 64, /* it held one under a session that was lost */
+    HANDOVER_SHARED = 128,   /* what is staged through it was written through other handles, too */
+    HANDOVER_UNCLOSED = 256, /* it has made a commit, and other hosts have not been told of its close */
+};
+
+struct handover_handle {
+    _Atomic uint64_t fh; /* 0: free */
+    uint64_t ino;
+    uint64_t unnamed; /* The kernel's inode if the file was opened without a name and has one now. Otherwise 0. */
+    uint64_t opener;  /* the kernel's number of the call that opened it */
+    pid_t tgid;
+    uint64_t identity; /* The identity of the thread group (process.h). */
+    pid_t asker;       /* The process that asked for the last granted lock, or 0. */
+    uint64_t asker_identity;
+    _Atomic uint32_t bits;
+};
+
+struct handover_owned {
+    _Atomic uint64_t id; /* 0: free */
+    pid_t pid;
+    bool stays;        /* the process only made the node, which outlives it */
+    uint64_t identity; /* The identity of the process. */
+};
+
+struct handover_fenced {
+    pid_t pid, group;
+    uint64_t noted;
+};
+
+/* A directory at a moment (fs/mount/past/past.h). */
+enum { HANDOVER_PAST_NAME = 32 };
+struct handover_past {
+    _Atomic uint64_t number;       /* 0 in a free slot. No number is used twice. */
+    uint64_t directory;            /* Its id in the current tree. */
+    char name[HANDOVER_PAST_NAME]; /* The moment as it was looked up. */
+    struct moment moment;          /* The parsed moment. It is replaced by the exact zxid once that is known. */
+    uint64_t sum;                  /* The checksum of its tree (past_tree.h), or 0 before the first fetch. */
+    uint64_t made_ms, used_ms;     /* Times of clock_ms. */
+    pid_t users[LIMIT_PAST_USERS];
+    uint32_t next_user;
+};
+
+struct handover {
+    struct client_handover client;
+    uint8_t init[HANDOVER_INIT_BYTES];
+    uint64_t root;           /* set before INIT comes */
+    dev_t device;            /* st_dev of the mount */
+    bool resumable;          /* The kernel can resend calls. */
+    bool epochs;             /* the kernel can forget all names at once */
+    _Atomic size_t init_len; /* 0 until the kernel has sent INIT. */
+    _Atomic uint64_t last_handle;
+    struct handover_handle handles[LIMIT_HANDLES]; /* at fh % LIMIT_HANDLES */
+    struct handover_owned owned[HANDOVER_OWNED];
+    _Atomic uint32_t fenced_current; /* The index of the valid element of `fenced`. */
+    struct {
+        size_t count;
+        struct handover_fenced list[LIMIT_HOLDERS];
+    } fenced[2];
+    /* The process in the upper half and the thread in the lower. 0 in a free slot. */
+    _Atomic uint64_t ghosts[HANDOVER_GHOSTS];
+    _Atomic uint64_t retries[HANDOVER_RETRIES]; /* See fs/mount/ops/common/retry.c. 0 in a free slot. */
+    _Atomic uint64_t last_past;
+    struct handover_past pasts[LIMIT_PASTS];
+    _Atomic uint64_t announced; /* All changes up to this zxid have been announced. */
+    /* Unless this is 0, content that this mount committed from this zxid on may still be unannounced. */
+    _Atomic uint64_t resting;
+    /* The pages of `known` in which a bit was ever set. */
+    _Atomic bool known_pages[HANDOVER_KNOWN_IDS / HANDOVER_KNOWN_PAGE];
+    _Atomic uint64_t known[HANDOVER_KNOWN_IDS / 64];
+};
+
+/* Maps a handover that all processes forked from this one share. Only written pages take memory. Returns NULL if there
+ * is no memory. */
+struct handover *handover_new(void);
+/* Returns whether a worker has served the mount, so that there is state to take over. */
+bool handover_left(const struct handover *handover);
+/* Visits a copy of each open description until a visit returns true. Returns whether one did. */
+bool handover_each_handle(const struct handover *handover,
+                          bool (*visit)(void *arg, const struct handover_handle *handle), void *arg);
+/* Records a ghost thread of this process, and returns its slot. Returns NULL if there is no room. */
+_Atomic uint64_t *handover_add_ghost(struct handover *handover, pid_t tid);
+
+#endif

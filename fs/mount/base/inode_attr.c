@@ -1,0 +1,70 @@
+#include "fs/mount/base/inode_attr.h"
+
+/* Under root=/sub, the kernel's inode 1 is sub. This is unambiguous, because the true root cannot be reached from
+ * there. */
+fuse_ino_t inode_of(const struct mount *mount, uint64_t id)
+{
+    return id == mount->root ? FUSE_ROOT_ID : id;
+}
+
+uint64_t znode_of(const struct mount *mount, fuse_ino_t ino)
+{
+    return ino == FUSE_ROOT_ID ? mount->root : ino;
+}
+
+mode_t inode_without_set_id(mode_t mode)
+{
+    mode &= ~(mode_t)S_ISUID;
+    return mode & S_IXGRP ? mode & ~(mode_t)S_ISGID : mode;
+}
+
+struct timespec inode_time(int64_t ns)
+{
+    int64_t second = 1000000000, rest = ns % second;
+    if (rest < 0)
+        rest += second;
+    return (struct timespec){.tv_sec = ns / second - (ns % second < 0), .tv_nsec = rest};
+}
+
+/* 64-bit nanoseconds cover the years 1677 to 2262. A time outside is clamped to the last whole second inside, as the
+ * kernel does for any filesystem's range. */
+int64_t inode_ns(struct timespec time)
+{
+    const int64_t second = 1000000000, last = INT64_MAX / second;
+    if (time.tv_sec >= last)
+        return last * second;
+    return time.tv_sec < -last ? -last * second : time.tv_sec * second + time.tv_nsec;
+}
+
+mode_t inode_type(const struct node_stat *stat)
+{
+    switch (stat->kind) {
+    case KIND_DIRECTORY:
+        return S_IFDIR;
+    case KIND_SYMLINK:
+        return S_IFLNK;
+    case KIND_FILE:
+        break;
+    }
+    return stat->special == SPECIAL_IS_FIFO ? S_IFIFO : stat->special == SPECIAL_IS_SOCKET ? S_IFSOCK : S_IFREG;
+}
+
+void inode_attr(const struct mount *mount, const struct node_stat *stat, struct stat *attr)
+{
+    /* A directory's own data is read through .pact/data; its size here would make no sense to any program. */
+    uint64_t size = stat->kind == KIND_DIRECTORY ? stat->children : stat->size;
+    nlink_t names = stat->names ? stat->names : 1; /* the count is unknown for a node removed meanwhile */
+    *attr = (struct stat){
+        .st_ino = inode_of(mount, stat->id),
+        .st_mode = inode_type(stat) | (stat->mode & 07777),
+        .st_nlink = stat->kind == KIND_DIRECTORY ? 2 + stat->subdirs : names,
+        .st_uid = stat->uid,
+        .st_gid = stat->gid,
+        .st_size = (off_t)size,
+        .st_blksize = LIMIT_BLOCK_BYTES,
+        .st_blocks = (blkcnt_t)((stat->size + 511) / 512),
+        .st_atim = inode_time(stat->atime_ns),
+        .st_mtim = inode_time(stat->mtime_ns),
+        .st_ctim = inode_time(stat->ctime_ns),
+    };
+}

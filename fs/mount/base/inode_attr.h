@@ -1,0 +1,22 @@
+/* inode_attr.h - converts a znode to the inode number and attributes that the kernel sees. */
+#ifndef PACT_INODE_ATTR_H
+#define PACT_INODE_ATTR_H
+
+#include <sys/stat.h>
+
+#include "fs/mount/base/mount.h"
+
+/* These convert a znode's id to the kernel's inode number and back. The two differ under root=/sub. */
+fuse_ino_t inode_of(const struct mount *mount, uint64_t id);
+uint64_t znode_of(const struct mount *mount, fuse_ino_t ino);
+
+/* Returns the mode as a user's write leaves it: without set-user-ID, and without set-group-ID if the group may
+ * execute. */
+mode_t inode_without_set_id(mode_t mode);
+
+struct timespec inode_time(int64_t ns);
+int64_t inode_ns(struct timespec time);
+mode_t inode_type(const struct node_stat *stat); /* S_IFREG … */
+void inode_attr(const struct mount *mount, const struct node_stat *stat, struct stat *attr);
+
+#endif

@@ -1,0 +1,24 @@
+#include "fs/mount/base/request_id.h"
+
+static _Thread_local uint64_t current;
+
+uint64_t request_unique(void)
+{
+    return current & ~REQUEST_RESENT;
+}
+
+void request_set_unique(uint64_t unique)
+{
+    current = unique;
+}
+
+bool request_resumed(const struct mount *mount, uint64_t unique, struct result *result)
+{
+    const struct resumed *resumed = mount->resumed;
+    for (size_t i = 0; resumed && unique && i < resumed->requests; i++)
+        if (resumed->request[i].unique == unique) {
+            *result = resumed->request[i].result;
+            return true;
+        }
+    return false;
+}

@@ -1,0 +1,112 @@
+#include "fs/mount/ops/common/access.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/cache/inode.h"
+#include "fs/mount/files/file.h"
+#include "fs/mount/processes/process.h"
+
+/* Avoids fuse_req_getgroups, which in libfuse 3.14 searches uninitialized memory. */
+static bool in_group(const struct fuse_ctx *ctx, gid_t gid)
+{
+    return ctx->gid == gid || process_in_group(ctx->pid, gid);
+}
+
+int access_allowed_for(const struct fuse_ctx *ctx, const struct node_stat *stat, int mask)
+{
+    unsigned bits = stat->mode;
+    if (ctx->uid == 0)
+        return (mask & X_OK) && stat->kind == KIND_FILE && !(bits & 0111) ? ERR_ACCESS : ERR_OK;
+    if (ctx->uid == stat->uid)
+        bits >>= 6;
+    else if (in_group(ctx, stat->gid))
+        bits >>= 3;
+    return ((unsigned)mask & ~bits & 7) ? ERR_ACCESS : ERR_OK;
+}
+
+int access_allowed(fuse_req_t req, const struct node_stat *stat, int mask)
+{
+    return access_allowed_for(fuse_req_ctx(req), stat, mask);
+}
+
+/* The kernel checks against the attributes it was last told. The caller may since have seen on this mount that they
+ * have changed. */
+static bool kernel_has_judged(fuse_req_t req, const struct node_stat *stat)
+{
+    const struct mount *mount = mount_of(req);
+    return mount->kernel_permissions && inodes_told_access(mount->inodes, stat);
+}
+
+int access_check(fuse_req_t req, const struct node_stat *stat, int mask)
+{
+    return kernel_has_judged(req, stat) ? ERR_OK : access_allowed(req, stat, mask);
+}
+
+static bool owns(fuse_req_t req, const struct node_stat *stat)
+{
+    uid_t uid = fuse_req_ctx(req)->uid;
+    return uid == 0 || uid == stat->uid;
+}
+
+/* An owner may give a file to one of the owner's own groups. Only root may give it to another user. */
+static bool may_give(fuse_req_t req, const struct node_stat *stat, const struct stat *attr, int to_set)
+{
+    const struct fuse_ctx *ctx = fuse_req_ctx(req);
+    const bool user = (to_set & FUSE_SET_ATTR_UID) && attr->st_uid != stat->uid;
+    const bool group = (to_set & FUSE_SET_ATTR_GID) && attr->st_gid != stat->gid && !in_group(ctx, attr->st_gid);
+    return ctx->uid == 0 || (ctx->uid == stat->uid && !user && !group);
+}
+
+/* Returns whether the new mode is the kernel's own doing: it clears the set-ID bits when anybody writes to a file. */
+static bool clears_set_id(fuse_req_t req, const struct node_stat *stat, const struct stat *attr, int to_set)
+{
+    struct mount *mount = mount_of(req);
+    const mode_t mode = attr->st_mode & 07777;
+    return mode != stat->mode && mode == inode_without_set_id(stat->mode) &&
+           ((to_set & FUSE_SET_ATTR_SIZE) || files_in_flux(mount->files, inode_of(mount, stat->id)));
+}
+
+/* Anybody who may write may set both times to now. Any other change of times is the owner's. */
+static int check_times(fuse_req_t req, const struct node_stat *stat, int to_set)
+{
+    const int now = FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW;
+    if (!(to_set & (now | FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) || owns(req, stat))
+        return ERR_OK;
+    return (to_set & now) == now ? access_allowed(req, stat, W_OK) : ERR_NOT_PERMITTED;
+}
+
+int access_check_setattr(fuse_req_t req, const struct node_stat *stat, struct stat *attr, int to_set)
+{
+    const struct fuse_ctx *ctx = fuse_req_ctx(req);
+    if (kernel_has_judged(req, stat))
+        return ERR_OK;
+    if ((to_set & (FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID)) && !may_give(req, stat, attr, to_set))
+        return ERR_NOT_PERMITTED;
+    if ((to_set & FUSE_SET_ATTR_MODE) && !clears_set_id(req, stat, attr, to_set)) {
+        if (!owns(req, stat))
+            return ERR_NOT_PERMITTED;
+        if (ctx->uid != 0 && !in_group(ctx, to_set & FUSE_SET_ATTR_GID ? attr->st_gid : stat->gid))
+            attr->st_mode &= ~(mode_t)S_ISGID;
+    }
+    return to_set & FUSE_SET_ATTR_SIZE ? access_allowed(req, stat, W_OK) : check_times(req, stat, to_set);
+}
+
+int access_allowed_remove(fuse_req_t req, const struct node_stat *parent, const struct node_stat *child)
+{
+    int code = access_allowed(req, parent, W_OK | X_OK);
+    if (code != ERR_OK || !(parent->mode & S_ISVTX))
+        return code;
+    return owns(req, parent) || owns(req, child) ? ERR_OK : ERR_NOT_PERMITTED;
+}
+
+int access_of_flags(int flags)
+{
+    enum { OPENS_TO_EXECUTE = 040 }; /* the kernel's FMODE_EXEC */
+    int mode = flags & O_ACCMODE;
+    if (flags & OPENS_TO_EXECUTE)
+        return X_OK;
+    int mask = mode == O_WRONLY ? W_OK : mode == O_RDWR ? R_OK | W_OK : R_OK;
+    return flags & O_TRUNC ? mask | W_OK : mask;
+}

@@ -1,0 +1,116 @@
+#include "fs/mount/ops/common/by_path.h"
+
+#include <stdlib.h>
+
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/unnamed.h"
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/inode_path.h"
+#include "fs/mount/files/file.h"
+#include "fs/mount/ops/common/caller.h"
+#include "fs/mount/ops/common/path_check.h"
+#include "proto/base/memory.h"
+
+struct node_change *by_path_new(uint64_t id, enum retry retry, size_t room)
+{
+    struct node_change *change = mem_new(sizeof *change + room);
+    change->id = id;
+    change->certain = retry == RETRY_CURRENT || unnamed_is(id);
+    return change;
+}
+
+/* Returns whether the kernel repeats the call after ESTALE. The mount does not see who has a directory or a fifo
+ * open. If /proc does not say, a call on what may be open counts as one by descriptor. */
+static bool came_by_path(fuse_req_t req, uint64_t id)
+{
+    struct mount *mount = mount_of(req);
+    struct node_stat stat;
+    const bool unseen = inode_stat(mount, id, &stat) == ERR_OK && (stat.kind == KIND_DIRECTORY || stat.special);
+    if (!unseen && !files_is_open(mount->files, inode_of(mount, id)))
+        return true;
+    return caller_follows_path(fuse_req_ctx(req)->pid);
+}
+
+static void end_change(fuse_req_t req, struct node_change *change, int code)
+{
+    struct node_stat stat;
+    change->gone = code == ERR_NO_NODE && change->certain && mount_stat(mount_of(req), change->id, &stat) != ERR_OK;
+    change->finish(req, change, code);
+    free(change);
+}
+
+static void submit(fuse_req_t req, struct node_change *change, const struct trail *trail, const struct request *check);
+
+/* Handles a call whose path is out of date, or whose znode is gone. `was_checked` means that only the path check may
+ * have stopped the change. */
+static void go_on_stale(fuse_req_t req, struct node_change *change, bool was_checked)
+{
+    if (!change->certain && came_by_path(req, change->id)) {
+        retry_expect(req, change->id);
+        end_change(req, change, ERR_NO_NODE);
+        return;
+    }
+    change->certain = true;
+    if (was_checked)
+        submit(req, change, &(struct trail){0}, NULL);
+    else
+        end_change(req, change, ERR_NO_NODE);
+}
+
+static void finish_submitted(struct call *call, const struct result *result)
+{
+    struct node_change *change = call->arg;
+    const bool check_failed = result->code == ERR_BAD_VERSION && !change->certain;
+    if (check_failed || result->code == ERR_NO_NODE)
+        go_on_stale(call->req, change, check_failed);
+    else
+        end_change(call->req, change, result->code);
+}
+
+static void submit(fuse_req_t req, struct node_change *change, const struct trail *trail, const struct request *check)
+{
+    struct request ops[1 + sizeof change->ops / sizeof *change->ops];
+    size_t count = 0;
+    struct call *call = call_new(req, finish_submitted);
+    call->arg = change;
+    if (check)
+        ops[count++] = *check;
+    for (size_t i = 0; i < change->count; i++)
+        ops[count++] = change->ops[i];
+    path_check_submit(call, trail, ops, count);
+}
+
+/* Returns whether the view shows already that the kernel may have followed a path that is gone. */
+static bool has_moved(struct mount *mount, const struct trail *trail)
+{
+    cache_begin_read(mount->cache);
+    const bool moved = routes_have_moved(mount, trail);
+    cache_end_read(mount->cache);
+    return moved;
+}
+
+/* A file that no lookup has found was created through the caller's descriptor, or is the mount's root. */
+void by_path_submit(fuse_req_t req, struct node_change *change)
+{
+    struct mount *mount = mount_of(req);
+    char name[LIMIT_NAME_BYTES + 1];
+    struct trail trail;
+    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &trail);
+    const uint64_t parent = change->certain ? 0 : inodes_found_as(mount->inodes, change->id, name);
+    if (unnamed_is(change->id)) {
+        end_change(req, change, ERR_NO_NODE);
+        return;
+    }
+    if (!parent || !route_can_check(mount)) {
+        submit(req, change, &(struct trail){0}, NULL);
+        return;
+    }
+    const struct op_check check = {
+        .at = {parent, bytes_of_text(name)}, .version = NO_VERSION_CHECK, .expect_id = change->id};
+    trail.ids[trail.count++] = parent;
+    if (has_moved(mount, &trail))
+        go_on_stale(req, change, true);
+    else
+        submit(req, change, &trail, &(struct request){.kind = OP_CHECK, .check = check});
+}

@@ -1,0 +1,165 @@
+#include "fs/mount/ops/common/call.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/control/calls.h"
+#include "fs/mount/processes/fence.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
+
+struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result))
+{
+    struct call *call = mem_new(sizeof *call);
+    call->mount = mount;
+    call->finish = finish;
+    call->refs = 1;
+    return call;
+}
+
+struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const struct result *result))
+{
+    struct call *call = call_new_own(mount_of(req), finish);
+    call->req = req;
+    call->unique = request_unique();
+    call->interruptible = true;
+    return call;
+}
+
+struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi)
+{
+    call->fi = *fi;
+    call->fi.fh = ino;
+    return call;
+}
+
+void call_set_name(struct call *call, const char *name)
+{
+    call->name = mem_text(name);
+}
+
+void call_free(struct call *call)
+{
+    if (call->stage)
+        stage_clear(call->stage);
+    free(call->stage);
+    data_unref(call->linked);
+    free(call->copy);
+    free(call->name);
+    free(call);
+}
+
+static void unref(struct call *call)
+{
+    if (atomic_fetch_sub(&call->refs, 1) == 1)
+        call_free(call);
+}
+
+static void on_interrupt(fuse_req_t req, void *arg)
+{
+    struct call *call = arg;
+    (void)req;
+    atomic_store(&call->interrupted, true);
+    uint64_t ticket = atomic_load(&call->ticket);
+    if (ticket)
+        client_withdraw(call->mount->client, ticket);
+}
+
+static void done(void *arg, const struct result *result)
+{
+    struct call *call = arg;
+    if (call->answered) { /* after "outcome unknown": a node created after all must still end with its process */
+        owner_settle(call->mount, &call->owning, result);
+        unref(call);
+        return;
+    }
+    /* Waits for an on_interrupt that is running, so that none meets a freed call. */
+    if (call->interruptible)
+        fuse_req_interrupt_func(call->req, NULL, NULL);
+    if (call->submitted_ns)
+        calls_wrote(call->mount->calls, clock_ns() - call->submitted_ns);
+    bool again = call->owning.key && result->code == ERR_OUTCOME_UNKNOWN;
+    request_set_unique(call->unique);
+    call->finish(call, result);
+    request_set_unique(0);
+    call->answered = true;
+    if (again)
+        return;
+    owner_settle(call->mount, &call->owning, result);
+    unref(call);
+}
+
+/* Checks that a request may be sent, and sets the session to send it under. Unlocks pass even if the caller is
+ * fenced. */
+static int look_at_session(const struct call *call, const struct request *request, uint64_t *session)
+{
+    *session = atomic_load(&call->mount->own_session);
+    if (!*session)
+        return ERR_SESSION_EXPIRED;
+    return request->kind == OP_UNLOCK || !call->req ? ERR_OK : fence_check(call->req);
+}
+
+/* Returns true, and finishes the call, if the kernel resent it and the previous worker had already submitted it. The
+ * request must not run twice. */
+static bool is_resumed(struct call *call)
+{
+    struct result result;
+    if (!request_resumed(call->mount, call->unique, &result))
+        return false;
+    call->interruptible = false;
+    if (result.code == ERR_OUTCOME_UNKNOWN)
+        owner_settle(call->mount, &call->owning, &result); /* nobody will hear more */
+    done(call, &result);
+    return true;
+}
+
+void call_submit(struct call *call, const struct request *request)
+{
+    struct client_terms terms = {.late = call->owning.key, .tag = call->unique};
+    if (is_resumed(call))
+        return;
+    int code = look_at_session(call, request, &terms.session);
+    if (code != ERR_OK) {
+        call->interruptible = false;
+        done(call, &(struct result){.code = code});
+        return;
+    }
+    call->submitted_ns = clock_ns();
+    atomic_fetch_add(&call->refs, 1);
+    if (call->interruptible)
+        fuse_req_interrupt_func(call->req, on_interrupt, call);
+    uint64_t ticket = client_submit_on(call->mount->client, request, &terms, done, call);
+    /* Handles an interrupt that arrived before the ticket was known. */
+    atomic_store(&call->ticket, ticket);
+    if (atomic_load(&call->interrupted))
+        client_withdraw(call->mount->client, ticket);
+    unref(call);
+}
+
+void call_hold(struct call *call, enum hold_kind kind, uint64_t id)
+{
+    call->interruptible = false;
+    client_hold(call->mount->client, kind, id, done, call);
+}
+
+/* A sync only reads, so it times out without a majority. EROFS is for changes, such as an open for writing. */
+static void synced(void *arg, const struct result *result)
+{
+    const struct call *call = arg;
+    const bool reads = (call->fi.flags & O_ACCMODE) == O_RDONLY;
+    const struct result timed_out = {.code = ERR_OUTCOME_UNKNOWN};
+    done(arg, reads && result->code == ERR_NO_QUORUM ? &timed_out : result);
+}
+
+void call_sync(struct call *call)
+{
+    call->interruptible = false;
+    client_sync(call->mount->client, synced, call);
+}
+
+void call_reply_code(struct call *call, const struct result *result)
+{
+    reply_code(call->req, result->code);
+}

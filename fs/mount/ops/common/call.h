@@ -1,0 +1,74 @@
+/* call.h - a kernel request that waits for the client thread. A handler submits it, and `finish` answers it in the
+ * client thread once the tree shows the result. */
+#ifndef PACT_CALL_H
+#define PACT_CALL_H
+
+#include "fs/mount/base/mount.h"
+#include "fs/mount/files/file.h"
+#include "fs/mount/files/stage.h"
+#include "fs/mount/processes/owner.h"
+
+struct handle;
+
+struct call {
+    struct mount *mount;
+    fuse_req_t req;  /* NULL for a call that the mount makes on its own. */
+    uint64_t unique; /* The kernel's number for the request, or 0 if the call was made outside a handler. */
+    /* Replies, and must not wait. It runs in the client thread, or in the handler's if the request is refused at
+     * once. */
+    void (*finish)(struct call *call, const struct result *result);
+    void (*again)(struct call *call); /* Continues the call once what it waited for is there (hold.h). */
+    bool interruptible;               /* a signal withdraws the request as long as it is unsent */
+
+    /* The fields below are for `finish`. `name`, `copy` and `stage` are freed with the call. */
+    struct handle *handle;
+    /* The handle that a FLUSH closes, with a reference. Another handle may have the data to commit. */
+    struct handle *closed;
+    struct fuse_file_info fi;
+    struct node_stat stat; /* The stat of the affected znode, as far as it is known beforehand. */
+    uint64_t parent;
+    char *name;
+    int finish_value;
+    bool retried;             /* the kernel repeats the call (retry.h) */
+    struct owning owning;     /* For a create, the process that owns the new znode. */
+    bool was_unborn, appends; /* These describe a commit. */
+    bool closes;              /* The commit is for the writer's close of the file. */
+    bool probes;              /* The commit sends no staged data, and only checks the path of the open. */
+    void *arg;                /* Borrowed, for `finish`. */
+    struct stage *stage;      /* A periodic commit's data. It is staged again unless the commit is known to be done. */
+    struct data *linked;      /* An unnamed file's data when the link was requested. The reference is owned. */
+    struct bytes append;      /* If `appends`, the data. It points into the kernel's request or to `copy`. */
+    void *copy;
+    struct call *next;       /* Links the calls that wait for a handle's commit. */
+    struct turn turn;        /* Used by a RELEASE. */
+    bool answered;           /* finish has been called */
+    struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commit_confirm. */
+    struct op_unlock unlock; /* The unlock that follows a commit. */
+
+    uint64_t submitted_ns; /* When a change was submitted (clock.h), or 0 if the call changes nothing. */
+
+    _Atomic int refs;
+    _Atomic bool interrupted;
+    _Atomic uint64_t ticket;
+};
+
+/* Returns a new, interruptible call; never NULL. */
+struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const struct result *result));
+/* Returns a new call that the mount makes on its own, without a kernel request. */
+struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
+/* Notes what the call is to open, and returns it. Until there is a handle, its fi.fh is the inode. */
+struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi);
+void call_set_name(struct call *call, const char *name);
+void call_free(struct call *call); /* Frees a call that was not submitted. */
+
+/* Each of these takes over the call, which may be freed on return, together with req. A fenced caller's request is
+ * refused (SESSION_EXPIRED). A request that was checked before the session was lost is never sent under the next
+ * session. */
+void call_submit(struct call *call, const struct request *request);
+void call_hold(struct call *call, enum hold_kind kind, uint64_t id); /* finish runs once client_hold is done */
+void call_sync(struct call *call); /* Runs `finish` once this mount shows all that was committed before. */
+
+/* Serves as a `finish` that replies with the result code only. */
+void call_reply_code(struct call *call, const struct result *result);
+
+#endif

@@ -1,0 +1,85 @@
+#include "fs/mount/ops/common/caller.h"
+
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+#include "fs/mount/processes/process.h"
+
+enum {
+    LOOKS = 100,
+    LOOK_NS = 200 * 1000,
+    ARGUMENTS = 6,
+    /* These have one number on all architectures. Debian 12's headers lack them. */
+    CALL_FCHMODAT2 = 452,
+    CALL_SETXATTRAT = 463,
+    CALL_REMOVEXATTRAT = 466,
+};
+
+struct system_call {
+    long number;
+    unsigned long long arguments[ARGUMENTS], stack;
+};
+
+/* The file has the call's number, its arguments and the stack pointer; or the word "running". */
+static bool read_call(pid_t tid, struct system_call *call)
+{
+    char text[256], *at;
+    for (int i = 0; i < LOOKS && process_file(tid, "syscall", text, sizeof text); i++) {
+        call->number = strtol(text, &at, 10);
+        if (at == text) {
+            nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+            continue;
+        }
+        for (size_t j = 0; j < ARGUMENTS; j++)
+            call->arguments[j] = strtoull(at, &at, 16);
+        call->stack = strtoull(at, &at, 16);
+        return true;
+    }
+    return false;
+}
+
+static bool has_path(const struct system_call *call)
+{
+    switch (call->number) {
+#ifdef SYS_chmod /* Newer architectures have only the calls that end in "at". */
+    case SYS_chmod:
+    case SYS_chown:
+    case SYS_lchown:
+    case SYS_link:
+    case SYS_utimes:
+#endif
+#ifdef SYS_utime
+    case SYS_utime:
+#endif
+    case SYS_fchmodat:
+    case CALL_FCHMODAT2:
+    case SYS_fchownat:
+    case SYS_linkat:
+    case SYS_truncate:
+    case SYS_setxattr:
+    case SYS_lsetxattr:
+    case SYS_removexattr:
+    case SYS_lremovexattr:
+        return true;
+#ifdef SYS_futimesat
+    case SYS_futimesat:
+#endif
+    case SYS_utimensat: /* futimens(3) passes no path */
+        return call->arguments[1] != 0;
+    case CALL_SETXATTRAT:
+    case CALL_REMOVEXATTRAT:
+        return !(call->arguments[2] & AT_EMPTY_PATH);
+    default:
+        return false;
+    }
+}
+
+/* A 32-bit program on a 64-bit kernel has other numbers for its calls. It is recognised by its low stack address. */
+bool caller_follows_path(pid_t tid)
+{
+    struct system_call call;
+    return read_call(tid, &call) && (sizeof(long) == sizeof(uint32_t) || call.stack > UINT32_MAX) && has_path(&call);
+}

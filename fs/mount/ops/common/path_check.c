@@ -1,0 +1,87 @@
+#include "fs/mount/ops/common/path_check.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/ops/common/retry.h"
+#include "fs/mount/processes/process.h"
+#include "proto/base/memory.h"
+
+static void send_back(fuse_req_t req, uint64_t directory)
+{
+    retry_expect(req, directory);
+    fuse_reply_err(req, ESTALE);
+}
+
+bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail)
+{
+    return path_check_begin_move(req, parent, parent, trail);
+}
+
+bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_parent, struct trail *trail)
+{
+    struct mount *mount = mount_of(req);
+    struct result result;
+    const uint64_t id = control_is(parent) ? mount->root : znode_of(mount, parent);
+    const enum retry retry = retry_take(req, id);
+    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, trail);
+    if (id != mount->root)
+        trail->ids[trail->count++] = id;
+    if (to_parent != parent && to_parent != FUSE_ROOT_ID && !control_is(to_parent))
+        trail->ids[trail->count++] = znode_of(mount, to_parent);
+    trail->repeated = retry != RETRY_NONE;
+    if (retry == RETRY_CURRENT || mount->linearizable || request_resumed(mount, request_unique(), &result))
+        trail->count = 0;
+    if (!trail->count || trail->repeated || mount_writable(mount) != ERR_OK)
+        return true;
+    cache_begin_read(mount->cache);
+    const bool moved = routes_have_moved(mount, trail);
+    cache_end_read(mount->cache);
+    if (moved)
+        send_back(req, id);
+    return !moved;
+}
+
+void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count)
+{
+    struct route routes[TRAIL_ZNODES];
+    size_t checks = 0;
+    const size_t znodes = trail->count && route_can_check(call->mount) ? trail->count : 0;
+    struct request *all = mem_array(znodes + count, sizeof *all);
+    for (size_t i = 0; i < znodes; i++) {
+        if (!route_find(call->mount, trail->ids[i], 0, &routes[checks]))
+            continue;
+        all[checks] = route_check(&routes[checks]);
+        checks++;
+    }
+    memcpy(all + checks, ops, count * sizeof *ops);
+    const struct request multi = {.kind = OP_MULTI, .multi = {all, checks + count}};
+    call_submit(call, multi.multi.count == 1 ? all : &multi);
+    for (size_t i = 0; i < checks; i++)
+        route_clear(&routes[i]);
+    free(all);
+}
+
+bool path_check_failed(const struct call *call, const struct result *result)
+{
+    if (result->code == ERR_BAD_VERSION)
+        send_back(call->req, call->parent);
+    return result->code == ERR_BAD_VERSION;
+}
+
+bool path_check_is_waived(const struct call *call, const struct trail *trail)
+{
+    struct mount *mount = call->mount;
+    if (!trail->repeated)
+        return false;
+    if (!routes_have_moved(mount, trail))
+        return true;
+    const uint64_t cwd = process_cwd(fuse_req_ctx(call->req)->pid, mount->device);
+    return cwd && cwd != FUSE_ROOT_ID &&
+           routes_have_moved(mount, &(struct trail){.ids = {cwd}, .count = 1, .began_ms = trail->began_ms});
+}

@@ -1,0 +1,26 @@
+/* path_check.h - makes a change of names act on what its path names now (files/route.h).
+ *
+ * The transaction begins with a check of the directories and symlinks on the way, which costs no round trip. If another
+ * host has moved or removed one of them, the call is answered with ESTALE, and the kernel follows the path anew. */
+#ifndef PACT_PATH_CHECK_H
+#define PACT_PATH_CHECK_H
+
+#include "fs/mount/files/route.h"
+#include "fs/mount/ops/common/call.h"
+
+/* Begins the check of a call that changes names in the directory `parent`. Call it once, when the handler begins. It
+ * takes the caller's expected retry (retry.h). Returns false if the path is in doubt already; the call has then been
+ * answered. */
+bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail);
+/* Does the same for a call that has two directories. */
+bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_parent, struct trail *trail);
+/* Works like call_submit for one transaction of the checks and `ops`. call->parent must be the directory. */
+void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count);
+/* Returns whether a check has failed. If so, it has answered the call. The call's `finish` begins with this. */
+bool path_check_failed(const struct call *call, const struct result *result);
+/* Returns whether a call whose check has failed may go on without one. That is considered only for a call that the
+ * kernel will not repeat, whose ESTALE would reach the process. It may go on if this host has made the move, or if the
+ * caller has probably come from a working directory that moved along. Call it in the client thread. */
+bool path_check_is_waived(const struct call *call, const struct trail *trail);
+
+#endif

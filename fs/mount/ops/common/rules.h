@@ -1,0 +1,26 @@
+/* rules.h - rules that all request handlers follow: who may make changes, what is shown, and what the kernel may
+ * cache. */
+#ifndef PACT_RULES_H
+#define PACT_RULES_H
+
+#include "fs/mount/base/mount.h"
+
+/* Returns whether a ghost has caused this request. */
+bool mount_ghost(struct mount *mount, fuse_req_t req);
+/* Returns the error that a modifying call of this caller would get now: as mount_writable, and SESSION_EXPIRED if the
+ * caller is fenced (fence.h). What it then passes to call_submit is sent under the session that was checked, or not at
+ * all. */
+int mount_may_change(fuse_req_t req);
+
+/* Returns whether this mount shows a znode. An unborn file is shown only where it is being written, and not while it is
+ * being removed. */
+bool mount_visible(struct mount *mount, const struct node_stat *stat);
+
+/* Drops the kernel's cached pages of a file whose data changed, and tells the kernel if the file has grown. Hold no
+ * lock: the kernel may come back with a request to write a mapped page. */
+void mount_drop_pages(struct mount *mount, uint64_t id);
+
+/* Replies with an entry that the kernel must not cache, and counts the lookup. */
+void reply_entry(fuse_req_t req, const struct node_stat *stat);
+
+#endif

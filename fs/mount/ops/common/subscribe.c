@@ -1,0 +1,32 @@
+#include "fs/mount/ops/common/subscribe.h"
+
+bool hold_lacks(struct mount *mount, uint64_t id, enum need need)
+{
+    const struct state *state = client_lock(mount->client);
+    const struct node *node = state_is_view(state) ? state_node(state, id) : NULL;
+    bool lacks = need == NEED_NAMES ? node && node_is_partial(node) : node && need == NEED_SUMS;
+    if (need == NEED_ROOM)
+        lacks = node_is_under_quota(node);
+    client_unlock(mount->client);
+    return lacks;
+}
+
+static void finish_hold(struct call *call, const struct result *result)
+{
+    if (result->code != ERR_OK)
+        reply_code(call->req, result->code);
+    else
+        call->again(call);
+}
+
+struct call *hold_call(fuse_req_t req, void (*again)(struct call *call))
+{
+    struct call *call = call_new(req, finish_hold);
+    call->again = again;
+    return call;
+}
+
+void hold_submit(struct call *call, uint64_t id, enum need need)
+{
+    call_hold(call, need == NEED_NAMES ? HOLD_NAMES : HOLD_SUMS, id);
+}

@@ -1,0 +1,23 @@
+/* hold.h - a mount receives only the parts of the tree that are used on it. A call that needs a missing part waits for
+ * it without occupying a thread, a lock, or the gate of cache.h. After NO_LEADER_GRACE_MS without a replica the call
+ * gets ETIMEDOUT, never ENOENT or an empty list. Ghosts never wait. */
+#ifndef PACT_SUBSCRIBE_H
+#define PACT_SUBSCRIBE_H
+
+#include "fs/mount/ops/common/call.h"
+
+/* What a call needs to know about a directory, or about the directories above a file. */
+enum need {
+    NEED_NAMES, /* All its names, and its times and counts, which change with them. */
+    NEED_SUMS,  /* The current size of its subtree. */
+    NEED_ROOM,  /* Like NEED_SUMS, but only if a quota applies. */
+};
+
+/* Returns true if this mount has to fetch what `need` names for the znode. */
+bool hold_lacks(struct mount *mount, uint64_t id, enum need need);
+/* Returns a call that continues with `again`, in the client thread, once the missing part has arrived. The caller fills
+ * in what `again` needs, then calls hold_submit, or call_sync if what is missing is other hosts' latest changes. */
+struct call *hold_call(fuse_req_t req, void (*again)(struct call *call));
+void hold_submit(struct call *call, uint64_t id, enum need need);
+
+#endif

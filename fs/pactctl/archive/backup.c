@@ -1,0 +1,103 @@
+/* backup: writes the whole tree, as it is at one zxid, to a file that `pactd --restore` reads. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "fs/pactctl/tool/output.h"
+#include "fs/pactctl/tool/pactctl.h"
+#include "replica/backup/backup.h"
+#include "replica/os/clock.h"
+
+enum { TEXT_BYTES = 256 };
+
+static void print_backup(const struct tool *tool, const struct backup_info *info)
+{
+    char cluster[2 * CLUSTER_ID_BYTES + 1], taken[TIME_TEXT_BYTES];
+    sodium_bin2hex(cluster, sizeof cluster, info->cluster, sizeof info->cluster);
+    if (tool->json) {
+        json_print(json_pack("{s:I,s:I,s:I,s:s}", "zxid", (json_int_t)info->zxid, "znodes", (json_int_t)info->nodes,
+                             "taken_ns", (json_int_t)info->taken_ns, "cluster", cluster));
+        return;
+    }
+    time_text(info->taken_ns, taken);
+    printf("%" PRIu64 " znodes at zxid 0x%" PRIx64 ", taken %s, cluster %s\n", info->nodes, info->zxid, taken, cluster);
+}
+
+static int check_backup(const struct tool *tool, const char *name)
+{
+    bool is_input = strcmp(name, "-") == 0;
+    struct backup_info info;
+    struct state *state;
+    char text[TEXT_BYTES];
+    FILE *file = is_input ? stdin : fopen(name, "re");
+    if (file == NULL)
+        return fail("%s: %s", name, strerror(errno));
+    int code = backup_read(file, &info, &state, text, sizeof text);
+    if (!is_input)
+        fclose(file);
+    if (code != ERR_OK)
+        return fail("%s: %s", is_input ? "standard input" : name, text);
+    state_free(state);
+    print_backup(tool, &info);
+    return EXIT_DONE;
+}
+
+/* The whole tree is fetched before any of it is written, so a slow output never keeps a replica waiting. */
+static int write_backup(struct tool *tool, struct output *output, bool *stale, struct backup_info *info)
+{
+    const int64_t now_ns = clock_wall_ns();
+    struct state *state;
+    int code = tool_fetch_backup(tool, stale, &state);
+    if (code != EXIT_DONE)
+        return code;
+    *info = (struct backup_info){.zxid = state_zxid(state), .nodes = state_nodes(state), .taken_ns = now_ns};
+    memcpy(info->cluster, state_cluster(state), sizeof info->cluster);
+    if (backup_write(state, info->taken_ns, output->file) != ERR_OK)
+        code = fail("%s: %s", output->partial == NULL ? "the output" : output->partial, strerror(errno));
+    state_free(state);
+    return code;
+}
+
+static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
+{
+    struct output output;
+    struct backup_info info;
+    int code = output_open(&output, name);
+    if (code != EXIT_DONE)
+        return code;
+    bool is_output = output.file == stdout, is_stale = false;
+    code = write_backup(tool, &output, may_be_stale ? &is_stale : NULL, &info);
+    if (code != EXIT_DONE) {
+        output_drop(&output);
+        return code;
+    }
+    code = output_keep(&output);
+    if (code == EXIT_DONE && is_stale)
+        fprintf(stderr,
+                "pactctl: the replica has no leader: writes after zxid 0x%" PRIx64
+                " that other replicas have acknowledged are not in this backup\n",
+                info.zxid);
+    if (code == EXIT_DONE && !is_output)
+        print_backup(tool, &info);
+    return code;
+}
+
+int command_backup(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {{"check", no_argument, NULL, 'c'}, {"stale", no_argument, NULL, 's'}, {0}};
+    bool only_checks = false, may_be_stale = false;
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+        if (c == '?')
+            return usage("bad option: %s", words[optind - 1]);
+        only_checks |= c == 'c';
+        may_be_stale |= c == 's';
+    }
+    if (only_checks && may_be_stale)
+        return usage("backup takes either --check or --stale");
+    if (count - optind != 1)
+        return usage("backup takes a file, or - for standard %s", only_checks ? "input" : "output");
+    return only_checks ? check_backup(tool, words[optind]) : take_backup(tool, words[optind], may_be_stale);
+}

@@ -1,0 +1,81 @@
+/* export: writes a directory with everything below it as a tar archive. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "fs/client/fetch.h"
+#include "fs/pactctl/tar/tar.h"
+#include "fs/pactctl/tool/output.h"
+#include "fs/pactctl/tool/pactctl.h"
+
+enum { TEXT_BYTES = 1024 };
+
+static void print_written(const struct tool *tool, const struct tar_written *written, uint64_t zxid)
+{
+    if (tool->json)
+        json_print(json_pack("{s:I,s:I,s:I}", "znodes", (json_int_t)written->members, "ephemerals_left_out",
+                             (json_int_t)written->left_out, "zxid", (json_int_t)zxid));
+    else
+        printf("%" PRIu64 " znodes at zxid 0x%" PRIx64 ", %" PRIu64 " ephemerals left out\n", written->members, zxid,
+               written->left_out);
+}
+
+/* Fails if the key may not read some znode, because an archive without that znode would look complete. */
+static int check_whole(const struct state *state)
+{
+    const struct node *node;
+    struct node_stat stat;
+    for (uint64_t cursor = 0; (node = state_each_node(state, &cursor)) != NULL;) {
+        node_stat(node, &stat);
+        if (stat.withheld)
+            return fail("permission denied: %s", (const char *)node_name(node).at);
+    }
+    return EXIT_DONE;
+}
+
+static int write_archive(struct tool *tool, const struct moment *moment, const char *path, struct output *output)
+{
+    struct state *state;
+    struct tar_written written;
+    char text[TEXT_BYTES];
+    const bool is_output = output->file == stdout, is_past = moment->zxid != 0 || moment->ns != 0;
+    int code = is_past ? tool_fetch_past(tool, moment, &path, &state) : tool_fetch_below(tool, path, &state);
+    if (code != EXIT_DONE) {
+        output_drop(output);
+        return code;
+    }
+    const struct node *top = find_or_fail(state, path);
+    if (top == NULL)
+        code = EXIT_FAILED;
+    else if ((code = check_whole(state)) == EXIT_DONE && !tar_write(top, output->file, &written, text, sizeof text))
+        code = fail("%s", text);
+    const uint64_t zxid = state_zxid(state);
+    state_free(state);
+    if (code != EXIT_DONE)
+        output_drop(output);
+    else
+        code = output_keep(output);
+    if (code == EXIT_DONE && !is_output)
+        print_written(tool, &written, zxid);
+    return code;
+}
+
+int command_export(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {{"at", required_argument, NULL, 'a'}, {0}};
+    struct output output;
+    struct moment moment = {0};
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+        if (c == '?')
+            return usage("bad option or missing value: %s", words[optind - 1]);
+        if (parse_moment(optarg, &moment) != EXIT_DONE)
+            return EXIT_USAGE;
+    }
+    if (count - optind != 1 && count - optind != 2)
+        return usage("export takes a path, and a file for the archive or - for standard output");
+    const char *path = count - optind == 2 ? words[optind] : "/";
+    int code = check_path(path);
+    if (code == EXIT_DONE)
+        code = output_open(&output, words[count - 1]);
+    return code == EXIT_DONE ? write_archive(tool, &moment, path, &output) : code;
+}

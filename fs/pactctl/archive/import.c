@@ -1,0 +1,382 @@
+/* import: copies the znodes of a ZooKeeper ensemble, from its data files or from a running server. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "fs/pactctl/archive/import_tar.h"
+#include "fs/pactctl/archive/import_trial.h"
+#include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/zookeeper/zk_files.h"
+#include "fs/pactctl/zookeeper/zk_live.h"
+#include "fs/pactctl/zookeeper/zk_restore.h"
+#include "proto/base/memory.h"
+
+enum {
+    TEXT_BYTES = 8192,
+    AROUND_BYTES = 256 /* The allowance for an encoded request without its path, data and ACL. */
+};
+
+struct import {
+    struct tool *tool;
+    const char *source, *auth_file;
+    const char *below; /* The destination: "" or "/a/b". */
+    char auth[1024];
+    bool is_live, replace, only_look;
+    struct zk_tree tree;
+    struct zk_files files;
+    uint64_t znodes, left_out; /* How many source znodes are imported, and how many ephemerals are skipped. */
+    uint64_t sent, deleted;    /* These count the last pass only. */
+};
+
+/* The requests of one transaction. */
+struct batch {
+    struct request ops[LIMIT_MULTI_OPS];
+    char *paths[LIMIT_MULTI_OPS]; /* The requests point into these strings. */
+    size_t count, bytes;
+};
+
+static int fail_at(const struct import *import, const struct zk_znode *znode, const char *wrong)
+{
+    return fail("%s%s: %s", import->below, znode->path_len == 0 ? "/" : znode->path, wrong);
+}
+
+/* --- reading --- */
+
+/* Reads the credentials from the first line of a file. On the command line, other users could see them. */
+static int read_auth(struct import *import)
+{
+    if (import->auth_file == NULL)
+        return EXIT_DONE;
+    const bool standard_input = strcmp(import->auth_file, "-") == 0;
+    FILE *file = standard_input ? stdin : fopen(import->auth_file, "r");
+    if (file == NULL)
+        return fail("%s: %s", import->auth_file, strerror(errno));
+    const bool read = fgets(import->auth, sizeof import->auth, file) != NULL;
+    if (!standard_input)
+        fclose(file);
+    import->auth[strcspn(import->auth, "\r\n")] = '\0';
+    return read && strchr(import->auth, ' ') != NULL
+               ? EXIT_DONE
+               : usage("%s must have a line like: digest bob:secret", import->auth_file);
+}
+
+static int read_source(struct import *import)
+{
+    char text[TEXT_BYTES] = "";
+    const char *auth = import->auth_file == NULL ? NULL : import->auth;
+    const bool read = import->is_live ? zk_live_read(import->source, auth, &import->tree, text, sizeof text)
+                                      : zk_files_read(import->source, &import->files, &import->tree, text, sizeof text);
+    return read ? EXIT_DONE : fail("%s", text);
+}
+
+/* --- requests --- */
+
+/* Builds the request that restores a znode. Returns NULL, and the caller frees the path and the request. Otherwise
+ * returns why pactfs cannot store the znode. */
+static const char *restore_at(const struct import *import, const struct zk_znode *znode, bool replace, char **path,
+                              struct request *request)
+{
+    *path = mem_format("%s%s", import->below, znode->path);
+    const size_t len = strlen(*path);
+    const struct where at = {ROOT_ID, {*path + (len > 0), len - (len > 0)}};
+    const char *wrong = zk_restore(znode, at, replace || len == 0, request);
+    if (wrong != NULL)
+        free(*path);
+    return wrong;
+}
+
+/* Checks that every znode can be stored, before any is created. */
+static int check_all(struct import *import)
+{
+    struct zk_znode *znode = NULL;
+    import->znodes = import->left_out = 0;
+    while ((znode = zk_tree_next(&import->tree, znode)) != NULL) {
+        struct request request;
+        char *path;
+        if (znode->fate == ZK_GONE || zk_is_left_out(znode)) {
+            import->left_out += znode->fate != ZK_GONE && zk_znode_is_ephemeral(znode);
+            continue;
+        }
+        const char *wrong = restore_at(import, znode, false, &path, &request);
+        if (wrong != NULL)
+            return fail_at(import, znode, wrong);
+        zk_restore_free(&request);
+        free(path);
+        import->znodes++;
+    }
+    return EXIT_DONE;
+}
+
+static void batch_clear(struct batch *batch)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        zk_restore_free(&batch->ops[i]);
+        free(batch->paths[i]);
+    }
+    batch->count = batch->bytes = 0;
+}
+
+static int batch_send(struct import *import, struct batch *batch)
+{
+    struct result result;
+    if (batch->count == 0)
+        return EXIT_DONE;
+    client_call(import->tool->client, &(struct request){.kind = OP_MULTI, .multi = {batch->ops, batch->count}},
+                &result);
+    int code = EXIT_DONE;
+    if (result.code != ERR_OK) {
+        const char *path = batch->paths[result.failed < batch->count ? result.failed : 0];
+        code = fail("%s: %s; %" PRIu64 " znodes were made before", path, error_text(result.code), import->sent);
+    }
+    import->sent += batch->count;
+    batch_clear(batch);
+    return code;
+}
+
+static int batch_add(struct import *import, struct batch *batch, const struct zk_znode *znode, bool replace)
+{
+    struct request request;
+    char *path;
+    const char *wrong = restore_at(import, znode, replace, &path, &request);
+    if (wrong != NULL)
+        return fail_at(import, znode, wrong);
+    const struct op_create *create = &request.restore.create;
+    const size_t bytes = create->at.path.len + create->data.len + create->acl.len + AROUND_BYTES;
+    int code = EXIT_DONE;
+    if (batch->count == LIMIT_MULTI_OPS || batch->bytes + bytes > LIMIT_REQUEST_BYTES)
+        code = batch_send(import, batch);
+    batch->ops[batch->count] = request;
+    batch->paths[batch->count++] = path;
+    batch->bytes += bytes;
+    return code;
+}
+
+/* --- passes --- */
+
+/* Creates the new znodes and replaces the changed ones. */
+static int send_changes(struct import *import, bool is_first)
+{
+    struct batch *batch = mem_new(sizeof *batch);
+    struct zk_znode *znode = NULL;
+    int code = EXIT_DONE;
+    import->sent = 0;
+    while (code == EXIT_DONE && (znode = zk_tree_next(&import->tree, znode)) != NULL)
+        if ((znode->fate == ZK_NEW || znode->fate == ZK_CHANGED) && !zk_is_left_out(znode))
+            code = batch_add(import, batch, znode, import->replace || !is_first);
+    if (code == EXIT_DONE)
+        code = batch_send(import, batch);
+    batch_clear(batch);
+    free(batch);
+    return code;
+}
+
+static int delete_one(struct import *import, const struct zk_znode *znode)
+{
+    struct result result;
+    char *path = mem_format("%s%s", import->below, znode->path);
+    const struct request request = {.kind = OP_DELETE,
+                                    .delete = {.at = {ROOT_ID, bytes_of_text(path + 1)}, .version = NO_VERSION_CHECK}};
+    client_call(import->tool->client, &request, &result);
+    free(path);
+    import->deleted += result.code == ERR_OK;
+    return result.code == ERR_OK || result.code == ERR_NO_NODE ? EXIT_DONE
+                                                               : fail_at(import, znode, error_text(result.code));
+}
+
+/* Deletes the znodes that have left the source, children first. A znode that an ephemeral has replaced is deleted too,
+ * because ephemerals are not imported. */
+static int send_deletions(struct import *import)
+{
+    int code = EXIT_DONE;
+    struct zk_znode *znode = zk_first_leaf(zk_tree_next(&import->tree, NULL)), *next;
+    for (; znode->parent != NULL && code == EXIT_DONE; znode = next) {
+        next = znode->next != NULL ? zk_first_leaf(znode->next) : znode->parent;
+        if (znode->fate == ZK_GONE || (znode->fate == ZK_CHANGED && zk_znode_is_ephemeral(znode)))
+            code = delete_one(import, znode);
+        if (znode->fate == ZK_GONE)
+            zk_tree_remove(&import->tree, znode);
+    }
+    return code;
+}
+
+/* Fails if the source is a replica of the destination ensemble. Each pass would then find the output of the previous
+ * pass, and the import would never end. */
+static int check_elsewhere(const struct import *import)
+{
+    struct node_stat made;
+    const struct jute_bytes path = {import->below, (int32_t)strlen(import->below)};
+    const struct zk_znode *found = path.len == 0 ? NULL : zk_tree_find(&import->tree, path);
+    if (found == NULL || found->fate != ZK_NEW || ask_stat(import->tool, where_of(import->below), &made) != ERR_OK ||
+        made.czxid != (uint64_t)found->czxid)
+        return EXIT_DONE;
+    return fail("%s belongs to the ensemble that it is copied to: remove %s", import->source, import->below);
+}
+
+/* Repeats the passes until the old ensemble's clients have stopped writing. */
+static int import_follow(struct import *import)
+{
+    for (;;) {
+        struct zk_znode *znode = NULL;
+        while ((znode = zk_tree_next(&import->tree, znode)) != NULL)
+            znode->fate = ZK_SAME;
+        int code = read_source(import);
+        if (code == EXIT_DONE)
+            code = check_elsewhere(import);
+        if (code == EXIT_DONE)
+            code = check_all(import);
+        import->deleted = 0;
+        if (code == EXIT_DONE)
+            code = send_deletions(import);
+        if (code == EXIT_DONE)
+            code = send_changes(import, false);
+        if (code != EXIT_DONE || import->sent + import->deleted == 0)
+            return code;
+        fprintf(stderr, "pactctl: %" PRIu64 " znodes have changed meanwhile, %" PRIu64 " have gone; looking again\n",
+                import->sent, import->deleted);
+    }
+}
+
+/* --- the command --- */
+
+/* Plays the requests of the first pass in the trial. check_all has verified that each of them can be built. */
+static int play_znodes(void *arg, struct trial *trial)
+{
+    const struct import *import = arg;
+    const struct zk_znode *znode = NULL;
+    int code = ERR_OK;
+    while (code == ERR_OK && (znode = zk_tree_next(&import->tree, znode)) != NULL) {
+        struct request request;
+        char *path;
+        if (znode->fate == ZK_GONE || zk_is_left_out(znode) ||
+            restore_at(import, znode, import->replace, &path, &request) != NULL)
+            continue;
+        code = trial_take(trial, *path != '\0' ? path : "/", &request);
+        zk_restore_free(&request);
+        free(path);
+    }
+    return code;
+}
+
+static bool has_top_name(const void *arg, const char *name)
+{
+    const struct import *import = arg;
+    char *path = mem_format("/%s", name);
+    const struct zk_znode *znode = zk_tree_find(&import->tree, (struct jute_bytes){path, (int32_t)strlen(path)});
+    free(path);
+    return znode != NULL && !zk_is_left_out(znode);
+}
+
+/* Without -f, no imported name may exist at the destination. With -f, the trial must succeed before anything is
+ * replaced. */
+static int check_place(struct import *import)
+{
+    struct trial_plan plan = {.path = *import->below == '\0' ? "/" : import->below, .play = play_znodes, .arg = import};
+    struct import_copy copy = {0};
+    int code = trial_look(import->tool, &plan, has_top_name);
+    if (code == EXIT_DONE && plan.names.count > 0 && !import->replace)
+        code = fail("%s/%s: it is here already; -f replaces what ZooKeeper's clients or an import made", import->below,
+                    *plan.names.list);
+    if (code == EXIT_DONE)
+        code = trial_run(import->tool, &plan, &copy);
+    copy_free(&copy);
+    free_paths(&plan.names);
+    return code;
+}
+
+/* Clients remember the last zxid they saw; a new ensemble must go on above it. */
+static uint64_t epoch_needed(const struct import *import)
+{
+    return ((uint64_t)import->tree.zxid >> 32) + 1;
+}
+
+static void warn_of_epoch(const struct import *import)
+{
+    const struct state *state = client_lock(import->tool->client);
+    const uint64_t epoch = state_zxid(state) >> 32;
+    client_unlock(import->tool->client);
+    if (epoch < epoch_needed(import))
+        fprintf(stderr,
+                "pactctl: the old ensemble is in epoch %" PRIu64 ", this one in %" PRIu64
+                ": programs that compare zxids need one founded with pactd --first-epoch %" PRIu64 "\n",
+                epoch_needed(import) - 1, epoch, epoch_needed(import));
+}
+
+static void print_summary(const struct import *import)
+{
+    if (import->tool->json)
+        json_print(json_pack("{s:I,s:I,s:I,s:I}", "znodes", (json_int_t)import->znodes, "ephemerals_left_out",
+                             (json_int_t)import->left_out, "zxid", (json_int_t)import->tree.zxid, "first_epoch",
+                             (json_int_t)epoch_needed(import)));
+    else
+        printf("%" PRIu64 " znodes, %" PRIu64 " ephemerals left out, last transaction 0x%" PRIx64
+               "; a new ensemble: pactd --first-epoch %" PRIu64 "\n",
+               import->znodes, import->left_out, (uint64_t)import->tree.zxid, epoch_needed(import));
+}
+
+static int import_run(struct import *import)
+{
+    int code = read_auth(import);
+    if (code == EXIT_DONE)
+        code = read_source(import);
+    if (code == EXIT_DONE)
+        code = check_all(import);
+    if (code == EXIT_DONE && !import->only_look)
+        code = tool_write(import->tool, NULL);
+    if (code == EXIT_DONE && !import->only_look)
+        code = check_place(import);
+    if (code == EXIT_DONE && !import->only_look) {
+        warn_of_epoch(import);
+        code = send_changes(import, true);
+    }
+    if (code == EXIT_DONE && !import->only_look && import->is_live)
+        code = import_follow(import);
+    if (code == EXIT_DONE)
+        print_summary(import);
+    return code;
+}
+
+/* The source is HOST:PORT only if no directory or snapshot has that name. */
+static bool is_server(const char *source)
+{
+    struct stat stat_of;
+    return stat(source, &stat_of) != 0 && strchr(source, ':') != NULL && strchr(source, '/') == NULL;
+}
+
+/* "/a/" → "/a", and "/" → "". */
+static const char *without_end(char *path)
+{
+    for (size_t len = strlen(path); len > 0 && path[len - 1] == '/'; len--)
+        path[len - 1] = '\0';
+    return path;
+}
+
+int command_import(struct tool *tool, int count, char **words)
+{
+    struct import import = {.tool = tool, .below = ""};
+    for (int c; (c = getopt(count, words, "+fna:")) != -1;) {
+        if (c == '?')
+            return usage("bad option or missing value: %s", words[optind - 1]);
+        import.replace |= c == 'f';
+        import.only_look |= c == 'n';
+        if (c == 'a')
+            import.auth_file = optarg;
+    }
+    if (optind == count || count - optind > 2)
+        return usage("import takes an archive, or a ZooKeeper's directory version-2 or its HOST:PORT; and a path");
+    import.source = words[optind];
+    import.is_live = is_server(import.source);
+    if (optind + 1 < count)
+        import.below = without_end(words[optind + 1]);
+    if (import.below[0] != '\0' && (import.below[0] != '/' || check_path(import.below) != EXIT_DONE))
+        return usage("%s is no absolute path", import.below);
+    if (import.auth_file == NULL && import_is_tar(import.source))
+        return import_tar(tool, &(struct tar_import){import.source, import.below, import.replace, import.only_look});
+    const int code = import_run(&import);
+    zk_tree_free(&import.tree);
+    zk_files_free(&import.files);
+    return code;
+}

@@ -1,0 +1,186 @@
+/* edit: opens a znode's data in the user's editor. The user's text is never lost: if it cannot be written back, the
+ * temporary file stays and its path is printed. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/runner.h"
+#include "proto/base/memory.h"
+#include "replica/os/stderr_line.h"
+
+struct text {
+    char *at;
+    size_t len; /* bytes */
+};
+
+struct editing {
+    struct tool *tool;
+    const char *path;
+    uint64_t id; /* The write goes to this id, so it cannot hit another znode that has taken the name. */
+    int64_t version;
+    struct text before;
+    char *directory, *copy; /* The local paths of the temporary directory and file. */
+};
+
+static int read_node(struct editing *editing)
+{
+    struct reply reply = {0};
+    struct told told;
+    int code = tool_reach(editing->tool);
+    if (code == EXIT_DONE)
+        code = ask_path(editing->tool, editing->path, 0, TELL_CONTENT, &reply, &told);
+    tool_close(editing->tool); /* The editor may stay open for days. */
+    if (code == EXIT_DONE) {
+        editing->id = told.node.stat.id;
+        editing->version = told.node.stat.version;
+        editing->before.len = told.node.data.len;
+        editing->before.at = mem_copy(told.node.data.at, told.node.data.len);
+        if (told.node.stat.kind == KIND_SYMLINK)
+            code = fail("%s is a symbolic link: edit what it leads to", editing->path);
+    }
+    reply_free(&reply);
+    return code;
+}
+
+/* --- the copy --- */
+
+/* The copy gets a private directory and the znode's own name, because editors choose their mode by the suffix. */
+static int make_copy(struct editing *editing)
+{
+    struct where at = where_of(editing->path);
+    uint32_t len = last_name_bytes(at);
+    const char *name = (const char *)at.path.at + at.path.len - len, *above = getenv("TMPDIR");
+    editing->directory = mem_format("%s/pactctl-XXXXXX", above != NULL && *above != '\0' ? above : "/tmp");
+    if (mkdtemp(editing->directory) == NULL)
+        return fail("%s: %s", editing->directory, strerror(errno));
+    editing->copy = mem_format("%s/%.*s", editing->directory, len > 0 ? (int)len : 4, len > 0 ? name : "root");
+    int fd = open(editing->copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
+    bool written = file != NULL && fwrite(editing->before.at, 1, editing->before.len, file) == editing->before.len;
+    if (file != NULL && fclose(file) != 0)
+        written = false;
+    return written ? EXIT_DONE : fail("%s: %s", editing->copy, strerror(errno));
+}
+
+/* Reads the edited file. Most editors add a final newline, which is removed if the original had none. */
+static bool read_copy(const struct editing *editing, struct text *text)
+{
+    const struct text *before = &editing->before;
+    FILE *file = fopen(editing->copy, "re");
+    /* Reading just past the limit is enough for the write to be refused. */
+    text->at = file != NULL ? read_input(file, LIMIT_DATA_BYTES + 2, &text->len) : NULL;
+    bool whole = text->at != NULL && !ferror(file);
+    if (!whole)
+        fail("%s: %s", editing->copy, strerror(errno));
+    if (file != NULL)
+        fclose(file);
+    if (!whole)
+        return false;
+    if (before->len > 0 && before->at[before->len - 1] != '\n' && text->len > 0 && text->at[text->len - 1] == '\n')
+        text->len--;
+    return true;
+}
+
+static void remove_copy(const struct editing *editing)
+{
+    if (editing->copy != NULL)
+        unlink(editing->copy);
+    if (editing->directory != NULL)
+        rmdir(editing->directory); /* This fails if the editor has left a file there. */
+}
+
+/* --- editing --- */
+
+static const char *editor(void)
+{
+    const char *visual = getenv("VISUAL"), *plain = getenv("EDITOR");
+    return visual != NULL && *visual != '\0' ? visual : plain != NULL && *plain != '\0' ? plain : "vi";
+}
+
+/* The editor runs through the shell, because its command may have several words, as in "code --wait". */
+static int run_editor(struct runner *runner, const struct editing *editing)
+{
+    char shell[] = "sh", option[] = "-c", *script;
+    script = mem_format("%s \"$@\"", editor());
+    char *const command[] = {shell, option, script, shell, editing->copy, NULL};
+    int code = runner_start(runner, command);
+    free(script);
+    if (code == EXIT_DONE)
+        code = runner_finish(runner);
+    if (runner->told_to_end)
+        runner_stop(runner);
+    return code;
+}
+
+static int write_back(const struct editing *editing, const struct text *text)
+{
+    struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {text->at, text->len}}};
+    struct request request = {.kind = OP_WRITE};
+    request.write = (struct op_write){
+        .at = {.id = editing->id}, .version = editing->version, .edits = edits, .count = text->len > 0 ? 2 : 1};
+    struct result result;
+    int code = tool_write(editing->tool, NULL);
+    if (code != EXIT_DONE)
+        return code;
+    client_call(editing->tool->client, &request, &result);
+    if (result.code == ERR_BAD_VERSION)
+        return fail("%s: another has changed it meanwhile", editing->path);
+    if (result.code == ERR_NO_NODE)
+        return fail("%s: another has removed or replaced it meanwhile", editing->path);
+    if (result.code != ERR_OK)
+        return fail("%s: %s", editing->path, error_text(result.code));
+    print_done(editing->tool, editing->path, result.zxid);
+    return EXIT_DONE;
+}
+
+/* Writes the edited copy back if it has changed. `code` is the editor's exit code. */
+static int take_back(const struct editing *editing, int code)
+{
+    struct text text = {0};
+    if (!read_copy(editing, &text))
+        return EXIT_FAILED;
+    bool same = text.len == editing->before.len && memcmp(text.at, editing->before.at, text.len) == 0;
+    if (code != EXIT_DONE)
+        fail("%s: the editor failed, and nothing was written", editing->path);
+    else if (same)
+        stderr_line("pactctl", "%s: not changed", editing->path);
+    else
+        code = write_back(editing, &text);
+    free(text.at);
+    if (code == EXIT_DONE || same)
+        remove_copy(editing);
+    else
+        stderr_line("pactctl", "what you have written is in %s", editing->copy);
+    return code;
+}
+
+static void free_editing(struct editing *editing)
+{
+    free(editing->before.at);
+    free(editing->directory);
+    free(editing->copy);
+}
+
+int command_edit(struct tool *tool, int count, char **words)
+{
+    struct editing editing = {.tool = tool};
+    struct runner runner;
+    if (count != 2)
+        return usage("edit takes a path");
+    editing.path = words[1];
+    runner_begin(&runner);
+    tool->mask = &runner.mask;
+    int code = read_node(&editing);
+    if (code == EXIT_DONE)
+        code = make_copy(&editing);
+    if (code == EXIT_DONE)
+        code = take_back(&editing, run_editor(&runner, &editing));
+    else
+        remove_copy(&editing);
+    tool_close(tool);
+    free_editing(&editing);
+    return runner_end(&runner, code);
+}

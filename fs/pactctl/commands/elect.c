@@ -1,0 +1,149 @@
+/* elect: runs a command while this process is the leader. It follows ZooKeeper's recipe: each candidate creates an
+ * ephemeral, sequential entry in a directory, and the lowest number leads. Other programs can read the leader there. */
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "fs/pactctl/commands/locked_run.h"
+#include "fs/pactctl/tool/ask.h"
+#include "proto/base/memory.h"
+#include "replica/os/stderr_line.h"
+
+struct election {
+    struct hold hold;
+    const char *data; /* The entry's content. NULL means the host's name. */
+    char *const *command;
+    uint64_t directory, entry; /* These are ids of znodes. */
+    char name[LIMIT_NAME_BYTES + 1];
+};
+
+static int parse_elect(struct election *election, int count, char **words)
+{
+    for (int c; (c = getopt(count, words, "+d:")) != -1;) {
+        if (c != 'd')
+            return usage("elect: bad option or value: %s", words[optind - 1]);
+        election->data = optarg;
+    }
+    election->command = command_behind(&words[optind]);
+    if (election->command == NULL)
+        return usage("elect takes a path and a command");
+    election->hold.path = words[optind];
+    election->hold.until_ms = NO_LIMIT_MS;
+    return check_path(election->hold.path);
+}
+
+/* Finds the election's directory, creates it if it is missing, and subscribes to its names. */
+static int open_directory(struct election *election)
+{
+    struct where at = where_of(election->hold.path);
+    struct node_stat stat = {0};
+    int code = make_lock_directories(election->hold.tool, at);
+    if (code == ERR_OK)
+        code = ask_stat(election->hold.tool, at, &stat);
+    election->directory = stat.id;
+    return code == ERR_OK ? hold_watch(&election->hold, HOLD_NAMES, stat.id) : code;
+}
+
+/* Creates our entry. It is named like 0000000007-HOST, so a listing shows the order of succession. */
+static int stand(struct election *election)
+{
+    char name[LIMIT_HOST_BYTES + 2] = "-";
+    gethostname(name + 1, sizeof name - 2);
+    for (char *slash; (slash = strchr(name, '/')) != NULL;)
+        *slash = '-';
+    const char *data = election->data != NULL ? election->data : name + 1;
+    struct request request = {.kind = OP_CREATE};
+    request.create = (struct op_create){.at = {election->directory, {name, strlen(name)}},
+                                        .kind = KIND_FILE,
+                                        .mode = FILE_MODE,
+                                        .lifetime = {.sequential = true, .ephemeral = true},
+                                        .data = {data, strlen(data)}};
+    struct result result;
+    client_call(election->hold.tool->client, &request, &result);
+    election->entry = result.id;
+    memcpy(election->name, result.name, sizeof election->name);
+    return result.code;
+}
+
+static bool is_entry(const struct node *node)
+{
+    struct node_stat stat;
+    node_stat(node, &stat);
+    return stat.ephemeral_owner != 0 && strspn(node_name(node).at, "0123456789") >= SEQUENCE_DIGITS;
+}
+
+/* Returns the entry with the lowest number. Numbers only grow, so no later entry can displace a leader. */
+static const struct node *find_leader(const struct state *state, uint64_t directory)
+{
+    const struct node *leader = NULL, *node = state_node(state, directory);
+    for (node = node != NULL ? node_first_child(node) : NULL; node != NULL; node = node_next_sibling(node))
+        if (is_entry(node) && (leader == NULL || strcmp(node_name(node).at, node_name(leader).at) < 0))
+            leader = node;
+    return leader;
+}
+
+static int look_at_election(void *arg)
+{
+    struct election *election = arg;
+    struct client *client = election->hold.tool->client;
+    const struct state *state = client_lock(client);
+    const struct node *own = state_node(state, election->entry), *leader = find_leader(state, election->directory);
+    int code = own == NULL ? ERR_NO_NODE : own == leader ? ERR_OK : ERR_LOCK_WAITS;
+    client_unlock(client);
+    return code;
+}
+
+/* Names the current leader on a terminal, so that the user knows why the command has not started. */
+static void tell_leader(struct election *election)
+{
+    struct client *client = election->hold.tool->client;
+    if (!isatty(STDERR_FILENO) || look_at_election(election) != ERR_LOCK_WAITS)
+        return;
+    const struct node *leader = find_leader(client_lock(client), election->directory);
+    if (leader != NULL)
+        stderr_line("pactctl", "stands as %s, while %s leads", election->name, (const char *)node_name(leader).at);
+    client_unlock(client);
+}
+
+static void export_entry(const struct election *election)
+{
+    struct where at = where_of(election->hold.path);
+    char *path =
+        mem_format("/%.*s%s%s", (int)at.path.len, (const char *)at.path.at, at.path.len > 0 ? "/" : "", election->name);
+    setenv("PACTFS_ENTRY", path, 1);
+    free(path);
+}
+
+/* Becomes a candidate and waits. Returns ERR_OK once this process leads. */
+static int win(struct election *election)
+{
+    int code = open_directory(election);
+    if (code == ERR_OK)
+        code = stand(election);
+    if (code != ERR_OK)
+        return code;
+    export_entry(election);
+    tell_leader(election);
+    return hold_wait(&election->hold, look_at_election, election);
+}
+
+int command_elect(struct tool *tool, int count, char **words)
+{
+    struct election election = {0};
+    int code = parse_elect(&election, count, words);
+    if (code != EXIT_DONE)
+        return code;
+    code = hold_open(&election.hold, tool);
+    if (code != EXIT_DONE)
+        return hold_close(&election.hold, code);
+    int refusal = win(&election);
+    if (refusal == ERR_OK)
+        code = hold_run(&election.hold, election.command, look_at_election, &election);
+    else if (refusal == ERR_INTERRUPTED) /* hold_close ends the process with the same signal. */
+        code = EXIT_FAILED;
+    else
+        code = fail("%s: %s", election.hold.path, error_text(refusal));
+    return hold_close(&election.hold, code);
+}

@@ -1,0 +1,234 @@
+/* lock: runs a command while holding a lock. It is the same lock that flock(2) takes on a mount. */
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "fs/pactctl/commands/locked_run.h"
+#include "fs/pactctl/tool/ask.h"
+#include "replica/os/clock.h"
+#include "replica/os/stderr_line.h"
+
+struct lock_call {
+    struct hold hold;
+    bool shared, at_once;
+    int conflict_code; /* The exit code if the lock is not acquired in time. */
+    char *const *command;
+    uint64_t id, lock; /* The znode's id, and the zxid that identifies the lock. */
+};
+
+/* --- arguments --- */
+
+static bool parse_seconds(const char *text, uint64_t *ms)
+{
+    char *end;
+    double seconds = strtod(text, &end);
+    if (strspn(text, "0123456789.") != strlen(text) || end == text || *end != '\0' || !(seconds < 1e9))
+        return false;
+    *ms = (uint64_t)(seconds * 1000 + 0.5);
+    return true;
+}
+
+static bool take_lock_option(struct lock_call *call, int c, uint64_t *wait_ms)
+{
+    int64_t number;
+    switch (c) {
+    case 's':
+    case 'x':
+        call->shared = c == 's';
+        return true;
+    case 'n':
+        call->at_once = true;
+        return true;
+    case 'w':
+        return parse_seconds(optarg, wait_ms);
+    case 'E':
+        if (!parse_number(optarg, &number) || number > 255)
+            return false;
+        call->conflict_code = (int)number;
+        return true;
+    default:
+        return false;
+    }
+}
+
+static int parse_lock(struct lock_call *call, int count, char **words)
+{
+    uint64_t wait_ms = NO_LIMIT_MS;
+    for (int c; (c = getopt(count, words, "+sxnw:E:")) != -1;)
+        if (!take_lock_option(call, c, &wait_ms))
+            return usage("lock: bad option or value: %s", words[optind - 1]);
+    char *const *command = command_behind(&words[optind]);
+    if (command == NULL)
+        return usage("lock takes a path and a command");
+    call->hold.path = words[optind];
+    call->hold.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
+    call->at_once |= wait_ms == 0;
+    call->command = command;
+    return check_path(call->hold.path);
+}
+
+/* --- the file --- */
+
+/* Creates an empty file unless one exists. The empty write commits a file that another client is still creating, so
+ * that the locked file is visible. */
+static int make_lock_file(struct tool *tool, struct where at, uint64_t *id)
+{
+    struct request ops[] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
+    ops[0].create = (struct op_create){.at = at, .kind = KIND_FILE, .mode = FILE_MODE, .open_existing = true};
+    ops[0].create.for_lock = has_lock_reserve(tool);
+    ops[1].write = (struct op_write){.at = at, .version = NO_VERSION_CHECK};
+    const struct request request = {.kind = OP_MULTI, .multi = {ops, 2}};
+    struct result result;
+    client_call(tool->client, &request, &result);
+    *id = result.id;
+    return result.code;
+}
+
+/* Sets *id to the znode at the path, or to 0 if none is visible. Returns NOT_SUPPORTED for a symlink, because only a
+ * mount can resolve its target. */
+static int find_lockable(struct tool *tool, struct where at, uint64_t *id)
+{
+    struct node_stat stat = {0};
+    int code = ask_stat(tool, at, &stat);
+    *id = code == ERR_OK && stat.unborn_of == 0 ? stat.id : 0;
+    if (code != ERR_OK)
+        return code == ERR_NO_NODE ? ERR_OK : code;
+    return stat.kind == KIND_SYMLINK ? ERR_NOT_SUPPORTED : ERR_OK;
+}
+
+static int open_lock_file(struct lock_call *call)
+{
+    struct tool *tool = call->hold.tool;
+    struct where at = where_of(call->hold.path);
+    int code = find_lockable(tool, at, &call->id);
+    if (code != ERR_OK || call->id != 0)
+        return code;
+    code = make_lock_directories(tool, parent_of(at));
+    if (code == ERR_OK)
+        code = make_lock_file(tool, at, &call->id);
+    /* Another client has just created something other than a file there. */
+    if (code == ERR_EXISTS || code == ERR_IS_DIR)
+        code = find_lockable(tool, at, &call->id);
+    return code;
+}
+
+/* --- the lock --- */
+
+static int look_at_lock(void *arg)
+{
+    struct lock_call *call = arg;
+    struct client *client = call->hold.tool->client;
+    struct lock_info info;
+    bool there = state_lock_named(client_lock(client), call->id, call->lock, &info);
+    client_unlock(client);
+    return !there ? ERR_SESSION_EXPIRED : info.waiting ? ERR_LOCK_WAITS : ERR_OK;
+}
+
+/* Names the lock's holder on a terminal, so that the user knows why the command has not started. */
+static void tell_holder(const struct lock_call *call)
+{
+    struct lock_walk walk = {.id = call->id};
+    struct lock_info info;
+    struct session_info session = {0};
+    if (!isatty(STDERR_FILENO))
+        return;
+    const struct state *state = client_lock(call->hold.tool->client);
+    if (state_lock_next(state, &walk, &info)) {
+        state_session(state, info.session, &session);
+        stderr_line("pactctl", "waits for %s, which %s has locked (%s, pid %u)", call->hold.path, session.host,
+                    info.command, info.pid);
+    }
+    client_unlock(call->hold.tool->client);
+}
+
+static int ask_for_lock(struct lock_call *call)
+{
+    const char *name = strrchr(call->command[0], '/');
+    name = name != NULL ? name + 1 : call->command[0];
+    struct request request = {.kind = OP_LOCK};
+    request.lock = (struct op_lock){.id = call->id,
+                                    .space = LOCK_FLOCK,
+                                    .exclusive = !call->shared,
+                                    .wait = !call->at_once,
+                                    .owner = 1,
+                                    .handle = 1,
+                                    .end = UINT64_MAX,
+                                    .pid = (uint32_t)getpid(),
+                                    .command = {name, strnlen(name, LIMIT_COMMAND_BYTES)}};
+    struct result result;
+    int code = hold_watch(&call->hold, HOLD_NODE, call->id);
+    if (code != ERR_OK)
+        return code;
+    client_call(call->hold.tool->client, &request, &result);
+    call->lock = result.zxid;
+    if (result.code != ERR_LOCK_WAITS)
+        return result.code;
+    tell_holder(call);
+    return hold_wait(&call->hold, look_at_lock, call);
+}
+
+/* Returns whether the path still leads to the locked znode. The previous holder may have removed or replaced it. */
+static bool is_current(struct lock_call *call)
+{
+    uint64_t id;
+    return find_lockable(call->hold.tool, where_of(call->hold.path), &id) == ERR_OK && id == call->id;
+}
+
+static void give_up_lock(struct lock_call *call)
+{
+    struct request request = {.kind = OP_UNLOCK};
+    struct result result;
+    request.unlock = (struct op_unlock){.id = call->id, .scope = UNLOCK_OWNER, .space = LOCK_FLOCK, .owner = 1};
+    client_call(call->hold.tool->client, &request, &result);
+}
+
+static int take_lock(struct lock_call *call)
+{
+    for (;;) {
+        int code = open_lock_file(call);
+        if (code == ERR_OK)
+            code = ask_for_lock(call);
+        if (code != ERR_OK || is_current(call))
+            return code;
+        give_up_lock(call);
+    }
+}
+
+static int tell_refusal(const struct lock_call *call, int code)
+{
+    if (code == ERR_LOCKED)
+        return call->conflict_code;
+    if (code == ERR_INTERRUPTED) /* hold_close ends the process with the same signal. */
+        return EXIT_FAILED;
+    if (code == ERR_NOT_SUPPORTED)
+        return fail("%s is a symbolic link: lock what it leads to", call->hold.path);
+    return fail("%s: %s", call->hold.path, error_text(code));
+}
+
+/* Exports the fencing token. Other services can use it to reject the command once the lock has a later holder. */
+static void export_token(struct lock_call *call)
+{
+    char text[24];
+    struct client *client = call->hold.tool->client;
+    snprintf(text, sizeof text, "%llu", (unsigned long long)state_lock_zxid(client_lock(client), call->id));
+    client_unlock(client);
+    setenv("PACTFS_LOCK_ZXID", text, 1);
+}
+
+int command_lock(struct tool *tool, int count, char **words)
+{
+    struct lock_call call = {.conflict_code = EXIT_FAILED};
+    int code = parse_lock(&call, count, words);
+    if (code != EXIT_DONE)
+        return code;
+    code = hold_open(&call.hold, tool);
+    if (code != EXIT_DONE)
+        return hold_close(&call.hold, code);
+    int refusal = take_lock(&call);
+    if (refusal != ERR_OK)
+        return hold_close(&call.hold, tell_refusal(&call, refusal));
+    export_token(&call);
+    return hold_close(&call.hold, hold_run(&call.hold, call.command, look_at_lock, &call));
+}

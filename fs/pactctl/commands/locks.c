@@ -1,0 +1,53 @@
+/* locks: who holds and who waits, in the whole tree. */
+#include <stdio.h>
+#include <string.h>
+
+#include "fs/client/text/lock_words.h"
+#include "fs/pactctl/tool/ask.h"
+
+/* `path`: NULL, if the file was removed. */
+static void print_text(const struct lock_info *lock, const struct lock_words *words, const char *path)
+{
+    printf("%-5s %-9s %-5s %-16s %8u %-24s %-12s 0x%-16llx %-16s ", words->kind, words->mode, words->state, words->host,
+           lock->pid, words->since, words->range, (unsigned long long)lock->granted_zxid, words->command);
+    print_escaped(path != NULL ? path : "(removed)", escape_word);
+    putchar('\n');
+}
+
+static void print_json(const struct lock_info *lock, const char *host, const char *kind, const char *path_text)
+{
+    json_t *path = path_text != NULL ? json_text(path_text, strlen(path_text)) : json_null();
+    json_t *end = lock->end >= INT64_MAX ? json_null() : json_integer((json_int_t)lock->end);
+    json_print(json_pack("{s:o,s:I,s:s,s:b,s:b, s:I,s:o,s:I,s:o, s:I,s:I,s:o,s:I}", "path", path, "id",
+                         (json_int_t)lock->id, "kind", kind, "exclusive", (int)lock->exclusive, "waits",
+                         (int)lock->waiting, "session", (json_int_t)lock->session, "host",
+                         json_text(host, strlen(host)), "pid", (json_int_t)lock->pid, "command",
+                         json_text(lock->command, strlen(lock->command)), "since_ns", (json_int_t)lock->since_ns,
+                         "start", (json_int_t)lock->start, "end", end, "zxid", (json_int_t)lock->granted_zxid));
+}
+
+int command_locks(struct tool *tool, int count, char **words)
+{
+    struct reply reply = {0};
+    const char *path = NULL; /* of the znode whose locks come next */
+    if (count != 1)
+        return usage("%s takes nothing", words[0]);
+    int code = ask_all(tool, QUERY_LOCKS, &reply);
+    if (code == EXIT_DONE && !tool->json)
+        printf("%-5s %-9s %-5s %-16s %8s %-24s %-12s %-18s %-16s %s\n", "KIND", "MODE", "STATE", "HOST", "PID", "SINCE",
+               "RANGE", "ZXID", "COMMAND", "PATH");
+    for (struct told told; reply_next(&reply, &told);) {
+        struct lock_words lock;
+        if (told.kind == TOLD_LOCKED) {
+            path = told.locked.path.len > 0 ? told.locked.path.at : NULL;
+            continue;
+        }
+        lock_describe(&told.lock.info, told.lock.host, &lock);
+        if (tool->json)
+            print_json(&told.lock.info, told.lock.host, lock.kind, path);
+        else
+            print_text(&told.lock.info, &lock, path);
+    }
+    reply_free(&reply);
+    return code;
+}

@@ -1,0 +1,313 @@
+/* grant, revoke, rekey and principals: manage the principals, their permissions and their keys. */
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "fs/client/text/escape.h"
+#include "fs/pactctl/tool/ask.h"
+
+/* --- listing principals --- */
+
+/* Takes the next record off the reply if it is a grant. */
+static bool next_grant(struct reply *reply, struct told *grant)
+{
+    struct bytes rest = reply->left;
+    if (!told_next(&rest, grant) || grant->kind != TOLD_GRANT)
+        return false;
+    reply->left = rest;
+    return true;
+}
+
+static void print_grants_text(const struct told *principal, struct reply *reply)
+{
+    const struct told_principal *is = &principal->principal.is;
+    const char *name = principal->principal.name.at;
+    const uint32_t keys = is->granted_keys + is->has_mount_key;
+    char user[32] = "-";
+    struct told told;
+    if (is->fixed)
+        snprintf(user, sizeof user, "%u:%u", is->uid, is->gid);
+    bool has_grant = next_grant(reply, &told);
+    if (is->whole || !has_grant)
+        printf("%-24s %4u %-12s %-4s %s\n", name, keys, user, is->whole ? "rw" : "-", is->whole ? "/" : "");
+    for (; has_grant; has_grant = next_grant(reply, &told)) {
+        printf("%-24s %4u %-12s %-4s ", name, keys, user, told.grant.write ? "rw" : "r");
+        print_path(told.grant.path.len > 0 ? told.grant.path.at : "(removed)", NULL);
+    }
+}
+
+static json_t *grant_json(struct bytes path, bool write)
+{
+    return json_pack("{s:o,s:b}", "path", path.len > 0 ? json_text(path.at, path.len) : json_null(), "write",
+                     (int)write);
+}
+
+static void print_grants_json(const struct told *principal, struct reply *reply)
+{
+    const struct told_principal *is = &principal->principal.is;
+    const struct bytes name = principal->principal.name;
+    json_t *grants = json_array();
+    if (is->whole)
+        json_array_append_new(grants, grant_json(bytes_of_text("/"), true));
+    for (struct told told; next_grant(reply, &told);)
+        json_array_append_new(grants, grant_json(told.grant.path, told.grant.write));
+    json_print(json_pack("{s:o,s:I,s:o,s:o,s:o}", "name", json_text(name.at, name.len), "keys",
+                         (json_int_t)is->granted_keys + is->has_mount_key, "uid",
+                         is->fixed ? json_integer(is->uid) : json_null(), "gid",
+                         is->fixed ? json_integer(is->gid) : json_null(), "grants", grants));
+}
+
+int command_principals(struct tool *tool, int count, char **words)
+{
+    struct reply reply = {0};
+    struct told told;
+    if (count != 1)
+        return usage("%s takes nothing", words[0]);
+    int code = ask_all(tool, QUERY_PRINCIPALS, &reply);
+    if (code == EXIT_DONE && !tool->json)
+        printf("%-24s %4s %-12s %-4s %s\n", "NAME", "KEYS", "USER", "MAY", "PATH");
+    while (code == EXIT_DONE && reply_next(&reply, &told) && told.kind == TOLD_PRINCIPAL) {
+        if (tool->json)
+            print_grants_json(&told, &reply);
+        else
+            print_grants_text(&told, &reply);
+    }
+    reply_free(&reply);
+    return code;
+}
+
+/* --- whoami --- */
+
+static void print_access_json(const struct told *told, const char *path)
+{
+    const struct told_access *may = &told->access.may;
+    struct bytes grant = told->access.grant;
+    json_print(json_pack(
+        "{s:o,s:o,s:b,s:b,s:o,s:o,s:o}", "name", json_text(told->access.name.at, told->access.name.len), "path",
+        json_text(path, strlen(path)), "read", (int)may->read, "write", (int)may->write, "grant",
+        grant.len > 0 ? json_text(grant.at, grant.len) : json_null(), "uid",
+        may->fixed ? json_integer(may->uid) : json_null(), "gid", may->fixed ? json_integer(may->gid) : json_null()));
+}
+
+static void print_access_text(const struct told *told, const char *path)
+{
+    const struct told_access *may = &told->access.may;
+    printf("%s", (const char *)told->access.name.at);
+    if (may->fixed)
+        printf(", acting as user %u:%u", may->uid, may->gid);
+    printf(", may %s ", may->write  ? may->read ? "read and change" : "change"
+                        : may->read ? "read"
+                                    : "neither read nor change");
+    print_escaped(path, escape_line);
+    if (may->all) {
+        printf(", and everything else");
+    } else if (told->access.grant.len > 0) {
+        printf(", by the grant of ");
+        print_escaped(told->access.grant.at, escape_line);
+    }
+    putchar('\n');
+}
+
+int command_whoami(struct tool *tool, int count, char **words)
+{
+    struct reply reply = {0};
+    struct told told = {0};
+    const char *path = count == 2 ? words[1] : "/";
+    if (count > 2)
+        return usage("whoami takes at most a path");
+    if (check_path(path) != EXIT_DONE)
+        return EXIT_USAGE;
+    int code = tool_reach(tool);
+    if (code == EXIT_DONE)
+        code = ask_access(tool, path, &reply, &told);
+    if (code == EXIT_DONE && tool->json)
+        print_access_json(&told, path);
+    else if (code == EXIT_DONE)
+        print_access_text(&told, path);
+    reply_free(&reply);
+    return code;
+}
+
+/* --- changing principals --- */
+
+static bool find_principal(struct reply *reply, const char *name, struct told_principal *info)
+{
+    for (struct told told; reply_next(reply, &told);) {
+        if (told.kind == TOLD_PRINCIPAL && bytes_are(told.principal.name, name)) {
+            *info = told.principal.is;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Opens a session and looks up a principal. *known says whether the principal exists. */
+static int open_for(struct tool *tool, const char *name, bool *known, struct told_principal *info)
+{
+    struct reply reply = {0};
+    int code = tool_write(tool, NULL);
+    if (code == EXIT_DONE)
+        code = ask_or_copy(tool, QUERY_PRINCIPALS, false, &reply);
+    if (code == EXIT_DONE) {
+        *known = find_principal(&reply, name, info);
+        code = need_version(client_lock(tool->client), STATE_VERSION_PRINCIPALS);
+        client_unlock(tool->client);
+    }
+    reply_free(&reply);
+    return code;
+}
+
+static int submit_change(struct tool *tool, const struct request *request, const char *name)
+{
+    struct result result;
+    client_call(tool->client, request, &result);
+    switch (result.code) {
+    case ERR_OK:
+        if (tool->json)
+            json_print(json_pack("{s:s,s:I}", "name", name, "zxid", (json_int_t)result.zxid));
+        return EXIT_DONE;
+    case ERR_BUSY:
+        return fail("%s: nobody changes his own rights: use another key, such as replica.key", name);
+    case ERR_NOT_PERMITTED:
+        return fail("%s: only who may do everything can change what others may do", name);
+    case ERR_INVALID:
+        return usage("%s: a name has at most %u letters, digits, '-', '_' and '.', and is not replica", name,
+                     LIMIT_PRINCIPAL_BYTES);
+    default:
+        return fail("%s: %s", name, error_text(result.code));
+    }
+}
+
+/* Generates a key file and submits the request with the public key. The file is removed if the request fails. */
+static int submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
+                           const char *path)
+{
+    uint8_t public_key[PRINCIPAL_KEY_BYTES];
+    char text[256] = "";
+    if (!tool->keys.present)
+        return fail("the replicas need no key, so everybody may do everything: start them with --key");
+    if (keys_make(path, &tool->keys, public_key, text, sizeof text) != ERR_OK)
+        return fail("%s", text);
+    *key = (struct bytes){public_key, sizeof public_key};
+    int code = submit_change(tool, request, name);
+    *key = (struct bytes){0}; /* It pointed into this function's stack. */
+    if (code != EXIT_DONE)
+        unlink(path);
+    return code;
+}
+
+static bool parse_user(const char *text, struct op_grant *op)
+{
+    int64_t uid, gid;
+    char first[16] = "";
+    size_t len = strcspn(text, ":");
+    if (text[len] != ':' || len >= sizeof first)
+        return false;
+    memcpy(first, text, len);
+    if (!parse_number(first, &uid) || !parse_number(text + len + 1, &gid) || uid >= UINT32_MAX || gid >= UINT32_MAX)
+        return false;
+    op->fixed = true;
+    op->uid = (uint32_t)uid;
+    op->gid = (uint32_t)gid;
+    return true;
+}
+
+static int check_directory(struct tool *tool, const char *path)
+{
+    struct node_stat stat;
+    const int code = ask_stat(tool, where_of(path), &stat);
+    if (code != ERR_OK)
+        return fail_to_ask(tool, path, code);
+    return stat.kind == KIND_DIRECTORY ? EXIT_DONE : fail("%s: only directories can be granted", path);
+}
+
+/* Runs grant. `words` are NAME, PATH, and r or rw. */
+static int run_grant(struct tool *tool, char **words, struct request *request, const char *key_path)
+{
+    const char *name = words[0], *path = words[1];
+    struct told_principal info;
+    bool known;
+    int code = open_for(tool, name, &known, &info);
+    if (code == EXIT_DONE)
+        code = check_directory(tool, path);
+    if (code != EXIT_DONE)
+        return code;
+    if (key_path == NULL && !known)
+        return usage("%s is new: --key-out FILE makes its key", name);
+    if (key_path != NULL && known && info.granted_keys > 0)
+        return usage("%s has a key; pactctl rekey gives it another", name);
+    return key_path == NULL ? submit_change(tool, request, name)
+                            : submit_with_key(tool, request, &request->grant.key, name, key_path);
+}
+
+int command_grant(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {
+        {"as", required_argument, NULL, 'a'}, {"key-out", required_argument, NULL, 'k'}, {0}};
+    struct request request = {.kind = OP_GRANT};
+    const char *key_path = NULL;
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+        if (c == 'k')
+            key_path = optarg;
+        else if (c != 'a' || !parse_user(optarg, &request.grant))
+            return usage("grant: bad option or value: %s", words[optind - 1]);
+    }
+    words += optind;
+    if (count - optind != 3 || (strcmp(words[2], "r") != 0 && strcmp(words[2], "rw") != 0))
+        return usage("grant takes a name, a directory, and r or rw");
+    if (check_path(words[1]) != EXIT_DONE)
+        return EXIT_USAGE;
+    request.grant.name = bytes_of_text(words[0]);
+    request.grant.at = where_of(words[1]);
+    request.grant.write = words[2][1] == 'w';
+    return run_grant(tool, words, &request, key_path);
+}
+
+int command_revoke(struct tool *tool, int count, char **words)
+{
+    struct told_principal info;
+    bool known;
+    if (count != 2 && count != 3)
+        return usage("revoke takes a name, and a directory if not all is to be taken away");
+    if (count == 3 && check_path(words[2]) != EXIT_DONE)
+        return EXIT_USAGE;
+    int code = open_for(tool, words[1], &known, &info);
+    if (code != EXIT_DONE)
+        return code;
+    if (!known)
+        return fail("%s: no such principal", words[1]);
+    struct request request = {.kind = OP_REVOKE, .revoke = {.name = bytes_of_text(words[1])}};
+    if (count == 3)
+        request.revoke.at = where_of(words[2]);
+    return submit_change(tool, &request, words[1]);
+}
+
+int command_rekey(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {
+        {"key-out", required_argument, NULL, 'k'}, {"end-old", no_argument, NULL, 'e'}, {0}};
+    struct told_principal info;
+    const char *key_path = NULL;
+    bool end = false, known;
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+        if (c == '?')
+            return usage("rekey: bad option or value: %s", words[optind - 1]);
+        end |= c == 'e';
+        key_path = c == 'k' ? optarg : key_path;
+    }
+    if (count - optind != 1 || end == (key_path != NULL))
+        return usage("rekey takes a name, and either --key-out FILE or --end-old");
+    const char *name = words[optind];
+    int code = open_for(tool, name, &known, &info);
+    if (code != EXIT_DONE)
+        return code;
+    if (!known)
+        return fail("%s: no such principal", name);
+    if (end && info.granted_keys == 0)
+        return fail("%s has no newer key: --key-out FILE makes one", name);
+    struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
+    return end ? submit_change(tool, &request, name)
+               : submit_with_key(tool, &request, &request.rekey.key, name, key_path);
+}

@@ -1,0 +1,197 @@
+/* The reading commands but ls. */
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "fs/client/text/escape.h"
+#include "fs/pactctl/tool/ask.h"
+
+const char *kind_name(enum node_kind kind)
+{
+    return kind == KIND_DIRECTORY ? "directory" : kind == KIND_FILE ? "file" : "symlink";
+}
+
+/* --- stat, get --- */
+
+static void print_time(const char *name, int64_t ns)
+{
+    char text[40];
+    const int64_t second = 1000000000, rest = (ns % second + second) % second; /* also before 1970 */
+    time_t seconds = (time_t)(ns / second - (ns % second < 0));
+    struct tm tm;
+    strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &tm));
+    printf("%-16s%s.%09lldZ\n", name, text, (long long)rest);
+}
+
+static void print_stat(const struct node_stat *s)
+{
+    printf("%-16s%llu\n%-16s%s\n", "id", (unsigned long long)s->id, "kind", kind_name(s->kind));
+    printf("%-16s%04o %u:%u\n", "mode", s->mode, s->uid, s->gid);
+    printf("%-16s0x%llx\n%-16s0x%llx\n%-16s0x%llx\n", "czxid", (unsigned long long)s->czxid, "mzxid",
+           (unsigned long long)s->mzxid, "pzxid", (unsigned long long)s->pzxid);
+    print_time("ctime", s->btime_ns);
+    print_time("mtime", s->data_mtime_ns);
+    printf("%-16s%u\n%-16s%u\n%-16s%u\n", "version", s->version, "cversion", s->cversion, "aversion", s->aversion);
+    printf("%-16s0x%llx\n", "ephemeralOwner", (unsigned long long)s->ephemeral_owner);
+    printf("%-16s%llu\n%-16s%u\n", "dataLength", (unsigned long long)s->size, "numChildren", s->children);
+    if (s->names > 1)
+        printf("%-16s%u\n", "links", s->names);
+    if (s->ttl_ms != 0)
+        printf("%-16s%llu ms\n", "ttl", (unsigned long long)s->ttl_ms);
+    if (s->container)
+        puts("container       yes");
+}
+
+static json_t *stat_json(const struct node_stat *s)
+{
+    return json_pack(
+        "{s:I,s:s,s:i,s:I,s:I, s:I,s:I,s:I, s:I,s:I, s:I,s:I,s:I, s:I,s:I,s:I,s:I,s:b,s:I}", "id", (json_int_t)s->id,
+        "kind", kind_name(s->kind), "mode", (int)s->mode, "uid", (json_int_t)s->uid, "gid", (json_int_t)s->gid, "czxid",
+        (json_int_t)s->czxid, "mzxid", (json_int_t)s->mzxid, "pzxid", (json_int_t)s->pzxid, "ctime_ns",
+        (json_int_t)s->btime_ns, "mtime_ns", (json_int_t)s->data_mtime_ns, "version", (json_int_t)s->version,
+        "cversion", (json_int_t)s->cversion, "aversion", (json_int_t)s->aversion, "ephemeralOwner",
+        (json_int_t)s->ephemeral_owner, "dataLength", (json_int_t)s->size, "numChildren", (json_int_t)s->children,
+        "ttl_ms", (json_int_t)s->ttl_ms, "container", (int)s->container, "links", (json_int_t)s->names);
+}
+
+static int stat_path(struct tool *tool, const char *path, bool by_pattern)
+{
+    struct reply reply = {0};
+    struct told told;
+    int code = ask_path(tool, path, 0, TELL_STAT, &reply, &told);
+    reply_free(&reply);
+    if (code != EXIT_DONE)
+        return code;
+    json_t *object = tool->json ? stat_json(&told.node.stat) : NULL;
+    if (by_pattern && tool->json)
+        json_object_set_new(object, "path", json_text(path, strlen(path)));
+    if (by_pattern && !tool->json) {
+        printf("%-16s", "path");
+        print_path(path, NULL);
+    }
+    if (tool->json)
+        json_print(object);
+    else
+        print_stat(&told.node.stat);
+    return EXIT_DONE;
+}
+
+int command_stat(struct tool *tool, int count, char **words)
+{
+    if (count != 2)
+        return usage("stat takes a path");
+    int code = tool_reach(tool);
+    return code == EXIT_DONE ? each_path(tool, words[1], stat_path) : code;
+}
+
+/* `path`: NULL, if it is known to who asked. */
+static void print_data(const struct tool *tool, struct bytes data, const char *path)
+{
+    if (!tool->json) {
+        fwrite(data.at, 1, data.len, stdout);
+        return;
+    }
+    json_t *object = json_pack("{s:o,s:I}", "data", json_text(data.at, data.len), "size", (json_int_t)data.len);
+    if (path != NULL)
+        json_object_set_new(object, "path", json_text(path, strlen(path)));
+    json_print(object);
+}
+
+static int get_path(struct tool *tool, const char *path, bool by_pattern)
+{
+    struct reply reply = {0};
+    struct told told;
+    int code = ask_path(tool, path, 0, TELL_CONTENT, &reply, &told);
+    if (code == EXIT_DONE)
+        print_data(tool, told.node.data, by_pattern ? path : NULL);
+    reply_free(&reply);
+    return code;
+}
+
+int command_get(struct tool *tool, int count, char **words)
+{
+    if (count != 2)
+        return usage("get takes a path");
+    int code = tool_reach(tool);
+    return code == EXIT_DONE ? each_path(tool, words[1], get_path) : code;
+}
+
+/* --- sync, sessions, digest --- */
+
+/* An answer has all that was committed before, and it is this one's own that is waited for. */
+int command_sync(struct tool *tool, int count, char **words)
+{
+    struct reply reply = {0};
+    struct told told = {0};
+    if (count != 1)
+        return usage("%s takes nothing", words[0]);
+    int code = ask_all(tool, QUERY_STATE, &reply);
+    reply_next(&reply, &told);
+    reply_free(&reply);
+    if (code != EXIT_DONE)
+        return code;
+    if (tool->json)
+        json_print(json_pack("{s:I}", "zxid", (json_int_t)told.state.zxid));
+    else
+        printf("0x%llx\n", (unsigned long long)told.state.zxid);
+    return EXIT_DONE;
+}
+
+static void print_session_text(const struct session_info *info)
+{
+    char opened[TIME_TEXT_BYTES], host[ESCAPED * LIMIT_HOST_BYTES + 1];
+    escape_line(info->host, host, sizeof host);
+    time_text(info->opened_ns, opened);
+    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu\n", (unsigned long long)info->id, host, info->pid,
+           info->timeout_ms / 1000.0, opened, (unsigned long long)info->last_number,
+           (unsigned long long)info->ephemerals, (unsigned long long)info->locks);
+}
+
+static void print_session(const struct tool *tool, const struct session_info *info)
+{
+    if (tool->json)
+        json_print(json_pack("{s:I,s:o,s:I,s:I,s:I,s:I,s:I,s:I}", "id", (json_int_t)info->id, "host",
+                             json_text(info->host, strlen(info->host)), "pid", (json_int_t)info->pid, "timeout_ms",
+                             (json_int_t)info->timeout_ms, "opened_ns", (json_int_t)info->opened_ns, "requests",
+                             (json_int_t)info->last_number, "ephemerals", (json_int_t)info->ephemerals, "locks",
+                             (json_int_t)info->locks));
+    else
+        print_session_text(info);
+}
+
+int command_sessions(struct tool *tool, int count, char **words)
+{
+    struct reply reply = {0};
+    if (count != 1)
+        return usage("%s takes nothing", words[0]);
+    int code = ask_all(tool, QUERY_SESSIONS, &reply);
+    if (code == EXIT_DONE && !tool->json)
+        printf("%-18s %-24s %8s %8s %-20s %12s %10s %8s\n", "SESSION", "HOST", "PID", "TIMEOUT", "OPENED", "REQUESTS",
+               "EPHEMERALS", "LOCKS");
+    for (struct told told; reply_next(&reply, &told);)
+        print_session(tool, &told.session);
+    reply_free(&reply);
+    return code;
+}
+
+int command_digest(struct tool *tool, int count, char **words)
+{
+    struct reply reply = {0};
+    struct told told = {0};
+    char text[17];
+    if (count != 1)
+        return usage("%s takes nothing", words[0]);
+    int code = ask_all(tool, QUERY_STATE, &reply);
+    reply_next(&reply, &told);
+    reply_free(&reply);
+    if (code != EXIT_DONE)
+        return code;
+    snprintf(text, sizeof text, "%016llx", (unsigned long long)told.state.digest);
+    if (tool->json)
+        json_print(json_pack("{s:I,s:s}", "zxid", (json_int_t)told.state.zxid, "digest", text));
+    else
+        printf("0x%llx %s\n", (unsigned long long)told.state.zxid, text);
+    return EXIT_DONE;
+}

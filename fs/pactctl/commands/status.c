@@ -1,0 +1,79 @@
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "fs/pactctl/tool/pactctl.h"
+#include "proto/codec.h"
+
+static json_t *member_json(const struct message_member *member)
+{
+    json_t *lag = member->lag < 0 ? json_null() : json_integer(member->lag);
+    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b}", "id", (json_int_t)member->id, "role",
+                     json_text(member->role.at, member->role.len), "address",
+                     json_text(member->address.at, member->address.len), "zxid", (json_int_t)member->zxid, "lag", lag,
+                     "reachable", member->reachable, "state_version_max", (json_int_t)member->state_version_max,
+                     "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote);
+}
+
+static void print_json(const struct message_status *status)
+{
+    char cluster[2 * CLUSTER_ID_BYTES + 1], digest[17];
+    sodium_bin2hex(cluster, sizeof cluster, status->cluster, CLUSTER_ID_BYTES);
+    snprintf(digest, sizeof digest, "%016llx", (unsigned long long)status->digest);
+    json_t *members = json_array();
+    for (size_t i = 0; i < status->member_count; i++)
+        json_array_append_new(members, member_json(&status->members[i]));
+    json_print(json_pack("{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b}", "leader",
+                         (json_int_t)status->leader, "epoch", (json_int_t)status->epoch, "members", members, "replica",
+                         (json_int_t)status->replica, "cluster", cluster, "zxid", (json_int_t)status->zxid, "digest",
+                         digest, "znodes", (json_int_t)status->nodes, "data_bytes", (json_int_t)status->data_bytes,
+                         "sessions", (json_int_t)status->sessions, "mounts", (json_int_t)status->mounts, "log_bytes",
+                         (json_int_t)status->log_bytes, "snapshot_zxid", (json_int_t)status->snapshot_zxid,
+                         "state_version", (json_int_t)status->state_version, "uptime_ms", (json_int_t)status->uptime_ms,
+                         "version", json_text(status->version.at, status->version.len), "notice",
+                         json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0));
+}
+
+static void print_text(const struct message_status *status)
+{
+    char cluster[2 * CLUSTER_ID_BYTES + 1];
+    sodium_bin2hex(cluster, sizeof cluster, status->cluster, CLUSTER_ID_BYTES);
+    if (status->leader == 0) { /* the first line, as the exit status does not tell */
+        char text[NO_QUORUM_BYTES];
+        no_quorum_text(status, text, sizeof text);
+        printf("NO QUORUM: %s\n", text);
+    }
+    printf("cluster   %s\n", cluster);
+    if (status->leader != 0)
+        printf("leader    %u, epoch %u\n", status->leader, status->epoch);
+    else
+        printf("leader    none is known here, epoch %u\n", status->epoch);
+    printf("zxid      0x%llx, digest %016llx\n", (unsigned long long)status->zxid, (unsigned long long)status->digest);
+    printf("tree      %llu znodes, %llu bytes of data\n", (unsigned long long)status->nodes,
+           (unsigned long long)status->data_bytes);
+    printf("clients   %llu sessions, %llu connected here\n", (unsigned long long)status->sessions,
+           (unsigned long long)status->mounts);
+    printf("disk      %llu bytes of log, snapshot at 0x%llx\n", (unsigned long long)status->log_bytes,
+           (unsigned long long)status->snapshot_zxid);
+    printf("replica   %u, version %.*s, state version %u, up %.1f s\n\n", status->replica, (int)status->version.len,
+           (const char *)status->version.at, status->state_version, (double)status->uptime_ms / 1000);
+    status_print_members(stdout, status);
+}
+
+int command_status(struct tool *tool, int count, char **words)
+{
+    char text[256] = "";
+    struct message message;
+    if (count != 1)
+        return usage("%s takes nothing", words[0]);
+    struct arena *arena = arena_new();
+    int code = status_ask(tool, arena, &message, text, sizeof text);
+    if (code == EXIT_DONE && message.kind != MESSAGE_STATUS_REPLY)
+        code = fail("%s", text);
+    else if (code == EXIT_DONE && tool->json)
+        print_json(&message.status);
+    else if (code == EXIT_DONE)
+        print_text(&message.status);
+    arena_free(arena);
+    return code;
+}

@@ -1,0 +1,318 @@
+/* watch: a line for each change. The tree may be further on than the change that is being told, so paths come from a
+ * mirror of the names that moves with the changes. */
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define uthash_fatal(message) abort() /* no memory */
+#include <uthash.h>
+
+#include "fs/client/text/escape.h"
+#include "fs/pactctl/commands/watch_gap.h"
+#include "fs/pactctl/commands/watch_run.h"
+#include "proto/base/memory.h"
+
+struct entry_name {
+    uint64_t id, parent;
+    char *name;
+    UT_hash_handle hh;
+};
+
+struct watch {
+    struct tool *tool;
+    const char *path;
+    bool deep;
+    pthread_mutex_t mutex; /* the client thread tells changes, the main thread begins */
+    bool begun;
+    uint64_t from; /* changes up to this zxid are in the mirror already */
+    uint64_t top;  /* the watched znode; 0 when it is gone */
+    struct entry_name *mirror;
+    struct watch_run *run; /* what runs a command for changes; NULL: they are printed */
+};
+
+/* --- the mirror --- */
+
+static struct entry_name *lookup(struct watch *watch, uint64_t id)
+{
+    struct entry_name *entry;
+    HASH_FIND(hh, watch->mirror, &id, sizeof id, entry);
+    return entry;
+}
+
+static void entry_put(struct watch *watch, uint64_t id, uint64_t parent, const char *name)
+{
+    struct entry_name *entry = lookup(watch, id);
+    if (entry == NULL) {
+        entry = mem_new(sizeof *entry);
+        entry->id = id;
+        HASH_ADD(hh, watch->mirror, id, sizeof entry->id, entry);
+    }
+    free(entry->name);
+    entry->parent = parent;
+    entry->name = mem_text(name);
+}
+
+static void forget_node(struct watch *watch, uint64_t id)
+{
+    struct entry_name *entry = lookup(watch, id);
+    if (entry == NULL)
+        return;
+    HASH_DEL(watch->mirror, entry);
+    free(entry->name);
+    free(entry);
+}
+
+/* The caller frees it. */
+static char *mirror_path(struct watch *watch, uint64_t parent, const char *name)
+{
+    struct path path = {0};
+    while (parent != 0) {
+        path_prepend(&path, name);
+        struct entry_name *above = lookup(watch, parent);
+        name = above == NULL ? "?" : above->name;
+        parent = above == NULL ? 0 : above->parent;
+    }
+    return path_take(&path);
+}
+
+/* The watched znode itself, its children, or with -r all below. */
+static bool is_watched(struct watch *watch, uint64_t id, uint64_t parent)
+{
+    if (id == watch->top || parent == watch->top)
+        return true;
+    while (watch->deep && parent != 0) {
+        struct entry_name *above = lookup(watch, parent);
+        if (parent == watch->top)
+            return true;
+        parent = above == NULL ? 0 : above->parent;
+    }
+    return false;
+}
+
+/* --- telling --- */
+
+static void print_event(struct watch *watch, uint64_t zxid, const char *event, const char *path, const char *to)
+{
+    if (watch->run != NULL) {
+        watch_run_note(watch->run, zxid, event, path, to);
+        return;
+    }
+    if (!watch->tool->json) {
+        printf("%s ", event);
+        print_path(path, to);
+        fflush(stdout);
+        return;
+    }
+    json_t *object =
+        json_pack("{s:s,s:o,s:I}", "event", event, "path", json_text(path, strlen(path)), "zxid", (json_int_t)zxid);
+    if (to != NULL)
+        json_object_set_new(object, "to", json_text(to, strlen(to)));
+    json_print(object);
+}
+
+static void tell_rename(struct watch *watch, uint64_t zxid, const struct change *change, const char *path)
+{
+    bool left = is_watched(watch, change->id, change->parent);
+    entry_put(watch, change->id, change->to_parent, change->to_name);
+    bool came = is_watched(watch, change->id, change->to_parent);
+    char *to = mirror_path(watch, change->to_parent, change->to_name);
+    if (left || came)
+        print_event(watch, zxid, "renamed", path, to);
+    free(to);
+}
+
+static const char *event_of(enum change_kind kind)
+{
+    return kind == CHANGE_CREATE   ? "created"
+           : kind == CHANGE_DELETE ? "deleted"
+           : kind == CHANGE_DATA   ? "changed"
+                                   : "attributes";
+}
+
+static void tell_other(struct watch *watch, uint64_t zxid, const struct change *change, const char *path)
+{
+    bool watched = is_watched(watch, change->id, change->parent);
+    if (change->kind == CHANGE_CREATE)
+        entry_put(watch, change->id, change->parent, change->name);
+    if (watched)
+        print_event(watch, zxid, event_of(change->kind), path, NULL);
+    if (change->kind == CHANGE_DELETE)
+        forget_node(watch, change->id);
+    if (change->kind == CHANGE_DELETE && change->id == watch->top && !change->linked) {
+        watch->top = 0;
+        if (watch->run != NULL)
+            watch_run_finish(watch->run);
+        else
+            kill(getpid(), SIGTERM); /* what the main thread waits for */
+    }
+}
+
+/* Sessions, locks and closes change no znode. The name that an unborn file's creator gives is told when it is born. */
+static void tell_change(struct watch *watch, uint64_t zxid, const struct change *change)
+{
+    if (change->kind == CHANGE_SESSION_OPEN || change->kind == CHANGE_SESSION_CLOSE || change->kind == CHANGE_LOCK ||
+        change->kind == CHANGE_CLOSE_WRITE || change->unborn)
+        return;
+    char *path = mirror_path(watch, change->parent, change->name);
+    if (change->kind == CHANGE_RENAME)
+        tell_rename(watch, zxid, change, path);
+    else
+        tell_other(watch, zxid, change, path);
+    free(path);
+}
+
+static void on_changes(void *arg, const struct changes *changes)
+{
+    struct watch *watch = arg;
+    pthread_mutex_lock(&watch->mutex);
+    if (watch->begun && changes->zxid > watch->from)
+        for (size_t i = 0; i < changes->count && watch->top != 0; i++)
+            tell_change(watch, changes->zxid, &changes->list[i]);
+    if (ferror(stdout))
+        kill(getpid(), SIGTERM); /* nobody hears it */
+    pthread_mutex_unlock(&watch->mutex);
+}
+
+/* The watched znode; 0: it is not watched yet, or gone. */
+static uint64_t watched_top(struct watch *watch)
+{
+    pthread_mutex_lock(&watch->mutex);
+    const uint64_t top = watch->begun ? watch->top : 0;
+    pthread_mutex_unlock(&watch->mutex);
+    return top;
+}
+
+/* After a long absence the client got the tree whole, and a view after each. The missed changes are told if they are
+ * known. Otherwise the difference is told, and whether there was more. */
+static void on_resync(void *arg, const struct state *before)
+{
+    struct watch *watch = arg;
+    struct changes changes = {0};
+    const uint64_t top = watched_top(watch);
+    const struct state *state = client_lock(watch->tool->client);
+    state_diff(before, state, &changes);
+    changes.zxid = state_zxid(state);
+    const bool has_more = top != 0 && gap_has_more(before, state, &changes, top, watch->deep);
+    client_unlock(watch->tool->client);
+    const bool is_known = client_tell_missed(watch->tool->client, &changes, on_changes, arg);
+    on_changes(arg, &changes);
+    changes_free(&changes);
+    if (has_more && !is_known)
+        fail("%s: names have come and gone while it was connected anew, and are not told", watch->path);
+}
+
+/* What a key opens no more has gone, to who has only that key. Otherwise the client goes on trying: there may be
+ * another key in the file soon. */
+static void tell_refusal(void *arg, int code)
+{
+    struct watch *watch = arg;
+    struct changes changes = {0};
+    if (watched_top(watch) == 0) /* tool_follow says it */
+        return;
+    struct state *nothing = view_new();
+    const struct state *state = client_lock(watch->tool->client);
+    const bool is_gone = code == ERR_ACCESS && state_is_view(state);
+    if (is_gone)
+        state_diff(state, nothing, &changes);
+    changes.zxid = state_zxid(state) + 1; /* or later: that entry was not told */
+    client_unlock(watch->tool->client);
+    if (is_gone)
+        on_changes(arg, &changes);
+    else
+        fail("%s: nothing is told for now: %s", watch->path, refusal_text(watch->tool, code));
+    changes_free(&changes);
+    state_free(nothing);
+}
+
+/* --- beginning --- */
+
+static int begin_watch(struct watch *watch)
+{
+    struct node_stat stat;
+    uint64_t cursor = 0;
+    pthread_mutex_lock(&watch->mutex);
+    const struct state *state = client_lock(watch->tool->client);
+    const struct node *top = find_or_fail(state, watch->path);
+    if (top != NULL) {
+        node_stat(top, &stat);
+        watch->top = stat.id;
+        watch->from = state_zxid(state);
+        watch->begun = true;
+        for (const struct node *node; (node = state_each_node(state, &cursor)) != NULL;) {
+            node_stat(node, &stat);
+            entry_put(watch, stat.id, stat.parent, node_name(node).at);
+        }
+    }
+    client_unlock(watch->tool->client);
+    pthread_mutex_unlock(&watch->mutex);
+    return top == NULL ? EXIT_FAILED : EXIT_DONE;
+}
+
+static void say_watching(const char *path)
+{
+    char escaped[ESCAPED * LIMIT_PATH_BYTES + 1];
+    escape_line(path, escaped, sizeof escaped);
+    fprintf(stderr, "watching %s\n", escaped);
+}
+
+/* Tells changes until a signal comes or the watched znode is gone. */
+static int keep_watch(struct watch *watch)
+{
+    int code = begin_watch(watch);
+    if (code != EXIT_DONE)
+        return code;
+    if (!watch->tool->json)
+        say_watching(watch->path);
+    if (watch->run != NULL)
+        return watch_run_loop(watch->run);
+    wait_for_signal();
+    return EXIT_DONE;
+}
+
+static void free_watch(struct watch *watch)
+{
+    struct entry_name *entry, *next;
+    HASH_ITER(hh, watch->mirror, entry, next)
+    forget_node(watch, entry->id);
+    pthread_mutex_destroy(&watch->mutex);
+}
+
+/* What stands behind "--", or NULL; *count is then that of the words before it. */
+static char **cut_command(int *count, char **words)
+{
+    for (int i = 1; i < *count; i++) {
+        if (strcmp(words[i], "--") == 0) {
+            *count = i;
+            return &words[i + 1];
+        }
+    }
+    return NULL;
+}
+
+int command_watch(struct tool *tool, int count, char **words)
+{
+    char **command = cut_command(&count, words);
+    bool deep = count > 1 && strcmp(words[1], "-r") == 0;
+    int arguments = count - (deep ? 2 : 1);
+    if (arguments > 1 || (arguments == 1 && words[count - 1][0] == '-') || (command != NULL && *command == NULL))
+        return usage("watch takes -r, a path, and a command behind --");
+    struct watch watch = {.tool = tool, .path = arguments == 1 ? words[count - 1] : "/", .deep = deep};
+    pthread_mutex_init(&watch.mutex, NULL);
+    const struct client_events events = {
+        .arg = &watch, .changes = on_changes, .resync = on_resync, .refused = tell_refusal};
+    if (command != NULL)
+        watch.run = watch_run_new(tool, command);
+    else
+        block_signals();
+    int code = tool_follow(tool, watch.path, &events);
+    if (code == EXIT_DONE)
+        code = keep_watch(&watch);
+    tool_close(tool); /* ends the callbacks before what they use goes */
+    if (code == EXIT_DONE && watch.begun && watch.top == 0)
+        code = fail("%s is gone", watch.path);
+    free_watch(&watch);
+    return watch.run != NULL ? watch_run_free(watch.run, code) : code;
+}

@@ -1,0 +1,195 @@
+#include "fs/pactctl/tool/ask.h"
+
+#include <semaphore.h>
+#include <stdlib.h>
+
+#include "proto/base/memory.h"
+#include "replica/state/principal.h"
+
+bool reply_next(struct reply *reply, struct told *told)
+{
+    return told_next(&reply->left, told);
+}
+
+void reply_free(struct reply *reply)
+{
+    free(reply->records);
+    *reply = (struct reply){0};
+}
+
+/* --- queries to a replica --- */
+
+struct waiting {
+    sem_t answered;
+    int code;
+    struct reply *reply;
+};
+
+static void take_answer(void *arg, const struct client_answer *answer)
+{
+    struct waiting *waiting = arg;
+    struct reply *reply = waiting->reply;
+    waiting->code = answer->code;
+    reply->records = mem_copy(answer->records.at, answer->records.len);
+    reply->left = (struct bytes){reply->records, answer->records.len};
+    reply->zxid = answer->zxid;
+    sem_post(&waiting->answered);
+}
+
+static int ask_replica(struct tool *tool, const struct query *query, struct reply *reply)
+{
+    struct waiting waiting = {.reply = reply};
+    sem_init(&waiting.answered, 0, 0);
+    client_query(tool->client, query, take_answer, &waiting);
+    while (sem_wait(&waiting.answered) != 0)
+        continue; /* A signal has interrupted the wait. */
+    sem_destroy(&waiting.answered);
+    return waiting.code;
+}
+
+/* --- queries to the local copy --- */
+
+enum { PART_BYTES = 1024 * 1024 };
+
+static int ask_copy(struct tool *tool, const struct query *query, struct reply *reply)
+{
+    uint8_t *records = NULL;
+    size_t len = 0, part = 0;
+    int code;
+    bool last = false;
+    /* A query registers itself as a reader in the state, but does not change the tree. */
+    struct state *state = (struct state *)client_lock(tool->client);
+    struct telling *telling = tell_begin(state, PRINCIPAL_REPLICA, query, &code);
+    while (telling != NULL && !last && code == ERR_OK) {
+        records = mem_grow(records, len + PART_BYTES);
+        code = tell_read(telling, records + len, PART_BYTES, &part, &last);
+        len += part;
+    }
+    if (telling != NULL)
+        tell_end(telling);
+    client_unlock(tool->client);
+    *reply = (struct reply){.left = {records, len}, .records = records};
+    return code;
+}
+
+/* --- queries to whichever can answer --- */
+
+static bool has_whole_tree(struct tool *tool)
+{
+    struct client_info info;
+    client_info(tool->client, &info);
+    const bool is_view = state_is_view(client_lock(tool->client));
+    client_unlock(tool->client);
+    return info.state != CLIENT_CONNECTING && !is_view;
+}
+
+int ask(struct tool *tool, const struct query *query, struct reply *reply)
+{
+    int code = ask_replica(tool, query, reply);
+    if (code != ERR_NOT_SUPPORTED || !has_whole_tree(tool))
+        return code;
+    reply_free(reply);
+    return ask_copy(tool, query, reply);
+}
+
+int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct reply *reply)
+{
+    const struct query query = {.kind = kind};
+    int code = ask_replica(tool, &query, reply);
+    if (code == ERR_NOT_SUPPORTED && !has_whole_tree(tool)) {
+        tool_close(tool);
+        const int exit_code = tool_open(tool, observer);
+        if (exit_code != EXIT_DONE)
+            return exit_code;
+    }
+    if (code == ERR_NOT_SUPPORTED) {
+        reply_free(reply);
+        code = ask_copy(tool, &query, reply);
+    }
+    return code == ERR_OK ? EXIT_DONE : fail_to_ask(tool, NULL, code);
+}
+
+int ask_stat(struct tool *tool, struct where at, struct node_stat *stat)
+{
+    struct reply reply = {0};
+    struct told told = {0};
+    int code = ask(tool, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_STAT}, &reply);
+    reply_next(&reply, &told);
+    *stat = told.node.stat;
+    reply_free(&reply);
+    return code;
+}
+
+bool is_of_path(int code)
+{
+    return code == ERR_NO_NODE || code == ERR_NOT_DIR || code == ERR_INVALID || code == ERR_NAME_TOO_LONG ||
+           code == ERR_ACCESS;
+}
+
+int fail_to_ask(const struct tool *tool, const char *path, int code)
+{
+    if (path != NULL && is_of_path(code))
+        return fail("%s: %s", path, error_text(code));
+    return fail("%s: %s", tool->address, refusal_text(tool, code));
+}
+
+/* If the key may see only a znode's name, the answer lacks the data. */
+static bool is_withheld(const struct query *query, const struct told *told)
+{
+    return query->kind == QUERY_NODES && query->detail == TELL_CONTENT && told->node.data.len < told->node.stat.size;
+}
+
+static int ask_first(struct tool *tool, const char *path, const struct query *query, struct reply *reply,
+                     struct told *told)
+{
+    int code = ask(tool, query, reply);
+    if (code == ERR_OK && !reply_next(reply, told))
+        code = ERR_CORRUPT;
+    if (code == ERR_OK && is_withheld(query, told))
+        code = ERR_ACCESS;
+    return code == ERR_OK ? EXIT_DONE : fail_to_ask(tool, path, code);
+}
+
+int ask_path(struct tool *tool, const char *path, uint32_t depth, enum query_detail detail, struct reply *reply,
+             struct told *told)
+{
+    const struct query query = {.kind = QUERY_NODES, .at = where_of(path), .depth = depth, .detail = detail};
+    return check_path(path) == EXIT_DONE ? ask_first(tool, path, &query, reply, told) : EXIT_FAILED;
+}
+
+int ask_access(struct tool *tool, const char *path, struct reply *reply, struct told *told)
+{
+    return ask_first(tool, path, &(struct query){.kind = QUERY_ACCESS, .at = where_of(path)}, reply, told);
+}
+
+int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply)
+{
+    int code = tool_reach(tool);
+    return code == EXIT_DONE ? ask_or_copy(tool, kind, true, reply) : code;
+}
+
+int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state)
+{
+    struct query query = {
+        .kind = QUERY_PAST, .at = where_of(path), .depth = QUERY_ALL_BELOW, .detail = TELL_CONTENT, .moment = *moment};
+    struct reply reply = {0};
+    int code = ask_replica(tool, &query, &reply);
+    /* A moment in the future means the current tree, as it does when the whole tree is fetched. */
+    if (code == ERR_TOO_LATE) {
+        reply_free(&reply);
+        query.moment = (struct moment){.ns = INT64_MAX};
+        code = ask_replica(tool, &query, &reply);
+    }
+    if (code == ERR_OK)
+        code = told_view(reply.left, reply.zxid, state);
+    reply_free(&reply);
+    if (code == ERR_OK || code == ERR_NOT_SUPPORTED)
+        return EXIT_DONE;
+    if (code == ERR_TOO_EARLY)
+        return fail("the log does not go back so far");
+    if (code == ERR_TOO_BIG)
+        return fail("%s: too much to be shown at once for the replica's memory; a directory further down may do", path);
+    if (code == ERR_CORRUPT || code == ERR_IO || code == ERR_NO_SPACE)
+        return fail("the past cannot be read: %s", error_text(code));
+    return fail_to_ask(tool, path, code);
+}

@@ -1,0 +1,293 @@
+#include <getopt.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "fs/client/fetch.h"
+#include "fs/pactctl/tool/ask.h"
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
+#include "replica/os/descriptors.h"
+#include "replica/runtime/embedded.h"
+
+int tool_find(struct tool *tool)
+{
+    char text[256] = "";
+    static const char embedded[] = "embedded:";
+    if (descriptors_allow(text, sizeof text) != ERR_OK)
+        return fail("%s", text);
+    int code = find_servers(tool);
+    if (code != EXIT_DONE)
+        return code;
+    if (strncmp(tool->servers, embedded, sizeof embedded - 1) == 0) {
+        const char *directory = tool->servers + sizeof embedded - 1;
+        code = embedded_find(directory, tool->address, sizeof tool->address, &tool->keys, text, sizeof text);
+        return code == ERR_OK ? EXIT_DONE : fail("%s", text);
+    }
+    if ((size_t)snprintf(tool->address, sizeof tool->address, "%s", tool->servers) >= sizeof tool->address)
+        return usage("the list of servers is too long");
+    text_tighten(tool->address, ",");
+    return find_key(tool);
+}
+
+int need_version(const struct state *state, uint32_t version)
+{
+    if (state_version(state) >= version)
+        return EXIT_DONE;
+    return fail("the replicas or mounts are too old to take it: all must have this version");
+}
+
+static struct progress loading = {.what = "reading the tree, znodes", .after_ms = 500};
+
+static void on_loading(void *arg, uint64_t nodes, uint64_t of)
+{
+    (void)arg;
+    progress_show(&loading, nodes, of);
+}
+
+/* Signals may end the wait. The threads of the client have them blocked by now. */
+static int wait_ready(struct tool *tool)
+{
+    sigset_t held;
+    if (tool->mask != NULL)
+        pthread_sigmask(SIG_SETMASK, tool->mask, &held);
+    int error = client_wait_ready(tool->client, READY_TIMEOUT_MS);
+    if (tool->mask != NULL)
+        pthread_sigmask(SIG_SETMASK, &held, NULL);
+    return error;
+}
+
+/* Once the servers and the keys are known. */
+static int attach(struct tool *tool, const struct client_options *wanted)
+{
+    char text[256] = "";
+    struct client_options options = *wanted;
+    options.servers = tool->address;
+    options.keys = tool->keys;
+    options.key_file = tool->key_file;
+    options.events.progress = on_loading;
+    int code = client_open(&options, &tool->client, text, sizeof text);
+    if (code != ERR_OK) {
+        fail("%s", text);
+        return code == ERR_INVALID || code == ERR_UNREACHABLE ? EXIT_USAGE : EXIT_FAILED;
+    }
+    int error = wait_ready(tool);
+    progress_end(&loading);
+    if (error == ERR_OK)
+        return EXIT_DONE;
+    if (error == ERR_BAD_KEY && drop_default_key(tool)) {
+        tool_close(tool);
+        return attach(tool, wanted);
+    }
+    return fail("%s: %s", tool->address, refusal_text(tool, error));
+}
+
+int tool_open(struct tool *tool, bool observer)
+{
+    const struct client_options options = {.observer = observer};
+    int code = tool_find(tool);
+    return code == EXIT_DONE ? attach(tool, &options) : code;
+}
+
+/* Whether the key opens the root, and whether it may know the whole state: only a key that may do everything, since the
+ * state has the digests of ACL lists. */
+static int ask_reach(struct tool *tool, bool *root, bool *whole)
+{
+    struct reply reply = {0};
+    struct told told = {0};
+    int code = tool_reach(tool);
+    if (code == EXIT_DONE)
+        code = ask_access(tool, "/", &reply, &told);
+    *root = told.access.may.read;
+    *whole = told.access.may.all;
+    reply_free(&reply);
+    return code;
+}
+
+/* Whether the key opens the whole tree. If not, the path has to be one that it opens. */
+static int find_reach(struct tool *tool, const char *path, bool *whole)
+{
+    struct reply reply = {0};
+    struct told told = {0};
+    bool root;
+    int code = ask_reach(tool, &root, whole);
+    if (code == EXIT_DONE && !*whole)
+        code = ask_path(tool, path, 0, TELL_LISTED, &reply, &told);
+    reply_free(&reply);
+    tool_close(tool);
+    return code;
+}
+
+int tool_follow(struct tool *tool, const char *path, const struct client_events *events)
+{
+    const char *keep[] = {"/", NULL}; /* all that it may see */
+    struct client_options options = {.observer = true, .events = *events};
+    bool whole;
+    int code = find_reach(tool, path, &whole);
+    if (code == EXIT_DONE && !whole) {
+        options.view = "";
+        options.keep = keep;
+    }
+    return code == EXIT_DONE ? attach(tool, &options) : code;
+}
+
+int tool_write(struct tool *tool, const struct client_events *events)
+{
+    struct client_options options = {.view = ""};
+    if (events != NULL)
+        options.events = *events;
+    int code = tool_find(tool);
+    return code == EXIT_DONE ? attach(tool, &options) : code;
+}
+
+int tool_reach(struct tool *tool)
+{
+    struct client_info info;
+    int code = tool_find(tool);
+    if (code == EXIT_DONE)
+        code = attach(tool, &(struct client_options){.asks_only = true});
+    if (code != EXIT_DONE)
+        return code;
+    client_info(tool->client, &info);
+    if (info.answers)
+        return EXIT_DONE;
+    tool_close(tool);
+    return attach(tool, &(struct client_options){.observer = true});
+}
+
+/* A second tree is built, from disk, before anything comes. */
+enum { PAST_TIMEOUT_MS = 120000 };
+
+/* Returns what client_fetch does. */
+static int fetch_with_key(struct tool *tool, struct fetch_options *options, struct state **state, char *text,
+                          size_t text_len)
+{
+    int error;
+    do {
+        options->keys = tool->keys;
+        error = client_fetch(options, state, text, text_len);
+    } while (error == ERR_BAD_KEY && drop_default_key(tool));
+    progress_end(&loading);
+    return error;
+}
+
+int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state)
+{
+    char text[256], newest[sizeof tool->address] = "";
+    const int code = stale != NULL ? status_find_newest(tool, newest, sizeof newest) : tool_find(tool);
+    if (code != EXIT_DONE)
+        return code;
+    struct fetch_options options = {.servers = *newest != '\0' ? newest : tool->address,
+                                    .stale = stale,
+                                    .patience_ms = READY_TIMEOUT_MS,
+                                    .progress = on_loading};
+    const int error = fetch_with_key(tool, &options, state, text, sizeof text);
+    if (error == ERR_OK)
+        return EXIT_DONE;
+    if (error == ERR_NO_QUORUM && stale == NULL)
+        return fail("%s: %s; pactctl backup --stale takes the tree of a replica that is left", options.servers,
+                    refusal_text(tool, error));
+    if (*text == '\0' || error == ERR_NO_QUORUM || error == ERR_ACCESS)
+        return fail("%s: %s", options.servers, *text != '\0' ? text : refusal_text(tool, error));
+    return usage("%s", text);
+}
+
+int tool_fetch(struct tool *tool, const struct moment *moment, struct state **state)
+{
+    char text[256];
+    int code = tool_find(tool);
+    if (code != EXIT_DONE)
+        return code;
+    struct fetch_options options = {.servers = tool->address, .patience_ms = READY_TIMEOUT_MS, .progress = on_loading};
+    if (moment != NULL && (moment->zxid != 0 || moment->ns != 0)) {
+        options.moment = *moment;
+        options.patience_ms = PAST_TIMEOUT_MS;
+    }
+    const int error = fetch_with_key(tool, &options, state, text, sizeof text);
+    if (error == ERR_OK)
+        return EXIT_DONE;
+    if (error == ERR_NOT_SUPPORTED)
+        return fail("%s: the replicas are too old to show the past", tool->address);
+    if (*text == '\0')
+        return fail("%s: %s", tool->address, refusal_text(tool, error));
+    fail("%s", text);
+    return error == ERR_NO_NODE ? EXIT_FAILED : EXIT_USAGE;
+}
+
+/* A directory with all below it; a file, which may have several names, by the one that its directory has. */
+static int fetch_view(struct tool *tool, const char *path, bool is_directory, struct state **state)
+{
+    const struct where above = parent_of(where_of(path));
+    char *view = NULL;
+    view = mem_format("/%.*s", (int)above.path.len, (const char *)above.path.at);
+    const char *keep[] = {"/", NULL};
+    const struct client_options options = {
+        .observer = true, .view = is_directory ? path : view, .keep = is_directory ? keep : NULL};
+    int code = attach(tool, &options);
+    free(view);
+    if (code != EXIT_DONE)
+        return code;
+    *state = client_close_but_tree(tool->client);
+    tool->client = NULL;
+    return EXIT_DONE;
+}
+
+/* All of it comes faster as a snapshot; who may not even read the root is told so when he asks for that. */
+static int fetch_root(struct tool *tool, struct state **state)
+{
+    bool root, whole;
+    int code = ask_reach(tool, &root, &whole);
+    tool_close(tool);
+    if (code != EXIT_DONE)
+        return code;
+    return whole || !root ? tool_fetch(tool, NULL, state) : fetch_view(tool, "/", true, state);
+}
+
+int tool_fetch_below(struct tool *tool, const char *path, struct state **state)
+{
+    if (where_of(path).path.len == 0)
+        return fetch_root(tool, state);
+    struct reply reply = {0};
+    struct told told = {0};
+    int code = tool_reach(tool);
+    if (code == EXIT_DONE)
+        code = ask_path(tool, path, 0, TELL_STAT, &reply, &told);
+    reply_free(&reply);
+    if (code != EXIT_DONE)
+        return code;
+    tool_close(tool);
+    return fetch_view(tool, path, told.node.stat.kind == KIND_DIRECTORY, state);
+}
+
+int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
+{
+    const struct where at = where_of(*path);
+    bool root, whole;
+    int code = ask_reach(tool, &root, &whole);
+    const bool is_part = at.path.len > 0 || (root && !whole);
+    *state = NULL;
+    if (code == EXIT_DONE && is_part)
+        code = ask_past(tool, *path, moment, state);
+    tool_close(tool);
+    if (*state != NULL && at.path.len > 0)
+        *path = (const char *)at.path.at + at.path.len - last_name_bytes(at);
+    return code != EXIT_DONE || *state != NULL ? code : tool_fetch(tool, moment, state);
+}
+
+void tool_close(struct tool *tool)
+{
+    if (tool->client != NULL)
+        client_close(tool->client);
+    tool->client = NULL;
+}
+
+int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result)
+{
+    client_call(tool->client, request, result);
+    if (result->code == ERR_OK)
+        return EXIT_DONE;
+    return fail("%s: %s", what, error_text(result->code));
+}

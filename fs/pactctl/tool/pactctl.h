@@ -1,0 +1,243 @@
+/* pactctl.h - what the commands of pactctl share. */
+#ifndef PACT_PACTCTL_H
+#define PACT_PACTCTL_H
+
+#include <jansson.h>
+#include <signal.h>
+
+#include "fs/client/client.h"
+
+#define DEFAULT_SERVERS "127.0.0.1:7181"
+
+enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
+enum { READY_TIMEOUT_MS = 10000 };
+
+struct tool {
+    const char *servers;  /* HOST:PORT[,…] or embedded:DIR; NULL: not given, until tool_find */
+    const char *key_path; /* NULL: not given */
+    bool json;
+    const sigset_t *mask;       /* of signals, while it waits for the replicas and holds nothing; NULL: as it is */
+    bool key_is_default;        /* that of /etc/pactfs, which nobody asked for */
+    char listed[2048];          /* what /etc/pactfs/servers has */
+    char address[2048];         /* servers with embedded: resolved */
+    struct link_keys keys;      /* set by tool_find */
+    const char *key_file;       /* that they are of, if it can have others later; else NULL */
+    struct link_keys less_keys; /* of replica.key: the same as an older replica takes them */
+    struct client *client;      /* set by tool_open */
+};
+
+/* Prints "pactctl: …" to stderr as one escaped line, and returns EXIT_FAILED or EXIT_USAGE. */
+int fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+int usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* The line of a file whose words are being looked at, which usage() names; 0: they are the call's own. */
+extern size_t usage_line;
+
+/* --- connect.c --- */
+
+/* Resolves the servers and reads the key. EXIT_DONE, or the exit code after a message. */
+int tool_find(struct tool *tool);
+/* All of a file, `most` bytes of it at most; the caller frees it. NULL: no memory. ferror tells whether it is all. */
+char *read_input(FILE *file, size_t most, size_t *len);
+
+/* tool_find, then attaches and waits for the tree. */
+int tool_open(struct tool *tool, bool observer);
+/* The same for who observes what is at `path`: with a key that does not open the whole tree he gets what it opens, as a
+ * view. */
+int tool_follow(struct tool *tool, const char *path, const struct client_events *events);
+/* As tool_open, for who changes the tree, and needs no more of it than what client_hold asks for. `events` may be NULL.
+ */
+int tool_write(struct tool *tool, const struct client_events *events);
+void tool_close(struct tool *tool);
+struct moment;
+/* tool_find, then a copy of the tree at one zxid (fs/client/fetch.h), which is the caller's. `moment` may be NULL. */
+int tool_fetch(struct tool *tool, const struct moment *moment, struct state **state);
+/* The same of now, for a backup. If `stale` is not NULL and no server has a leader, the tree is that of the server
+ * whose log goes furthest, and *stale becomes true. */
+int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state);
+/* The same of now, and of what is at a path and below it alone: a view, for which the key need open no more. */
+int tool_fetch_below(struct tool *tool, const char *path, struct state **state);
+/* The same of what stood at a path at a moment, by a key that opens that now. *path becomes where it stands in the
+ * state: that of a key which opens everything has the whole tree, others a view of this alone. */
+int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state);
+/* Submits and waits; a refusal is reported with `what` (a path …). EXIT_DONE or EXIT_FAILED. */
+int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result);
+
+/* EXIT_DONE, or says that something in the ensemble is too old for what this state version began. */
+int need_version(const struct state *state, uint32_t version);
+
+/* --- defaults.c --- */
+
+/* Sets what no option gave: the servers, then the keys. EXIT_DONE, or the exit code after a message. */
+int find_servers(struct tool *tool);
+int find_key(struct tool *tool);
+/* After a BAD_KEY: whether to try again with less. With replica.key pactctl comes as the replicas' own principal, which
+ * older ones do not know. Without a key, as a replica on loopback may have none; elsewhere a key is never given up: who
+ * sits between could ask for that. */
+bool drop_default_key(struct tool *tool);
+/* Why the replicas refuse, in words. */
+const char *refusal_text(const struct tool *tool, int code);
+
+/* --- survey.c --- */
+
+struct arena;
+/* tool_find, then asks the servers until one answers that knows a leader, else takes the first answer. EXIT_DONE, or
+ * the exit code after a message. message->kind is MESSAGE_STATUS_REPLY, and the message borrows from the arena; or it
+ * is another, and text says why nobody answers. */
+int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
+/* Asks all servers. Copies to `newest` the one whose log goes furthest, or "" if one knows a leader or none answers.
+ * EXIT_DONE, or the exit code after a message. */
+int status_find_newest(struct tool *tool, char *newest, size_t cap);
+
+/* --- parse.c: words to requests; all borrow from the words --- */
+
+enum { DIRECTORY_MODE = 0755, FILE_MODE = 0644 };
+/* "/a/b" → below the root. */
+struct where where_of(const char *path);
+struct where parent_of(struct where at); /* that of the root is the root */
+/* Of PATH [--] COMMAND…, the command; NULL: there is none. */
+char **command_behind(char **words);
+/* EXIT_USAGE, said: it is empty, as of a variable that is not set. */
+int check_path(const char *path);
+/* The words of a create, set, rm or check (words[0] is the command). EXIT_DONE, or EXIT_USAGE after a message.
+ * *parents: the directories above are to be made (create -p); NULL: that is refused. `edits` has room for 2. A value of
+ * "-" is given back as it is. */
+int parse_request(int count, char **words, struct request *request, struct edit *edits, bool *parents);
+/* Of a path's last name. */
+uint32_t last_name_bytes(struct where at);
+/* "-10m": so long ago; or a zxid. EXIT_DONE, or EXIT_USAGE after a message. */
+int parse_moment(const char *text, struct moment *moment);
+bool parse_number(const char *text, int64_t *number); /* 0 … INT64_MAX */
+enum { TIME_TEXT_BYTES = 40 };
+/* A time since 1970, to the second. */
+void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
+
+/* --- parents.c --- */
+
+/* Makes the directories on the way and the last one, unless they are there. ERR_OK, or why not. */
+int make_directories(struct tool *tool, struct where at);
+/* The same for a lock or an election, which may use the reserve of a full tree. */
+int make_lock_directories(struct tool *tool, struct where at);
+/* Returns whether the replicas know op_create.for_lock. */
+bool has_lock_reserve(struct tool *tool);
+
+/* --- words.c --- */
+
+enum { LIMIT_WORDS = 16 };
+/* Splits a line in place: blanks separate, '…' and "…" quote, a backslash takes the next byte as it is (not within
+ * '…'), # begins a comment. Returns how many, or -1: an open quote or too many. */
+int words_split(char *line, char **words);
+
+/* --- path.c: paths of znodes --- */
+
+/* A path that is found from its last name up. It can be longer than the LIMIT_PATH_BYTES that a request may name:
+ * LIMIT_DEPTH names of LIMIT_NAME_BYTES. Begins as {0}. */
+struct path {
+    char *room; /* it stands at the end, from `start` on */
+    size_t start, capacity;
+};
+void path_prepend(struct path *path, const char *name);
+/* The text, "/" if it has no name; the caller frees it. The path is gone. */
+char *path_take(struct path *path);
+/* Of a znode, from the root; the caller frees it. */
+char *path_of(const struct state *state, const struct node *node);
+/* What a create made: the path asked for, with the name that came of it; the caller frees it. */
+char *created_path(struct where at, const char *name);
+/* A text of any length through one of the functions of fs/client/text/escape.h. */
+void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap));
+/* A line, and " -> " with another path unless that is NULL: what would break a line or steer a terminal as \ooo. */
+void print_path(const char *path, const char *to);
+/* The znode or NULL after a message. */
+const struct node *find_or_fail(const struct state *state, const char *path);
+
+/* --- expand.c --- */
+
+struct paths {
+    char **list;
+    size_t count;
+    bool by_pattern; /* the path had wildcards, and is none itself */
+};
+/* The znodes that a path with wildcards means, in order of name; any other path as it is. EXIT_DONE, or the exit code
+ * after a message: nothing matches. free_paths in any case. */
+int expand_path(struct tool *tool, const char *path, struct paths *paths);
+void free_paths(struct paths *paths);
+/* The names in a directory that the pattern means, in order, or all if it is NULL; of what is none there are none.
+ * ERR_OK, or why nobody answers. free_paths in any case. */
+int list_names(struct tool *tool, const char *path, const char *pattern, struct paths *names);
+bool has_name(const struct paths *names, const char *name);
+/* Calls `visit` for each. EXIT_DONE, or the last other exit code. */
+int each_path(struct tool *tool, const char *path, int (*visit)(struct tool *tool, const char *path, bool by_pattern));
+
+/* --- progress.c --- */
+
+struct progress {
+    const char *what;
+    uint64_t after_ms; /* work that is done by then shows none */
+    uint64_t due_ms;   /* this and the next begin as 0 */
+    bool shown;
+};
+void progress_show(struct progress *progress, uint64_t done, uint64_t of);
+void progress_end(struct progress *progress);
+
+/* --- read.c --- */
+
+const char *kind_name(enum node_kind kind);
+
+/* --- json.c --- */
+
+/* A JSON string of any bytes, UTF-8 or not: it is for json_print alone. */
+json_t *json_text(const void *at, size_t len);
+/* Prints the object on one line, flushes, releases it. Beside each key whose string, or array of strings, is not all
+ * UTF-8 it adds KEY_base64 with the true bytes. */
+void json_print(json_t *object);
+
+/* --- write.c --- */
+
+/* What was done, for who asks for JSON; people need no word of it. */
+void print_done(const struct tool *tool, const char *path, uint64_t zxid);
+/* Deletes a znode with all below it; of the root, what is below it. *zxid: of the last deletion; may be NULL. */
+int delete_tree(struct tool *tool, const char *path, uint64_t *zxid);
+
+/* --- main.c --- */
+
+/* The names of the commands whose arguments have this word, a blank before each. */
+void list_commands(const char *argument, char *to, size_t cap);
+
+/* --- the commands: words[0] is the command's name; each returns an exit code --- */
+
+int command_keygen(struct tool *tool, int count, char **words);
+int command_status(struct tool *tool, int count, char **words);
+int command_health(struct tool *tool, int count, char **words);
+int command_ls(struct tool *tool, int count, char **words);
+int command_stat(struct tool *tool, int count, char **words);
+int command_get(struct tool *tool, int count, char **words);
+int command_set(struct tool *tool, int count, char **words);
+int command_edit(struct tool *tool, int count, char **words);
+int command_completion(struct tool *tool, int count, char **words);
+int command_mkdir(struct tool *tool, int count, char **words);
+int command_create(struct tool *tool, int count, char **words);
+int command_rm(struct tool *tool, int count, char **words);
+int command_txn(struct tool *tool, int count, char **words);
+int command_export(struct tool *tool, int count, char **words);
+int command_import(struct tool *tool, int count, char **words);
+int command_backup(struct tool *tool, int count, char **words);
+int command_watch(struct tool *tool, int count, char **words);
+int command_sync(struct tool *tool, int count, char **words);
+int command_sessions(struct tool *tool, int count, char **words);
+int command_locks(struct tool *tool, int count, char **words);
+int command_lock(struct tool *tool, int count, char **words);
+int command_elect(struct tool *tool, int count, char **words);
+int command_digest(struct tool *tool, int count, char **words);
+int command_grant(struct tool *tool, int count, char **words);
+int command_revoke(struct tool *tool, int count, char **words);
+int command_rekey(struct tool *tool, int count, char **words);
+int command_whoami(struct tool *tool, int count, char **words);
+int command_principals(struct tool *tool, int count, char **words);
+int command_limits(struct tool *tool, int count, char **words);
+int command_member(struct tool *tool, int count, char **words);
+
+/* For commands that stay until SIGINT, SIGTERM or SIGHUP ends them, with a closed session: before tool_open, which
+ * starts threads; and then. */
+void block_signals(void);
+void wait_for_signal(void);
+
+#endif

@@ -1,0 +1,118 @@
+/* Asks the servers for their status, without a session. */
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "fs/client/servers.h"
+#include "fs/pactctl/tool/pactctl.h"
+#include "proto/codec.h"
+
+/* A first round finds a server that is well, a second one those that are slow. */
+enum { STATUS_QUICK_MS = 500, STATUS_PATIENT_MS = 3000 };
+enum { STATUS_SURVEY_MS = 1000 }; /* for each server, when all are asked once */
+
+static bool decode(const struct buffer *reply, struct arena *arena, struct message *message)
+{
+    arena_reset(arena);
+    return decode_message((struct bytes){reply->at, reply->len}, arena, message) == ERR_OK &&
+           message->kind == MESSAGE_STATUS_REPLY;
+}
+
+static int ask(struct tool *tool, const char *server, uint32_t timeout_ms, struct buffer *reply, char *text,
+               size_t text_len)
+{
+    int code = client_status(server, &tool->keys, timeout_ms, reply, text, text_len);
+    if (code == ERR_BAD_KEY && drop_default_key(tool))
+        code = client_status(server, &tool->keys, timeout_ms, reply, text, text_len);
+    if (code == ERR_BAD_KEY)
+        snprintf(text, text_len, "%s: %s", server, refusal_text(tool, code));
+    return code;
+}
+
+/* Asks the servers in turn until one answers that has a leader: keeps in `best` its answer, or else the first. */
+static void ask_all(struct tool *tool, uint32_t timeout_ms, struct buffer *best, struct arena *arena, char *text,
+                    size_t text_len)
+{
+    char servers[sizeof tool->address], *rest = NULL;
+    struct message message;
+    memcpy(servers, tool->address, sizeof servers);
+    for (char *server = strtok_r(servers, ",", &rest); server != NULL; server = strtok_r(NULL, ",", &rest)) {
+        struct buffer reply = {0};
+        int code = ask(tool, server, timeout_ms, &reply, text, text_len);
+        if (code != ERR_OK)
+            continue;
+        bool leader = decode(&reply, arena, &message) && message.status.leader != 0;
+        if (leader || best->len == 0) {
+            buffer_free(best);
+            *best = reply;
+        } else {
+            buffer_free(&reply);
+        }
+        if (leader)
+            return;
+    }
+}
+
+/* A host that the resolver does not know is none to ask; what is no address at all was not meant. */
+static int check_servers(const struct tool *tool)
+{
+    struct servers servers;
+    char text[256];
+    int code = servers_parse(&servers, tool->address, 0, text, sizeof text);
+    return code == ERR_OK || code == ERR_UNREACHABLE ? EXIT_DONE : usage("%s", text);
+}
+
+int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len)
+{
+    struct buffer reply = {0};
+    int code = tool_find(tool);
+    if (code == EXIT_DONE)
+        code = check_servers(tool);
+    if (code != EXIT_DONE)
+        return code;
+    ask_all(tool, STATUS_QUICK_MS, &reply, arena, text, text_len);
+    if (reply.len == 0)
+        ask_all(tool, STATUS_PATIENT_MS, &reply, arena, text, text_len);
+    if (reply.len == 0 || !decode(&reply, arena, message)) {
+        *message = (struct message){0};
+        if (reply.len > 0)
+            snprintf(text, text_len, "the answer is not understood");
+    }
+    buffer_free(&reply);
+    return EXIT_DONE;
+}
+
+static uint64_t own_zxid(const struct message_status *status)
+{
+    for (size_t i = 0; i < status->member_count; i++)
+        if (status->members[i].id == status->replica)
+            return status->members[i].zxid;
+    return 0;
+}
+
+int status_find_newest(struct tool *tool, char *newest, size_t cap)
+{
+    char servers[sizeof tool->address], text[256], *rest = NULL;
+    uint64_t best = 0;
+    int code = tool_find(tool);
+    if (code == EXIT_DONE)
+        code = check_servers(tool);
+    if (code != EXIT_DONE)
+        return code;
+    struct arena *arena = arena_new();
+    *newest = '\0';
+    memcpy(servers, tool->address, sizeof servers);
+    for (char *server = strtok_r(servers, ",", &rest); server != NULL && best != UINT64_MAX;
+         server = strtok_r(NULL, ",", &rest)) {
+        struct buffer reply = {0};
+        struct message message;
+        if (ask(tool, server, STATUS_SURVEY_MS, &reply, text, sizeof text) == ERR_OK &&
+            decode(&reply, arena, &message) && (message.status.leader != 0 || own_zxid(&message.status) >= best)) {
+            best = message.status.leader != 0 ? UINT64_MAX : own_zxid(&message.status);
+            snprintf(newest, cap, "%s", message.status.leader != 0 ? "" : server);
+        }
+        buffer_free(&reply);
+    }
+    arena_free(arena);
+    return EXIT_DONE;
+}

@@ -1,0 +1,208 @@
+/* Replays ZooKeeper's transaction log on a tree, as ZooKeeper does when it starts. A snapshot is written while the tree
+ * changes, so it may already contain later transactions. Replay is therefore idempotent: existing znodes are not
+ * created again, missing ones are not deleted, and counters never decrease. */
+#include <string.h>
+#include <zlib.h>
+
+#include "fs/pactctl/zookeeper/zk_files.h"
+
+enum { MAGIC = 0x5a4b4c47 /* "ZKLG" */, RECORD_END = 'B' };
+
+/* Types that only the log has. */
+enum { TXN_DELETE_CONTAINER = 20, TXN_CREATE_SESSION = -10 };
+
+struct txn {
+    int64_t session, zxid, time_ms;
+    int32_t type;
+};
+
+/* `creations` is the parent's count from the transaction, or -1 if a server before 3.4 has left it out. */
+static void count_creation(struct zk_znode *parent, int32_t creations, int64_t zxid)
+{
+    if (creations == -1)
+        creations = parent->creations + 1;
+    if (creations > parent->creations) {
+        parent->creations = creations;
+        parent->pzxid = zxid;
+    }
+}
+
+static void play_create(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
+{
+    const struct jute_bytes path = jute_read_bytes(reader), data = jute_read_bytes(reader);
+    const struct jute_list acl = jute_read_acls(reader);
+    const bool has_flag = txn->type == ZK_OP_CREATE || txn->type == ZK_OP_CREATE2;
+    int64_t owner = has_flag && jute_read_flag(reader) ? txn->session : 0;
+    const int32_t creations = reader->left < 4 ? -1 : jute_read_int(reader);
+    if (txn->type == ZK_OP_CREATE_CONTAINER)
+        owner = ZK_OWNER_CONTAINER;
+    if (txn->type == ZK_OP_CREATE_TTL)
+        owner = ZK_OWNER_TTL | (jute_read_long(reader) & ZK_TTL_MAX_MS);
+    struct zk_znode *parent = zk_tree_find(tree, zk_parent_path(path)), *znode = zk_tree_find(tree, path);
+    if (reader->bad || parent == NULL)
+        return;
+    count_creation(parent, creations, txn->zxid);
+    if (znode != NULL) {
+        znode->acl = acl;
+        return;
+    }
+    znode = zk_tree_add(tree, path);
+    zk_tree_own(tree, znode, owner);
+    znode->data = data;
+    znode->acl = acl;
+    znode->czxid = znode->mzxid = znode->pzxid = txn->zxid;
+    znode->ctime_ms = znode->mtime_ms = txn->time_ms;
+}
+
+static void delete_path(struct zk_tree *tree, const struct txn *txn, struct jute_bytes path)
+{
+    struct zk_znode *parent = zk_tree_find(tree, zk_parent_path(path)), *znode = zk_tree_find(tree, path);
+    if (parent != NULL && txn->zxid > parent->pzxid)
+        parent->pzxid = txn->zxid;
+    if (znode != NULL && znode->parent != NULL)
+        zk_tree_remove(tree, znode);
+}
+
+static void play_set_data(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
+{
+    const struct jute_bytes path = jute_read_bytes(reader), data = jute_read_bytes(reader);
+    const int32_t version = jute_read_int(reader);
+    struct zk_znode *znode = zk_tree_find(tree, path);
+    if (reader->bad || znode == NULL)
+        return;
+    znode->data = data;
+    znode->version = version;
+    znode->mzxid = txn->zxid;
+    znode->mtime_ms = txn->time_ms;
+}
+
+static void play_set_acl(struct zk_tree *tree, struct jute_reader *reader)
+{
+    const struct jute_bytes path = jute_read_bytes(reader);
+    const struct jute_list acl = jute_read_acls(reader);
+    const int32_t version = jute_read_int(reader);
+    struct zk_znode *znode = zk_tree_find(tree, path);
+    if (reader->bad || znode == NULL)
+        return;
+    znode->acl = acl;
+    znode->aversion = version;
+}
+
+/* Since 3.6 the transaction lists the session's ephemerals. With older logs they must be found in the tree. */
+static void play_close_session(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
+{
+    struct jute_list paths = {.count = 0};
+    struct jute_bytes path;
+    if (reader->left > 0)
+        paths = jute_read_texts(reader);
+    reader->bad = false;
+    while (jute_next_text(&paths, &path))
+        delete_path(tree, txn, path);
+    for (const struct zk_znode *owned; (owned = zk_tree_owned(tree, txn->session)) != NULL;)
+        delete_path(tree, txn, (struct jute_bytes){owned->path, (int32_t)owned->path_len});
+}
+
+static bool multi_failed(struct jute_reader reader)
+{
+    for (int32_t count = jute_read_int(&reader); count > 0 && !reader.bad; count--) {
+        if (jute_read_int(&reader) == ZK_OP_ERROR)
+            return true;
+        jute_read_bytes(&reader);
+    }
+    return false;
+}
+
+static const char *txn_play(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader);
+
+static const char *play_multi(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
+{
+    const char *wrong = NULL;
+    if (multi_failed(*reader))
+        return NULL;
+    for (int32_t count = jute_read_int(reader); count > 0 && wrong == NULL && !reader->bad; count--) {
+        struct txn one = *txn;
+        one.type = jute_read_int(reader);
+        const struct jute_bytes bytes = jute_read_bytes(reader);
+        struct jute_reader part = {bytes.at, bytes.len < 0 ? 0 : (size_t)bytes.len, false};
+        wrong = one.type == ZK_OP_MULTI ? "a transaction within another" : txn_play(tree, &one, &part);
+    }
+    return wrong;
+}
+
+static const char *txn_play(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
+{
+    const char *wrong = NULL;
+    switch (txn->type) {
+    case ZK_OP_CREATE:
+    case ZK_OP_CREATE2:
+    case ZK_OP_CREATE_TTL:
+    case ZK_OP_CREATE_CONTAINER:
+        play_create(tree, txn, reader);
+        break;
+    case ZK_OP_DELETE:
+    case TXN_DELETE_CONTAINER:
+        delete_path(tree, txn, jute_read_bytes(reader));
+        break;
+    case ZK_OP_SET_DATA:
+    case ZK_OP_RECONFIG:
+        play_set_data(tree, txn, reader);
+        break;
+    case ZK_OP_SET_ACL:
+        play_set_acl(tree, reader);
+        break;
+    case ZK_OP_CLOSE_SESSION:
+        play_close_session(tree, txn, reader);
+        break;
+    case ZK_OP_MULTI:
+        wrong = play_multi(tree, txn, reader);
+        break;
+    case ZK_OP_ERROR:
+    case ZK_OP_CHECK:
+    case TXN_CREATE_SESSION:
+        break;
+    default:
+        return "a transaction of an unknown type";
+    }
+    return wrong != NULL ? wrong : reader->bad ? "a transaction ends too early" : NULL;
+}
+
+static const char *record_play(struct zk_tree *tree, struct jute_bytes record)
+{
+    struct jute_reader reader = {record.at, (size_t)record.len, false};
+    struct txn txn = {.session = jute_read_long(&reader)};
+    jute_read_int(&reader); /* the client's xid */
+    txn.zxid = jute_read_long(&reader);
+    txn.time_ms = jute_read_long(&reader);
+    txn.type = jute_read_int(&reader);
+    if (reader.bad)
+        return "a transaction ends too early";
+    if (txn.zxid <= tree->zxid)
+        return NULL; /* The snapshot already contains it. */
+    const char *wrong = txn_play(tree, &txn, &reader);
+    tree->zxid = txn.zxid;
+    return wrong;
+}
+
+const char *zk_log_read(const struct zk_file *file, struct zk_tree *tree)
+{
+    struct jute_reader reader = {file->at, file->len, false};
+    if (file->len == 0)
+        return NULL; /* The server stopped just after creating the file. */
+    if (jute_read_int(&reader) != MAGIC)
+        return "it is no transaction log";
+    jute_read_int(&reader);
+    jute_read_long(&reader);
+    for (const char *wrong = NULL;;) {
+        const int64_t sum = jute_read_long(&reader);
+        const struct jute_bytes record = jute_read_bytes(&reader);
+        const uint8_t *end = reader.at;
+        jute_read_flag(&reader);
+        if (reader.bad || record.len <= 0 || *end != RECORD_END)
+            return NULL; /* The records end here, before the end of the file. */
+        if ((uint64_t)sum != adler32_z(1, record.at, (size_t)record.len))
+            return "a transaction's checksum does not match";
+        wrong = record_play(tree, record);
+        if (wrong != NULL)
+            return wrong;
+    }
+}

@@ -1,0 +1,100 @@
+#include "fs/pactctl/zookeeper/zk_restore.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+#include "replica/state/base/acl.h"
+#include "replica/state/state.h"
+
+enum { NS_PER_MS = 1000000 };
+
+bool zk_is_left_out(const struct zk_znode *znode)
+{
+    static const char own[] = "/zookeeper";
+    const size_t len = sizeof own - 1;
+    return zk_znode_is_ephemeral(znode) || (znode->path_len >= len && memcmp(znode->path, own, len) == 0 &&
+                                            (znode->path[len] == '\0' || znode->path[len] == '/'));
+}
+
+static struct bytes bytes_of(struct jute_bytes bytes)
+{
+    return (struct bytes){bytes.at, bytes.len > 0 ? (size_t)bytes.len : 0};
+}
+
+/* Returns false if the ACL is too long or has an invalid entry. */
+static bool pack_acl(struct jute_list list, uint8_t acl[LIMIT_ACL_BYTES], size_t *len)
+{
+    *len = 0;
+    for (struct zk_acl entry; jute_next_acl(&list, &entry);)
+        if (!acl_add(acl, len, (unsigned)entry.perms & ACL_ALL, bytes_of(entry.who.scheme), bytes_of(entry.who.id)))
+            return false;
+    return true;
+}
+
+/* Returns the mode that mounts see. Others may read if the ACL lets everybody read. Only the owner may write. */
+static uint32_t mode_of_acl(struct bytes acl)
+{
+    return acl_of_everybody(acl) & ACL_READ ? 0755 : 0750;
+}
+
+static struct lifetime lifetime_of(const struct zk_znode *znode)
+{
+    const uint64_t ttl_ms = (uint64_t)znode->owner & ZK_TTL_MAX_MS;
+    struct lifetime lifetime = {.container = znode->owner == ZK_OWNER_CONTAINER};
+    if (znode->owner != 0 && !lifetime.container)
+        lifetime.ttl_ms = ttl_ms < LIMIT_TTL_MS ? ttl_ms : LIMIT_TTL_MS;
+    return lifetime;
+}
+
+/* Converts to nanoseconds, and clamps a time that would overflow. */
+static int64_t ns_of(int64_t ms)
+{
+    const int64_t most = INT64_MAX / NS_PER_MS;
+    return (ms > most ? most : ms < -most ? -most : ms) * NS_PER_MS;
+}
+
+/* ZooKeeper stores only the number of children created, but the cversion that it shows also counts deletions. */
+static uint32_t shown_cversion(const struct zk_znode *znode)
+{
+    return 2 * (uint32_t)znode->creations - znode->child_count;
+}
+
+const char *zk_restore(const struct zk_znode *znode, struct where path, bool replace, struct request *request)
+{
+    uint8_t packed[LIMIT_ACL_BYTES];
+    size_t len;
+    if (znode->creations < 0)
+        return "it has had more children than can be counted";
+    if (!pack_acl(znode->acl, packed, &len))
+        return "its ACL list is too long, or has an entry that is none";
+    uint8_t *acl = mem_copy(packed, len);
+    *request = (struct request){.kind = OP_RESTORE};
+    request->restore = (struct op_restore){
+        .create = {.at = path,
+                   .kind = KIND_DIRECTORY,
+                   .any_kind = true,
+                   .mode = mode_of_acl((struct bytes){acl, len}),
+                   .lifetime = lifetime_of(znode),
+                   .data = bytes_of(znode->data),
+                   .no_data = znode->data.len < 0,
+                   .acl = {acl, len}},
+        .replace = replace,
+        .version = (uint32_t)znode->version,
+        .aversion = (uint32_t)znode->aversion,
+        .cversion = shown_cversion(znode),
+        .sequence = (uint64_t)znode->creations,
+        .btime_ns = ns_of(znode->ctime_ms),
+        .data_mtime_ns = ns_of(znode->mtime_ms),
+    };
+    const int code = request_check(request);
+    if (code == ERR_OK)
+        return NULL;
+    zk_restore_free(request);
+    return error_text(code);
+}
+
+void zk_restore_free(struct request *request)
+{
+    free((void *)(uintptr_t)request->restore.create.acl.at);
+}

@@ -1,0 +1,168 @@
+#include "fs/pactctl/zookeeper/zk_tree.h"
+
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "proto/base/memory.h"
+
+/* The root's path is "/" for clients, and "" in the files. */
+static struct jute_bytes plain_path(struct jute_bytes path)
+{
+    return path.len == 1 ? (struct jute_bytes){path.at, 0} : path;
+}
+
+struct zk_znode *zk_tree_find(const struct zk_tree *tree, struct jute_bytes path)
+{
+    struct zk_znode *found;
+    path = plain_path(path);
+    if (path.len < 0)
+        return NULL;
+    HASH_FIND(hh, tree->by_path, path.at, (size_t)path.len, found);
+    return found;
+}
+
+struct jute_bytes zk_parent_path(struct jute_bytes path)
+{
+    const char *at = path.at;
+    int32_t len = path.len;
+    while (len > 0 && at[len - 1] != '/')
+        len--;
+    return (struct jute_bytes){at, len - 1};
+}
+
+struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path)
+{
+    path = plain_path(path);
+    struct zk_znode *parent = path.len > 0 ? zk_tree_find(tree, zk_parent_path(path)) : NULL;
+    if (path.len < 0 || (path.len > 0 && parent == NULL) || zk_tree_find(tree, path) != NULL)
+        return NULL;
+    struct zk_znode *znode = mem_new(sizeof *znode);
+    znode->path = mem_copy(path.at, (size_t)path.len);
+    znode->path_len = (size_t)path.len;
+    znode->parent = parent;
+    if (parent != NULL) {
+        DL_APPEND(parent->children, znode);
+        parent->child_count++;
+    }
+    HASH_ADD_KEYPTR(hh, tree->by_path, znode->path, znode->path_len, znode);
+    return znode;
+}
+
+void zk_znode_set_data(struct zk_znode *znode, struct jute_bytes data)
+{
+    free(znode->data_copy);
+    znode->data_copy = mem_copy(data.at, data.len < 0 ? 0 : (size_t)data.len);
+    znode->data = (struct jute_bytes){znode->data_copy, data.len};
+}
+
+void zk_znode_set_acl(struct zk_znode *znode, const struct jute_list *acl)
+{
+    free(znode->acl_copy);
+    znode->acl_copy = mem_copy(acl->at, acl->len);
+    znode->acl = (struct jute_list){acl->count, znode->acl_copy, acl->len};
+}
+
+/* --- sessions --- */
+
+struct zk_owner {
+    int64_t session;
+    struct zk_znode *owned;
+    UT_hash_handle hh;
+};
+
+bool zk_znode_is_ephemeral(const struct zk_znode *znode)
+{
+    const int64_t owner = znode->owner;
+    return owner != 0 && owner != ZK_OWNER_CONTAINER && (owner & ~ZK_TTL_MAX_MS) != ZK_OWNER_TTL;
+}
+
+static struct zk_owner *owner_find(const struct zk_tree *tree, int64_t session)
+{
+    struct zk_owner *found;
+    HASH_FIND(hh, tree->owners, &session, sizeof session, found);
+    return found;
+}
+
+static void owner_drop(struct zk_tree *tree, struct zk_znode *znode)
+{
+    struct zk_owner *owner = zk_znode_is_ephemeral(znode) ? owner_find(tree, znode->owner) : NULL;
+    if (owner == NULL)
+        return;
+    DL_DELETE2(owner->owned, znode, owned_prev, owned_next);
+    if (owner->owned != NULL)
+        return;
+    HASH_DEL(tree->owners, owner);
+    free(owner);
+}
+
+void zk_tree_own(struct zk_tree *tree, struct zk_znode *znode, int64_t session)
+{
+    owner_drop(tree, znode);
+    znode->owner = session;
+    if (!zk_znode_is_ephemeral(znode))
+        return;
+    struct zk_owner *owner = owner_find(tree, session);
+    if (owner == NULL) {
+        owner = mem_new(sizeof *owner);
+        owner->session = session;
+        HASH_ADD(hh, tree->owners, session, sizeof owner->session, owner);
+    }
+    DL_APPEND2(owner->owned, znode, owned_prev, owned_next);
+}
+
+struct zk_znode *zk_tree_owned(const struct zk_tree *tree, int64_t session)
+{
+    const struct zk_owner *owner = owner_find(tree, session);
+    return owner == NULL ? NULL : owner->owned;
+}
+
+/* --- removing --- */
+
+static void znode_free(struct zk_tree *tree, struct zk_znode *znode)
+{
+    owner_drop(tree, znode);
+    HASH_DEL(tree->by_path, znode);
+    free(znode->data_copy);
+    free(znode->acl_copy);
+    free(znode->path);
+    free(znode);
+}
+
+struct zk_znode *zk_first_leaf(struct zk_znode *znode)
+{
+    while (znode->children != NULL)
+        znode = znode->children;
+    return znode;
+}
+
+void zk_tree_remove(struct zk_tree *tree, struct zk_znode *znode)
+{
+    for (bool done = false; !done;) {
+        struct zk_znode *leaf = zk_first_leaf(znode);
+        done = leaf == znode;
+        if (leaf->parent != NULL) {
+            DL_DELETE(leaf->parent->children, leaf);
+            leaf->parent->child_count--;
+        }
+        znode_free(tree, leaf);
+    }
+}
+
+void zk_tree_free(struct zk_tree *tree)
+{
+    struct zk_znode *root = zk_tree_find(tree, (struct jute_bytes){"", 0});
+    if (root != NULL)
+        zk_tree_remove(tree, root);
+    *tree = (struct zk_tree){0};
+}
+
+struct zk_znode *zk_tree_next(const struct zk_tree *tree, const struct zk_znode *znode)
+{
+    if (znode == NULL)
+        return zk_tree_find(tree, (struct jute_bytes){"", 0});
+    if (znode->children != NULL)
+        return znode->children;
+    while (znode != NULL && znode->next == NULL)
+        znode = znode->parent;
+    return znode == NULL ? NULL : znode->next;
+}

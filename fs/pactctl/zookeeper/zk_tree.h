@@ -1,0 +1,68 @@
+/* zk_tree.h - the znodes that `pactctl import` has read from ZooKeeper's files or from a running server. */
+#ifndef PACT_ZK_TREE_H
+#define PACT_ZK_TREE_H
+
+#include <uthash.h>
+
+#include "proto/base/limits.h"
+#include "proto/jute/jute.h"
+
+/* ZooKeeper marks a container, and a znode with a TTL, by special owners. The TTL is in the owner's low bits. */
+#define ZK_OWNER_CONTAINER INT64_MIN
+#define ZK_OWNER_TTL       ((int64_t)0xff00000000000000u)
+#define ZK_TTL_MAX_MS      0xffffffffff
+
+/* How a znode has changed since the previous pass. */
+enum zk_fate { ZK_NEW, ZK_SAME, ZK_CHANGED, ZK_GONE };
+
+struct zk_znode {
+    char *path; /* Such as "/a/b", or "" for the root. */
+    size_t path_len;
+    struct zk_znode *parent, *children, *prev, *next; /* Children are in the order in which they were added. */
+    enum zk_fate fate;
+    struct jute_bytes data; /* Points into a file's content, or to `data_copy`. */
+    struct jute_list acl;
+    void *data_copy, *acl_copy; /* The znode owns these. They may be NULL. */
+    int64_t czxid, mzxid, pzxid, ctime_ms, mtime_ms;
+    int32_t version, aversion;
+    /* How many children were ever created. ZooKeeper stores this as cversion, and numbers sequential names with it. */
+    int32_t creations;
+    int64_t owner; /* A session, one of the ZK_OWNER values, or 0. */
+    uint32_t child_count;
+    struct zk_znode *owned_prev, *owned_next; /* These link the ephemerals of one session. */
+    UT_hash_handle hh;                        /* The key is the path. */
+};
+
+/* Zero-initialise it. */
+struct zk_tree {
+    struct zk_znode *by_path;
+    struct zk_owner *owners; /* The sessions that have ephemerals, by id. */
+    int64_t zxid;            /* The newest transaction that the tree contains. */
+};
+
+/* Returns the znode at the path, or NULL. */
+struct zk_znode *zk_tree_find(const struct zk_tree *tree, struct jute_bytes path);
+/* Adds a znode whose other fields are zero. Returns NULL if the path exists already or its parent is missing. */
+struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path);
+/* Both functions copy their argument. */
+void zk_znode_set_data(struct zk_znode *znode, struct jute_bytes data);
+void zk_znode_set_acl(struct zk_znode *znode, const struct jute_list *acl);
+/* Sets the znode's owner, and updates the index of ephemerals. */
+void zk_tree_own(struct zk_tree *tree, struct zk_znode *znode, int64_t owner);
+/* Returns whether the znode's owner is a session. */
+bool zk_znode_is_ephemeral(const struct zk_znode *znode);
+/* Returns any one ephemeral of the session, or NULL. */
+struct zk_znode *zk_tree_owned(const struct zk_tree *tree, int64_t session);
+/* Removes and frees the znode with its subtree. */
+void zk_tree_remove(struct zk_tree *tree, struct zk_znode *znode);
+void zk_tree_free(struct zk_tree *tree); /* The tree can be used again afterwards. */
+
+/* Walks the tree, parents before children. Pass NULL to get the root. Returns NULL at the end. */
+struct zk_znode *zk_tree_next(const struct zk_tree *tree, const struct zk_znode *znode);
+/* Returns the first descendant without children, or the znode itself if it has none. */
+struct zk_znode *zk_first_leaf(struct zk_znode *znode);
+
+/* Returns the path without its last name. The length is negative for the root. */
+struct jute_bytes zk_parent_path(struct jute_bytes path);
+
+#endif

@@ -1,0 +1,191 @@
+/* limits.h - every maximum of pactfs, in one place.
+ *
+ * Each has its unit in its name. All input (wire, disk, command line, mount) is checked against these;
+ * whatever exceeds one is refused with an error of errors.h and changes nothing. */
+#ifndef PACT_LIMITS_H
+#define PACT_LIMITS_H
+
+#define KIB 1024u
+#define MIB (1024u * 1024u)
+
+/* The tree. */
+#define LIMIT_NAME_BYTES        255u       /* one path component, after its sequence number is filled in */
+#define LIMIT_PATH_BYTES        4096u      /* a path of a request */
+#define LIMIT_DEPTH             4096u      /* components between a znode and the root */
+#define LIMIT_FILE_NAMES        8192u      /* names (hard links) of one file or symlink */
+#define LIMIT_DATA_BYTES        (1u * MIB) /* a znode's data */
+#define LIMIT_BLOCK_BYTES       4096u      /* data is kept and hashed in blocks of this size */
+#define LIMIT_XATTR_NAME_BYTES  255u       /* including the prefix "user." */
+#define LIMIT_XATTR_VALUE_BYTES (64u * KIB)
+#define LIMIT_XATTRS_BYTES      (64u * KIB)        /* names and values of one znode together */
+#define LIMIT_POLICY_BYTES      256u               /* a directory's children policy */
+#define LIMIT_NODE_ID           ((1ull << 53) - 1) /* ids are exact in an IEEE double (JavaScript's numbers) */
+#define LIMIT_TTL_MS            (10ull * 365 * 24 * 3600 * 1000)
+#define SEQUENCE_DIGITS         10u
+#define LIMIT_SEQUENCE          9999999999ull /* ten digits; the next sequential create is refused */
+
+/* The memory of the whole tree (replica/state/tree_limit.h). */
+#define LIMIT_TREE_BYTES         (1ull << 52) /* the highest limit that can be set; exact in an IEEE double */
+#define LIMIT_RESERVE_MIN_BYTES  (1u * MIB)   /* past the limit, locks may use a sixteenth of it, but this much … */
+#define LIMIT_RESERVE_MAX_BYTES  (16u * MIB)  /* … to this much */
+#define LIMIT_RESERVE_NODE_BYTES (2u * KIB)   /* a larger znode gets nothing of that reserve */
+#define LIMIT_RESERVE_EPHEMERALS 64u          /* a session with more gets only the first half of it */
+#define TREE_WARNING_PERCENT     80u          /* of the limit: the log and the metrics warn from here on */
+#define TREE_FULL_LOG_MS         10000u       /* replicas and mounts log refused writes at most this often */
+
+/* Requests and entries. */
+#define LIMIT_ENTRY_BYTES       (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */
+#define LIMIT_REQUEST_BYTES     (LIMIT_ENTRY_BYTES - 128u) /* an encoded request: an entry has a few fields around it */
+#define LIMIT_TXN_TEXT_BYTES    (8u * MIB) /* the operations of one as lines of text: a byte takes up to four */
+#define LIMIT_CONFIG_BYTES      (1u * MIB)
+#define LIMIT_MULTI_OPS         1024u  /* before state version 7, and for mounts and pactctl at any */
+#define LIMIT_EDITS             1024u  /* the same of extents and truncations of one write, or of all of one multi */
+#define LIMIT_LARGE_MULTI       16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
+#define LIMIT_LARGE_MULTI_EDITS (2u * LIMIT_LARGE_MULTI) /* of all its writes: one that replaces data has two */
+#define LIMIT_IDS_BYTES         4096u                    /* who a client is */
+#define LIMIT_USER_GROUPS       1024u                    /* supplementary groups of a host_user */
+#define LIMIT_EDITOR_BACKUPS    64u                      /* renames to a backup that a mount remembers … */
+#define LIMIT_EDITOR_BACKUP_MS  30000u                   /* … and for how long */
+#define LIMIT_ACL_BYTES         16384u                   /* a znode's ACL list */
+#define LIMIT_SESSIONS          65536u                   /* of one principal */
+#define LIMIT_CLOSE_NAMES       2048u /* that go with a session in one entry; more are deleted in entries of their own */
+#define LIMIT_RESULTS           256u  /* results a session may still be waiting for */
+#define LIMIT_IN_FLIGHT         256u  /* unanswered requests of one session */
+#define LIMIT_HOST_BYTES        64u
+#define LIMIT_COMMAND_BYTES     64u     /* the command that asked for a lock, for people */
+#define LIMIT_SESSION_LOCKS     16384u  /* locks held and waited for, of one session */
+#define LIMIT_NODE_LOCKS        4096u   /* the same, of one principal on one znode */
+#define LIMIT_PRINCIPAL_LOCKS   131072u /* the same, of one principal without full access */
+
+/* Principals: who may do what. */
+#define LIMIT_PRINCIPALS      1024u
+#define LIMIT_PRINCIPAL_BYTES 64u /* a name */
+#define LIMIT_PRINCIPAL_KEYS  2u  /* valid at once */
+#define LIMIT_GRANTS          32u /* directories of one principal */
+/* All principals together may have so much of what each may have `limit` of: replica/state/access/share.h. */
+#define SHARE_TOTAL(limit)    ((limit) + (limit) / 3u + SHARE_RESERVE + SHARE_RESERVE)
+#define SHARE_RESERVE         32u
+
+/* The client. */
+#define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)  /* of requests sent and not answered: well within a link's queue */
+#define LIMIT_UNSENT                4096u       /* requests that wait to be sent */
+#define LIMIT_UNSENT_BYTES          (64u * MIB) /* of them */
+#define LIMIT_SYNCS                 1024u       /* syncs not answered */
+#define DEFAULT_VIEW_BYTES          (64u * MIB) /* of the tree on a mount: above it, what is not in use is let go */
+#define LIMIT_MISSED_BYTES          (64u * MIB) /* of changes that wait while the next view is loaded */
+#define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)  /* of a larger directory a mount gets large content only at open */
+
+/* Sessions. */
+#define LIMIT_SESSION_TIMEOUT_MIN_MS 1000u
+#define LIMIT_SESSION_TIMEOUT_MAX_MS 300000u
+#define DEFAULT_SESSION_TIMEOUT_MS   10000u
+#define DEFAULT_OP_TIMEOUT_MS        10000u
+#define NO_LEADER_GRACE_MS           2000u /* without a leader this long, new modifying calls get EROFS */
+#define UNBORN_SILENCE_MS            2000u /* new files of a host that is silent for so long are shown to all */
+
+/* Frames and messages on a link. */
+#define LIMIT_MESSAGE_BYTES       (LIMIT_ENTRY_BYTES + 64u * KIB) /* one message, before sealing */
+#define LIMIT_FRAME_BYTES         (16u * KIB + 48u) /* header, 16 KiB and tag; larger messages go in pieces */
+#define LIMIT_CREDIT_MESSAGES     64u               /* unacknowledged pieces of messages towards a mount */
+#define LIMIT_CREDIT_BYTES        (64u * KIB)       /* unacknowledged bytes towards a mount */
+#define LIMIT_CHUNK_BYTES         (256u * KIB)      /* a chunk of a snapshot on the wire */
+#define LIMIT_ANSWER_BYTES        (64u * KIB)       /* of records, in one part of an answer */
+#define LIMIT_QUERIES             16u               /* of one link, not answered yet; more are refused */
+#define LIMIT_MESSAGE_ENTRIES     8192u             /* entries in one message */
+#define LIMIT_MEMBERS             64u               /* members a status lists */
+#define LIMIT_TEXT_BYTES          1024u             /* a text for people: why refused, a role, an address */
+#define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)       /* waiting for credit; overflow resets the link */
+#define LIMIT_LINK_QUEUE_MESSAGES 16384u
+#define LIMIT_LINKS               1024u              /* of one principal to one replica */
+#define LIMIT_HANDSHAKES          1024u              /* of links that have not shown a key yet */
+#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* to its port, with or without a link */
+#define LIMIT_HOLDS               8192u              /* directories and znodes that one mount is told of */
+#define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
+#define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
+#define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
+#define LINK_ACK_MS               20u                /* what was received is acknowledged at the latest after this */
+#define LINK_PING_MS              500u               /* a quiet link is pinged this often */
+#define LINK_SILENCE_MS           3000u              /* a link that has been silent this long is down */
+#define LINK_HANDSHAKE_MS         1000u              /* a handshake not finished by then is begun again */
+
+/* The replica. */
+#define LIMIT_RECENT_BYTES     (64u * MIB) /* entries kept in memory for mounts that lag */
+#define LIMIT_MISSED_CHANGES   65536u      /* the newest changes, kept for mounts that reconnect */
+#define LIMIT_SNAPSHOT_CURSORS 8u          /* snapshots being taken at once, the disk's included */
+#define LIMIT_BATCH_BYTES      (4u * MIB)  /* entries under one fdatasync */
+#define LIMIT_SLOW_MS          1000u       /* a write, or a sync of the log, that takes longer is told in the log */
+
+/* The ensemble. */
+#define LIMIT_REPLICAS       7u  /* that vote */
+#define LIMIT_ENSEMBLE       16u /* members of an ensemble, observers included */
+#define LIMIT_REPLICA_ID     255u
+#define LIMIT_ENSEMBLE_BYTES (4u * KIB) /* the list of members as text */
+#define LIMIT_HEARTBEATS     4096u      /* sessions in one message between replicas */
+#define ZAB_PING_MS          30u        /* the leader pings this often */
+#define ZAB_SILENCE_MS       150u       /* of own running time, until a silent peer counts as down */
+#define ZAB_PATIENCE         4u         /* … times as long where such a silence was found to mean nothing */
+#define ZAB_VOTE_MS          20u   /* an election waits this long for better votes, unless all reachable have voted */
+#define ZAB_PHASE_MS         1000u /* discovery and synchronisation without progress are given up after this */
+#define CLOCK_STEP_MS        500u  /* a clock that moves by more at once has jumped: TTLs do not follow */
+#define CLOCK_AGREE_MS       1000u /* clocks that differ by more disagree */
+
+/* The port for ZooKeeper's clients. */
+#define LIMIT_CLIENT_REQUESTS      1024u      /* of one connection, waiting for their answers … */
+#define LIMIT_CLIENT_REQUEST_BYTES (4u * MIB) /* … and their size: beyond either no more are read */
+#define LIMIT_READS_BETWEEN        8u /* reads that wait before a write that is sent: all are answered at once */
+#define LIMIT_CLIENT_AHEAD_BYTES   (1u * MIB)  /* unsent, with which only what must be is answered */
+#define LIMIT_CLIENT_UNSENT_BYTES  (16u * MIB) /* a client that lets more wait is cut off */
+#define LIMIT_SUBJECT_BYTES        2048u       /* the name in a client's certificate */
+#define LIMIT_WATCHES              1000000u    /* of all connections of one replica */
+#define LIMIT_WATCHED_NAMES        2000000u    /* names that are watched, or stand above one */
+
+/* Archives that pactctl imports. */
+#define LIMIT_TAR_PATH_BYTES   (LIMIT_DEPTH * (LIMIT_NAME_BYTES + 1u) + 2u) /* the deepest path, behind "./" */
+#define LIMIT_TAR_HEADER_BYTES (8u * MIB)                                   /* the extended headers of one member */
+#define LIMIT_TAR_GLOBAL_BYTES (64u * KIB)                                  /* those that count for all members */
+#define LIMIT_TAR_MAP_NUMBERS  16384u                                       /* offsets and lengths of one sparse file */
+
+/* The log. */
+#define LOG_SEGMENT_BYTES          (8u * MIB)
+#define LOG_SECTOR_BYTES           512u
+#define LOG_SNAPSHOT_EVERY_BYTES   (256u * MIB) /* log written since the last snapshot that calls for a new one */
+#define LOG_SNAPSHOT_EVERY_ENTRIES 100000u
+#define LOG_SNAPSHOTS_KEPT         2u
+#define LIMIT_HISTORY_MS           LIMIT_TTL_MS /* how far back a replica can be told to keep the past … */
+#define DEFAULT_HISTORY_BYTES      (1024u * MIB) /* … in so much log and snapshots, unless it is told another size … */
+#define LIMIT_HISTORY_SNAPSHOTS    1024u         /* … and in so many snapshots at most */
+
+/* A directory of the past, while a replica builds it (replica/state/load/excerpt.h). */
+#define PAST_FIXED_BYTES         (20u * MIB) /* the memory that it takes for any directory: indexes and buffers */
+#define PAST_SWEEP_BYTES         (2u * MIB)  /* other znodes leave the memory whenever they have grown by so much */
+#define PAST_SPARE_CONTENT_BYTES (8u * MIB)  /* content that is kept before it is known to be wanted */
+#define PAST_SCRATCH_TAIL_BYTES  (2u * MIB)  /* the end of the scratch file, which is in memory */
+#define PAST_DISK_RESERVE_BYTES  (64u * MIB) /* what the scratch file leaves free for the log */
+
+/* The mount. */
+#define LIMIT_HANDLES       65536u      /* open files and directories of one mount */
+#define LIMIT_STAGED_BYTES  (64u * MIB) /* staged and not yet committed, all handles together */
+#define LIMIT_REMOVED_BYTES (32u * MIB) /* content of removed files that the kernel knows and nobody has open */
+#define LIMIT_GHOSTS        65536u      /* pending changes to announce */
+#define LIMIT_HOLDERS       16384u      /* processes that hold a lock, or own or made an ephemeral, of one mount */
+#define LIMIT_INHERITED_S   2u          /* to look for who has inherited a lock that is lost */
+#define LIMIT_KEPT_TABLES   16u         /* processes of which /proc is kept open */
+#define LIMIT_KEPT_INFOS    16u         /* descriptors of each */
+#define LIMIT_LOOKED_FILES  16u /* descriptors of a process that are looked at to find its last close of a file */
+#define LIMIT_PASTS         64u /* directories and moments that .pact/at shows at once … */
+#define LIMIT_PAST_BYTES    (64u * MIB) /* … and all that is in them: of one that has more nothing is shown */
+#define LIMIT_PAST_USERS    16u    /* processes that see the same moment by a time as -10m for as long as it takes */
+#define PAST_KEPT_MS        60000u /* what nobody looks at for so long is dropped */
+#define PAST_SHARED_MS      5000u  /* by a time as -10m a process sees the moment of another one of so long ago */
+/* What is staged in a file that stays open is committed after this. */
+#define DEFAULT_COMMIT_MS   1000u
+#define LIMIT_COMMIT_MIN_MS 100u
+#define LIMIT_COMMIT_MAX_MS 3600000u
+#define UNBORN_WAIT_MS      100u /* OPEN and GETATTR wait this long for a RELEASE under way */
+#define TURN_WAIT_MS        100u /* and a RELEASE for those of what was closed before: they come at once, or much later */
+/* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
+#define SOLO_POLL_US        50u /* it polls for so long after each reply */
+#define SOLO_WATCH_MS       4u  /* the other threads look this often whether it makes progress */
+#define SOLO_REST_MS        20u /* when that has ended, it does not begin again for so long */
+
+#endif

@@ -1,0 +1,28 @@
+#include "replica/os/stderr_line.h"
+
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
+
+void stderr_vline(const char *prefix, const char *format, va_list arguments)
+{
+    char *text;
+    /* clang-tidy 14 confuses this va_list with that of another call. */
+    if (vasprintf(&text, format, arguments) < 0) /* NOLINT(clang-analyzer-valist.Uninitialized) */
+        abort();
+    char *line = mem_format("%s: %s", prefix, text);
+    const size_t cap = TEXT_ESCAPED_BYTES * strlen(line) + 1;
+    char *escaped = mem_alloc(cap);
+    text_escape(line, "", escaped, cap);
+    fprintf(stderr, "%s\n", escaped);
+    free(escaped);
+    free(line);
+    free(text);
+}
+
+void stderr_line(const char *prefix, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    stderr_vline(prefix, format, arguments);
+    va_end(arguments);
+}

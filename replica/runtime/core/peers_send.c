@@ -1,0 +1,55 @@
+/* Sends messages to the other members. */
+#include <assert.h>
+
+#include "replica/runtime/core/runtime.h"
+
+struct member *peers_find(struct replica *replica, uint32_t id)
+{
+    for (size_t i = 0; i < replica->member_count; i++)
+        if (replica->members[i]->id == id)
+            return replica->members[i];
+    return NULL;
+}
+
+void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message)
+{
+    if (member->up)
+        mesh_send(replica->mesh, member->id, message->at, message->len, clock_ms());
+}
+
+/* Pings may overtake messages that wait for credit, so that a link full of entries is not mistaken for silence. */
+static bool is_urgent(const struct peer_message *message)
+{
+    return message->kind == PEER_ZAB && (message->zab.kind == ZAB_PING || message->zab.kind == ZAB_PONG);
+}
+
+void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message)
+{
+    const struct member *member = peers_find(replica, id);
+    if (!member || !member->up)
+        return;
+    int code = encode_peer_message(message, &replica->encoded);
+    assert(code == ERR_OK);
+    if (is_urgent(message))
+        mesh_send_urgent(replica->mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
+    else if (message->kind == PEER_FORWARD)
+        mesh_send_more(replica->mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
+    else
+        peers_send_encoded(replica, member, &replica->encoded);
+}
+
+void peers_flush(struct replica *replica)
+{
+    if (replica->mesh)
+        mesh_flush(replica->mesh, clock_ms());
+}
+
+int peers_forward(struct replica *replica, const struct peer_forward *forward)
+{
+    const struct member *leader = peers_find(replica, zab_leader(replica->zab));
+    if (!leader || !leader->greeted || !replica->serving)
+        return ERR_NO_QUORUM;
+    peers_send(replica, leader->id, &(struct peer_message){.kind = PEER_FORWARD, .forward = *forward});
+    replica_wake(replica, 0); /* in case this is outside a turn */
+    return ERR_OK;
+}

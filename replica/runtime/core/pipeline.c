@@ -1,0 +1,257 @@
+#include "replica/runtime/core/pipeline.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "replica/os/priority.h"
+#include "replica/runtime/core/clocks.h"
+#include "replica/state/base/time_math.h"
+
+/* What an entry adds around its request: five numbers, a time base, and their tags. */
+enum { ENTRY_OVERHEAD_BYTES = 128 };
+
+/* --- a full disk --- */
+
+/* Drops everything that is not durable, here and in the store; none of it was acknowledged. The mounts keep their
+ * sessions, and their requests wait as they do without a leader. */
+static void disk_full(struct replica *replica)
+{
+    if (!replica->full)
+        report(REPORT_ERROR, "the disk is full: writes wait until there is space (%s)", store_error(replica->store));
+    replica->full = true;
+    replica->retry_ms = clock_ms() + FULL_RETRY_MS;
+    replica->pending_bytes = 0;
+    recent_withdraw(&replica->recent, store_durable_zxid(replica->store));
+    session_table_withdraw(&replica->session_table, replica->state);
+    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
+}
+
+static void store_failed(struct replica *replica, int code, const char *what)
+{
+    if (code == ERR_NO_SPACE)
+        disk_full(replica);
+    else
+        replica_fail(replica, code, what);
+}
+
+void pipeline_sync(struct replica *replica)
+{
+    if (replica->failure != ERR_OK)
+        return;
+    int code = ERR_OK;
+    if (store_last_zxid(replica->store) > store_durable_zxid(replica->store)) {
+        const uint64_t from_ns = clock_ns();
+        code = store_sync(replica->store);
+        const uint64_t took_ns = clock_ns() - from_ns;
+        histogram_add(&replica->syncs, took_ns);
+        slow_note(&replica->slow_syncs, took_ns, clock_ms());
+    }
+    if (code != ERR_OK) {
+        store_failed(replica, code, "syncing the log");
+        return;
+    }
+    replica->pending_bytes = 0;
+    if (store_durable_zxid(replica->store) > zab_durable(replica->zab)) /* a purge syncs as well */
+        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_DURABLE, .zxid = store_durable_zxid(replica->store)});
+}
+
+/* The disk counts as full until the log's next segment fits, even if a small entry would fit into the present one. */
+bool pipeline_retry(struct replica *replica, uint64_t now_ms)
+{
+    if (!replica->full || now_ms < replica->retry_ms)
+        return false;
+    int code = store_prepare(replica->store);
+    if (code != ERR_OK) {
+        store_failed(replica, code, "making room in the log");
+        return false;
+    }
+    replica->full = false;
+    report(REPORT_INFO, "the disk has space again: writes go on");
+    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});
+    return true;
+}
+
+/* --- append --- */
+
+bool pipeline_append(struct replica *replica, uint64_t zxid, struct bytes entry)
+{
+    if (replica->pending_bytes + entry.len > LIMIT_BATCH_BYTES)
+        pipeline_sync(replica);
+    if (replica->failure != ERR_OK || replica->full)
+        return false;
+    int code = store_append(replica->store, zxid, entry);
+    if (code == ERR_TOO_MANY) {
+        pipeline_sync(replica);
+        code = replica->full || replica->failure ? ERR_NO_SPACE : store_append(replica->store, zxid, entry);
+    }
+    if (code != ERR_OK) {
+        if (!replica->full)
+            store_failed(replica, code, "appending to the log");
+        return false;
+    }
+    uint64_t durable = store_durable_zxid(replica->store), applied = state_zxid(replica->state);
+    recent_push(&replica->recent, zxid, entry, durable < applied ? durable : applied);
+    replica->pending_bytes += entry.len;
+    return true;
+}
+
+int pipeline_propose(struct replica *replica, const struct entry *place, struct bytes request)
+{
+    struct entry entry = {.session = place->session, .number = place->number, .awaited = place->awaited};
+    if (request.len > LIMIT_ENTRY_BYTES - ENTRY_OVERHEAD_BYTES)
+        return ERR_TOO_BIG;
+    if (replica->pending_bytes + request.len + ENTRY_OVERHEAD_BYTES > LIMIT_BATCH_BYTES)
+        pipeline_sync(replica); /* It may fail, so it comes before a zxid is taken. */
+    if (replica->failure != ERR_OK || replica->full)
+        return replica->failure ? replica->failure : ERR_NO_SPACE;
+    int code = zab_propose(replica->zab, clocks_for_stamp(replica), &entry.zxid, &entry.stamp_ns);
+    if (code != ERR_OK)
+        return code;
+    clocks_add_base(replica, &entry);
+    code = encode_entry(&entry, request, &replica->entry);
+    assert(code == ERR_OK);
+    if (pipeline_append(replica, entry.zxid, (struct bytes){replica->entry.at, replica->entry.len}))
+        return ERR_OK;
+    return replica->failure ? replica->failure : ERR_NO_SPACE;
+}
+
+int pipeline_propose_own(struct replica *replica, const struct request *request)
+{
+    struct buffer encoded = {0};
+    int code = encode_request(request, &encoded);
+    assert(code == ERR_OK);
+    struct bytes bytes = {encoded.at, encoded.len};
+    if (zab_role(replica->zab) == ZAB_FOLLOWING)
+        code = peers_forward(replica, &(struct peer_forward){.request = bytes});
+    else
+        code = pipeline_propose(replica, &(struct entry){0}, bytes);
+    buffer_free(&encoded);
+    return code;
+}
+
+bool pipeline_cut(struct replica *replica, uint64_t zxid)
+{
+    int code = store_truncate(replica->store, zxid);
+    if (code != ERR_OK) {
+        replica_fail(replica, code, "cutting the log"); /* Going on would fork the history. */
+        return false;
+    }
+    replica->pending_bytes = 0;
+    recent_cut(&replica->recent, zxid);
+    return state_zxid(replica->state) > zxid;
+}
+
+/* --- committed, applied --- */
+
+/* A starting replica applies its log before it knows how much is committed. The uncommitted part is never shown. */
+uint64_t pipeline_applied(const struct replica *replica)
+{
+    uint64_t applied = state_zxid(replica->state);
+    return applied < zab_committed(replica->zab) ? applied : zab_committed(replica->zab);
+}
+
+/* Records how long the apply and the write took. */
+static void note_times(struct replica *replica, const struct entry *entry, uint64_t from_ns)
+{
+    histogram_add(&replica->applies, clock_ns() - from_ns);
+    /* An earlier leader proposed the entry. */
+    if (!replica_leads(replica) || entry->zxid >> 32 != zab_epoch(replica->zab))
+        return;
+    const int64_t since_ns = time_minus(clocks_for_stamp(replica).wall_ns, entry->stamp_ns);
+    histogram_add(&replica->writes, since_ns > 0 ? (uint64_t)since_ns : 0);
+    if (since_ns > 0)
+        slow_note(&replica->slow_writes, (uint64_t)since_ns, clock_ms());
+}
+
+static bool apply(struct replica *replica, struct bytes bytes)
+{
+    struct entry entry;
+    struct result result;
+    arena_reset(replica->request_arena);
+    int code = decode_entry(bytes, replica->request_arena, &entry);
+    if (code != ERR_OK) { /* it was decoded before it was appended: the memory or the disk is bad */
+        replica_fail(replica, ERR_CORRUPT, "applying an entry");
+        return false;
+    }
+    if (!replica_knows(replica, &entry)) { /* The version was raised while this replica was rejoining. */
+        replica_fail(replica, ERR_BAD_FORMAT, "going on to a state version that this replica does not know");
+        return false;
+    }
+    const uint64_t from_ns = clock_ns();
+    state_watch(replica->state, holds_touches(replica->holds));
+    state_apply(replica->state, &entry, &result, &replica->changes);
+    note_times(replica, &entry, from_ns);
+    replica->applied(replica, &entry, &result);
+    priority_give_way();
+    return true;
+}
+
+void pipeline_allow_time(struct replica *replica)
+{
+    replica->apply_until_ms = clock_ms() + APPLY_BUDGET_MS;
+}
+
+static bool has_time(const struct replica *replica)
+{
+    return clock_ms() < replica->apply_until_ms && !replica->zk_is_told;
+}
+
+/* Applies entries from memory: at least one, and more while the turn has time. Returns false if none could be
+ * applied. */
+static bool apply_recent(struct replica *replica, uint64_t until)
+{
+    size_t first = recent_after(&replica->recent, state_zxid(replica->state)), index = first;
+    do {
+        const struct recent_entry *entry = index < replica->recent.count ? recent_at(&replica->recent, index) : NULL;
+        if (!entry || entry->zxid > until || !apply(replica, entry->bytes))
+            break;
+        index++;
+    } while (has_time(replica));
+    return index > first;
+}
+
+/* Works like apply_recent, but reads from the log the entries that are too old to be in memory. */
+static bool apply_log(struct replica *replica, uint64_t until)
+{
+    struct log_reader *reader = NULL;
+    const uint64_t first = state_zxid(replica->state);
+    uint64_t zxid = 0;
+    int code = log_reader_open(replica->store, first, &reader);
+    if (until > replica->recent.floor)
+        until = replica->recent.floor;
+    while (code == ERR_OK && state_zxid(replica->state) < until) {
+        struct bytes entry;
+        code = log_reader_next(reader, &zxid, &entry);
+        if (code == ERR_OK && (zxid == 0 || !apply(replica, entry) || !has_time(replica)))
+            break;
+    }
+    if (code != ERR_OK)
+        replica_fail(replica, code, "reading the log");
+    log_reader_close(reader);
+    return state_zxid(replica->state) > first;
+}
+
+static uint64_t applicable(const struct replica *replica)
+{
+    uint64_t durable = store_durable_zxid(replica->store), committed = zab_committed(replica->zab);
+    return durable < committed ? durable : committed;
+}
+
+bool pipeline_lags(const struct replica *replica)
+{
+    return state_zxid(replica->state) < applicable(replica);
+}
+
+bool pipeline_apply(struct replica *replica)
+{
+    while (replica->failure == ERR_OK && pipeline_lags(replica)) {
+        const uint64_t until = applicable(replica);
+        if (!has_time(replica))
+            return true;
+        if (!(state_zxid(replica->state) < replica->recent.floor ? apply_log(replica, until)
+                                                                 : apply_recent(replica, until)))
+            return false;
+    }
+    return false;
+}

@@ -1,0 +1,366 @@
+/*
+ * runtime.h - what the parts of the replica's runtime share. Only files of replica/runtime include it.
+ *
+ * One turn of the loop receives messages from peers (peers.c) and mounts (messages.c), gives each request a zxid and
+ * appends it (pipeline.c), sends it to the followers (follower.c), syncs once, applies what is committed, and streams
+ * to the mounts (attach.c). Events for Zab (replica/zab) wait in `events`. ensemble.c delivers them, and carries out
+ * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c).
+ *
+ *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
+ *  2. `recent` has every entry that is appended and not yet applied, except those that pipeline.c reads from the log.
+ *  3. A stream has no gap: it sends what follows `position` and nothing else.
+ *  4. A link may go down inside any send, so attachment->peer must be checked again after each send.
+ *  5. A replica answers mounts only while it is `serving`, which means leading or following in Zab's broadcast phase.
+ */
+#ifndef PACT_RUNTIME_H
+#define PACT_RUNTIME_H
+
+#include <uv.h>
+
+#include "proto/base/figures.h"
+#include "proto/codec.h"
+#include "proto/peer.h"
+#include "replica/net/mesh.h"
+#include "replica/net/port.h"
+#include "replica/os/clock.h"
+#include "replica/os/report.h"
+#include "replica/runtime/core/clocks_state.h"
+#include "replica/runtime/core/recent.h"
+#include "replica/runtime/core/session_table.h"
+#include "replica/runtime/core/slow.h"
+#include "replica/runtime/core/stream.h"
+#include "replica/state/base/membership.h"
+#include "replica/state/state.h"
+#include "replica/store/store.h"
+#include "replica/view/subscriptions.h"
+#include "replica/zab/zab.h"
+
+enum {
+    TICK_MS = 100,         /* the pace of expiry, TTL, containers and checkpoints */
+    FULL_RETRY_MS = 2000,  /* a full disk is tried again this often */
+    RECEIVE_BUDGET = 1024, /* frames received in one turn */
+    /* A turn applies, and streams, for at most this long, so that pings (ZAB_PING_MS) are answered in time. */
+    APPLY_BUDGET_MS = 10,
+    TURNED_AWAY_MS = 1000,            /* failed handshakes are reported this often */
+    SNAPSHOT_STALL_MS = 30000,        /* a mount that takes nothing of its snapshot this long is dropped */
+    ZAB_EVENTS = MESH_PEERS_MAX + 16, /* the most events that can wait for Zab */
+    MEMBERS_MAX = MESH_PEERS_MAX + 1, /* this replica and all its peers */
+    ALONE_MS = 500,                   /* without a leader this long, the mounts are sent to another replica */
+    COMPARE_MARKS = 8192, /* a power of two: how many entries a follower may be behind and still be compared */
+};
+
+/*
+ *     FRESH ──ATTACH──► ASKING ──caught up with the leader──► ATTACHED ──DETACH──► DETACHING ──closed──► CLOSING
+ *                          └─new session─► CREATING ──session created──► ATTACHED
+ *
+ * In CLOSING, queued messages are still sent, but none are received. The link may go down in any state.
+ */
+enum attachment_state { FRESH, ASKING, CREATING, ATTACHED, DETACHING, CLOSING };
+
+/* A mount (or pactctl) on its link. */
+struct attachment {
+    struct attachment *prev, *next;
+    struct replica *replica;
+    struct peer *peer; /* NULL once down; freed at the end of the turn */
+    enum attachment_state state;
+    uint64_t key;                /* the name of the key that the link was made with */
+    uint64_t principal;          /* the owner of that key (replica/state/principal.h) */
+    bool judged;                 /* the value of `judged` in its ATTACHED message */
+    uint64_t session;            /* 0: an observer */
+    struct message_attach asked; /* its ATTACH message; asked.host borrows from `host` */
+    char host[LIMIT_HOST_BYTES];
+    uint64_t level_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
+    uint64_t applied;    /* by the mount, as its last heartbeat said */
+    struct stream stream;
+    struct holder *holder;     /* a view's subscriptions; NULL if `stream` sends the client everything */
+    uint64_t due_zxid;         /* the position that a view waits for */
+    bool rests;                /* It is idle, and in replica->resting. */
+    bool reads;                /* It is a read-only view, attached while there is no leader. */
+    struct past *past;         /* the earlier state that is being built for it, or sent to it */
+    struct inquiry *inquiries; /* a utlist: queries.h */
+};
+
+/* Records whether a member's state equals the leader's (compare.h). */
+enum compared { COMPARED_NOT, COMPARED_SAME, COMPARED_OTHER };
+
+struct compare_marks { /* the digest after each of the newest entries */
+    struct {
+        uint64_t zxid, digest;
+    } ring[COMPARE_MARKS];
+    size_t next;
+};
+
+/* Holds the queries that only the leader can answer (leader_query.h). */
+struct leader_queries {
+    struct leader_query *list; /* a utlist */
+    size_t count;
+    uint64_t last_token;
+    bool fresh; /* Some queries are not sent yet. */
+    uint64_t last_ticket;
+    bool ticket_open; /* More callers may still share last_ticket. */
+};
+
+/* What a member last reported about itself on its present link. */
+struct own_report {
+    uint64_t at_ms; /* 0 if there is no report */
+    uint64_t zxid;
+    char role[16];
+};
+
+/* What a member said of itself in its last greeting (struct peer_hello). */
+struct member_said {
+    uint8_t cluster[CLUSTER_ID_BYTES];
+    uint64_t list_zxid, last_zxid;
+    struct member_place place; /* by its own command line */
+    bool adopts, recovers;
+};
+
+/* Another member of the ensemble. */
+struct member {
+    uint32_t id;
+    struct mesh *mesh;
+    char *address;       /* as `status` shows it */
+    char *peer_address;  /* where the link goes */
+    uint64_t leaving_ms; /* since when the list lacks it, or has it at another address; 0 if it is listed */
+    uint64_t tried_ms;   /* since when it has not answered at this address; 0: since the start */
+    struct member_said said;
+    bool up;      /* The link is up. */
+    bool greeted; /* Its HELLO was accepted, so Zab knows of it. */
+    int refused;  /* the last reported reason for refusing it, or 0 */
+    bool full;    /* It last reported that its disk is full. */
+    uint8_t identity[REPLICA_IDENTITY_BYTES];
+    uint32_t state_version_max;
+    uint32_t clients_version; /* as it last reported; see struct message_member */
+    uint64_t tree_room_bytes; /* likewise */
+    uint64_t applied;         /* This zxid, `lag` and `role` are as the leader last reported them. */
+    int64_t lag;              /* -1: not known */
+    char role[16];            /* empty if not reported in this term */
+    struct own_report report;
+    uint64_t heard_ms;      /* when its last message came */
+    enum compared compared; /* the result of comparing its state with this leader's, on this link */
+    uint64_t compared_zxid; /* the zxid of the last match, or of the first mismatch */
+    struct stream stream;   /* the entries that this replica sends to it */
+};
+
+/* A snapshot from the leader on its way to disk and into memory. */
+struct install {
+    uint32_t peer; /* the sender, or 0 if no snapshot is coming */
+    uint64_t zxid; /* as announced */
+    struct snapshot_loader *loader;
+    struct snapshot_writer *writer;
+};
+
+/* A snapshot of the state on its way to disk. */
+struct checkpoint {
+    struct snapshot_cursor *cursor; /* NULL: none under way */
+    struct snapshot_writer *writer;
+    uint8_t *slice;
+    size_t slice_len; /* 0 at the end, when the worker commits the snapshot */
+    int code;
+    bool working; /* The worker owns the writer and the slice. */
+    bool stopping;
+    bool none_at_end;
+    uint64_t every_entries; /* the number of entries between two snapshots */
+    uint64_t begun_ms, not_before_ms;
+    struct retention *retention; /* NULL: no more is kept than a start needs */
+    uv_work_t work;
+};
+
+/* This replica's memory, and what the log has said about the limit of the tree (tree_room.h). */
+struct tree_room {
+    struct memory_watch *watch; /* NULL: this replica does not know its memory */
+    uint64_t memory_bytes;      /* that the process may use; 0: not known */
+    uint64_t own_bytes;         /* the largest tree that fits into that memory; 0: not known */
+    uint64_t reported_bytes;    /* own_bytes as it was last logged */
+    uint64_t proposed_zxid;     /* the default that this replica proposed last is at or before this entry */
+    uint64_t refusals;          /* the number of entries that failed with ERR_TREE_FULL */
+    uint64_t refusal_due_ms;    /* when the next refusal may be logged */
+    bool nearly_full;           /* This warning has been logged. */
+    bool outgrown;              /* It has been logged that the tree or its limit exceeds own_bytes. */
+};
+
+struct replica {
+    uint32_t id;
+    char *member_address;
+    char *ensemble;             /* all members, as on the command line, in order of id */
+    uint32_t state_version_max; /* the newest that this replica applies */
+    uint32_t silence_ms;        /* a member that has been silent this long is down */
+    void (*ready)(void *arg, uint16_t port);
+    void *ready_arg;
+
+    struct disk disk;
+    struct store *store;
+    struct state *state;
+    struct recent recent;
+    struct session_table session_table;
+    struct checkpoint checkpoint;
+    struct clocks clocks;
+    struct tree_room tree_room;
+    struct port *port;
+    struct attachment *attachments; /* a utlist of those that may have something to be sent */
+    struct attachment *resting;     /* a utlist of idle views, which a turn skips */
+    struct zk *zk;                  /* ZooKeeper's clients; NULL: they are not served */
+    bool zk_is_told;         /* Watch events of the last entry are still being sent, so the next entry must wait. */
+    bool clients_resend;     /* A client's request number is missing, so clients must resend unanswered requests. */
+    struct holds *holds;     /* the subscriptions of all views */
+    struct changes changes;  /* of the current entry, for `holds` and `zk` */
+    struct removed *removed; /* the parents of removed znodes (removed.h); NULL: none are known */
+    size_t cursors;          /* snapshots being sent */
+    char *data_directory;    /* for the scratch file of past.h */
+    bool has_past;           /* an older state is built or sent (past.h) */
+    struct stream_cache mount_cache, follower_cache;
+
+    struct zab *zab;
+    struct zab_update update;
+    struct zab_event events[ZAB_EVENTS]; /* the queue of events for Zab */
+    size_t event_count;
+    struct mesh *mesh;                      /* NULL for a replica without peers */
+    struct member *members[MESH_PEERS_MAX]; /* owned */
+    size_t member_count;                    /* of the others */
+    char *peer_listen;                      /* the address at which the mesh listens */
+    struct link_keys keys;                  /* the keys of the links */
+    char *key_file;                         /* the file of `keys`; NULL if they are never reloaded */
+    struct membership before;               /* the list before the last change that was found in the log */
+    uint64_t followed_zxid;                 /* the zxid of the list that the links follow */
+    uint64_t proposed_zxid;                 /* the last list that this leader has logged */
+    uint64_t confirmed_zxid;                /* the list that this leader has confirmed; 0: none */
+    bool mesh_failed;                       /* The failure to open the mesh was reported. */
+    struct roster *roster;                  /* how it finds its ensemble (members.h); owned */
+    bool serving;                           /* leads or follows */
+    int64_t lag;                            /* of this replica, as the leader last reported; -1: not known */
+    uint64_t back_until_ms;                 /* when its lowered priority ends at the latest; 0 if it is not lowered */
+    uint64_t alone_ms;                      /* since when it has not been serving */
+    uint64_t led_ms;                        /* since when it has been leader */
+    char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
+    bool noticed;                           /* The check before that found the same reason. */
+    uint32_t raising;                       /* the state version proposed last, in this term; 0: none */
+    uint32_t agreed;                        /* the state version that all members and clients know; 0: not known */
+    uint64_t agreed_ms;                     /* since when `agreed` has had this value */
+    bool taking_over;                       /* It leads, but has not applied the older entries of its log yet. */
+    bool turned_down; /* Requests arrived too early and were dropped, so the mounts must resend them. */
+    struct leader_queries leader_queries;
+    struct compare_marks marks;
+    struct install install;
+    const struct peer_entries *entries_in_hand; /* ZAB_APPEND takes from these */
+
+    size_t pending_bytes;    /* appended and not synced */
+    uint64_t apply_until_ms; /* the end of this turn's time for applying */
+    bool full;               /* no space on disk: nothing is accepted */
+    bool told_full;          /* The peers were told that the disk is full. */
+    bool told_clients;       /* The peers were told of clients that are older than this replica. */
+    uint64_t retry_ms;       /* full: when to try again */
+    uint64_t started_ms;     /* for the uptime */
+    uint64_t elections;      /* how often it has begun to serve */
+    struct histogram writes, syncs, applies;
+    struct slow slow_writes, slow_syncs;
+    struct http *http;       /* NULL: no port for monitoring */
+    uint64_t due_ms;         /* when the next scan for expired znodes is due */
+    uint64_t turned_away_ms; /* when a failed handshake was last reported */
+    uint64_t denied;         /* the number of requests and links that principals or ACL lists did not allow */
+    uint64_t denied_ms;      /* when a denial was last reported */
+    bool principals_changed; /* a principal may have lost all its rights */
+    uint32_t unlisted;       /* the non-member that was last reported; 0: none */
+    int failure;             /* what replica_run returns */
+
+    struct arena *arena;         /* for the current message */
+    struct arena *request_arena; /* for the current request or entry */
+    struct buffer encoded;       /* the message being sent */
+    struct buffer entry;         /* the entry being appended */
+    uint8_t *scratch;            /* STREAM_SCRATCH_BYTES, for the stream being served */
+
+    void (*turn)(struct replica *replica); /* runs one turn of the loop */
+    /* Runs when an attachment leaves, and drops its pending queries and unsent data. */
+    void (*left)(struct replica *replica, struct attachment *attachment);
+    /* After each apply. */
+    void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result);
+    uv_loop_t loop;
+    uv_poll_t poll, mesh_poll;
+    uv_timer_t due_timer, tick_timer;
+    uv_fs_poll_t key_poll;
+    uv_idle_t more; /* While it is active, the next turn runs at once. */
+    uv_async_t stop;
+    bool disk_open, polling, mesh_polling;
+};
+
+/* --- runtime.c: for every part --- */
+
+struct zab_clocks clocks(void);
+
+/* Schedules a turn for due_ms (as clock_ms counts); 0 means as soon as possible. */
+void replica_wake(struct replica *replica, uint64_t due_ms);
+/* Runs a turn whenever fd is readable. Sets *polling to show that `poll` belongs to the loop and must be closed. */
+void replica_watch(struct replica *replica, uv_poll_t *poll, int fd, bool *polling);
+
+/* Logs that `what` has failed, and makes replica_run return this code. */
+void replica_fail(struct replica *replica, int code, const char *what);
+/* Works like replica_fail, for a failure that the store's error does not explain. */
+void replica_give_up(struct replica *replica, int code, const char *why);
+
+/* Counts a denied request or link. Reports are rate-limited, so that a client cannot flood the log. `who` names the
+ * client in the report. */
+void replica_denied(struct replica *replica, const char *who, const char *what);
+
+bool replica_leads(const struct replica *replica);
+/* Returns whether the whole tree is committed, so that clients may read it and a snapshot may hold it. After a start
+ * it includes the end of the log, which may not be. */
+bool replica_is_committed(const struct replica *replica);
+/* Returns whether this replica has had no leader for so long that mounts should try another one. */
+bool replica_is_alone(const struct replica *replica, uint64_t now_ms);
+/* Returns false if the entry sets a state version that this replica does not know. Applying it would fork the
+ * history. */
+bool replica_knows(const struct replica *replica, const struct entry *entry);
+/* Queues an event for Zab. The next ensemble_run delivers it and fills in now_ms. */
+void replica_tell_zab(struct replica *replica, const struct zab_event *event);
+
+/* --- peers_send.c: to the other members. Errors show as the link going down --- */
+
+struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a member */
+void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
+void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
+/* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. The requests of one turn leave
+ * together, at peers_flush: sent one by one, the first would start a sync that the others have to wait for. */
+int peers_forward(struct replica *replica, const struct peer_forward *forward);
+void peers_flush(struct replica *replica);
+
+/* --- others without a header of their own --- */
+
+/* start.c: loads the snapshot and the log, and starts Zab with that history. On error, `text` says what is wrong. */
+int start_load(struct replica *replica, char *text, size_t text_len);
+/* Does what start_load does in a replica that has no leader, after its disk or its list of voters was changed. */
+int start_again(struct replica *replica, char *text, size_t text_len);
+/* Ends everything that reads the state, which is about to be replaced. */
+void start_let_go(struct replica *replica);
+/* Resets what depends on the state, after the state was replaced. */
+void start_over(struct replica *replica);
+/* Reloads the state from disk after applied entries were cut from the log. Ends the replica if that fails. */
+void start_reload(struct replica *replica);
+
+/* checkpoint.c */
+void checkpoint_tick(struct replica *replica, uint64_t now_ms);
+void checkpoint_stop(struct replica *replica); /* Waits for the worker, and abandons an unfinished snapshot. */
+/* Writes a snapshot at a clean shutdown, after serving has stopped, so that the next start need not replay a long log.
+ * A failure is reported, and loses only that snapshot. */
+void checkpoint_last(struct replica *replica);
+/* Writes all of a cursor to the store as a snapshot, in one go, and calls store_snapshot_done. */
+int checkpoint_write(struct store *store, struct snapshot_cursor *cursor);
+
+/* due.c: proposes the deletion of znodes whose TTL has expired, and of empty containers. */
+void due_run(struct replica *replica, uint64_t now_ms);
+/* Proposes the close of each session that was silent for its timeout. */
+void due_expire(struct replica *replica);
+/* Proposes the next deletions for a session that owned too much to end in one entry, and at last its close. */
+void due_sweep(struct replica *replica);
+
+/* status.c: fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
+void status_fill(const struct replica *replica, struct message_member *members, struct message *message);
+/*
+ * Returns whether the tree contains all that the ensemble had committed when this replica last led or followed. That is
+ * false for a new data directory, and while the first synchronisation is only partly received or applied. Such a tree
+ * lacks names that exist, so it must not be shown to clients.
+ */
+bool status_was_up_to_date(const struct replica *replica);
+/* members_notice.c: periodically finds out why no leader can be elected, and reports it once. `alone` means that there
+ * has been no leader for a while. */
+void status_look(struct replica *replica, bool alone);
+
+#endif

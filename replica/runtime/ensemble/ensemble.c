@@ -1,0 +1,365 @@
+#include "replica/runtime/ensemble/ensemble.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <string.h>
+
+#include "replica/os/priority.h"
+#include "replica/runtime/core/attachment.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/core/report_applied.h"
+#include "replica/runtime/ensemble/compare.h"
+#include "replica/runtime/history/restore.h"
+#include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/leader/members.h"
+#include "replica/runtime/mounts/attach.h"
+
+enum {
+    MANY_ENTRIES = 10000,   /* A replica that lacks this many entries lowers its priority. */
+    STAND_BACK_MS = 30000,  /* The limit on that time. Without one, it might never catch up on a busy host. */
+    CLIENTS_COME_MS = 3000, /* By then, a client that lost its replica has reported its version to another. */
+};
+
+/* --- roles --- */
+
+/* The first entry of a new cluster names it. */
+static void name_cluster(struct replica *replica)
+{
+    if (cluster_is_named(replica->state))
+        return;
+    struct request request = {.kind = OP_SET_CLUSTER};
+    randombytes_buf(request.set_cluster.id, sizeof request.set_cluster.id);
+    pipeline_propose_own(replica, &request);
+}
+
+static void name_member(struct replica *replica, uint32_t id, const uint8_t *incarnation)
+{
+    uint8_t known[INCARNATION_BYTES];
+    struct request request = {.kind = OP_SET_MEMBER, .set_member = {.id = id}};
+    uint64_t zxid;
+    if (state_version(replica->state) < STATE_VERSION_MEMBERS || members_logged(replica, &zxid).len > 0)
+        return; /* Older versions lack this entry, and a member list makes it needless. */
+    if (state_member(replica->state, id, known) && memcmp(known, incarnation, sizeof known) == 0)
+        return;
+    memcpy(request.set_member.incarnation, incarnation, sizeof request.set_member.incarnation);
+    report(REPORT_INFO, "member %u is named: its data directory is a new one", id);
+    pipeline_propose_own(replica, &request);
+}
+
+static uint32_t lower_of(uint32_t version, uint32_t other)
+{
+    return other != 0 && other < version ? other : version;
+}
+
+/* Returns the newest state version known to all members and to all clients that apply entries themselves, or 0 if a
+ * member is not connected. */
+static uint32_t known_to_all(const struct replica *replica)
+{
+    uint32_t version = lower_of(replica->state_version_max, attach_clients_version(replica));
+    for (size_t i = 0; i < replica->member_count; i++) {
+        const struct member *member = replica->members[i];
+        if (!member->greeted)
+            return 0;
+        version = lower_of(lower_of(version, member->state_version_max), member->clients_version);
+    }
+    return version;
+}
+
+/* One entry switches to a newer state version once everybody knows it. In a new ensemble that entry precedes the first
+ * session, so nobody meets the old semantics. If there are sessions, the leader waits CLIENTS_COME_MS, since an older
+ * mount may be moving between replicas. */
+static void raise_version(struct replica *replica)
+{
+    uint32_t version = known_to_all(replica);
+    if (version != replica->agreed) {
+        replica->agreed = version;
+        replica->agreed_ms = clock_ms();
+    }
+    if (version <= state_version(replica->state) || version == replica->raising)
+        return;
+    if (HASH_COUNT(replica->session_table.sessions) > 0 && clock_ms() - replica->agreed_ms < CLIENTS_COME_MS)
+        return;
+    struct request request = {.kind = OP_SET_STATE_VERSION, .state_version = version};
+    if (pipeline_propose_own(replica, &request) == ERR_OK)
+        replica->raising = version;
+}
+
+void ensemble_caught_up(struct replica *replica)
+{
+    if (replica->taking_over) {
+        replica->taking_over = false;
+        session_table_number(&replica->session_table, replica->state);
+        replica->principals_changed = true; /* the previous leader may not have handled it */
+        name_cluster(replica);
+        replica->confirmed_zxid = replica->proposed_zxid = 0;
+        members_confirm(replica);
+        raise_version(replica);
+    }
+    if (replica->turned_down)
+        peers_ask_again(replica);
+}
+
+/* The whole log is committed, and the sessions' timeouts restart now. Usually all or nearly all of the log is applied
+ * too; otherwise applying continues in the next turns, and requests wait for it. */
+static void begin_to_lead(struct replica *replica)
+{
+    pipeline_sync(replica);
+    replica->raising = replica->agreed = 0;
+    replica->led_ms = clock_ms();
+    replica->taking_over = true;
+    const bool lags = pipeline_apply(replica);
+    session_table_withdraw(&replica->session_table, replica->state);
+    session_table_hear_all(&replica->session_table);
+    if (!lags)
+        ensemble_caught_up(replica);
+}
+
+void ensemble_mind_others(struct replica *replica)
+{
+    if (zab_lacks(replica->zab) < MANY_ENTRIES)
+        return;
+    uint64_t now_ms = clock_ms();
+    if (replica->back_until_ms == 0)
+        replica->back_until_ms = now_ms + STAND_BACK_MS;
+    if (now_ms < replica->back_until_ms)
+        priority_stand_back(BACK_FAR);
+    else
+        priority_come_forward();
+}
+
+static void on_role(struct replica *replica, const struct zab_action *action)
+{
+    bool serves = action->role != ZAB_LOOKING;
+    if (replica->serving && !serves)
+        replica->alone_ms = clock_ms();
+    replica->serving = serves;
+    replica->elections += serves;
+    replica->taking_over = replica->turned_down = false; /* The next leader asks for all requests again. */
+    priority_come_forward();
+    replica->back_until_ms = 0;
+    peers_untell(replica);
+    if (replica->member_count > 0)
+        report(REPORT_INFO, "replica %u: %s, epoch %u", replica->id,
+               action->role == ZAB_LEADING     ? "leads"
+               : action->role == ZAB_FOLLOWING ? "follows"
+                                               : "looks for a leader",
+               action->epoch);
+    if (!serves)
+        install_abort(replica);
+    if (action->role != ZAB_LEADING)
+        session_table_withdraw(&replica->session_table, replica->state);
+    if (action->role == ZAB_LEADING)
+        begin_to_lead(replica);
+    leader_queries_ask_anew(replica);
+    attach_new_leader(replica);
+}
+
+/* --- what Zab asks for --- */
+
+static void append_received(struct replica *replica, uint32_t skip)
+{
+    const struct peer_entries *entries = replica->entries_in_hand;
+    assert(entries && skip <= entries->count);
+    for (size_t i = skip; i < entries->count; i++) {
+        struct entry entry;
+        arena_reset(replica->request_arena);
+        int code = decode_entry(entries->list[i], replica->request_arena, &entry);
+        if (code != ERR_OK || entry.zxid <= store_last_zxid(replica->store)) {
+            replica_fail(replica, ERR_CORRUPT, "an entry from the leader");
+            return;
+        }
+        zab_stamped(replica->zab, entry.stamp_ns, clocks().running_ns);
+        if (!pipeline_append(replica, entry.zxid, entries->list[i]))
+            return;
+        members_appended(replica, &entry);
+        priority_give_way();
+    }
+}
+
+static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
+{
+    int code = store_set_epochs(replica->store, (struct epochs){epochs->accepted, epochs->current, epochs->voter});
+    if (code != ERR_OK)
+        replica_fail(replica, code, "making an epoch durable");
+}
+
+static void send_message(struct replica *replica, uint32_t peer, const struct zab_message *zab)
+{
+    struct peer_message message = {.kind = PEER_ZAB, .zab = *zab};
+    if (zab->kind == ZAB_SYNC && zab->sync != ZAB_SNAP)
+        message.stamp_ns = stream_stamp_ns(replica, zab->zxid);
+    peers_send(replica, peer, &message);
+}
+
+static void reset(struct replica *replica, struct member *member, int code)
+{
+    report(REPORT_DEBUG, "the link to member %u is reset: %s", member->id, error_text(code));
+    follower_unfeed(replica, member);
+    leader_queries_forget_peer(replica, member->id);
+    if (member->id == replica->install.peer)
+        install_abort(replica);
+    member->up = member->greeted = false;
+    mesh_drop(replica->mesh, member->id, clock_ms());
+}
+
+static void on_peer_action(struct replica *replica, const struct zab_action *action)
+{
+    struct member *member = peers_find(replica, action->peer);
+    assert(member);
+    switch (action->kind) {
+    case ZAB_SEND:
+        send_message(replica, member->id, &action->message);
+        break;
+    case ZAB_FEED:
+        follower_feed(replica, member, action->zxid, action->snapshot);
+        break;
+    case ZAB_UNFEED:
+        follower_unfeed(replica, member);
+        break;
+    case ZAB_DROP:
+        reset(replica, member, action->code);
+        break;
+    default: /* ZAB_FOLLOWER_NEW */
+        name_member(replica, member->id, member->identity);
+    }
+}
+
+static void carry_out(struct replica *replica, const struct zab_action *action)
+{
+    switch (action->kind) {
+    case ZAB_SET_EPOCHS:
+        set_epochs(replica, &action->epochs);
+        break;
+    case ZAB_TRUNCATE:
+        report(REPORT_INFO, "the log is cut down to zxid %" PRIx64, action->zxid);
+        if (pipeline_cut(replica, action->zxid))
+            start_reload(replica);
+        break;
+    case ZAB_APPEND:
+        append_received(replica, action->skip);
+        break;
+    case ZAB_COMMITTED:
+        /* pipeline_apply handles it at the end of the turn. */
+        break;
+    case ZAB_ROLE:
+        on_role(replica, action);
+        break;
+    case ZAB_BARRIER_DONE:
+        leader_queries_led(replica, action->token, action->zxid);
+        break;
+    case ZAB_FATAL:
+        replica_give_up(replica, action->code,
+                        "this replica's history contradicts its leader's: what is committed in one is not in the "
+                        "other (with an empty data directory it gets what the others have)");
+        break;
+    default:
+        on_peer_action(replica, action);
+    }
+}
+
+/* --- stepping --- */
+
+static void carry_out_all(struct replica *replica)
+{
+    for (size_t i = 0; i < replica->update.count && replica->failure == ERR_OK; i++) {
+        struct zab_action action = replica->update.list[i]; /* the list may grow meanwhile */
+        carry_out(replica, &action);
+    }
+    replica->update.count = 0;
+}
+
+void ensemble_run(struct replica *replica)
+{
+    while (replica->event_count > 0 && replica->failure == ERR_OK) {
+        struct zab_event event = replica->events[0];
+        memmove(replica->events, replica->events + 1, --replica->event_count * sizeof event);
+        if (event.kind == ZAB_WITHDRAWN)
+            attach_withdrawn(replica);
+        event.now_ms = clock_ms();
+        zab_step(replica->zab, &event, &replica->update);
+        carry_out_all(replica);
+    }
+}
+
+void ensemble_drop(struct replica *replica, struct member *member, int code)
+{
+    bool known = member->greeted;
+    reset(replica, member, code);
+    if (known)
+        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
+}
+
+void ensemble_snapshot_begun(struct replica *replica, uint32_t peer, uint64_t zxid)
+{
+    assert(replica->update.count == 0); /* streams are pumped at the end of a turn */
+    zab_snapshot_begun(replica->zab, peer, zxid, &replica->update);
+    carry_out_all(replica);
+}
+
+uint64_t ensemble_tick(struct replica *replica)
+{
+    if (zab_deadline(replica->zab) <= clock_ms())
+        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_TICK});
+    ensemble_run(replica);
+    return zab_deadline(replica->zab);
+}
+
+/* --- periodic work --- */
+
+/* Retries the naming done on ZAB_FOLLOWER_NEW: the state version may have been too old then, or a full disk may have
+ * lost the entry. */
+static void name_learners(struct replica *replica)
+{
+    struct zab_peer_status peers[MEMBERS_MAX];
+    size_t count = zab_peers(replica->zab, peers, MEMBERS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        const struct member *member = peers_find(replica, peers[i].id);
+        if (member && peers[i].synchronised && !peers[i].voter)
+            name_member(replica, member->id, member->identity);
+    }
+}
+
+/* Tells Zab once a committed entry names this replica. A starting replica may have applied uncommitted entries, which
+ * do not count. */
+static void see_own_name(struct replica *replica)
+{
+    if (zab_voter(replica->zab) || !replica_is_committed(replica))
+        return;
+    if (members_name_self(replica))
+        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_NAMED});
+}
+
+void ensemble_applied(struct replica *replica, const struct entry *entry, const struct result *result)
+{
+    if (result->code != ERR_OK)
+        return;
+    if (entry->request.kind == OP_SET_MEMBER || entry->request.kind == OP_SET_MEMBERS)
+        see_own_name(replica);
+    if (entry->request.kind == OP_SET_MEMBERS && entry->session == 0)
+        members_applied(replica);
+    else if (entry->request.kind == OP_SET_MEMBERS)
+        members_changed_by_request(replica);
+    if (entry->request.kind != OP_SET_STATE_VERSION)
+        return;
+    report_applied(replica, "state version %u", state_version(replica->state));
+    attach_new_version(replica);
+}
+
+void ensemble_look(struct replica *replica, uint64_t now_ms)
+{
+    if (replica_leads(replica) && !pipeline_lags(replica)) {
+        raise_version(replica);
+        name_learners(replica);
+        members_promote(replica);
+    }
+    members_tick(replica, now_ms);
+    if (replica->serving)
+        see_own_name(replica);
+    if (replica_is_alone(replica, now_ms) || members_left(replica))
+        attach_send_away(replica);
+    status_look(replica, replica_is_alone(replica, now_ms));
+    peers_tell(replica);
+    if (replica->serving && zab_role(replica->zab) == ZAB_FOLLOWING)
+        compare_tell(replica);
+}

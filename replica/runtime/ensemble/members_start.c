@@ -1,0 +1,344 @@
+/* Collects the facts for the rule of members_rule.h and takes its steps. A step that needs the peers' answers is taken
+ * at a later tick. Until then the replica runs by what its disk knows. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+#include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/leader/members_internal.h"
+#include "replica/state/base/hash.h"
+
+void members_new(struct replica *replica, const struct replica_options *options)
+{
+    struct roster *roster = mem_new(sizeof *roster);
+    members_parse(bytes_of_text(replica->ensemble), &roster->given);
+    roster->ids.id = (uint8_t)options->id;
+    for (size_t i = 0; i < options->member_count && i < LIMIT_REPLICAS; i++)
+        roster->ids.members[i] = (uint8_t)options->members[i].id;
+    roster->recover_stays = options->recover_stays;
+    replica->roster = roster;
+}
+
+void members_free(struct replica *replica)
+{
+    restore_free(&replica->roster->restore);
+    free(replica->roster);
+}
+
+/* --- the facts --- */
+
+static enum rule_disk disk_fact(const struct replica *replica)
+{
+    const uint8_t owner = store_member_ids(replica->store).id;
+    uint64_t zxid;
+    if (store_start_notes(replica->store).superseded)
+        return IS_SUPERSEDED;
+    if (owner != 0 && owner != replica->id)
+        return IS_FOREIGN;
+    if (state_membership(replica->state, &zxid).len > 0)
+        return HAS_LIST;
+    const bool has_entries = store_last_zxid(replica->store) != restored_zxid(replica->state);
+    return has_entries || store_epochs(replica->store).voter ? HAS_FOUNDERS : HAS_NOTHING;
+}
+
+/* A replica without a vote has promised nothing to the founders on its disk, so any list will do. A change needs a
+ * majority of the founders, so a replica can have missed one only if there were three founders at least. */
+static enum rule_list list_fact(const struct replica *replica)
+{
+    const struct member_ids kept = store_member_ids(replica->store), *given = &replica->roster->ids;
+    if (kept.id == 0 || !store_epochs(replica->store).voter ||
+        memcmp(kept.members, given->members, sizeof kept.members) == 0)
+        return LIST_SAME;
+    return kept.members[2] != 0 && given->members[1] != 0 ? LIST_LATER : LIST_OTHER;
+}
+
+static enum rule_step next_step(struct replica *replica)
+{
+    const enum rule_disk disk = disk_fact(replica);
+    return members_rule(
+        (struct rule_facts){disk, list_fact(replica), replica->roster->options, answers_sum(replica, disk)});
+}
+
+bool members_may_found(const struct replica *replica)
+{
+    return replica->roster->founds;
+}
+
+bool members_overridden(const struct replica *replica)
+{
+    return replica->roster->overrides;
+}
+
+bool members_await_list(const struct replica *replica)
+{
+    return replica->roster->step == STEP_AWAIT;
+}
+
+/* --- options that act once --- */
+
+/* An earlier release kept no notes, and ignored --adopt once the ids were those on the disk. If such an option was left
+ * on the command line of a single replica, it must not now cut that replica off from the members added since. */
+static bool was_adopted_unnoted(const struct replica *replica, struct start_notes notes)
+{
+    const struct member_ids kept = store_member_ids(replica->store), *given = &replica->roster->ids;
+    return !notes.kept && given->members[1] == 0 && memcmp(&kept, given, sizeof kept) == 0;
+}
+
+/* Finds the options that have yet to act. A start without an option lets that option act again. */
+static int take_options(struct replica *replica, const struct replica_options *options)
+{
+    struct roster *roster = replica->roster;
+    struct start_notes notes = store_start_notes(replica->store);
+    if (!options->adopt)
+        notes.adopted = 0;
+    else if (was_adopted_unnoted(replica, notes))
+        notes.adopted = members_adoption_of(replica);
+    notes.recovered &= options->recover;
+    if (options->adopt && notes.adopted != members_adoption_of(replica))
+        roster->options |= ASKS_ADOPT;
+    else if (options->adopt)
+        report(REPORT_INFO, "--adopt is ignored: it has acted already. It acts again after a start without it");
+    if (options->recover && !notes.recovered)
+        roster->options |= ASKS_RECOVER;
+    else if (options->recover)
+        report(REPORT_WARN, "--recover is ignored: it acts once. To recover again, first start once without it");
+    return members_keep_notes(replica, notes);
+}
+
+static bool votes_alone(const struct replica *replica)
+{
+    struct zab_list list;
+    members_voters(replica, &list);
+    return list.count == 1 && zab_listed(replica->zab) && zab_list_settled(replica->zab) &&
+           store_epochs(replica->store).voter;
+}
+
+/* An option that has nothing to do now must not act at a later start, which nobody may be watching. */
+static int spend_idle_options(struct replica *replica)
+{
+    struct roster *roster = replica->roster;
+    const enum rule_disk disk = disk_fact(replica);
+    unsigned idle = 0;
+    if ((roster->options & ASKS_RECOVER) && (disk == HAS_NOTHING || votes_alone(replica))) {
+        report(REPORT_WARN, "--recover is ignored: %s",
+               disk == HAS_NOTHING ? "the data directory is empty" : "this replica is the only one that votes");
+        idle |= ASKS_RECOVER;
+    }
+    if (disk != HAS_LIST || adopt_is_logged(replica) || (roster->options & ASKS_RECOVER))
+        idle |= roster->options & ASKS_ADOPT;
+    const int code = members_spend(replica, idle);
+    roster->adopts = (roster->options & ASKS_ADOPT) != 0;
+    return code;
+}
+
+/* --- the steps at the start --- */
+
+enum { IDS_TEXT_BYTES = 64 };
+
+static void say_ids(char text[IDS_TEXT_BYTES], struct member_ids ids)
+{
+    size_t len = (size_t)snprintf(text, IDS_TEXT_BYTES, "replica %u of", ids.id);
+    for (size_t i = 0; i < LIMIT_REPLICAS && ids.members[i] != 0; i++)
+        len += (size_t)snprintf(text + len, IDS_TEXT_BYTES - len, "%s %u", i ? "," : "", ids.members[i]);
+}
+
+static int refuse_disk(const struct replica *replica, char *text, size_t text_len)
+{
+    const struct member_ids kept = store_member_ids(replica->store), given = replica->roster->ids;
+    char here[IDS_TEXT_BYTES], there[IDS_TEXT_BYTES];
+    if (disk_fact(replica) == IS_SUPERSEDED)
+        return error_say(ERR_OTHER_CLUSTER, text, text_len,
+                         "another ensemble has taken the place of the one that wrote it: move the directory away, and "
+                         "start with an empty one (--adopt takes it as it is)");
+    say_ids(here, given);
+    say_ids(there, kept);
+    return error_say(ERR_INVALID, text, text_len, "it is the data of %s, and this is %s: %s", there, here,
+                     memcmp(given.members, kept.members, sizeof kept.members) == 0
+                         ? "were the data directories exchanged? Each replica needs its own back"
+                         : "it may lack what the others acknowledged (--adopt takes it as it is)");
+}
+
+/* The lost members may have used later epochs, so the ensemble skips them as a restored one does. */
+static int take_over(struct replica *replica)
+{
+    struct start_notes notes = store_start_notes(replica->store);
+    char here[IDS_TEXT_BYTES], there[IDS_TEXT_BYTES];
+    say_ids(here, replica->roster->ids);
+    say_ids(there, store_member_ids(replica->store));
+    report(REPORT_WARN, "the data of %s is taken over by %s", there, here);
+    notes.superseded = false;
+    int code = cluster_is_named(replica->state) ? restore_skip_epochs(replica->store, replica->state) : ERR_OK;
+    if (code == ERR_OK)
+        code = members_keep_notes(replica, notes);
+    if (code == ERR_OK)
+        code = store_set_member_ids(replica->store, replica->roster->ids);
+    return code;
+}
+
+/* Records the founders on a disk that has none, or that has promised nothing to those that it has. */
+static int keep_founders(struct replica *replica)
+{
+    const struct member_ids kept = store_member_ids(replica->store);
+    if (disk_fact(replica) == HAS_LIST && kept.id != 0)
+        return ERR_OK;
+    if (list_fact(replica) != LIST_SAME || memcmp(&kept, &replica->roster->ids, sizeof kept) == 0)
+        return ERR_OK;
+    return store_set_member_ids(replica->store, replica->roster->ids);
+}
+
+static int found(struct replica *replica, char *text, size_t text_len)
+{
+    const int code = restore_write(replica, &replica->roster->restore, text, text_len);
+    replica->roster->founds = code == ERR_OK;
+    return code == ERR_OK ? start_again(replica, text, text_len) : code;
+}
+
+int members_open(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
+{
+    struct roster *roster = replica->roster;
+    int code = take_options(replica, options);
+    const bool takes_over = code == ERR_OK && next_step(replica) == STEP_TAKE_OVER;
+    if (takes_over)
+        code = take_over(replica);
+    if (code == ERR_OK && next_step(replica) == STEP_REFUSE)
+        return refuse_disk(replica, text, text_len);
+    const struct member_ids before = store_member_ids(replica->store);
+    if (code == ERR_OK)
+        code = keep_founders(replica);
+    if (code == ERR_OK)
+        code = spend_idle_options(replica);
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "%s", store_error(replica->store));
+    const struct member_ids kept = store_member_ids(replica->store);
+    if (takes_over || (before.id != 0 && memcmp(&before, &kept, sizeof kept) != 0))
+        code = start_again(replica, text, text_len); /* Zab has the former ids and epochs. */
+    if (code != ERR_OK)
+        return code;
+    if (options->restore)
+        restore_read(replica, options->restore, &roster->restore);
+    if (roster->options & ASKS_RECOVER)
+        report(REPORT_INFO, "--recover: replica %u first waits for answers of the other members", replica->id);
+    restore_keep_pace(replica->store);
+    roster->step = next_step(replica);
+    if (roster->step == STEP_AWAIT && !(roster->options & ASKS_RECOVER))
+        report(REPORT_WARN,
+               "the data is of other members than --ensemble has: replica %u waits for a member that knows "
+               "of the change",
+               replica->id);
+    return roster->step == STEP_FOUND ? found(replica, text, text_len) : ERR_OK;
+}
+
+/* --- the steps that follow the peers' answers --- */
+
+/* Makes the peers see this replica's new greeting. */
+static void reset_links(struct replica *replica)
+{
+    for (size_t i = 0; i < replica->member_count; i++)
+        ensemble_drop(replica, replica->members[i], ERR_OK);
+}
+
+static int recover(struct replica *replica, char *text, size_t text_len)
+{
+    reset_links(replica);
+    start_let_go(replica);
+    int code = recover_alone(replica);
+    if (code == ERR_OK)
+        code = members_spend(replica, ASKS_RECOVER);
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "--recover failed: %s", store_error(replica->store));
+    replica->roster->told_zxid = 0;
+    return start_again(replica, text, text_len);
+}
+
+/* An option on the command line is meant for this start, so the replica ends. One in the configuration file must not
+ * keep a member away from its ensemble. */
+static int decline(struct replica *replica, char *text, size_t text_len)
+{
+    const uint32_t ahead = answers_ahead(replica);
+    if (answers_sum(replica, disk_fact(replica)) == PEERS_LEAD)
+        snprintf(text, text_len, "--recover is refused: the ensemble has a leader (see pactctl member remove)");
+    else
+        snprintf(text, text_len, "--recover is refused: replica %u would lose less. Recover that one, or stop it",
+                 ahead);
+    if (!replica->roster->recover_stays)
+        return ERR_EXISTS;
+    report(REPORT_WARN, "%s", text);
+    const int code = members_spend(replica, ASKS_RECOVER);
+    return code == ERR_OK ? ERR_OK : error_say(code, text, text_len, "%s", store_error(replica->store));
+}
+
+static int retire(struct replica *replica, char *text, size_t text_len)
+{
+    struct start_notes notes = store_start_notes(replica->store);
+    notes.superseded = true;
+    if (members_keep_notes(replica, notes) != ERR_OK)
+        report(REPORT_ERROR, "%s", store_error(replica->store));
+    return error_say(ERR_OTHER_CLUSTER, text, text_len,
+                     "the ensemble of replica %u has gone on without this data directory: move the directory away, "
+                     "and start with an empty one",
+                     replica->roster->successor);
+}
+
+static int override(struct replica *replica, char *text, size_t text_len)
+{
+    report(REPORT_WARN, "--adopt: nobody leads, so the members are now %s", replica->ensemble);
+    const int code = adopt_keeps_ids(replica) ? ERR_OK : restore_skip_epochs(replica->store, replica->state);
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "--adopt failed: %s", store_error(replica->store));
+    replica->roster->options &= ~(unsigned)ASKS_ADOPT;
+    replica->roster->overrides = true;
+    reset_links(replica);
+    return start_again(replica, text, text_len);
+}
+
+static int take_step(struct replica *replica, enum rule_step step, char *text, size_t text_len)
+{
+    struct roster *roster = replica->roster;
+    switch (step) {
+    case STEP_FOUND:
+        return roster->founds ? ERR_OK : found(replica, text, text_len);
+    case STEP_JOIN:
+        return roster->quiet_ticks * TICK_MS < RESTORE_WAIT_MS ? ERR_OK
+                                                               : restore_check(&roster->restore, text, text_len);
+    case STEP_REFUSE:
+        return refuse_disk(replica, text, text_len);
+    case STEP_RETIRE:
+        return retire(replica, text, text_len);
+    case STEP_PROPOSE:
+        roster->options &= ~(unsigned)ASKS_ADOPT;
+        return ERR_OK;
+    case STEP_OVERRIDE:
+        return override(replica, text, text_len);
+    case STEP_RECOVER:
+        return recover(replica, text, text_len);
+    case STEP_DECLINE:
+        return decline(replica, text, text_len);
+    default:
+        return ERR_OK;
+    }
+}
+
+void members_decide(struct replica *replica)
+{
+    char text[512] = "";
+    if (replica->failure != ERR_OK)
+        return;
+    replica->roster->step = next_step(replica);
+    if (replica->roster->step != STEP_JOIN && replica->roster->step != STEP_FOUND)
+        restore_drop(&replica->roster->restore);
+    const int code = take_step(replica, replica->roster->step, text, sizeof text);
+    if (code != ERR_OK)
+        replica_give_up(replica, code, text);
+}
+
+void members_tick(struct replica *replica, uint64_t now_ms)
+{
+    answers_tick(replica);
+    members_decide(replica);
+    if (replica->failure != ERR_OK)
+        return;
+    adopt_tick(replica);
+    members_follow(replica, now_ms);
+}

@@ -1,0 +1,203 @@
+/* Snapshots of the state on disk: the cursor is read in slices on the loop, each slice is written by a worker, and
+ * serving goes on between them.
+ *
+ *   tick: much log since the last one ─► slice ─► worker writes ─► slice … ─► worker commits ─► purge */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/history/retention.h"
+
+enum { SLICE_BYTES = 256 * 1024, RETRY_MS = 60000 };
+
+static void next_slice(struct replica *replica);
+
+static void end(struct checkpoint *checkpoint)
+{
+    if (checkpoint->cursor)
+        snapshot_end(checkpoint->cursor);
+    checkpoint->cursor = NULL;
+    checkpoint->writer = NULL;
+    free(checkpoint->slice);
+    checkpoint->slice = NULL;
+}
+
+/* Abandons the snapshot and retries later. The log is still there, so the only cost is a slower start. */
+static void give_up(struct replica *replica, int code)
+{
+    const char *cause = store_writer_error(replica->store);
+    report(REPORT_ERROR, "writing a snapshot failed: %s; it is tried again in %d s",
+           cause && *cause ? cause : error_text(code), RETRY_MS / 1000);
+    replica->checkpoint.not_before_ms = clock_ms() + RETRY_MS;
+    end(&replica->checkpoint);
+}
+
+/* Decides what the purge after the next snapshot keeps. */
+static void plan_history(struct replica *replica)
+{
+    struct retention *retention = replica->checkpoint.retention;
+    if (retention && retention_plan(retention, replica->store, state_stamp_ns(replica->state)))
+        report(REPORT_WARN,
+               "the past goes back less far than --history says: it would take more than --history-size, or than %u "
+               "snapshots (--snapshot-every)",
+               LIMIT_HISTORY_SNAPSHOTS);
+}
+
+static void finish(struct replica *replica)
+{
+    struct checkpoint *checkpoint = &replica->checkpoint;
+    uint64_t zxid = snapshot_zxid(checkpoint->cursor), nodes = snapshot_nodes(checkpoint->cursor);
+    plan_history(replica);
+    int code = store_snapshot_done(replica->store, zxid);
+    if (code != ERR_OK) {
+        give_up(replica, code);
+        return;
+    }
+    report(REPORT_INFO, "snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms", zxid, nodes,
+           clock_ms() - checkpoint->begun_ms);
+    end(checkpoint);
+    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = store_base_zxid(replica->store)});
+}
+
+/* Runs in a worker thread. */
+static void work(uv_work_t *request)
+{
+    struct checkpoint *checkpoint = request->data;
+    if (checkpoint->slice_len == 0)
+        checkpoint->code = snapshot_writer_commit(checkpoint->writer);
+    else
+        checkpoint->code = snapshot_writer_add(checkpoint->writer, checkpoint->slice, checkpoint->slice_len);
+}
+
+static void worked(uv_work_t *request, int status)
+{
+    struct checkpoint *checkpoint = request->data;
+    struct replica *replica = (struct replica *)((char *)checkpoint - offsetof(struct replica, checkpoint));
+    bool committed = checkpoint->slice_len == 0;
+    assert(status == 0); /* it is never cancelled */
+    checkpoint->working = false;
+    bool stopped = replica->checkpoint.stopping && !committed;
+    if ((checkpoint->code != ERR_OK || stopped) && !committed)
+        snapshot_writer_abort(checkpoint->writer);
+    if (checkpoint->code != ERR_OK)
+        give_up(replica, checkpoint->code);
+    else if (committed)
+        finish(replica);
+    else if (stopped)
+        end(checkpoint);
+    else
+        next_slice(replica);
+}
+
+static void next_slice(struct replica *replica)
+{
+    struct checkpoint *checkpoint = &replica->checkpoint;
+    checkpoint->slice_len = snapshot_read(checkpoint->cursor, checkpoint->slice, SLICE_BYTES);
+    checkpoint->work.data = checkpoint;
+    checkpoint->working = uv_queue_work(&replica->loop, &checkpoint->work, work, worked) == 0;
+    assert(checkpoint->working);
+}
+
+/* Returns how many bytes of log make a snapshot due. A start reads all retained log, up to twice this amount, so the
+ * smaller the tree, the more often a snapshot pays. */
+static uint64_t due_bytes(const struct replica *replica)
+{
+    enum { LEAST_BYTES = 32 * 1024 * 1024, BYTES_PER_NODE = 150 };
+    uint64_t bytes = state_bytes(replica->state) + BYTES_PER_NODE * state_nodes(replica->state);
+    return number_min(number_max(bytes, LEAST_BYTES), LOG_SNAPSHOT_EVERY_BYTES);
+}
+
+/* The log may be long while none of it is applied, as on a follower that has not learnt yet how much is committed. */
+static bool has_news(const struct replica *replica)
+{
+    return replica_is_committed(replica) && state_zxid(replica->state) > store_snapshot_zxid(replica->store);
+}
+
+static bool wanted(const struct replica *replica, uint64_t now_ms)
+{
+    const struct checkpoint *checkpoint = &replica->checkpoint;
+    return !checkpoint->cursor && has_news(replica) && !replica->install.writer &&
+           now_ms >= checkpoint->not_before_ms &&
+           (store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
+            store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
+}
+
+void checkpoint_tick(struct replica *replica, uint64_t now_ms)
+{
+    struct checkpoint *checkpoint = &replica->checkpoint;
+    if (!wanted(replica, now_ms))
+        return;
+    checkpoint->cursor = snapshot_begin(replica->state);
+    if (!checkpoint->cursor)
+        return; /* all cursors are in use; one is kept free, so this does not last */
+    checkpoint->begun_ms = now_ms;
+    checkpoint->slice = mem_alloc(SLICE_BYTES);
+    int code = snapshot_writer_begin(replica->store, snapshot_zxid(checkpoint->cursor), &checkpoint->writer);
+    if (code != ERR_OK) {
+        give_up(replica, code);
+        return;
+    }
+    report(REPORT_DEBUG, "snapshot at zxid %" PRIx64 " begun", snapshot_zxid(checkpoint->cursor));
+    next_slice(replica);
+}
+
+void checkpoint_stop(struct replica *replica)
+{
+    struct checkpoint *checkpoint = &replica->checkpoint;
+    checkpoint->stopping = true;
+    while (checkpoint->working)
+        uv_run(&replica->loop, UV_RUN_ONCE);
+    checkpoint->stopping = false; /* a later snapshot, of the next state, must run to its end */
+}
+
+/* --- the last one --- */
+
+/* Returns whether replaying the log since the last snapshot is slow compared with loading a snapshot. The log record of
+ * a change has about 150 bytes. */
+static bool worthwhile(const struct replica *replica)
+{
+    enum { LITTLE_BYTES = 512 * 1024, BYTES_PER_NODE = 15 };
+    uint64_t log = store_since_snapshot_bytes(replica->store);
+    return log >= LITTLE_BYTES && log >= BYTES_PER_NODE * state_nodes(replica->state);
+}
+
+int checkpoint_write(struct store *store, struct snapshot_cursor *cursor)
+{
+    struct snapshot_writer *writer;
+    uint8_t *slice = mem_alloc(SLICE_BYTES);
+    size_t len;
+    int code = snapshot_writer_begin(store, snapshot_zxid(cursor), &writer);
+    if (code != ERR_OK)
+        goto out;
+    while (code == ERR_OK && (len = snapshot_read(cursor, slice, SLICE_BYTES)) > 0)
+        code = snapshot_writer_add(writer, slice, len);
+    if (code == ERR_OK)
+        code = snapshot_writer_commit(writer);
+    else
+        snapshot_writer_abort(writer);
+    if (code == ERR_OK)
+        code = store_snapshot_done(store, snapshot_zxid(cursor));
+out:
+    free(slice);
+    return code;
+}
+
+void checkpoint_last(struct replica *replica)
+{
+    const uint64_t begun_ms = clock_ms();
+    if (replica->checkpoint.none_at_end || !has_news(replica) || !worthwhile(replica))
+        return;
+    struct snapshot_cursor *cursor = snapshot_begin(replica->state);
+    assert(cursor); /* nobody reads one any more */
+    plan_history(replica);
+    int code = checkpoint_write(replica->store, cursor);
+    if (code != ERR_OK)
+        report(REPORT_WARN, "a last snapshot could not be written: %s", store_writer_error(replica->store));
+    else
+        report(REPORT_INFO, "a last snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms",
+               snapshot_zxid(cursor), snapshot_nodes(cursor), clock_ms() - begun_ms);
+    snapshot_end(cursor);
+}

@@ -1,0 +1,50 @@
+/* Defines the page's light and dark styles, and the script that refreshes it. */
+#include "replica/runtime/http/page.h"
+
+const char page_style[] =
+    ":root{color-scheme:light dark;--line:#ccd2da;--soft:#586272;--good:#126b34;--poor:#8a5300;--bad:#b3161f;"
+    "--back:#fff;--text:#14181f}\n"
+    "@media(prefers-color-scheme:dark){:root{--line:#39414d;--soft:#a3adbb;--good:#1d7a41;--poor:#96610b;--bad:#c5323a;"
+    "--back:#12151a;--text:#e8ebef}}\n"
+    "body{font:16px/1.45 system-ui,sans-serif;margin:0 auto;padding:1rem;max-width:76rem;background:var(--back);"
+    "color:var(--text)}\n"
+    ".verdict{color:#fff;padding:.8rem 1rem;border-radius:.4rem;margin:0 0 1rem}.verdict strong{font-size:1.25rem;"
+    "display:block}\n"
+    ".good{background:var(--good)}.poor{background:var(--poor)}.bad{background:var(--bad)}\n"
+    "h1{font-size:1.4rem;margin:0}h2{font-size:1.1rem;margin:1.6rem 0 .4rem}\n"
+    "table{border-collapse:collapse;width:100%}th,td{text-align:left;vertical-align:top;padding:.35rem .8rem .35rem 0;"
+    "border-bottom:1px solid "
+    "var(--line);overflow-wrap:anywhere}th{color:var(--soft);font-weight:600;white-space:nowrap}\n"
+    "small,footer{color:var(--soft)}.waits td,.unwell td{font-weight:600}.waits td:first-child{padding-left:1.2rem}\n"
+    ".waits,.unwell{box-shadow:inset .3rem 0 var(--poor)}.unwell td:first-child{padding-left:.8rem}\n"
+    "dl{display:grid;grid-template-columns:repeat(auto-fill,minmax(11rem,1fr));gap:.8rem;margin:0}"
+    "dt{color:var(--soft);font-size:.9rem}dd{margin:0;font-size:1.15rem;font-variant-numeric:tabular-nums}\n"
+    "footer{margin-top:2rem;font-size:.9rem}a{color:inherit}\n"
+    "@media(max-width:44rem){thead{display:none}tr{display:block;padding:.5rem 0;border-bottom:1px solid var(--line)}"
+    "td{display:flex;gap:.5rem;border:0;padding:.1rem 0}td[data-is]::before{content:attr(data-is);color:var(--soft);"
+    "font-weight:400;flex:0 0 7.5rem}.waits,.unwell{padding-left:.8rem}.waits td:first-child,.unwell td:first-child{"
+    "padding-left:0}}\n";
+
+/* The script does not replace the content while text is selected for copying. If the replica does not answer, the page
+ * says that it is out of date. */
+const char page_script[] =
+    "'use strict';\n"
+    "let heard = new Date();\n"
+    "async function look() {\n"
+    "  const silent = document.getElementById('silent');\n"
+    "  try {\n"
+    "    const answer = await fetch(location.href, {cache: 'no-store', signal: AbortSignal.timeout(5000)});\n"
+    "    const page = new DOMParser().parseFromString(await answer.text(), 'text/html');\n"
+    "    heard = new Date();\n"
+    "    silent.hidden = true;\n"
+    "    document.title = page.title;\n"
+    "    if (getSelection().isCollapsed) document.querySelector('main').replaceWith(page.querySelector('main'));\n"
+    "  } catch {\n"
+    "    silent.textContent = 'This replica has not answered since ' + heard.toLocaleTimeString() +\n"
+    "      '. What stands below is of then.';\n"
+    "    silent.hidden = false;\n"
+    "    document.title = '! no answer \\u2013 pactfs';\n"
+    "  }\n"
+    "  setTimeout(look, 2000);\n"
+    "}\n"
+    "setTimeout(look, 2000);\n";

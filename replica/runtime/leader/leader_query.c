@@ -1,0 +1,300 @@
+#include "replica/runtime/leader/leader_query.h"
+
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "proto/base/memory.h"
+#include "replica/runtime/core/attachment.h"
+
+/* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; a follower
+ * sends one query of each kind per turn. Beyond this limit a query is dropped, which its sender tolerates. */
+enum { QUESTIONS_MAX = 65536 };
+
+static struct leader_query *add(struct replica *replica, enum leader_query_kind kind, struct attachment *attachment)
+{
+    struct leader_queries *queries = &replica->leader_queries;
+    if (queries->count >= QUESTIONS_MAX)
+        return NULL;
+    struct leader_query *query = mem_new(sizeof *query);
+    query->kind = kind;
+    query->attachment = attachment;
+    DL_APPEND(queries->list, query);
+    queries->count++;
+    queries->fresh = true;
+    return query;
+}
+
+static void forget(struct leader_queries *queries, struct leader_query *query)
+{
+    DL_DELETE(queries->list, query);
+    queries->count--;
+    free(query->sessions);
+    free(query);
+}
+
+/* --- queueing --- */
+
+/* Only a mount's newest heartbeat counts: acknowledging it acknowledges all earlier ones. */
+void leader_query_heartbeat(struct replica *replica, struct attachment *attachment,
+                            const struct message_heartbeat *heartbeat)
+{
+    struct leader_query *query;
+    DL_FOREACH(replica->leader_queries.list, query)
+    {
+        if (query->kind == LEADER_QUERY_HEARTBEAT && query->attachment == attachment && query->token == 0)
+            break;
+    }
+    if (!query)
+        query = add(replica, LEADER_QUERY_HEARTBEAT, attachment);
+    if (query)
+        query->heartbeat = *heartbeat;
+}
+
+void leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
+                        leader_query_answer *answer)
+{
+    struct leader_query *query = add(replica, LEADER_QUERY_LEVEL, attachment);
+    if (!query)
+        return;
+    query->id = id;
+    query->answer = answer;
+}
+
+uint64_t leader_query_shared_level(struct replica *replica, leader_query_answer *answer)
+{
+    struct leader_queries *queries = &replica->leader_queries;
+    if (!queries->ticket_open) {
+        const size_t before = queries->count;
+        leader_query_level(replica, NULL, ++queries->last_ticket, answer);
+        queries->ticket_open = queries->count > before;
+    }
+    return queries->last_ticket;
+}
+
+void leader_query_sessions(struct replica *replica, uint32_t peer, const struct peer_heartbeats *heartbeats)
+{
+    struct leader_query *query = add(replica, LEADER_QUERY_SESSIONS, NULL);
+    if (!query)
+        return;
+    query->peer = peer;
+    query->tag = heartbeats->tag;
+    query->sessions = mem_copy(heartbeats->sessions, heartbeats->count * sizeof *query->sessions);
+    query->session_count = heartbeats->count;
+}
+
+void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag)
+{
+    struct leader_query *query = add(replica, LEADER_QUERY_BARRIER, NULL);
+    if (!query)
+        return;
+    query->peer = peer;
+    query->tag = tag;
+}
+
+/* --- asking --- */
+
+/* A follower's heartbeats and its other queries go to the leader in one message each, under one token. */
+static void ask_leader(struct replica *replica, uint64_t token)
+{
+    uint64_t *sessions = mem_array(LIMIT_HEARTBEATS, sizeof *sessions);
+    struct leader_query *query;
+    size_t count = 0;
+    bool beats = false, barrier = false;
+    DL_FOREACH(replica->leader_queries.list, query)
+    {
+        if (query->token != token)
+            continue;
+        if (query->kind != LEADER_QUERY_HEARTBEAT)
+            barrier = true;
+        else if (query->attachment->session && count < LIMIT_HEARTBEATS)
+            sessions[count++] = query->attachment->session;
+        beats |= query->kind == LEADER_QUERY_HEARTBEAT;
+    }
+    uint32_t leader = zab_leader(replica->zab);
+    if (beats)
+        peers_send(replica, leader,
+                   &(struct peer_message){.kind = PEER_HEARTBEATS,
+                                          .heartbeats = {.tag = token, .sessions = sessions, .count = count}});
+    if (barrier)
+        peers_send(replica, leader, &(struct peer_message){.kind = PEER_BARRIER, .barrier = {.tag = token}});
+    free(sessions);
+}
+
+void leader_queries_ask(struct replica *replica)
+{
+    struct leader_queries *queries = &replica->leader_queries;
+    struct leader_query *query;
+    if (!queries->fresh || !replica->serving)
+        return;
+    queries->fresh = queries->ticket_open = false;
+    uint64_t token = ++queries->last_token;
+    DL_FOREACH(queries->list, query)
+    {
+        if (query->token == 0)
+            query->token = token;
+    }
+    if (zab_role(replica->zab) == ZAB_LEADING)
+        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_BARRIER, .token = token});
+    else
+        ask_leader(replica, token);
+}
+
+void leader_queries_ask_anew(struct replica *replica)
+{
+    struct leader_query *query, *next;
+    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    {
+        query->token = 0;
+        if (!query->attachment && query->kind != LEADER_QUERY_LEVEL)
+            forget(&replica->leader_queries, query);
+    }
+    replica->leader_queries.fresh = replica->leader_queries.count > 0;
+}
+
+/* --- answering --- */
+
+/* Returns whether the session lives, and if so notes that it was heard. It returns false once the close is proposed, or
+ * the mount would rely on its session for too long. */
+static bool session_lives(struct replica *replica, uint64_t id)
+{
+    struct live_session *session = session_table_find(&replica->session_table, id);
+    if (!session || session->closing)
+        return false;
+    session_table_heard(&replica->session_table, session);
+    return true;
+}
+
+static void acknowledge(struct replica *replica, const struct leader_query *query, bool refusing)
+{
+    struct message ack = {.kind = MESSAGE_HEARTBEAT_ACK, .heartbeat = query->heartbeat};
+    ack.heartbeat.refusing = refusing;
+    attachment_send(replica, query->attachment, &ack);
+}
+
+/* Tells the follower which of its sessions are alive. */
+static void answer_sessions(struct replica *replica, const struct leader_query *query)
+{
+    struct peer_message acks = {.kind = PEER_HEARTBEAT_ACKS};
+    size_t count = 0;
+    for (size_t i = 0; i < query->session_count; i++)
+        if (session_lives(replica, query->sessions[i]))
+            query->sessions[count++] = query->sessions[i];
+    acks.heartbeats = (struct peer_heartbeats){query->tag, query->sessions, count, replica->full};
+    peers_send(replica, query->peer, &acks);
+}
+
+static void answer(struct replica *replica, struct leader_query *query, uint64_t zxid)
+{
+    struct attachment *attachment = query->attachment;
+    struct peer_message done = {.kind = PEER_BARRIER_DONE, .barrier = {query->tag, zxid}};
+    switch (query->kind) {
+    case LEADER_QUERY_HEARTBEAT:
+        if (!attachment->session || session_lives(replica, attachment->session))
+            acknowledge(replica, query, replica->full);
+        break;
+    case LEADER_QUERY_LEVEL:
+        query->answer(replica, attachment, query->id, zxid);
+        break;
+    case LEADER_QUERY_SESSIONS:
+        answer_sessions(replica, query);
+        break;
+    case LEADER_QUERY_BARRIER:
+        peers_send(replica, query->peer, &done);
+        break;
+    }
+}
+
+/* Unlinks and returns the first query with this token that is a heartbeat or is not, as `heartbeat` says; NULL if
+ * none. */
+static struct leader_query *take(struct leader_queries *queries, uint64_t token, bool heartbeat)
+{
+    struct leader_query *query;
+    DL_FOREACH(queries->list, query)
+    {
+        if (query->token == token && (query->kind == LEADER_QUERY_HEARTBEAT) == heartbeat)
+            break;
+    }
+    if (!query)
+        return NULL;
+    DL_DELETE(queries->list, query);
+    queries->count--;
+    return query;
+}
+
+static void end(struct leader_query *query)
+{
+    free(query->sessions);
+    free(query);
+}
+
+void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid)
+{
+    for (int heartbeat = 0; heartbeat < 2; heartbeat++) {
+        struct leader_query *query;
+        while ((query = take(&replica->leader_queries, token, heartbeat))) {
+            answer(replica, query, zxid);
+            end(query);
+        }
+    }
+}
+
+static bool among(const struct peer_heartbeats *acks, uint64_t session)
+{
+    for (size_t i = 0; i < acks->count; i++)
+        if (acks->sessions[i] == session)
+            return true;
+    return false;
+}
+
+void leader_queries_acknowledged(struct replica *replica, const struct peer_heartbeats *acks)
+{
+    struct leader_query *query;
+    if (acks->tag == 0)
+        return;
+    while ((query = take(&replica->leader_queries, acks->tag, true))) {
+        uint64_t session = query->attachment->session;
+        if (!session || among(acks, session))
+            acknowledge(replica, query, acks->refusing);
+        end(query);
+    }
+}
+
+void leader_queries_answered(struct replica *replica, const struct peer_barrier *barrier)
+{
+    struct leader_query *query;
+    if (barrier->tag == 0)
+        return;
+    while ((query = take(&replica->leader_queries, barrier->tag, false))) {
+        answer(replica, query, barrier->zxid);
+        end(query);
+    }
+}
+
+/* --- forgetting --- */
+
+void leader_queries_forget(struct replica *replica, const struct attachment *attachment)
+{
+    struct leader_query *query, *next;
+    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    {
+        if (query->attachment == attachment)
+            forget(&replica->leader_queries, query);
+    }
+}
+
+void leader_queries_forget_peer(struct replica *replica, uint32_t peer)
+{
+    struct leader_query *query, *next;
+    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    {
+        if (!query->attachment && query->peer == peer)
+            forget(&replica->leader_queries, query);
+    }
+}
+
+void leader_queries_free(struct replica *replica)
+{
+    struct leader_query *query, *next;
+    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    forget(&replica->leader_queries, query);
+}

@@ -1,0 +1,116 @@
+/* members_internal.h - what the parts behind members.h share.
+ *
+ *   members.c          the list, and the leader's changes of it
+ *   members_rule.c     the rule by which a replica finds its ensemble
+ *   members_start.c    collects the facts for that rule, and takes its steps
+ *   members_answers.c  what the peers answer, in greetings and introductions
+ *   members_adopt.c    --adopt
+ *   members_adopt_tick.c  the end of an adoption
+ *   members_notes.c    which options have acted
+ *   members_recover.c  --recover
+ *   members_links.c    where the links to the others go
+ *   members_notice.c   says why nobody leads */
+#ifndef PACT_MEMBERS_INTERNAL_H
+#define PACT_MEMBERS_INTERNAL_H
+
+#include "replica/runtime/history/restore.h"
+#include "replica/runtime/leader/members.h"
+#include "replica/runtime/leader/members_rule.h"
+
+/* A replica that has sent frames lately, with or without a link. */
+struct caller {
+    uint32_t id;     /* 0: the slot is free */
+    uint32_t ticks;  /* until it is forgotten */
+    bool is_new;     /* It said that it has no data. False if it has said nothing. */
+    bool wants_link; /* A link to `place` is worth trying. */
+    struct member_place place;
+};
+
+/* Times are counted in ticks, so that a stall of this process does not count as the peers' silence. */
+struct roster {
+    struct membership given; /* --ensemble; empty in an embedded replica */
+    struct member_ids ids;   /* this replica's id, and those of --ensemble */
+    enum rule_step step;     /* the last one */
+    unsigned options;        /* enum rule_option: those that have yet to act */
+    bool recover_stays;      /* --recover is in the configuration file */
+    bool founds;             /* STEP_FOUND was taken */
+    bool adopts;             /* The list or the address of --ensemble is still to be logged. */
+    bool overrides;          /* Votes are counted by --ensemble, and not by the logged list. */
+    uint32_t served_ticks;   /* since `adopts` */
+    uint64_t warned_zxid;    /* the list whose address of this replica was reported as wrong */
+    struct restore restore;
+
+    /* What the peers answer. */
+    uint32_t quiet_ticks;  /* since the last sign of an ensemble that makes waiting worthwhile */
+    uint32_t leader_ticks; /* A peer has named a leader; this counts down. */
+    uint32_t successor;    /* a member of the ensemble that has taken this one's place; 0: none is known */
+    struct caller callers[LIMIT_ENSEMBLE];
+    struct membership told; /* the newest list that a peer has sent, … */
+    uint64_t told_zxid;     /* … which this entry logged; 0: there is none */
+    uint32_t told_ticks;    /* until it is forgotten */
+};
+
+/* --- members.c --- */
+
+/* Logs the list if a majority of its voters is connected and synchronised. Returns ERR_OK, ERR_NO_QUORUM or the error
+ * of the proposal. */
+int members_log(struct replica *replica, const struct membership *members);
+/* Names the data directories of this replica and of the connected members. */
+void members_name_all(const struct replica *replica, struct membership *members);
+/* Returns whether the ports of `by` cannot be used, as another member has one of them. */
+bool members_clash(const struct membership *members, const struct listed *by);
+/* Returns whether the list's entry stands for the data directory with this identity. */
+bool members_names(const struct listed *listed, const uint8_t *identity);
+/* Reads a list in the form of --ensemble. Entries that have no address are left out. */
+void members_parse(struct bytes text, struct membership *members);
+
+/* --- members_start.c --- */
+
+/* --- members_answers.c --- */
+
+/* Forgets old answers, and introduces this replica to the members that have no link with it. Runs every tick. */
+void answers_tick(struct replica *replica);
+enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk);
+/* Returns a connected member that would lose less by --recover than this replica, or 0. */
+uint32_t answers_ahead(const struct replica *replica);
+/* Returns a replica that calls this one and has not said that it is new, or 0. */
+uint32_t answers_caller(const struct replica *replica);
+
+/* --- members_adopt.c --- */
+
+/* Returns whether the logged list has the ids and addresses of --ensemble, and names this data directory. */
+bool adopt_is_logged(const struct replica *replica);
+/* Returns whether the logged list has the ids of --ensemble. */
+bool adopt_keeps_ids(const struct replica *replica);
+/* Returns a connected member that --ensemble lacks, or has at another address than the member gives itself, or 0. Such
+ * a list is more likely an old one than a new one. */
+uint32_t adopt_left_out(const struct replica *replica);
+/* Reads the list by which an overriding replica counts votes. */
+void adopt_overriding_list(const struct replica *replica, struct membership *members);
+/* On a settled leader, logs what --adopt asks for, here or on a follower. Returns true if it logged a list. */
+bool adopt_lead(struct replica *replica);
+
+/* --- members_adopt_tick.c --- */
+
+/* Ends an adoption that has taken effect. Runs every tick. */
+void adopt_tick(struct replica *replica);
+
+/* --- members_notes.c --- */
+
+/* Returns the number by which the disk remembers --adopt. Another id or another list makes it another request. */
+uint32_t members_adoption_of(const struct replica *replica);
+int members_keep_notes(struct replica *replica, struct start_notes notes);
+/* Records on disk that these options have acted, or must not act any more. */
+int members_spend(struct replica *replica, unsigned options);
+/* Records on disk that --adopt has acted. */
+void members_adopt_done(struct replica *replica);
+
+/* --- members_recover.c --- */
+
+/* Writes the state to the disk as that of a new ensemble of one, and reports what may be lost. The caller must load the
+ * state again. Returns ERR_OK or the store's error. */
+int recover_alone(struct replica *replica);
+/* Returns whether `cluster` was recovered from `former`. */
+bool recover_descends(const uint8_t *cluster, const uint8_t *former);
+
+#endif

@@ -1,0 +1,200 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "replica/runtime/core/attachment.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/history/restore.h"
+#include "replica/runtime/leader/members.h"
+#include "replica/state/tree_limit.h"
+
+enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at each tick. */
+
+/* Returns whether something that a member said at at_ms still counts as its present state. */
+static bool is_recent(const struct replica *replica, uint64_t at_ms)
+{
+    return at_ms != 0 && clock_ms() - at_ms <= REPORT_LASTS_MS + replica->silence_ms;
+}
+
+/* Returns the role of a synchronised member. One without a vote is an observer, which never votes, or a learner, which
+ * has yet to get its vote. */
+static struct bytes role_in_step(const struct replica *replica, uint32_t id, bool votes)
+{
+    struct membership members;
+    uint64_t zxid;
+    if (votes)
+        return bytes_of_text("follower");
+    members_now(replica, &members, &zxid);
+    const struct listed *listed = membership_find(&members, id);
+    return bytes_of_text(listed && listed->vote == MEMBER_OBSERVES ? "observer" : "learner");
+}
+
+static struct bytes own_role(const struct replica *replica)
+{
+    if (replica->full)
+        return bytes_of_text("full");
+    if (!replica->serving)
+        return bytes_of_text("looking");
+    if (zab_role(replica->zab) == ZAB_LEADING)
+        return bytes_of_text("leader");
+    return role_in_step(replica, replica->id, zab_listed(replica->zab) && zab_voter(replica->zab));
+}
+
+/* Returns a member's role as the leader sees it. */
+static struct bytes role_of(const struct replica *replica, const struct zab_peer_status *peer)
+{
+    if (!peer->linked)
+        return bytes_of_text("unreachable");
+    if (!peer->following)
+        return bytes_of_text("looking");
+    if (!peer->synchronised)
+        return bytes_of_text("synchronising");
+    return role_in_step(replica, peer->id, peer->listed && peer->voter);
+}
+
+/* Fills in what the leader sees of a member. An absent member keeps its last known values. */
+static void see(const struct replica *replica, const struct member *member, struct message_member *to)
+{
+    struct zab_peer_status peers[MEMBERS_MAX];
+    size_t count = zab_peers(replica->zab, peers, MEMBERS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        if (peers[i].id != member->id)
+            continue;
+        to->role = member->full && !peers[i].following ? bytes_of_text("full") : role_of(replica, &peers[i]);
+        if (!peers[i].following && is_recent(replica, member->report.at_ms))
+            to->zxid = member->report.zxid;
+        if (!peers[i].following)
+            continue;
+        to->zxid = peers[i].durable;
+        to->lag = zab_behind(replica->zab, peers[i].durable);
+    }
+}
+
+/* Without a leader only a member itself knows its role and its zxid. What it said before it fell silent is not shown,
+ * since it may have gone on with others. */
+static void quote(const struct replica *replica, const struct member *member, struct message_member *to)
+{
+    const bool has_reported = is_recent(replica, member->report.at_ms);
+    const char *otherwise = member->full ? "full" : member->greeted ? "unknown" : "unreachable";
+    to->role = bytes_of_text(has_reported ? member->report.role : otherwise);
+    to->zxid = has_reported ? member->report.zxid : 0;
+    to->reachable = member->greeted && (replica->serving || is_recent(replica, member->heard_ms));
+}
+
+/* A follower repeats what its leader reported. */
+static void repeat(const struct replica *replica, const struct member *member, struct message_member *to)
+{
+    if (member->id == zab_leader(replica->zab))
+        to->role = bytes_of_text("leader");
+    else if (*member->role)
+        to->role = bytes_of_text(member->role);
+    else
+        quote(replica, member, to);
+    to->lag = member->lag;
+}
+
+static void fill_member(const struct replica *replica, const struct member *member, struct message_member *to)
+{
+    *to = (struct message_member){
+        .id = member->id,
+        .address = bytes_of_text(member->address),
+        .zxid = member->applied,
+        .lag = -1,
+        .reachable = member->greeted,
+        .state_version_max = member->state_version_max,
+        .clients_version = member->clients_version,
+        .tree_room_bytes = member->tree_room_bytes,
+    };
+    if (replica_leads(replica))
+        see(replica, member, to);
+    else if (replica->serving)
+        repeat(replica, member, to);
+    else
+        quote(replica, member, to);
+}
+
+/* A replica without a leader may not know what is committed. What counts for a recovery is the end of its log. */
+static uint64_t own_zxid(const struct replica *replica)
+{
+    return replica->serving ? pipeline_applied(replica) : store_durable_zxid(replica->store);
+}
+
+static void mark_votes(const struct replica *replica, struct message_member *members, size_t count)
+{
+    struct membership list;
+    uint64_t zxid;
+    if (!members_now(replica, &list, &zxid))
+        return; /* All founding members vote. */
+    for (size_t i = 0; i < count; i++) {
+        const struct listed *listed = membership_find(&list, members[i].id);
+        members[i].without_vote = !listed || listed->vote != MEMBER_VOTES;
+    }
+}
+
+static size_t members_of(const struct replica *replica, struct message_member *members)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < replica->member_count; i++)
+        if (replica->members[i]->leaving_ms == 0)
+            fill_member(replica, replica->members[i], &members[count++]);
+    members[count++] = (struct message_member){.id = replica->id,
+                                               .role = own_role(replica),
+                                               .address = bytes_of_text(replica->member_address),
+                                               .zxid = own_zxid(replica),
+                                               .lag = replica_leads(replica) ? 0 : replica->lag,
+                                               .reachable = true,
+                                               .state_version_max = replica->state_version_max,
+                                               .tree_room_bytes = replica->tree_room.own_bytes,
+                                               .clients_version = attach_clients_version(replica)};
+    for (size_t i = count - 1; i > 0 && members[i].id < members[i - 1].id; i--) {
+        struct message_member other = members[i - 1];
+        members[i - 1] = members[i];
+        members[i] = other;
+    }
+    mark_votes(replica, members, count);
+    return count;
+}
+
+void status_fill(const struct replica *replica, struct message_member *members, struct message *message)
+{
+    const struct state *state = replica->state;
+    uint64_t zxid;
+    members_logged(replica, &zxid);
+    *message = (struct message){.kind = MESSAGE_STATUS_REPLY};
+    message->status = (struct message_status){
+        .replica = replica->id,
+        .leader = replica->full || !replica->serving ? 0 : zab_leader(replica->zab),
+        .epoch = zab_epoch(replica->zab),
+        .zxid = pipeline_applied(replica),
+        .digest = state_digest(state),
+        .nodes = state_nodes(state),
+        .data_bytes = state_bytes(state),
+        .tree_bytes = state_tree_bytes(state),
+        .tree_limit_bytes = state_tree_limit(state).bytes,
+        .tree_default_bytes = state_tree_limit(state).default_bytes,
+        .tree_limit_is_set = state_tree_limit(state).set_bytes != 0,
+        .sessions = HASH_COUNT(replica->session_table.sessions),
+        .mounts = attach_count(replica),
+        .state_version = state_version(state),
+        .log_bytes = store_log_bytes(replica->store),
+        .snapshot_zxid = store_snapshot_zxid(replica->store),
+        .uptime_ms = clock_ms() - replica->started_ms,
+        .version = bytes_of_text(PACT_VERSION),
+        .notice = bytes_of_text(*replica->notice ? replica->notice : replica->clocks.notice),
+        .queries = QUERY_LAST,
+        .members = members,
+        .member_count = members_of(replica, members),
+        .members_zxid = zxid,
+    };
+    memcpy(message->status.cluster, state_cluster(state), CLUSTER_ID_BYTES);
+}
+
+/* Zab stores a current epoch only once the leader's whole history is durable here. The tree has that history if all of
+ * the log is applied, as after a start, or if the replica has served since and has applied what is committed. */
+bool status_was_up_to_date(const struct replica *replica)
+{
+    if (store_epochs(replica->store).current == 0 || !cluster_is_named(replica->state))
+        return false;
+    if (replica->elections > 0)
+        return !pipeline_lags(replica);
+    return state_zxid(replica->state) >= store_last_zxid(replica->store);
+}

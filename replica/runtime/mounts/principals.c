@@ -1,0 +1,181 @@
+#include "replica/runtime/mounts/principals.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <utlist.h>
+
+#include "replica/runtime/core/attachment.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/mounts/views.h"
+#include "replica/state/principal.h"
+
+/* --- keys --- */
+
+bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
+{
+    uint64_t principal;
+    /* When the newest mount.key ends, the older one does too, even if the leader lacked it. */
+    if (name == KEY_OF_MOUNT)
+        return state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key)) &&
+               state_mount_key_is_valid(replica->state, principal_key_name(public_key));
+    return name == KEY_OF_REPLICA || state_principal_key(replica->state, name, &principal, public_key);
+}
+
+/*
+ * Looks up the key of a link that is up. For mount.key it is enough to check that of the newest replica.key, which is
+ * valid if any is. A link with an older one was closed when its key ended, because at first all of them end.
+ */
+static bool owner_of_key(const struct replica *replica, uint64_t name, uint64_t *principal)
+{
+    uint8_t public_key[LINK_KEY_BYTES];
+    if (name != KEY_OF_MOUNT && name != KEY_OF_REPLICA)
+        return state_principal_key(replica->state, name, principal, public_key);
+    *principal = name == KEY_OF_MOUNT ? PRINCIPAL_MOUNT : PRINCIPAL_REPLICA;
+    return name == KEY_OF_REPLICA ||
+           state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key));
+}
+
+void principals_welcome(const struct replica *replica, struct attachment *attachment)
+{
+    attachment->key = peer_key(attachment->peer);
+    if (!owner_of_key(replica, attachment->key, &attachment->principal))
+        attachment->principal = UINT64_MAX; /* The key was revoked since the link's HELLO. */
+}
+
+/*
+ * The state does not know the replicas' keys, so the leader records which mount.key a rekey has ended. A mount.key that
+ * `keygen --after` makes later is then valid, which the procedure for changing replica.key needs.
+ */
+static void record_end_of_mount_key(struct replica *replica)
+{
+    struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text("mount")}};
+    struct link_keys older;
+    if (!replica->keys.present || !state_mount_key_awaits_record(replica->state))
+        return;
+    request.rekey.ended_under[0] = principal_key_name(replica->keys.public_key);
+    if (keys_older(&replica->keys, &older))
+        request.rekey.ended_under[1] = principal_key_name(older.public_key);
+    sodium_memzero(&older, sizeof older);
+    if (pipeline_propose_own(replica, &request) != ERR_OK)
+        replica->principals_changed = true; /* The disk is full: retry when there is space. */
+}
+
+/* --- links --- */
+
+bool principals_may_have(const struct replica *replica, const struct attachment *attachment, bool view)
+{
+    const struct node *root = state_node(replica->state, ROOT_ID);
+    uint32_t index = 0;
+    return principal_may_read_all(replica->state, attachment->principal) ||
+           (view && principal_next_grant(replica->state, attachment->principal, root, &index));
+}
+
+bool principals_admit(struct replica *replica, struct attachment *attachment, bool view)
+{
+    char text[LIMIT_PRINCIPAL_BYTES + 64];
+    struct principal_info info;
+    if (principals_may_have(replica, attachment, view))
+        return true;
+    if (!state_principal(replica->state, attachment->principal, &info))
+        snprintf(text, sizeof text, "the key was revoked");
+    else
+        snprintf(text, sizeof text, "%s may not read %s", info.name, view ? "anything" : "the whole tree");
+    attachment_refuse(replica, attachment, ERR_ACCESS, text);
+    return false;
+}
+
+static bool is_named(const struct replica *replica, const struct attachment *attachment, struct bytes name)
+{
+    struct principal_info info;
+    return state_principal(replica->state, attachment->principal, &info) && bytes_are(name, info.name);
+}
+
+/* Rechecks all links after an entry about the named principal. Rights change only with this entry, so a link may still
+ * be sent what came before it. */
+static void look_at_links(struct replica *replica, struct bytes name)
+{
+    struct attachment *attachment, *next;
+    attachment_wake_all(replica);
+    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    {
+        uint64_t principal;
+        if (attachment->state == CLOSING)
+            continue;
+        while (attachment->state == ATTACHED && /* Its last results are sent first. */
+               (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment)))
+            continue;
+        if (!owner_of_key(replica, attachment->key, &principal))
+            attachment_refuse(replica, attachment, ERR_BAD_KEY, "the key is no longer valid");
+        else if (attachment->state != FRESH && principals_admit(replica, attachment, attachment->asked.view) &&
+                 attachment->state == ATTACHED && is_named(replica, attachment, name) &&
+                 (attachment->judged || !principal_may_all(replica->state, attachment->principal)))
+            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "what it may do has changed"); /* It reconnects. */
+    }
+}
+
+/* --- sessions --- */
+
+static bool may_nothing(const struct state *state, uint64_t principal)
+{
+    struct principal_info info;
+    return !state_principal(state, principal, &info) || (!info.whole && info.grant_count == 0);
+}
+
+static void end_session(struct replica *replica, struct live_session *session)
+{
+    struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
+    if (pipeline_propose_own(replica, &close) != ERR_OK) {
+        replica->principals_changed = true; /* The disk is full: retry when there is space. */
+        return;
+    }
+    session->closing = true;
+    report(REPORT_INFO, "session %" PRIu64 ": ended, as its principal may do nothing any more", session->id);
+}
+
+void principals_settle(struct replica *replica)
+{
+    if (!replica->principals_changed || !replica_leads(replica) || replica->full || pipeline_lags(replica))
+        return;
+    replica->principals_changed = false;
+    record_end_of_mount_key(replica);
+    for (struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
+        struct session_info info;
+        if (!session->closing && state_session(replica->state, session->id, &info) &&
+            (!info.client || info.principal != PRINCIPAL_MOUNT) && may_nothing(replica->state, info.principal))
+            end_session(replica, session);
+    }
+}
+
+/* --- after apply --- */
+
+/* Every replica counts a denied request, but only the one that has the session's link reports it. */
+static void note_denied(struct replica *replica, uint64_t id)
+{
+    const struct live_session *session = session_table_find(&replica->session_table, id);
+    char who[LIMIT_PRINCIPAL_BYTES + LIMIT_HOST_BYTES + sizeof " at , session 18446744073709551615"];
+    struct session_info info;
+    struct principal_info principal;
+    if (!session || !session->attachment || !state_session(replica->state, id, &info) ||
+        !state_principal(replica->state, info.principal, &principal)) {
+        replica->denied++;
+        return;
+    }
+    snprintf(who, sizeof who, "%s at %s, session %" PRIu64, principal.name, info.host, id);
+    replica_denied(replica, who, "a request that it may not make");
+}
+
+void principals_applied(struct replica *replica, const struct entry *entry, const struct result *result)
+{
+    enum op_kind kind = entry->request.kind;
+    if (result->code == ERR_ACCESS && entry->session != 0)
+        note_denied(replica, entry->session);
+    if (kind == OP_SET_STATE_VERSION) /* mount.key may have ended under an older version. */
+        replica->principals_changed = true;
+    if (result->code != ERR_OK || entry->session == 0 || (kind != OP_GRANT && kind != OP_REVOKE && kind != OP_REKEY))
+        return;
+    replica->principals_changed = true;
+    look_at_links(replica, kind == OP_GRANT    ? entry->request.grant.name
+                           : kind == OP_REVOKE ? entry->request.revoke.name
+                                               : entry->request.rekey.name);
+}

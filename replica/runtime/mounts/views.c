@@ -1,0 +1,197 @@
+#include "replica/runtime/mounts/views.h"
+
+#include <string.h>
+#include <utlist.h>
+
+#include "replica/runtime/core/attachment.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/core/removed.h"
+#include "replica/state/principal.h"
+
+static void wake_owed(void *arg)
+{
+    struct attachment *attachment = arg;
+    attachment_wake(attachment->replica, attachment);
+}
+
+/* Returns whether the view is limited because its principal may not read the whole tree. */
+static bool is_limited(const struct replica *replica, const struct attachment *attachment)
+{
+    return !principal_may_read_all(replica->state, attachment->principal);
+}
+
+void views_begin(struct replica *replica, struct attachment *attachment, uint64_t session)
+{
+    attachment->holder =
+        holder_new(replica->holds, replica->state, session, attachment->asked.state_version_max, wake_owed, attachment);
+    holder_set_principal(attachment->holder, attachment->principal);
+    if (is_limited(replica, attachment))
+        holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
+    if (attachment->asked.knows_content)
+        holder_allow_absent(attachment->holder);
+    if (attachment->asked.knows_principal)
+        holder_tell_principal(replica->holds, attachment->holder, replica->state, attachment->principal);
+}
+
+void views_begin_reading(struct replica *replica, struct attachment *attachment, const struct message_attach *attach,
+                         uint64_t session)
+{
+    struct message message = {.kind = MESSAGE_ATTACHED};
+    attachment->judged = !principal_may_all(replica->state, attachment->principal);
+    message.attached = (struct message_attached){.session = attach->session,
+                                                 .timeout_ms = attach->timeout_ms,
+                                                 .commit = pipeline_applied(replica),
+                                                 .replica = replica->id,
+                                                 .view = true,
+                                                 .reads = true,
+                                                 .knows_content = true,
+                                                 .judged = attachment->judged};
+    memcpy(message.attached.cluster, state_cluster(replica->state), CLUSTER_ID_BYTES);
+    attachment->state = ATTACHED;
+    attachment->reads = true;
+    attachment->asked = *attach;
+    attachment->asked.host = (struct bytes){"", 0};
+    attachment_send(replica, attachment, &message);
+    if (attachment->state == ATTACHED)
+        views_begin(replica, attachment, session);
+}
+
+void views_end_reading(struct replica *replica)
+{
+    struct attachment *attachment;
+    attachment_wake_all(replica);
+    DL_FOREACH(replica->attachments, attachment)
+    {
+        if (attachment->reads && attachment->state == ATTACHED)
+            attachment_refuse(replica, attachment, ERR_NO_QUORUM, "there is a leader again");
+    }
+}
+
+void views_end(struct replica *replica, struct attachment *attachment)
+{
+    if (attachment->holder)
+        holder_free(replica->holds, attachment->holder);
+    attachment->holder = NULL;
+}
+
+/* Checks a request by path, as for a mount's own directory. A principal that may not read the directory learns only
+ * that it is refused. HOLD_CONTENT needs no check, since it is ignored for a file that the view does not have. */
+static bool may_name(const struct replica *replica, const struct attachment *attachment, const struct hold_ask *ask)
+{
+    struct where at = {ask->id, ask->path};
+    uint32_t index = 0;
+    int code;
+    if (!at.path.len || !is_limited(replica, attachment))
+        return true;
+    const struct node *node = state_find(replica->state, at, &code);
+    return node && (principal_may_read(replica->state, attachment->principal, node) ||
+                    principal_next_grant(replica->state, attachment->principal, node, &index));
+}
+
+static uint64_t find_id(const struct replica *replica, const struct hold_ask *ask)
+{
+    struct node_stat stat;
+    int code;
+    if (!ask->path.len)
+        return ask->id;
+    const struct node *node = state_find(replica->state, (struct where){ask->id, ask->path}, &code);
+    if (!node)
+        return 0;
+    node_stat(node, &stat);
+    return stat.id;
+}
+
+void views_hold(struct replica *replica, struct attachment *attachment, const struct message_hold *hold)
+{
+    for (size_t i = 0; i < hold->count && attachment->holder; i++) {
+        const struct hold_ask *ask = &hold->list[i];
+        if (ask->kind != HOLD_CONTENT && !may_name(replica, attachment, ask)) {
+            attachment_refuse(replica, attachment, ERR_ACCESS, "a mount of a directory that its key does not open");
+            return;
+        }
+        const int code = ask->kind == HOLD_MISSED
+                             ? holder_ask_missed(attachment->holder, ask->id, hold->list, i, ask->number)
+                             : holder_ask(attachment->holder, ask->kind, find_id(replica, ask), ask->number);
+        if (code != ERR_OK)
+            attachment_refuse(replica, attachment, ERR_TOO_MANY, "a mount holds more than a replica can tell it of");
+    }
+}
+
+void views_let_go(struct replica *replica, struct attachment *attachment, const struct message_let_go *let_go)
+{
+    for (size_t i = 0; i < let_go->count && attachment->holder; i++) {
+        if (let_go->content_at)
+            holder_let_go_content(replica->holds, attachment->holder, replica->state, let_go->ids[i],
+                                  let_go->content_at);
+        else
+            holder_let_go(replica->holds, attachment->holder, replica->state, let_go->ids[i]);
+    }
+}
+
+void views_await(struct replica *replica, struct attachment *attachment, uint64_t zxid)
+{
+    if (!attachment->holder || zxid <= attachment->due_zxid)
+        return;
+    attachment->due_zxid = zxid;
+    attachment_wake(replica, attachment);
+}
+
+static void send_owed(struct replica *replica, struct attachment *attachment)
+{
+    struct bytes owed = holder_owed(attachment->holder);
+    struct message message = {.kind = MESSAGE_RECORDS,
+                              .chunk = {owed.at, owed.len < STREAM_CHUNK_BYTES ? owed.len : STREAM_CHUNK_BYTES}};
+    attachment_send(replica, attachment, &message);
+    if (attachment->holder)
+        holder_sent(replica->holds, attachment->holder, message.chunk.len);
+}
+
+bool views_pump(struct replica *replica, struct attachment *attachment)
+{
+    if (!attachment->holder || !replica_is_committed(replica))
+        return false;
+    bool more = holder_work(replica->holds, attachment->holder, replica->state);
+    if (attachment->due_zxid && pipeline_applied(replica) >= attachment->due_zxid) {
+        holder_tell_position(replica->holds, attachment->holder, replica->state);
+        attachment->due_zxid = 0;
+    }
+    while (attachment->holder && attachment->peer && holder_owed(attachment->holder).len) {
+        if (peer_queued_bytes(attachment->peer) >= STREAM_AHEAD_BYTES) {
+            if (holder_lags(replica->holds, attachment->holder))
+                attachment_refuse(replica, attachment, ERR_UNREACHABLE, "a mount does not take what it is told");
+            return false;
+        }
+        send_owed(replica, attachment);
+    }
+    if (attachment->holder && holder_must_restart(attachment->holder))
+        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the way to what its key opens has changed");
+    return more;
+}
+
+/* A view becomes idle only once its link's queue is empty, so that a stalled link is still detected. */
+bool views_may_rest(const struct attachment *attachment)
+{
+    const struct holder *holder = attachment->holder;
+    return holder && !attachment->due_zxid && holder_rests(holder) && !peer_queued_bytes(attachment->peer);
+}
+
+void views_take_leave(struct replica *replica)
+{
+    struct attachment *attachment, *next;
+    if (replica->failure != ERR_OK)
+        return;
+    attachment_wake_all(replica);
+    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    {
+        if (!attachment->holder)
+            continue;
+        views_await(replica, attachment, pipeline_applied(replica));
+        views_pump(replica, attachment);
+    }
+}
+
+void views_applied(struct replica *replica, const struct entry *entry, const struct result *result)
+{
+    removed_note(replica, &replica->changes);
+    holds_applied(replica->holds, replica->state, entry, result, &replica->changes);
+}

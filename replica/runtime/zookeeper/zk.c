@@ -1,0 +1,301 @@
+#include "replica/runtime/zookeeper/zk.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+#include "replica/net/address.h"
+#include "replica/runtime/core/options.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/leader/members.h"
+#include "replica/runtime/leader/submit.h"
+#include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/zk/quota.h"
+
+/* --- the commit point --- */
+
+/* Records the tickets whose zxid has been applied. Returns true if a waiting client may go on. */
+static bool reach_levels(struct zk *zk)
+{
+    const uint64_t applied = pipeline_applied(zk->replica);
+    size_t count = 0;
+    if (!replica_is_committed(zk->replica))
+        return false;
+    for (; count < zk->level_count && zk->levels[count].zxid <= applied; count++)
+        if (zk->levels[count].ticket > zk->reached) /* A later query may be answered first. */
+            zk->reached = zk->levels[count].ticket;
+    zk->level_count -= count;
+    memmove(zk->levels, zk->levels + count, zk->level_count * sizeof *zk->levels);
+    return count > 0;
+}
+
+/* Records the leader's answer to a ticket. If the table is full the newest two merge, and clients of the earlier ticket
+ * wait a little longer. */
+static void note_level(struct replica *replica, struct attachment *none, uint64_t ticket, uint64_t zxid)
+{
+    (void)none;
+    struct zk *zk = replica->zk;
+    if (!zk)
+        return;
+    if (zk->level_count == LEVELS)
+        zk->level_count--;
+    /* The first entry sets the cluster's id. */
+    zk->levels[zk->level_count++] = (struct level){ticket, zxid ? zxid : 1};
+}
+
+static uint64_t ask_level(void *arg)
+{
+    const struct zk *zk = arg;
+    return leader_query_shared_level(zk->replica, note_level);
+}
+
+static bool is_level(void *arg, uint64_t ticket)
+{
+    const struct zk *zk = arg;
+    return ticket <= zk->reached;
+}
+
+/* --- after apply --- */
+
+/* Only the leader warns of an exceeded quota, at most once in TELL_QUOTA_MS. */
+static void warn_of_quota(struct zk *zk)
+{
+    char text[QUOTA_TEXT_BYTES];
+    const uint64_t now_ms = clock_ms();
+    if (!replica_leads(zk->replica) || !quota_exceeded(zk->replica->state, &zk->replica->changes, text))
+        return;
+    if (zk->told_quota_ms != 0 && now_ms - zk->told_quota_ms < TELL_QUOTA_MS) {
+        zk->untold_quotas++;
+        return;
+    }
+    report(REPORT_WARN, "quota exceeded: %s; %" PRIu64 " more such changes since the last warning", text,
+           zk->untold_quotas);
+    zk->told_quota_ms = now_ms;
+    zk->untold_quotas = 0;
+}
+
+/* Answers the client that submitted the entry. Its watch events have been sent by now. */
+static void answer_entry(struct zk *zk, const struct entry *entry, const struct result *result)
+{
+    struct zk_link *link;
+    zk_sessions_applied(zk, entry, result);
+    if (entry->session && !result->none && (link = zk_session_find(zk, entry->session))) {
+        zk_queue_applied(zk_client_queue(link->client), entry->number, result, &zk->replica->changes);
+        zk_client_attend(link->client);
+    }
+}
+
+/* Publishes the new configuration if the entry changed the member list, rather than repeating it. */
+static void tell_members(struct zk *zk, const struct entry *entry)
+{
+    uint64_t zxid;
+    members_logged(zk->replica, &zxid);
+    if (entry->request.kind != OP_SET_MEMBERS || zxid != state_zxid(zk->replica->state))
+        return;
+    zk_status_config(zk->replica, zk->config, sizeof zk->config);
+    zk_port_new_config(zk->port, zxid);
+}
+
+void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result)
+{
+    struct zk *zk = replica->zk;
+    if (!zk)
+        return;
+    warn_of_quota(zk);
+    tell_members(zk, entry);
+    if (zk_port_changed(zk->port, &zk->replica->changes)) {
+        answer_entry(zk, entry, result);
+        return;
+    }
+    zk->replica->zk_is_told = true;
+    zk->told = *entry;
+    zk->result = *result;
+}
+
+/* --- the callbacks of struct zk_host --- */
+
+static const struct state *current_state(void *arg)
+{
+    const struct zk *zk = arg;
+    return zk->replica->state;
+}
+
+/* This replaces a request that is too large for an entry. It uses up the number, and apply refuses it. */
+static const struct request refused_request = {.kind = OP_CHECK, .check = {.version = NO_VERSION_CHECK}};
+
+static void propose(void *arg, uint64_t session, uint64_t number, const struct request *request)
+{
+    struct zk *zk = arg;
+    int code = encode_request(request, &zk->request);
+    if (code != ERR_OK)
+        code = encode_request(&refused_request, &zk->request);
+    assert(code == ERR_OK);
+    const struct peer_forward forward = {session, number, number, {zk->request.at, zk->request.len}};
+    submit_request(zk->replica, &forward, NULL, 0);
+}
+
+static void close_session(void *arg, uint64_t session)
+{
+    const struct zk *zk = arg;
+    struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session, CLOSE_BY_OWNER}};
+    pipeline_propose_own(zk->replica, &close); /* If this fails, it is requested again under the next leader. */
+}
+
+static void on_heard(void *arg, const uint64_t *sessions, size_t count)
+{
+    const struct zk *zk = arg;
+    struct replica *replica = zk->replica;
+    const struct peer_heartbeats heartbeats = {.sessions = sessions, .count = count};
+    if (!replica->serving)
+        return;
+    if (!replica_leads(replica)) {
+        peers_send(replica, zab_leader(replica->zab),
+                   &(struct peer_message){.kind = PEER_HEARTBEATS, .heartbeats = heartbeats});
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct live_session *session = session_table_find(&replica->session_table, sessions[i]);
+        if (session)
+            session_table_heard(&replica->session_table, session);
+    }
+}
+
+static void on_news(void *arg, enum zk_news news, const char *text)
+{
+    static const enum report_level levels[] = {REPORT_WARN, REPORT_INFO, REPORT_DEBUG};
+    (void)arg;
+    report(levels[news], "%s", text);
+}
+
+static void on_wake(void *arg)
+{
+    const struct zk *zk = arg;
+    replica_wake(zk->replica, 0);
+}
+
+/* --- resending and disconnecting --- */
+
+/* Requests for sessions are repeated in the next turn, because this call may come in the middle of other work. */
+void zk_resend(struct replica *replica)
+{
+    struct zk *zk = replica->zk;
+    if (!zk)
+        return;
+    replica->clients_resend = false;
+    zk->resend = true;
+    zk->opens_root = false;
+    for (struct zk_link *link = zk->by_session; link; link = link->hh.next) {
+        zk_queue_resend(zk_client_queue(link->client));
+        zk_client_attend(link->client);
+    }
+}
+
+void zk_send_away(struct replica *replica)
+{
+    if (!replica->zk)
+        return;
+    replica->zk_is_told = false;
+    zk_port_send_away(replica->zk->port);
+}
+
+/* --- the port --- */
+
+void zk_tell(struct replica *replica)
+{
+    struct zk *zk = replica->zk;
+    if (!replica->zk_is_told || !zk_port_tell(zk->port))
+        return;
+    replica->zk_is_told = false;
+    answer_entry(zk, &zk->told, &zk->result);
+}
+
+bool zk_run(struct replica *replica)
+{
+    struct zk *zk = replica->zk;
+    if (!zk)
+        return false;
+    if (replica->zk_is_told)
+        return true;
+    if (replica->clients_resend)
+        zk_resend(replica);
+    if (zk->resend && replica->serving)
+        zk_sessions_ask_again(zk);
+    if (reach_levels(zk))
+        zk_port_level(zk->port);
+    const bool more = zk_sessions_begin(zk);
+    return zk_port_run(zk->port) || more || replica->clients_resend;
+}
+
+/* `tls` is NULL for the plain-text port. */
+static int listen_for_clients(struct zk *zk, const char *address, struct port_tls *tls, char *text, size_t text_len)
+{
+    struct addresses addresses;
+    char why[256] = "";
+    if (!address)
+        return ERR_OK;
+    int code = address_find(address, &addresses, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    code = zk_port_listen(zk->port, (const struct sockaddr *)&addresses.list[0].at, tls, why, sizeof why);
+    if (code != ERR_OK)
+        snprintf(text, text_len, "%s: %s", address, why);
+    else
+        report(REPORT_INFO, "ZooKeeper's clients are served %son port %u", tls ? "with TLS " : "",
+               zk_port_number(zk->port, tls != NULL));
+    return code;
+}
+
+int zk_open(struct replica *replica, const struct replica_zookeeper *options, char *text, size_t text_len)
+{
+    if (!options->address && !options->tls_address)
+        return ERR_OK;
+    struct zk *zk = mem_new(sizeof *zk);
+    zk->replica = replica;
+    zk->timeout_min_ms = options->timeout_min_ms ? options->timeout_min_ms : LIMIT_SESSION_TIMEOUT_MIN_MS;
+    zk->timeout_max_ms = options->timeout_max_ms ? options->timeout_max_ms : LIMIT_SESSION_TIMEOUT_MAX_MS;
+    replica->changes.for_clients = true;
+    zk->as = options->as;
+    zk->super = options->super ? strdup(options->super) : NULL;
+    zk_status_config(replica, zk->config, sizeof zk->config);
+    zk->host = (struct zk_host){.arg = zk,
+                                .super = zk->super,
+                                .config = zk->config,
+                                .state = current_state,
+                                .propose = propose,
+                                .close_session = close_session,
+                                .ask_level = ask_level,
+                                .is_level = is_level,
+                                .connect = zk_session_connect,
+                                .gone = zk_session_gone,
+                                .heard = on_heard,
+                                .status = zk_status_fill,
+                                .tell = on_news,
+                                .wake = on_wake};
+    replica->zk = zk;
+    zk->port = zk_port_new(&replica->loop, &zk->host);
+    const int code = listen_for_clients(zk, options->address, NULL, text, text_len);
+    return code == ERR_OK ? listen_for_clients(zk, options->tls_address, options->tls, text, text_len) : code;
+}
+
+void zk_close(struct replica *replica)
+{
+    if (!replica->zk)
+        return;
+    zk_port_close(replica->zk->port);
+    replica->zk->port = NULL;
+}
+
+void zk_free(struct replica *replica)
+{
+    struct zk *zk = replica->zk;
+    if (!zk)
+        return;
+    buffer_free(&zk->request);
+    free(zk->super);
+    free(zk);
+    replica->zk = NULL;
+}

@@ -1,0 +1,311 @@
+/* Sessions of ZooKeeper's clients. */
+#include <assert.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "proto/base/memory.h"
+#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/leader/submit.h"
+#include "replica/runtime/zookeeper/zk_internal.h"
+
+/* --- sessions --- */
+
+struct zk_link *zk_session_find(const struct zk *zk, uint64_t session)
+{
+    struct zk_link *link = NULL;
+    HASH_FIND(hh, zk->by_session, &session, sizeof session, link);
+    return link;
+}
+
+/* Sets the link's stage, and moves it to the `asking` or `waiting` list accordingly. */
+static void link_move(struct zk *zk, struct zk_link *link, enum link_stage stage)
+{
+    struct zk_link **from = link->stage == LINK_ASKING ? &zk->asking : &zk->waiting;
+    struct zk_link **to = stage == LINK_ASKING ? &zk->asking : &zk->waiting;
+    if (link->stage == LINK_OPEN)
+        HASH_DELETE(hh, zk->by_session, link);
+    else
+        DL_DELETE(*from, link);
+    DL_APPEND(*to, link);
+    link->stage = stage;
+}
+
+/* Detaches the link from its session. */
+static void link_end(struct zk *zk, struct zk_link *link)
+{
+    link_move(zk, link, LINK_ENDED);
+}
+
+static void link_refuse(struct zk *zk, struct zk_link *link)
+{
+    link_end(zk, link);
+    zk_client_refuse(link->client);
+}
+
+/* Closes the connection without an answer, so that the client reconnects, perhaps to another replica. */
+static void link_dismiss(struct zk *zk, struct zk_link *link)
+{
+    link_end(zk, link);
+    zk_client_end(link->client);
+}
+
+/* Writes the client's initial identities: its address and the subject of its certificate. */
+static struct bytes write_ids(const struct zk_link *link, uint8_t ids[LIMIT_IDS_BYTES])
+{
+    const char *address = zk_client_address(link->client);
+    size_t len = 0;
+    const struct bytes subject = zk_client_subject(link->client);
+    bool fits = ids_add(ids, &len, (struct bytes){"ip", 2}, (struct bytes){address, strlen(address)});
+    if (subject.len > 0)
+        fits &= ids_add(ids, &len, (struct bytes){"x509", 4}, subject);
+    assert(fits);
+    return (struct bytes){ids, len};
+}
+
+/* The nonce makes the request idempotent, so it is simply repeated after a change of leader. */
+static void ask_to_create(struct zk *zk, struct zk_link *link)
+{
+    char host[LIMIT_HOST_BYTES + 1];
+    uint8_t ids[LIMIT_IDS_BYTES];
+    struct request request = {.kind = OP_CREATE_SESSION};
+    struct op_create_session *create = &request.create_session;
+    const int len =
+        snprintf(host, sizeof host, "zk %s:%u", zk_client_address(link->client), zk_client_port(link->client));
+    memcpy(create->nonce, link->nonce, sizeof create->nonce);
+    session_hash_secret(link->password, create->secret_hash);
+    create->timeout_ms = link->timeout_ms;
+    create->host = (struct bytes){host, (size_t)len};
+    create->ids = write_ids(link, ids);
+    create->principal = link->principal;
+    link_move(zk, link, LINK_CREATING);
+    pipeline_propose_own(zk->replica, &request);
+}
+
+static void ask_to_take(struct zk *zk, struct zk_link *link)
+{
+    uint8_t ids[LIMIT_IDS_BYTES];
+    struct request request = {.kind = OP_TAKE_SESSION};
+    request.take_session = (struct op_take_session){
+        .session = link->session, .timeout_ms = link->timeout_ms, .taker = link->taker, .ids = write_ids(link, ids)};
+    link_move(zk, link, LINK_TAKING);
+    submit_take_session(zk->replica, &request);
+}
+
+static bool may_have_session(const struct zk *zk, const struct zk_link *link)
+{
+    const struct live_session *known = session_table_find(&zk->replica->session_table, link->session);
+    struct session_info info;
+    return known && !known->closing && state_session(zk->replica->state, link->session, &info) && info.client &&
+           info.principal == link->principal && session_has_secret(&info, link->password);
+}
+
+/*
+ * Gives the root an open ACL list when the first client connects, since no client could begin otherwise. ZooKeeper's
+ * root is open too. Mounts ignore the list.
+ */
+static void open_root(struct zk *zk)
+{
+    const struct node *root = state_node(zk->replica->state, ROOT_ID);
+    struct request request = {.kind = OP_SET_ACL, .set_acl = {.at = {.id = ROOT_ID}}};
+    uint8_t acl[LIMIT_ACL_BYTES];
+    struct node_stat stat;
+    size_t len = 0;
+    if (zk->opens_root || node_acl(root).len > 0)
+        return;
+    node_stat(root, &stat);
+    acl_add(acl, &len, ACL_ALL, (struct bytes){"world", 5}, (struct bytes){"anyone", 6});
+    request.set_acl.aversion = stat.aversion;
+    request.set_acl.acl = (struct bytes){acl, len};
+    request.set_acl.others = 05;
+    zk->opens_root = pipeline_propose_own(zk->replica, &request) == ERR_OK;
+}
+
+/* Runs once this replica has applied all that was committed when the client connected. A client that has seen more
+ * comes from another history: it is told that its session has expired, and starts anew here. */
+static void begin_session(struct zk *zk, struct zk_link *link)
+{
+    const uint32_t needed = zk->as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
+    if (state_version(zk->replica->state) < needed) {
+        report(REPORT_DEBUG, "a client of ZooKeeper must wait until all members know state version %" PRIu32, needed);
+        link_dismiss(zk, link);
+        return;
+    }
+    if (!zk_principal(zk, link, &link->principal)) {
+        replica_denied(zk->replica, "a client of ZooKeeper", "there is no principal for which it could act");
+        link_dismiss(zk, link);
+        return;
+    }
+    if (!zk_principal_seat(zk, link)) {
+        replica_denied(zk->replica, "a client of ZooKeeper", "its principal has its share of the connections");
+        link_dismiss(zk, link);
+        return;
+    }
+    open_root(zk);
+    const bool strange = link->seen > pipeline_applied(zk->replica);
+    if (strange || (link->session != 0 && !may_have_session(zk, link)))
+        link_refuse(zk, link);
+    else if (link->session == 0)
+        ask_to_create(zk, link);
+    else
+        ask_to_take(zk, link);
+}
+
+static bool may_begin(const struct zk *zk)
+{
+    return zk->asking && zk->asking->ticket <= zk->reached;
+}
+
+bool zk_sessions_begin(struct zk *zk)
+{
+    for (int i = 0; i < TURN_SESSIONS && may_begin(zk); i++)
+        begin_session(zk, zk->asking);
+    return may_begin(zk);
+}
+
+/* --- after apply --- */
+
+static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
+{
+    struct session_info info;
+    struct zk_link *older = zk_session_find(zk, session);
+    const bool known = state_session(zk->replica->state, session, &info);
+    assert(known);
+    if (older) {
+        link_dismiss(zk, older);
+    }
+    DL_DELETE(zk->waiting, link);
+    link->stage = LINK_OPEN;
+    link->session = session;
+    HASH_ADD(hh, zk->by_session, session, sizeof link->session, link);
+    zk_client_welcome(link->client, &(struct zk_welcome){.session = session,
+                                                         .number = info.last_number,
+                                                         .timeout_ms = info.timeout_ms,
+                                                         .password = link->password,
+                                                         .ids = state_session_ids(zk->replica->state, session)});
+}
+
+static void session_created(struct zk *zk, const struct op_create_session *create, const struct result *result)
+{
+    struct zk_link *link;
+    DL_FOREACH(zk->waiting, link)
+    {
+        if (link->stage == LINK_CREATING && memcmp(link->nonce, create->nonce, sizeof link->nonce) == 0)
+            break;
+    }
+    if (!link)
+        return;
+    if (result->code == ERR_OK) {
+        link_open(zk, link, result->id);
+        return;
+    }
+    if (result->code == ERR_TOO_MANY)
+        replica_denied(zk->replica, "a client of ZooKeeper", "there is no room for another session");
+    link_dismiss(zk, link);
+}
+
+/* Handles a takeover by a client of this or another replica. The same client may take its session twice if a change of
+ * leader left the first entry in doubt; its outstanding requests are then renumbered. */
+static void session_taken(struct zk *zk, const struct op_take_session *take, const struct result *result)
+{
+    struct zk_link *holder = zk_session_find(zk, take->session), *link;
+    struct session_info info;
+    DL_FOREACH(zk->waiting, link)
+    {
+        if (link->stage == LINK_TAKING && link->taker == take->taker)
+            break;
+    }
+    if (link && result->code == ERR_OK) {
+        link_open(zk, link, take->session);
+    } else if (link) {
+        link_refuse(zk, link);
+    } else if (holder && result->code == ERR_OK && holder->taker == take->taker) {
+        state_session(zk->replica->state, take->session, &info);
+        zk_queue_renumber(zk_client_queue(holder->client), info.last_number);
+        zk_client_attend(holder->client);
+    } else if (holder && result->code == ERR_OK) {
+        link_dismiss(zk, holder);
+    }
+}
+
+static void session_ended(struct zk *zk, uint64_t session)
+{
+    struct zk_link *link = zk_session_find(zk, session), *next;
+    if (link) {
+        link_end(zk, link);
+        zk_queue_closed(zk_client_queue(link->client));
+        zk_client_attend(link->client);
+    }
+    DL_FOREACH_SAFE(zk->waiting, link, next)
+    {
+        if (link->stage == LINK_TAKING && link->session == session)
+            link_refuse(zk, link);
+    }
+}
+
+static uint32_t clamp_timeout(const struct zk *zk, int32_t timeout_ms)
+{
+    if (timeout_ms < (int32_t)zk->timeout_min_ms)
+        return zk->timeout_min_ms;
+    return timeout_ms > (int32_t)zk->timeout_max_ms ? zk->timeout_max_ms : (uint32_t)timeout_ms;
+}
+
+void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect)
+{
+    struct zk *zk = arg;
+    struct zk_link *link = mem_new(sizeof *link);
+    link->client = client;
+    link->stage = LINK_ASKING;
+    link->session = (uint64_t)connect->session;
+    link->seen = connect->seen_zxid > 0 ? (uint64_t)connect->seen_zxid : 0;
+    link->timeout_ms = clamp_timeout(zk, connect->timeout_ms);
+    randombytes_buf(link->nonce, sizeof link->nonce);
+    randombytes_buf(&link->taker, sizeof link->taker);
+    if (link->session == 0)
+        randombytes_buf(link->password, sizeof link->password);
+    else if (connect->password.len == sizeof link->password)
+        memcpy(link->password, connect->password.at, sizeof link->password);
+    DL_APPEND(zk->asking, link);
+    zk_client_set_data(client, link);
+    if (replica_is_alone(zk->replica, clock_ms()))
+        link_dismiss(zk, link);
+    else
+        link->ticket = zk->host.ask_level(zk);
+}
+
+void zk_session_gone(void *arg, struct zk_client *client)
+{
+    struct zk *zk = arg;
+    struct zk_link *link = zk_client_data(client);
+    link_end(zk, link);
+    zk_principal_unseat(zk, link);
+    DL_DELETE(zk->waiting, link);
+    free(link);
+}
+
+/* These links have already waited for the replica to catch up, so they begin again ahead of all others. */
+void zk_sessions_ask_again(struct zk *zk)
+{
+    struct zk_link *link, *next, *others = zk->asking;
+    zk->resend = false;
+    zk->asking = NULL;
+    DL_FOREACH_SAFE(zk->waiting, link, next)
+    {
+        if (link->stage == LINK_CREATING || link->stage == LINK_TAKING)
+            link_move(zk, link, LINK_ASKING);
+    }
+    DL_CONCAT(zk->asking, others);
+}
+
+void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct result *result)
+{
+    if (entry->request.kind == OP_CREATE_SESSION)
+        session_created(zk, &entry->request.create_session, result);
+    else if (entry->request.kind == OP_TAKE_SESSION)
+        session_taken(zk, &entry->request.take_session, result);
+    else if (entry->request.kind == OP_CLOSE_SESSION && changes_have(&zk->replica->changes, CHANGE_SESSION_CLOSE))
+        session_ended(zk, entry->request.close_session.session);
+}

@@ -1,0 +1,114 @@
+#include <string.h>
+
+#include "replica/state/access/share.h"
+#include "replica/state/base/plant.h"
+#include "replica/state/internal.h"
+
+/* ZooKeeper's clients cannot administer anything, so the reserve is not for them. */
+static bool admits_session(const struct state *state, const struct session_info *info)
+{
+    if (state->version < STATE_VERSION_SHARES)
+        return state->sessions_by_id.count < LIMIT_SESSIONS;
+    const struct account *account = session_account(state, info);
+    return share_allows(info->client ? SHARE_LIMITED : share_rank_of(state, info->principal),
+                        account == NULL ? 0 : account->sessions, state->sessions_by_id.count, LIMIT_SESSIONS);
+}
+
+int apply_create_session(struct apply *apply, const struct op_create_session *op)
+{
+    struct state *state = apply->state;
+    struct session *session = session_find_nonce(state, op->nonce);
+    if (session != NULL) {
+        if (memcmp(session->info.secret_hash, op->secret_hash, SESSION_HASH_BYTES) != 0)
+            return ERR_ACCESS; /* nonces are no secret: every mount sees them */
+        if (session->info.principal != op->principal)
+            return ERR_ACCESS;
+        if (session->info.closing)
+            return ERR_SESSION_EXPIRED;
+        apply->result->id = session->info.id;
+        return ERR_OK;
+    }
+    if (op->principal > PRINCIPAL_REPLICA && principal_find(state, op->principal) == NULL)
+        return ERR_ACCESS; /* it was revoked meanwhile */
+    struct session_info info = {.id = state->next_session,
+                                .timeout_ms = op->timeout_ms,
+                                .opened_ns = apply->now_ns,
+                                .pid = op->pid,
+                                .client = op->ids.len > 0,
+                                .principal = op->principal};
+    if (!admits_session(state, &info))
+        return ERR_TOO_MANY;
+    state->next_session++;
+    memcpy(info.nonce, op->nonce, sizeof info.nonce);
+    memcpy(info.secret_hash, op->secret_hash, sizeof info.secret_hash);
+    if (op->host.len > 0)
+        memcpy(info.host, op->host.at, op->host.len);
+    session = session_new(state, &info);
+    session->ids = blob_new(op->ids.at, op->ids.len);
+    session_after_change(state, session);
+    apply->result->id = info.id;
+    changes_add_nameless(apply->changes, CHANGE_SESSION_OPEN, info.id);
+    return ERR_OK;
+}
+
+/* --- a client's session --- */
+
+/* Numbers that its old connection can have given are below the multiple of 2^32 that comes next. */
+uint64_t session_number_taken(uint64_t last_number)
+{
+    enum { CONNECTION_BITS = 32 };
+    return STATE_BUG(NUMBERS_GO_ON) ? last_number : ((last_number >> CONNECTION_BITS) + 1) << CONNECTION_BITS;
+}
+
+int apply_take_session(struct apply *apply, const struct op_take_session *op)
+{
+    struct session *session = session_find(apply->state, op->session);
+    if (session == NULL || session->info.closing)
+        return ERR_NO_SESSION;
+    if (session->ids == NULL)
+        return ERR_NOT_PERMITTED;
+    const uint64_t number = session_number_taken(session->info.last_number);
+    if (number > INT64_MAX)
+        return ERR_TOO_MANY;
+    session_before_change(apply->state, session);
+    session_drop_results(session);
+    session->info.last_number = number;
+    session->info.timeout_ms = op->timeout_ms;
+    blob_unref(session->ids);
+    session->ids = blob_new(op->ids.at, op->ids.len);
+    session_after_change(apply->state, session);
+    apply->result->id = op->session;
+    if (apply->changes != NULL)
+        apply->changes->taken = op->session;
+    return ERR_OK;
+}
+
+/* The ids of `more` that are not there yet, behind those that are. False: they are too many. */
+static bool join_ids(uint8_t to[LIMIT_IDS_BYTES], size_t *len, struct bytes more)
+{
+    struct bytes id;
+    while (ids_next(&more, &id)) {
+        if (ids_have((struct bytes){to, *len}, id))
+            continue;
+        if (*len + id.len + 1 > LIMIT_IDS_BYTES)
+            return false;
+        memcpy(to + *len, id.at, id.len + 1); /* with its NUL */
+        *len += id.len + 1;
+    }
+    return true;
+}
+
+int apply_add_id(struct apply *apply, const struct op_add_id *op)
+{
+    struct session *session = session_find(apply->state, apply->entry->session);
+    uint8_t ids[LIMIT_IDS_BYTES];
+    size_t len = session->ids->len;
+    memcpy(ids, session->ids->bytes, len);
+    if (!join_ids(ids, &len, op->ids))
+        return ERR_TOO_BIG;
+    session_before_change(apply->state, session);
+    blob_unref(session->ids);
+    session->ids = blob_new(ids, len);
+    session_after_change(apply->state, session);
+    return ERR_OK;
+}

@@ -1,0 +1,122 @@
+#include "replica/state/base/address.h"
+
+#include <string.h>
+
+enum { V4_BYTES = 4, V6_BYTES = 16 };
+
+static int digit_value(char c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    if (c >= 'a' && c <= 'f')
+        return c - 'a' + 10;
+    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+}
+
+/* Consumes a number of at most `digits` digits. Returns false if there is no number or if it exceeds `max`. */
+static bool take_number(struct bytes *text, int base, size_t digits, unsigned max, unsigned *number)
+{
+    const char *at = text->at;
+    size_t len = 0;
+    *number = 0;
+    for (; len < text->len && len < digits; len++) {
+        int value = digit_value(at[len]);
+        if (value < 0 || value >= base)
+            break;
+        *number = *number * (unsigned)base + (unsigned)value;
+    }
+    *text = (struct bytes){at + len, text->len - len};
+    return len > 0 && *number <= max;
+}
+
+static bool take_char(struct bytes *text, char c)
+{
+    if (text->len == 0 || *(const char *)text->at != c)
+        return false;
+    *text = (struct bytes){(const char *)text->at + 1, text->len - 1};
+    return true;
+}
+
+static bool parse_v4(struct bytes text, uint8_t to[V4_BYTES])
+{
+    for (size_t i = 0; i < V4_BYTES; i++) {
+        unsigned number;
+        if ((i > 0 && !take_char(&text, '.')) || !take_number(&text, 10, 3, 255, &number))
+            return false;
+        to[i] = (uint8_t)number;
+    }
+    return text.len == 0;
+}
+
+/*
+ * Parses groups of two bytes that are separated by colons. The last two groups may be written as an IPv4 address. A
+ * single "::" stands for all missing zeros.
+ */
+static bool parse_v6(struct bytes text, uint8_t to[V6_BYTES])
+{
+    size_t len = 0, gap = V6_BYTES; /* `gap` is the offset of "::", or V6_BYTES if there is none. */
+    if (take_char(&text, ':') && (text.len == 0 || *(const char *)text.at != ':'))
+        return false;
+    while (text.len > 0) {
+        unsigned group;
+        if (take_char(&text, ':')) {
+            if (gap != V6_BYTES)
+                return false;
+            gap = len;
+            continue;
+        }
+        if (len <= V6_BYTES - V4_BYTES && parse_v4(text, to + len)) {
+            len += V4_BYTES;
+            break;
+        }
+        if (len == V6_BYTES || !take_number(&text, 16, 4, 0xffff, &group))
+            return false;
+        to[len++] = (uint8_t)(group >> 8);
+        to[len++] = (uint8_t)group;
+        if (text.len > 0 && (!take_char(&text, ':') || text.len == 0))
+            return false;
+    }
+    if (gap == V6_BYTES || len == V6_BYTES)
+        return gap == V6_BYTES && len == V6_BYTES;
+    memmove(to + V6_BYTES - (len - gap), to + gap, len - gap);
+    memset(to + gap, 0, V6_BYTES - len);
+    return true;
+}
+
+/* Returns the length of the address in bytes, or 0 if the text is malformed. */
+static size_t parse(struct bytes text, uint8_t to[V6_BYTES])
+{
+    if (parse_v4(text, to))
+        return V4_BYTES;
+    return parse_v6(text, to) ? V6_BYTES : 0;
+}
+
+/* Removes a prefix length such as "/8" from a network. Returns false if that length is not a valid number of bits. */
+static bool split_bits(struct bytes *network, bool *given, unsigned *bits)
+{
+    const char *slash = network->len == 0 ? NULL : memchr(network->at, '/', network->len);
+    *given = slash != NULL;
+    if (slash == NULL)
+        return true;
+    size_t before = (size_t)(slash - (const char *)network->at);
+    struct bytes number = {slash + 1, network->len - before - 1};
+    network->len = before;
+    return take_number(&number, 10, 3, V6_BYTES * 8, bits) && number.len == 0;
+}
+
+bool address_within(struct bytes address, struct bytes network)
+{
+    uint8_t a[V6_BYTES], b[V6_BYTES];
+    unsigned bits = 0;
+    bool given;
+    if (!split_bits(&network, &given, &bits))
+        return false;
+    size_t len = parse(network, b);
+    if (len == 0 || parse(address, a) != len || bits > len * 8)
+        return false;
+    if (!given)
+        bits = (unsigned)len * 8;
+    if (memcmp(a, b, bits / 8) != 0)
+        return false;
+    return bits % 8 == 0 || (a[bits / 8] ^ b[bits / 8]) >> (8 - bits % 8) == 0;
+}

@@ -1,0 +1,398 @@
+/* query_record.c - encodes and decodes the records of query results. All input is validated. */
+#include "replica/view/query_record.h"
+
+#include <stddef.h>
+
+#include "replica/state/access/acl_mask.h"
+#include "replica/state/base/wire.h"
+#include "replica/state/internal.h"
+#include "replica/state/record.h"
+#include "replica/state/snapshot.h"
+
+/* --- numbers: these tables define the order on the wire, so add new fields only at the end --- */
+
+struct field {
+    uint16_t at;
+    uint8_t bytes; /* 1 (a bool), 4 or 8 */
+};
+
+#define FIELD(type, name)                                                                                              \
+    {                                                                                                                  \
+        offsetof(struct type, name), sizeof((struct type *)NULL)->name                                                 \
+    }
+
+enum { LISTED_FIELDS = 7 }; /* TELL_LISTED sends only this many of node_fields. */
+
+static const struct field node_fields[] = {
+    FIELD(node_stat, id),
+    FIELD(node_stat, parent),
+    FIELD(node_stat, names),
+    FIELD(node_stat, kind),
+    FIELD(node_stat, version),
+    FIELD(node_stat, size),
+    FIELD(node_stat, unborn_of),
+    FIELD(node_stat, mode),
+    FIELD(node_stat, uid),
+    FIELD(node_stat, gid),
+    FIELD(node_stat, btime_ns),
+    FIELD(node_stat, atime_ns),
+    FIELD(node_stat, mtime_ns),
+    FIELD(node_stat, ctime_ns),
+    FIELD(node_stat, data_mtime_ns),
+    FIELD(node_stat, czxid),
+    FIELD(node_stat, mzxid),
+    FIELD(node_stat, pzxid),
+    FIELD(node_stat, change_zxid),
+    FIELD(node_stat, cversion),
+    FIELD(node_stat, aversion),
+    FIELD(node_stat, ephemeral_owner),
+    FIELD(node_stat, container),
+    FIELD(node_stat, ttl_ms),
+    FIELD(node_stat, ttl_from_ns),
+    FIELD(node_stat, children),
+    FIELD(node_stat, subdirs),
+    FIELD(node_stat, sequence),
+    FIELD(node_stat, subtree_bytes),
+    FIELD(node_stat, subtree_nodes),
+    FIELD(node_stat, max_bytes),
+    FIELD(node_stat, max_nodes),
+    FIELD(node_stat, unborn_children),
+    FIELD(node_stat, any_kind),
+    FIELD(node_stat, no_data),
+};
+
+static const struct field way_fields[] = {
+    FIELD(directory_place, mode),
+    FIELD(directory_place, uid),
+    FIELD(directory_place, gid),
+};
+
+static const struct field session_fields[] = {
+    FIELD(session_info, id),         FIELD(session_info, timeout_ms), FIELD(session_info, last_number),
+    FIELD(session_info, ephemerals), FIELD(session_info, locks),      FIELD(session_info, opened_ns),
+    FIELD(session_info, pid),        FIELD(session_info, client),
+};
+
+static const struct field lock_fields[] = {
+    FIELD(lock_info, id),      FIELD(lock_info, space), FIELD(lock_info, exclusive),    FIELD(lock_info, waiting),
+    FIELD(lock_info, session), FIELD(lock_info, owner), FIELD(lock_info, handle),       FIELD(lock_info, start),
+    FIELD(lock_info, end),     FIELD(lock_info, lock),  FIELD(lock_info, granted_zxid), FIELD(lock_info, since_ns),
+    FIELD(lock_info, pid),
+};
+
+static const struct field access_fields[] = {
+    FIELD(told_access, read),       FIELD(told_access, write),
+    FIELD(told_access, all),        FIELD(told_access, fixed),
+    FIELD(told_access, uid),        FIELD(told_access, gid),
+    FIELD(told_access, has_room),   FIELD(told_access, room.bytes),
+    FIELD(told_access, room.nodes), FIELD(told_access, room.tree_bytes),
+};
+
+static const struct field principal_fields[] = {
+    FIELD(told_principal, granted_keys), FIELD(told_principal, has_mount_key), FIELD(told_principal, whole),
+    FIELD(told_principal, fixed),        FIELD(told_principal, uid),           FIELD(told_principal, gid),
+};
+
+#define COUNT(fields) (sizeof(fields) / sizeof *(fields))
+
+static void put_varint(struct writer *out, uint64_t value)
+{
+    for (; value >= 0x80; value >>= 7)
+        put_u8(out, (uint8_t)(value | 0x80));
+    put_u8(out, (uint8_t)value);
+}
+
+static uint64_t get_varint(struct reader *in)
+{
+    uint64_t value = 0;
+    for (unsigned shift = 0; shift < 64; shift += 7) {
+        uint8_t byte = get_u8(in);
+        value |= (uint64_t)(byte & 0x7f) << shift;
+        if ((byte & 0x80) == 0)
+            return value;
+    }
+    in->bad = true;
+    return 0;
+}
+
+static void put_fields(struct writer *out, const void *from, const struct field *fields, size_t count)
+{
+    put_u8(out, (uint8_t)count);
+    for (size_t i = 0; i < count; i++) {
+        const uint8_t *at = (const uint8_t *)from + fields[i].at;
+        uint64_t wide = 0;
+        uint32_t narrow = 0;
+        if (fields[i].bytes == sizeof wide)
+            memcpy(&wide, at, sizeof wide);
+        else if (fields[i].bytes == sizeof narrow)
+            memcpy(&narrow, at, sizeof narrow);
+        else
+            narrow = *at;
+        put_varint(out, wide | narrow);
+    }
+}
+
+static void set_field(struct reader *in, void *to, struct field field, uint64_t value)
+{
+    uint8_t *at = (uint8_t *)to + field.at;
+    uint32_t narrow = (uint32_t)value;
+    if (field.bytes == sizeof value) {
+        memcpy(at, &value, sizeof value);
+    } else if (field.bytes == sizeof narrow) {
+        in->bad |= value > UINT32_MAX;
+        memcpy(at, &narrow, sizeof narrow);
+    } else {
+        in->bad |= value > 1;
+        *at = value == 1;
+    }
+}
+
+/* Fields that were not sent keep their values, and unknown fields are ignored. */
+static void get_fields(struct reader *in, void *to, const struct field *fields, size_t count)
+{
+    size_t sent = get_u8(in);
+    for (size_t i = 0; i < sent; i++) {
+        uint64_t value = get_varint(in);
+        if (i < count)
+            set_field(in, to, fields[i], value);
+    }
+}
+
+/* --- texts --- */
+
+static void put_text(struct writer *out, struct bytes text)
+{
+    put_varint(out, text.len);
+    put_bytes(out, text.at, text.len);
+    put_u8(out, 0);
+}
+
+static struct bytes get_text(struct reader *in)
+{
+    uint64_t len = get_varint(in);
+    struct bytes text = get_bytes(in, len);
+    in->bad |= get_u8(in) != 0;
+    return in->bad ? (struct bytes){"", 0} : text;
+}
+
+static void get_string(struct reader *in, char *to, size_t cap)
+{
+    struct bytes text = get_text(in);
+    in->bad |= text.len >= cap;
+    if (!in->bad)
+        memcpy(to, text.at, text.len + 1);
+}
+
+/* --- writing --- */
+
+static void add_head(struct record_queue *queue, enum told_kind kind, const uint8_t *head, const struct writer *end)
+{
+    record_queue_add(queue, (uint8_t)kind, &(struct payload){.head = {head, (size_t)(end->at - head)}});
+}
+
+/* Adds a record that ends with a text which may be too long for the head. */
+static void add_with_text(struct record_queue *queue, enum told_kind kind, const uint8_t *head, struct writer *end,
+                          struct bytes text)
+{
+    put_varint(end, text.len);
+    record_queue_add(queue, (uint8_t)kind,
+                     &(struct payload){.head = {head, (size_t)(end->at - head)}, .first = text, .second = {"", 1}});
+}
+
+void tell_add_node(struct record_queue *queue, const struct node *name, enum query_detail detail, bool masks)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES], masked[LIMIT_ACL_BYTES];
+    struct node_stat stat;
+    struct writer out = {head};
+    node_stat(name, &stat);
+    put_fields(&out, &stat, node_fields, detail == TELL_LISTED ? LISTED_FIELDS : COUNT(node_fields));
+    put_text(&out, node_name(name));
+    if (detail != TELL_CONTENT) {
+        add_head(queue, TOLD_NODE, head, &out);
+        return;
+    }
+    const struct more *more = node_target(name)->more;
+    struct payload payload = {.data = node_data(name),
+                              .second = masks ? acl_mask(node_acl(name), masked) : node_acl(name)};
+    if (more != NULL)
+        payload.first = blob_bytes(more->attr.xattrs);
+    put_text(&out, node_policy(name));
+    put_varint(&out, payload.first.len);
+    put_varint(&out, payload.second.len);
+    payload.head = (struct bytes){head, (size_t)(out.at - head)};
+    record_queue_add(queue, TOLD_NODE, &payload);
+}
+
+void tell_add_way(struct record_queue *queue, const struct node *directory)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    struct directory_place place;
+    directory_place_of(directory, &place);
+    put_fields(&out, &place, way_fields, COUNT(way_fields));
+    add_head(queue, TOLD_WAY, head, &out);
+}
+
+void tell_add_session(struct record_queue *queue, const struct session_info *info)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_fields(&out, info, session_fields, COUNT(session_fields));
+    put_text(&out, bytes_of_text(info->host));
+    add_head(queue, TOLD_SESSION, head, &out);
+}
+
+void tell_add_locked(struct record_queue *queue, uint64_t id, struct bytes path)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_varint(&out, id);
+    add_with_text(queue, TOLD_LOCKED, head, &out, path);
+}
+
+void tell_add_lock(struct record_queue *queue, const struct lock_info *info, const char *host)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_fields(&out, info, lock_fields, COUNT(lock_fields));
+    put_text(&out, bytes_of_text(info->command));
+    put_text(&out, bytes_of_text(host));
+    add_head(queue, TOLD_LOCK, head, &out);
+}
+
+void tell_add_access(struct record_queue *queue, const struct told_access *may, const char *name, struct bytes grant)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_fields(&out, may, access_fields, COUNT(access_fields));
+    put_text(&out, bytes_of_text(name));
+    add_with_text(queue, TOLD_ACCESS, head, &out, grant);
+}
+
+void tell_add_principal(struct record_queue *queue, const struct told_principal *is, const char *name)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_fields(&out, is, principal_fields, COUNT(principal_fields));
+    put_text(&out, bytes_of_text(name));
+    add_head(queue, TOLD_PRINCIPAL, head, &out);
+}
+
+void tell_add_grant(struct record_queue *queue, bool write, struct bytes path)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_u8(&out, write);
+    add_with_text(queue, TOLD_GRANT, head, &out, path);
+}
+
+void tell_add_members(struct record_queue *queue, struct bytes list)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES] = {0};
+    struct writer out = {head};
+    add_with_text(queue, TOLD_MEMBERS, head, &out, list);
+}
+
+void tell_add_state(struct record_queue *queue, const struct state *state)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_u64(&out, state_zxid(state));
+    put_u64(&out, state_digest(state));
+    add_head(queue, TOLD_STATE, head, &out);
+}
+
+/* --- reading --- */
+
+static void get_node(struct reader *in, struct told *told)
+{
+    get_fields(in, &told->node.stat, node_fields, COUNT(node_fields));
+    told->node.name = get_text(in);
+    in->bad |= told->node.stat.kind < KIND_DIRECTORY || told->node.stat.kind > KIND_SYMLINK;
+    told->node.policy = told->node.xattrs = told->node.acl = told->node.data = (struct bytes){"", 0};
+    if (in->bad || in->left == 0)
+        return;
+    told->node.has_content = true;
+    told->node.policy = get_text(in);
+    uint64_t xattrs_len = get_varint(in), acl_len = get_varint(in);
+    told->node.xattrs = get_bytes(in, xattrs_len);
+    told->node.acl = get_bytes(in, acl_len);
+    told->node.data = get_bytes(in, in->left);
+    in->bad |= !xattr_valid(told->node.xattrs);
+    if (told->node.stat.kind == KIND_FILE)
+        told->node.stat.special = xattr_special(told->node.xattrs);
+}
+
+static void get_lock(struct reader *in, struct told *told)
+{
+    get_fields(in, &told->lock.info, lock_fields, COUNT(lock_fields));
+    get_string(in, told->lock.info.command, sizeof told->lock.info.command);
+    get_string(in, told->lock.host, sizeof told->lock.host);
+    in->bad |= told->lock.info.space < LOCK_FLOCK || told->lock.info.space > LOCK_POSIX;
+}
+
+static void get_told(struct reader *in, struct told *told)
+{
+    switch (told->kind) {
+    case TOLD_NODE:
+        get_node(in, told);
+        break;
+    case TOLD_WAY:
+        get_fields(in, &told->way, way_fields, COUNT(way_fields));
+        break;
+    case TOLD_SESSION:
+        get_fields(in, &told->session, session_fields, COUNT(session_fields));
+        get_string(in, told->session.host, sizeof told->session.host);
+        break;
+    case TOLD_LOCKED:
+        told->locked.id = get_varint(in);
+        told->locked.path = get_text(in);
+        break;
+    case TOLD_LOCK:
+        get_lock(in, told);
+        break;
+    case TOLD_ACCESS:
+        get_fields(in, &told->access.may, access_fields, COUNT(access_fields));
+        told->access.name = get_text(in);
+        told->access.grant = get_text(in);
+        break;
+    case TOLD_PRINCIPAL:
+        get_fields(in, &told->principal.is, principal_fields, COUNT(principal_fields));
+        told->principal.name = get_text(in);
+        break;
+    case TOLD_GRANT:
+        told->grant.write = get_u8(in) != 0;
+        told->grant.path = get_text(in);
+        break;
+    case TOLD_MEMBERS:
+        told->members = get_text(in);
+        break;
+    case TOLD_STATE:
+        told->state.zxid = get_u64(in);
+        told->state.digest = get_u64(in);
+        break;
+    default:
+        in->bad = true;
+    }
+}
+
+bool told_next(struct bytes *from, struct told *told)
+{
+    struct reader in = {from->at, from->len, false};
+    if (from->len == 0)
+        return false;
+    uint32_t len = get_u32(&in);
+    *told = (struct told){.kind = get_u8(&in)};
+    struct bytes payload = get_bytes(&in, len);
+    struct reader record = {payload.at, payload.len, in.bad};
+    get_told(&record, told);
+    if (record.bad)
+        return false;
+    *from = (struct bytes){in.at, in.left};
+    return true;
+}
+
+bool told_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value)
+{
+    return xattr_next(xattrs, name, value);
+}

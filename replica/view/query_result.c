@@ -1,0 +1,421 @@
+#include "replica/view/query_result.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+#include "replica/state/access/acl_mask.h"
+#include "replica/state/internal.h"
+#include "replica/state/principal.h"
+#include "replica/state/walk.h"
+#include "replica/view/query_past.h"
+#include "replica/view/query_record.h"
+
+enum {
+    LOOKS = 4096,    /* One call of tell_read visits at most this many znodes or other items. */
+    LEAST_BYTES = 64 /* the minimum size of a znode's record */
+};
+
+struct telling {
+    struct state *state;
+    struct state *now;      /* the current state if `state` is an earlier one, otherwise NULL */
+    const struct node *top; /* with `now`: the queried znode in the earlier state */
+    uint64_t place;         /* with `now`: the id of the znode now at that path, or of its nearest ancestor */
+    uint64_t principal;
+    uint64_t told; /* bytes of the result so far */
+    struct query query;
+    struct walk walk; /* for QUERY_NODES */
+    uint64_t id;      /* the last session or locked znode that was sent, or the next principal */
+    bool done;
+    struct record_queue queue;
+};
+
+/*
+ * Returns the current znode whose permissions apply to an old one: the znode itself, or its nearest ancestor that still
+ * exists. If none up to `top` exists, returns the znode `place`.
+ */
+static const struct node *find_living(const struct telling *telling, const struct node *node)
+{
+    const struct node *living = NULL;
+    for (; living == NULL && node != NULL; node = node == telling->top ? NULL : node->parent)
+        living = state_node(telling->now, node_target(node)->id);
+    return living != NULL ? living : state_node(telling->now, telling->place);
+}
+
+static bool may_read_now(const struct telling *telling, const struct node *living)
+{
+    return principal_may_read_all(telling->now, telling->principal) ||
+           (living != NULL && principal_may_read(telling->now, telling->principal, living));
+}
+
+/* A znode that has since been moved out of the principal's grants is hidden from the history too, even its name. */
+static bool is_in_reach(const struct telling *telling, const struct node *node)
+{
+    if (telling->now == NULL)
+        return true;
+    const struct node *living = find_living(telling, node);
+    return may_read_now(telling, living) || (living != NULL && may_read_now(telling, living->parent));
+}
+
+/*
+ * A principal sees a directory's history only from the time of the grant, because the directory may have had another's
+ * data before. A principal that may read everything now may read all history too.
+ */
+static bool might_read_then(const struct telling *telling, const struct node *node)
+{
+    return principal_may_read_all(telling->now, telling->principal) ||
+           principal_may_read(telling->state, telling->principal, node);
+}
+
+/* This is the read check for everything that a result reveals about the tree. */
+static bool may_read(const struct telling *telling, const struct node *node)
+{
+    if (telling->now == NULL)
+        return principal_may_read(telling->state, telling->principal, node);
+    return may_read_now(telling, find_living(telling, node)) &&
+           principal_modes_allow(telling->now, telling->principal, node) && might_read_then(telling, node) &&
+           tell_successor_allows(telling->now, telling->principal, node);
+}
+
+/* A file may be read under any of its names, but a name outside the grants is neither listed nor confirmed. */
+static bool reaches_name(const struct telling *telling, const struct node *name)
+{
+    return (telling->now != NULL && principal_may_read_all(telling->now, telling->principal)) ||
+           principal_reaches_name(telling->state, telling->principal, name);
+}
+
+/* A principal sees a name if it may read the directory, or if it may read the znode and the name is in its grants. */
+static bool may_see(const struct telling *telling, const struct node *node)
+{
+    return (may_read(telling, node) && reaches_name(telling, node)) ||
+           (node->parent != NULL && may_read(telling, node->parent));
+}
+
+/* Returns the znode under its oldest name within the principal's grants, or `node` if it has no such name. */
+static const struct node *by_seen_name(const struct telling *telling, const struct node *node)
+{
+    const struct node *name = node;
+    while (name != NULL && !reaches_name(telling, name))
+        name = node_next_name(name);
+    return name != NULL ? name : node;
+}
+
+/* Turns "not found" into ERR_ACCESS if the principal may not see the directory in which the lookup failed. */
+static int code_for(const struct telling *telling, struct where at, int code)
+{
+    const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(telling->state, at) : NULL;
+    if (telling->now != NULL) /* The grants were already checked against the current tree. */
+        return node == NULL || principal_modes_allow(telling->now, telling->principal, node) ? code : ERR_ACCESS;
+    return node == NULL || may_see(telling, node) ? code : ERR_ACCESS;
+}
+
+/* Returns the queried znode, or NULL with the reason in *code. */
+static const struct node *find_top(const struct telling *telling, const struct query *query, int *code)
+{
+    const struct node *top = state_find(telling->state, query->at, code);
+    if (query->at.path.len == 0)
+        top = by_seen_name(telling, top);
+    if (top == NULL)
+        *code = code_for(telling, query->at, *code);
+    else if (!may_see(telling, top))
+        *code = ERR_ACCESS;
+    else if (!is_in_reach(telling, top))
+        *code = ERR_NO_NODE;
+    return *code == ERR_OK ? top : NULL;
+}
+
+/* Returns the absolute path of a name, without a NUL. The caller frees it. */
+static struct bytes path_from_root(const struct node *node)
+{
+    size_t len = node->parent == NULL;
+    for (const struct node *at = node; at->parent != NULL; at = at->parent)
+        len += 1 + node_name(at).len;
+    char *path = mem_alloc(len), *to = path + len;
+    *path = '/';
+    for (const struct node *at = node; at->parent != NULL; at = at->parent) {
+        struct bytes name = node_name(at);
+        to -= name.len;
+        memcpy(to, name.at, name.len);
+        *--to = '/';
+    }
+    return (struct bytes){path, len};
+}
+
+/* Answers QUERY_ACCESS. The answer does not reveal whether a path outside the grants exists. */
+static void tell_access(struct telling *telling, struct where at)
+{
+    const struct state *state = telling->state;
+    const struct node *nearest = tree_nearest(state, at);
+    const struct node *node = nearest != NULL && (at.path.len == 0 || reaches_name(telling, nearest)) ? nearest : NULL;
+    struct principal_info info = {0};
+    struct told_access may = {.all = principal_may_all(state, telling->principal)};
+    state_principal(state, telling->principal, &info);
+    may.fixed = info.fixed;
+    may.uid = info.uid;
+    may.gid = info.gid;
+    may.read = node != NULL && may_read(telling, node);
+    may.write = node != NULL && principal_may(state, telling->principal, node, ACL_WRITE | ACL_CREATE);
+    int code;
+    may.has_room = may.write;
+    if (may.has_room)
+        may.room = room_below(state, state_find(state, at, &code) != NULL ? node->parent : node);
+    const struct node *grant =
+        may.read || may.write ? principal_grant(state, telling->principal, node, may.write) : NULL;
+    struct bytes path = grant != NULL ? path_from_root(grant) : (struct bytes){"", 0};
+    tell_add_access(&telling->queue, &may, info.name, path);
+    if (grant != NULL)
+        free((void *)(uintptr_t)path.at);
+}
+
+static bool may_ask(const struct telling *telling, enum query_kind kind)
+{
+    if (kind == QUERY_SESSIONS || kind == QUERY_MEMBERS)
+        return principal_may_all(telling->state, telling->principal);
+    return kind != QUERY_PRINCIPALS || principal_may_read_all(telling->state, telling->principal);
+}
+
+static struct telling *begin_answer(const struct telling *telling, const struct query *query, int *code)
+{
+    struct telling *kept;
+    const struct node *top = NULL;
+    *code = ERR_OK;
+    if (query->kind == QUERY_NODES)
+        top = find_top(telling, query, code);
+    else if (!may_ask(telling, query->kind))
+        *code = ERR_ACCESS;
+    if (*code != ERR_OK)
+        return NULL;
+    kept = mem_new(sizeof *kept);
+    *kept = *telling;
+    kept->query = *query;
+    kept->query.at = (struct where){0}; /* The path is only borrowed, and is not needed after this call. */
+    record_queue_init(&kept->queue);
+    if (query->kind == QUERY_ACCESS)
+        tell_access(kept, query->at);
+    if (top != NULL)
+        walk_begin(kept->state, &kept->walk, top, query->depth);
+    return kept;
+}
+
+struct telling *tell_begin(struct state *state, uint64_t principal, const struct query *query, int *code)
+{
+    return begin_answer(&(struct telling){.state = state, .principal = principal}, query, code);
+}
+
+/* Only principals with full access get this early check, because subtree sums count znodes that others may not see. */
+static bool is_too_big(const struct telling *telling)
+{
+    struct node_stat stat;
+    if (telling->query.max_bytes == 0 || telling->top == NULL || !principal_may_all(telling->now, telling->principal))
+        return false;
+    node_stat(telling->walk.top, &stat);
+    return stat.subtree_bytes + stat.subtree_nodes * LEAST_BYTES > telling->query.max_bytes;
+}
+
+/*
+ * Returns the znode that is now at the place of a QUERY_PAST. If a path from the root no longer exists, returns its
+ * nearest existing ancestor. Returns NULL with the reason in *code if the query is refused.
+ */
+static const struct node *find_successor(struct state *now, uint64_t principal, const struct query *query, int *code)
+{
+    const struct telling asked = {.state = now, .principal = principal};
+    const struct node *place = find_top(&asked, query, code);
+    if ((*code != ERR_NO_NODE && *code != ERR_NOT_DIR) || query->at.id != ROOT_ID || query->at.path.len == 0)
+        return place;
+    *code = ERR_OK;
+    return tree_nearest(now, query->at);
+}
+
+struct bytes tell_past_path(struct state *now, uint64_t principal, const struct query *query, int *code)
+{
+    const struct node *place = find_successor(now, principal, query, code);
+    if (place == NULL || query->at.id == ROOT_ID)
+        return (struct bytes){mem_copy(query->at.path.at, query->at.path.len), query->at.path.len};
+    const struct bytes absolute = path_from_root(place);
+    const struct bytes path = {mem_copy((const char *)absolute.at + 1, absolute.len - 1), absolute.len - 1};
+    free((void *)(uintptr_t)absolute.at);
+    return path;
+}
+
+struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
+                                int *code)
+{
+    const struct node *place = find_successor(now, principal, query, code);
+    if (place == NULL)
+        return NULL;
+    struct telling asked = {.state = then, .now = now, .principal = principal, .place = node_target(place)->id};
+    const struct bytes path = tell_past_path(now, principal, query, code);
+    struct query old = *query;
+    old.kind = QUERY_NODES;
+    old.at = (struct where){ROOT_ID, path};
+    asked.top = state_find(then, old.at, code);
+    struct telling *telling = begin_answer(&asked, &old, code);
+    if (query->way_from != 0 && asked.top == NULL && (*code == ERR_NO_NODE || *code == ERR_NOT_DIR)) {
+        telling = begin_answer(&asked, query, code);
+        telling->done = true;
+    }
+    if (query->way_from != 0 && telling != NULL)
+        tell_way(&telling->queue, then, now, principal, &old);
+    free((void *)(uintptr_t)path.at);
+    if (telling == NULL || !is_too_big(telling))
+        return telling;
+    tell_end(telling);
+    *code = ERR_TOO_BIG;
+    return NULL;
+}
+
+void tell_end(struct telling *telling)
+{
+    if (telling->query.kind == QUERY_NODES)
+        walk_end(telling->state, &telling->walk);
+    record_queue_free(&telling->queue);
+    free(telling);
+}
+
+/* A password digest in an old ACL list is shown only if the principal could change the list then and may do so now. */
+static bool masks_acl(const struct telling *telling, const struct node *node)
+{
+    if (telling->now == NULL)
+        return acl_is_masked(telling->state, telling->principal, node);
+    return !principal_may_all(telling->now, telling->principal) &&
+           !(principal_may(telling->state, telling->principal, node, ACL_ADMIN) &&
+             principal_may(telling->now, telling->principal, find_living(telling, node), ACL_ADMIN));
+}
+
+static bool tell_node(struct telling *telling)
+{
+    const struct node *node = walk_next(&telling->walk);
+    if (node == NULL)
+        return false;
+    enum query_detail detail = telling->query.detail;
+    if (detail == TELL_CONTENT && !may_read(telling, node))
+        detail = TELL_STAT;
+    if (node == telling->walk.top || (may_read(telling, node->parent) && is_in_reach(telling, node)))
+        tell_add_node(&telling->queue, node, detail, detail == TELL_CONTENT && masks_acl(telling, node));
+    return true;
+}
+
+static bool tell_session(struct telling *telling)
+{
+    struct session_info info;
+    bool found = state_next_session(telling->state, &telling->id, &info);
+    if (found)
+        tell_add_session(&telling->queue, &info);
+    return found;
+}
+
+/* A path is shown only if the principal could find it by listing directories, starting from a granted one. */
+static bool may_list_path(const struct telling *telling, const struct node *name)
+{
+    if (principal_may_read_all(telling->state, telling->principal))
+        return true;
+    for (const struct node *at = name; at->parent != NULL; at = at->parent)
+        if (!may_read(telling, at->parent))
+            return principal_grant(telling->state, telling->principal, at, false) == at;
+    return may_see(telling, name);
+}
+
+/* Adds the locks of the next locked znode, which are about SHARE_TOTAL(LIMIT_NODE_LOCKS) records at most. */
+static bool tell_locks(struct telling *telling)
+{
+    struct lock_info info;
+    if (!state_next_locked(telling->state, &telling->id))
+        return false;
+    const struct node *node = state_node(telling->state, telling->id);
+    while (node != NULL && !may_list_path(telling, node))
+        node = node_next_name(node);
+    if (node == NULL && !principal_may_all(telling->state, telling->principal))
+        return true;
+    struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};
+    tell_add_locked(&telling->queue, telling->id, path);
+    free((void *)(uintptr_t)path.at);
+    for (struct lock_walk walk = {.id = telling->id}; state_lock_next(telling->state, &walk, &info);) {
+        struct session_info session = {0};
+        state_session(telling->state, info.session, &session);
+        tell_add_lock(&telling->queue, &info, session.host);
+    }
+    return true;
+}
+
+/* Goes by id and not by index, because the table may change between two parts of the answer. */
+static bool find_next_principal(const struct telling *telling, struct principal_info *info)
+{
+    const struct state *state = telling->state;
+    size_t index = 0;
+    if (telling->id == PRINCIPAL_MOUNT) /* "mount" is in the table only after it was changed. */
+        return state_principal(state, PRINCIPAL_MOUNT, info);
+    while (index < state->principal_count && state->principals[index].id < telling->id)
+        index++;
+    return state_next_principal(state, &index, info);
+}
+
+static bool tell_principal(struct telling *telling)
+{
+    struct principal_info info;
+    if (!find_next_principal(telling, &info))
+        return false;
+    telling->id = info.id + 1;
+    const struct told_principal is = {.granted_keys = info.key_count,
+                                      .has_mount_key = info.id == PRINCIPAL_MOUNT && !info.ended,
+                                      .whole = info.whole,
+                                      .fixed = info.fixed,
+                                      .uid = info.uid,
+                                      .gid = info.gid};
+    tell_add_principal(&telling->queue, &is, info.name);
+    for (uint32_t i = 0; i < info.grant_count; i++) {
+        const struct node *node = state_node(telling->state, info.grants[i].id);
+        struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};
+        tell_add_grant(&telling->queue, info.grants[i].write, path);
+        free((void *)(uintptr_t)path.at);
+    }
+    return true;
+}
+
+static bool tell_members(struct telling *telling)
+{
+    uint64_t zxid;
+    if (telling->id++ == 0)
+        tell_add_members(&telling->queue, state_membership(telling->state, &zxid));
+    return telling->id == 1;
+}
+
+/* Queues the records of the next item, or none if the principal may not see it. Returns false at the end. */
+static bool tell_more(struct telling *telling)
+{
+    switch (telling->query.kind) {
+    case QUERY_NODES:
+        return tell_node(telling);
+    case QUERY_SESSIONS:
+        return tell_session(telling);
+    case QUERY_LOCKS:
+        return tell_locks(telling);
+    case QUERY_PRINCIPALS:
+        return tell_principal(telling);
+    case QUERY_MEMBERS:
+        return tell_members(telling);
+    case QUERY_ACCESS: /* begin_answer has queued the only record. */
+        return false;
+    default:
+        if (telling->id++ == 0)
+            tell_add_state(&telling->queue, telling->state);
+        return telling->id == 1;
+    }
+}
+
+int tell_read(struct telling *telling, void *to, size_t cap, size_t *len, bool *last)
+{
+    *len = 0;
+    for (int looks = 0; looks < LOOKS && *len < cap; looks++) {
+        *len += record_queue_read(&telling->queue, (uint8_t *)to + *len, cap - *len);
+        if (telling->queue.first == NULL && !telling->done)
+            telling->done = !tell_more(telling);
+        if (telling->queue.first == NULL && telling->done)
+            break;
+    }
+    *last = telling->queue.first == NULL && telling->done;
+    telling->told += *len;
+    if (telling->query.max_bytes != 0 && telling->told > telling->query.max_bytes)
+        return ERR_TOO_BIG;
+    bool gone = telling->query.kind == QUERY_NODES && telling->walk.top == NULL;
+    return gone ? ERR_BUSY : ERR_OK;
+}

@@ -1,0 +1,360 @@
+/*
+ * subscriptions_missed.c - keeps the newest changes of the tree, and sends a mount that reconnects those that it
+ * missed. See subscriptions.h.
+ *
+ * Every replica keeps all changes, since a mount may come from another replica. Each entry also keeps the former place
+ * of each directory that it moved, removed or gave other modes. Those places show where a directory was at any kept
+ * moment. A name is therefore sent only if the mount subscribed to it then, and was allowed to list it then.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/view/subscriptions_internal.h"
+
+/* One allocation holds the entry, its changes, its places and its names. */
+struct past_entry {
+    struct past_entry *prev, *next;
+    uint64_t zxid, session, number;
+    uint32_t change_count, place_count;
+    struct change changes[];
+};
+
+/* A znode whose changes the mount has missed. */
+struct interest {
+    uint64_t id;
+    enum hold_kind kind; /* 0: a file that had a name in a held directory, and whose other names do not count */
+    bool followed;       /* The mount did not request it. It has moved out of what the mount requested. */
+    UT_hash_handle hh;
+};
+
+/* --- remembering --- */
+
+static struct directory_place *places_of(const struct past_entry *entry)
+{
+    return (struct directory_place *)(void *)(uintptr_t)(entry->changes + entry->change_count);
+}
+
+static size_t name_bytes(const char *name)
+{
+    return name ? strlen(name) + 1 : 0;
+}
+
+static char *copy_name(char **text, const char *name)
+{
+    char *copy = name ? memcpy(*text, name, name_bytes(name)) : NULL;
+    *text += name_bytes(name);
+    return copy;
+}
+
+static void fill_entry(struct past_entry *entry, const struct changes *changes, const struct touches *touches)
+{
+    struct change *change = entry->changes;
+    struct directory_place *place = places_of(entry);
+    char *text = (char *)(place + entry->place_count);
+    for (size_t i = 0; i < changes->count; i++) {
+        if (!change_is_of_tree(&changes->list[i]))
+            continue;
+        *change = changes->list[i];
+        change->name = copy_name(&text, change->name);
+        change->to_name = copy_name(&text, change->to_name);
+        change++->access = NULL;
+    }
+    for (size_t i = 0; i < touches->count; i++)
+        if (changes_reach(&touches->list[i]))
+            *place++ = touches->list[i].place;
+}
+
+static void drop_oldest_entry(struct holds *holds)
+{
+    struct past_entry *oldest = holds->past;
+    DL_DELETE(holds->past, oldest);
+    holds->past_changes -= oldest->change_count;
+    holds->past_from = oldest->zxid;
+    free(oldest);
+}
+
+void holds_forget_past(struct holds *holds)
+{
+    while (holds->past)
+        drop_oldest_entry(holds);
+}
+
+/* A gap before `zxid` means that the state was replaced, by a snapshot or after the log was cut. */
+static void begin_past_at(struct holds *holds, uint64_t zxid)
+{
+    holds_forget_past(holds);
+    holds->past_from = holds->past_to = zxid;
+}
+
+static void add_entry(struct holds *holds, const struct changes *changes)
+{
+    const struct touches *touches = &holds->touches;
+    size_t count = 0, place_count = 0, text_bytes = 0;
+    if (touches->after_zxid != holds->past_to)
+        begin_past_at(holds, touches->after_zxid);
+    holds->past_to = changes->zxid;
+    for (size_t i = 0; i < changes->count; i++) {
+        count += change_is_of_tree(&changes->list[i]);
+        text_bytes += name_bytes(changes->list[i].name) + name_bytes(changes->list[i].to_name);
+    }
+    if (count > LIMIT_MISSED_CHANGES)
+        begin_past_at(holds, changes->zxid);
+    if (count == 0 || count > LIMIT_MISSED_CHANGES)
+        return;
+    for (size_t i = 0; i < touches->count; i++)
+        place_count += changes_reach(&touches->list[i]);
+    while (holds->past && holds->past_changes + count > LIMIT_MISSED_CHANGES)
+        drop_oldest_entry(holds);
+    struct past_entry *entry = mem_alloc(sizeof *entry + count * sizeof *entry->changes +
+                                         place_count * sizeof(struct directory_place) + text_bytes);
+    *entry = (struct past_entry){.zxid = changes->zxid,
+                                 .session = changes->session,
+                                 .number = changes->number,
+                                 .change_count = (uint32_t)count,
+                                 .place_count = (uint32_t)place_count};
+    fill_entry(entry, changes, touches);
+    DL_APPEND(holds->past, entry);
+    holds->past_changes += count;
+}
+
+void holds_remember(struct holds *holds, const struct changes *changes)
+{
+    add_entry(holds, changes);
+    touches_clear(&holds->touches);
+}
+
+/* --- where directories were --- */
+
+/* A directory's place before the entry `zxid`. */
+struct old_place {
+    const struct directory_place *place;
+    uint64_t zxid;
+};
+
+/* The tree after the entry `zxid`. */
+struct old_tree {
+    const struct state *state;
+    struct old_place *places; /* of all missed entries, by id and then by zxid */
+    size_t count;
+    uint64_t zxid;
+};
+
+static int compare_old_places(const void *a, const void *b)
+{
+    const struct old_place *first = a, *second = b;
+    const int by_id = number_compare(&first->place->id, &second->place->id);
+    return by_id ? by_id : number_compare(&first->zxid, &second->zxid);
+}
+
+static struct old_tree index_places(const struct state *state, const struct past_entry *entry)
+{
+    struct old_tree tree = {.state = state};
+    size_t capacity = 0;
+    for (; entry; entry = entry->next) {
+        tree.places = mem_reserve(tree.places, &capacity, tree.count + entry->place_count, sizeof *tree.places);
+        for (uint32_t i = 0; i < entry->place_count; i++)
+            tree.places[tree.count++] = (struct old_place){&places_of(entry)[i], entry->zxid};
+    }
+    if (tree.count > 1)
+        qsort(tree.places, tree.count, sizeof *tree.places, compare_old_places);
+    return tree;
+}
+
+/* The first later entry that changed a directory's place knows where the directory was. Without such an entry the
+ * directory is still there. A directory that was made later is found where it was made, which does no harm: no earlier
+ * change names it. */
+static bool find_old_directory(const void *arg, uint64_t id, struct directory_place *place)
+{
+    const struct old_tree *tree = arg;
+    const struct old_place key = {&(struct directory_place){.id = id}, tree->zxid};
+    size_t from = 0, to = tree->count;
+    while (from < to) {
+        const size_t middle = from + (to - from) / 2;
+        if (compare_old_places(&tree->places[middle], &key) <= 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    if (from == tree->count || tree->places[from].place->id != id)
+        return find_present_directory(tree->state, id, place);
+    *place = *tree->places[from].place;
+    return true;
+}
+
+/* --- what the mount held --- */
+
+static struct interest *find_interest(const struct holder *holder, uint64_t id)
+{
+    struct interest *interest;
+    HASH_FIND(hh, holder->interests, &id, sizeof id, interest);
+    return interest;
+}
+
+static void add_interest(struct holder *holder, uint64_t id, enum hold_kind kind, bool followed)
+{
+    struct interest *interest = find_interest(holder, id);
+    if (!interest) {
+        interest = mem_new(sizeof *interest);
+        *interest = (struct interest){.id = id, .kind = kind, .followed = followed};
+        HASH_ADD(hh, holder->interests, id, sizeof interest->id, interest);
+    }
+    interest->followed |= followed && !interest->kind;
+    interest->kind = kind > interest->kind ? kind : interest->kind;
+}
+
+void holder_drop_interests(struct holder *holder)
+{
+    struct interest *interest = holder->interests;
+    HASH_CLEAR(hh, holder->interests);
+    while (interest) {
+        struct interest *next = interest->hh.next;
+        free(interest);
+        interest = next;
+    }
+}
+
+int holder_ask_missed(struct holder *holder, uint64_t zxid, const struct hold_ask *asks, size_t count, uint64_t number)
+{
+    if (holder->asked_missed)
+        return ERR_TOO_MANY;
+    holder->asked_missed = true;
+    for (size_t i = 0; i < count; i++)
+        if (!asks[i].path.len && (asks[i].kind <= HOLD_ALL || asks[i].kind == HOLD_KEEP))
+            add_interest(holder, asks[i].id, asks[i].kind == HOLD_KEEP ? HOLD_ALL : asks[i].kind, false);
+    holder_add_job(holder, &(struct job){.kind = HOLD_MISSED, .id = zxid, .number = number}, false);
+    return ERR_OK;
+}
+
+/* Returns how the mount held the names in a directory: by HOLD_ALL, by HOLD_NAMES, or not (0). */
+static enum hold_kind held_names(const struct holder *holder, const struct old_tree *tree, uint64_t directory)
+{
+    const struct interest *own = find_interest(holder, directory);
+    struct directory_place place = {.parent = directory};
+    while (find_old_directory(tree, place.parent, &place)) {
+        const struct interest *interest = find_interest(holder, place.id);
+        if (interest && interest->kind == HOLD_ALL)
+            return HOLD_ALL;
+    }
+    return own && own->kind == HOLD_NAMES ? HOLD_NAMES : 0;
+}
+
+static bool takes_name(const struct change *change)
+{
+    return change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
+}
+
+/* A file can be changed under a name that is not held while another of its names is held. holder_has_file knows the
+ * files for which that is still so. This finds the files that have lost one of the two names since. */
+static void note_former_names(struct holder *holder, struct old_tree tree, const struct past_entry *entry)
+{
+    for (; entry; tree.zxid = entry->zxid, entry = entry->next) {
+        for (const struct change *change = entry->changes; change < entry->changes + entry->change_count; change++) {
+            if (!takes_name(change) || change->node_kind == KIND_DIRECTORY)
+                continue;
+            const struct node *rest = change->linked ? state_node(tree.state, change->id) : NULL;
+            if (held_names(holder, &tree, change->parent) || (rest && held_names(holder, &tree, node_parent_id(rest))))
+                add_interest(holder, change->id, 0, false);
+        }
+    }
+}
+
+/* Returns whether the mount would have been sent a change. As on a live link, what moves out of a held directory is
+ * held by itself from then on. */
+static bool follow_change(struct holder *holder, const struct old_tree *before, const struct old_tree *after,
+                          const struct change *change)
+{
+    /* The same entry may have moved the directory into what is held, or out of it. */
+    const enum hold_kind was = held_names(holder, before, change->parent);
+    const enum hold_kind from = was ? was : held_names(holder, after, change->parent);
+    const enum hold_kind to = change->kind == CHANGE_RENAME ? held_names(holder, after, change->to_parent) : from;
+    const bool is_tree = change->node_kind == KIND_DIRECTORY && from == HOLD_ALL;
+    if (from && (!to || (is_tree && to != HOLD_ALL)))
+        add_interest(holder, change->id, is_tree ? HOLD_ALL : HOLD_NODE, true);
+    else if (from && change->linked) /* The file has a name that may lie elsewhere. */
+        add_interest(holder, change->id, HOLD_NODE, true);
+    const struct interest *interest = find_interest(holder, change->id);
+    const bool of_name = change->kind == CHANGE_CREATE || takes_name(change);
+    return from || to || (interest && (interest->kind || !of_name)) || holder_has_file(holder, change->id);
+}
+
+/* --- sending --- */
+
+static void write_entry(struct holds *holds, struct holder *holder, struct old_tree *after, struct past_entry *entry)
+{
+    const struct old_tree before = *after;
+    const struct moments moments = {find_old_directory, &before, after};
+    const struct changes changes = {.list = entry->changes, .count = entry->change_count};
+    struct changes *shown = &holds->shown;
+    after->zxid = entry->zxid;
+    changes_clear(shown);
+    for (size_t i = 0, count; i < changes.count; i += count) {
+        bool concerns = false;
+        count = changes_together(&changes, i);
+        for (size_t j = 0; j < count; j++)
+            concerns |= follow_change(holder, &before, after, &changes.list[i + j]);
+        if (concerns)
+            holder_show_change(holder, after->state, &moments, &changes, i, shown);
+    }
+    shown->zxid = entry->zxid;
+    shown->session = entry->session;
+    shown->number = entry->number;
+    if (shown->count)
+        view_write_missed(holder_step(holds, holder), shown);
+}
+
+/* The hold begins now, and not with its listing, so that no change falls between the missed ones and the later ones. */
+static void hold_moved_tree(struct holds *holds, struct holder *holder, const struct state *state,
+                            const struct node *top)
+{
+    if (holder_covers(holds, state, holder, top) || holder_may_not_read(holder, state, top))
+        return;
+    holder_hold_node(holds, holder, state, top);
+    hold_add(holds, holder, node_own_id(top), HOLD_ALL);
+    holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(top)}, false);
+}
+
+/* A file that has moved away may still be open or watched on the mount. */
+static void hold_followed(struct holds *holds, struct holder *holder, const struct state *state)
+{
+    const size_t until = holder->owed.len + HOLDER_OWED_BYTES / 2;
+    const struct interest *interest = holder->interests;
+    for (; interest && holder->count < LIMIT_HOLDS / 2 && holder->owed.len < until; interest = interest->hh.next) {
+        const struct node *node = interest->followed ? state_node(state, interest->id) : NULL;
+        if (node && !hold_find(holder, interest->id) &&
+            !holder_told_below(holds, state, holder, node_parent(state, node)))
+            holder_hold_node(holds, holder, state, node);
+        if (node && interest->kind == HOLD_ALL)
+            hold_moved_tree(holds, holder, state, node);
+    }
+}
+
+/* Returns the first entry after `zxid`, or NULL. It searches from the end, as most gaps are short. */
+static struct past_entry *first_after(const struct holds *holds, uint64_t zxid)
+{
+    struct past_entry *first = NULL, *entry = holds->past ? holds->past->prev : NULL;
+    for (; entry && entry->zxid > zxid && first != holds->past; entry = entry->prev)
+        first = entry;
+    return first;
+}
+
+void holder_write_missed(struct holds *holds, struct holder *holder, const struct state *state, uint64_t zxid)
+{
+    if (holds->past_to != state_zxid(state))
+        begin_past_at(holds, state_zxid(state));
+    if (zxid >= holds->past_from) {
+        const size_t owed = holder->owed.len;
+        struct past_entry *entry = first_after(holds, zxid);
+        struct old_tree tree = index_places(state, entry);
+        tree.zxid = zxid;
+        note_former_names(holder, tree, entry);
+        for (; entry && !HOLDS_BUG(NOTHING_MISSED); entry = entry->next)
+            write_entry(holds, holder, &tree, entry);
+        free(tree.places);
+        view_write_id(holder_step(holds, holder), VIEW_MISSED_END, zxid);
+        holder->missed_bytes = holder->owed.len - owed;
+        hold_followed(holds, holder, state);
+    }
+    holder_drop_interests(holder);
+}

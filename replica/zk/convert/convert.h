@@ -1,0 +1,50 @@
+/*
+ * convert.h - converts paths, versions, errors and stats between ZooKeeper and the state machine. The functions are
+ * pure.
+ */
+#ifndef PACT_ZK_CONVERT_H
+#define PACT_ZK_CONVERT_H
+
+#include "proto/jute/jute.h"
+#include "replica/state/state.h"
+
+/* --- names and paths --- */
+
+enum { SHOWN_NAME_BYTES = 3 * LIMIT_NAME_BYTES + 1 };
+
+/* Returns whether a name is valid UTF-8 and has only characters that ZooKeeper allows. */
+bool convert_is_text(struct bytes name);
+/* Writes a name as clients see it, with %XX for each byte that ZooKeeper does not allow. Returns the length. */
+size_t convert_name(struct bytes name, char to[SHOWN_NAME_BYTES]);
+/* Reverses convert_name. Returns false if convert_name gives `shown` for no name. */
+bool convert_shown_name(struct bytes shown, uint8_t name[LIMIT_NAME_BYTES], size_t *len);
+
+/*
+ * Returns whether a path is valid for a znode. It must be absolute, in UTF-8 and within the limits of pactfs, and must
+ * have no empty component, ".", ".." or control character. With `sequential` it may end in '/', because a number will
+ * be appended.
+ */
+bool convert_path_is_valid(struct jute_bytes path, bool sequential);
+/* Converts a valid path for the state machine. The result borrows from `path` or from `room`. */
+struct where convert_path(const struct state *state, struct jute_bytes path, char room[LIMIT_PATH_BYTES]);
+/*
+ * Returns the znode at a path. Returns NULL if there is none, or if it is an uncommitted file, which clients do not
+ * see.
+ */
+const struct node *convert_find(const struct state *state, struct jute_bytes path);
+/* Builds the path of a znode in `room`. Returns false if the path would exceed LIMIT_PATH_BYTES. */
+bool convert_path_of(const struct state *state, const struct node *node, char room[LIMIT_PATH_BYTES],
+                     struct bytes *path);
+
+/* --- the rest --- */
+
+/* Converts an expected version. -1 matches any version. A lower value becomes a number that matches no version. */
+int64_t convert_version(int32_t version);
+/* Returns the ZooKeeper error for an enum error. */
+enum zk_error convert_error(int code);
+void convert_stat(const struct node_stat *from, struct zk_stat *to);
+
+struct jute_bytes convert_bytes(struct bytes bytes); /* never null */
+struct bytes convert_jute(struct jute_bytes bytes);  /* A null buffer becomes an empty one. */
+
+#endif

@@ -1,0 +1,448 @@
+/* port_client.c - reads, writes and closes the connection of one ZooKeeper client. */
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#include "replica/zk/port/port_internal.h"
+#include "replica/zk/words.h"
+
+enum {
+    INPUT_BYTES = LIMIT_ENTRY_BYTES + 4, /* the largest frame, with its length */
+    WATCHES_A_STEP = 1000                /* watches removed in one step of closing */
+};
+
+/* --- closing --- */
+
+static void on_client_closed(uv_handle_t *handle)
+{
+    struct zk_client *client = handle->data;
+    struct zk_port *port = client->port;
+    zk_queue_free(&client->queue);
+    output_free(&client->input);
+    output_free(&client->sending);
+    output_free(&client->subject);
+    tls_link_free(client->tls);
+    free(client);
+    port->count--;
+    zk_port_free_if_closed(port);
+}
+
+static int socket_of(const struct zk_client *client)
+{
+    int fd = -1;
+    uv_fileno((const uv_handle_t *)&client->socket, &fd);
+    return fd;
+}
+
+static void stop_reading(struct zk_client *client)
+{
+    if (client->reading)
+        epoll_ctl(client->port->epoll, EPOLL_CTL_DEL, socket_of(client), NULL);
+    client->reading = false;
+}
+
+static void set_syncs(struct zk_client *client, bool syncs)
+{
+    struct zk_port *port = client->port;
+    if (syncs && !client->syncs)
+        DL_APPEND2(port->syncing, client, sync_prev, sync_next);
+    else if (!syncs && client->syncs)
+        DL_DELETE2(port->syncing, client, sync_prev, sync_next);
+    client->syncs = syncs;
+}
+
+void zk_client_close(struct zk_client *client)
+{
+    struct zk_port *port = client->port;
+    if (client->closing)
+        return;
+    client->closing = true;
+    zk_client_set_stranger(client, false);
+    set_syncs(client, false);
+    zk_client_set_active(client, false);
+    stop_reading(client);
+    client->queue.ended = true;
+    if (client->in_line)
+        DL_DELETE2(port->line, client, line_prev, line_next);
+    client->in_line = false;
+    if (client->shakes)
+        DL_DELETE2(port->shaking, client, tls_prev, tls_next);
+    client->shakes = false;
+    DL_DELETE(port->clients, client);
+    if (client->is_known)
+        port->common.host->gone(port->common.host->arg, client);
+    if (!port->leaving)
+        port->common.host->wake(port->common.host->arg);
+    DL_APPEND2(port->leaving, client, line_prev, line_next);
+}
+
+bool zk_client_leave(struct zk_client *client)
+{
+    if (!watches_forget_some(client->port->common.watches, &client->queue.watcher, WATCHES_A_STEP))
+        return false;
+    uv_close((uv_handle_t *)&client->socket, on_client_closed);
+    return true;
+}
+
+void zk_client_rest(struct zk_client *client)
+{
+    struct output *const buffers[] = {&client->queue.output, &client->input, &client->sending};
+    for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
+        if (buffers[i]->len == 0)
+            output_free(buffers[i]);
+    zk_client_set_active(client, false);
+}
+
+static void set_patience(struct zk_client *client)
+{
+    client->give_up_ms = uv_now(client->socket.loop) + PORT_PATIENCE_MS;
+    zk_client_set_active(client, !client->closing);
+}
+
+static void tell_of_client(const struct zk_client *client, const char *what)
+{
+    const struct zk_host *host = client->port->common.host;
+    char text[400];
+    snprintf(text, sizeof text, "a client of ZooKeeper at %s:%u is refused: %s", client->address, client->number, what);
+    host->tell(host->arg, ZK_NEWS_CLIENT, text);
+}
+
+/* --- sending --- */
+
+static void on_written(uv_write_t *write, int status)
+{
+    struct zk_client *client = write->data;
+    client->writing = false;
+    client->sending.len = 0;
+    client->queue.being_sent = 0;
+    if (status != 0)
+        zk_client_close(client);
+    else
+        zk_client_attend(client);
+}
+
+/* Writes the output to the socket, and queues with libuv what the kernel does not take. Returns the total bytes. */
+static size_t send_output(struct zk_client *client)
+{
+    uv_stream_t *stream = (uv_stream_t *)&client->socket;
+    if (client->writing)
+        return 0;
+    struct output *ready = client->tls ? tls_link_write(client->tls, &client->queue.output) : &client->queue.output;
+    const struct output output = *ready;
+    if (output.len == 0)
+        return 0;
+    *ready = client->sending;
+    client->sending = output;
+    uv_buf_t buffer = uv_buf_init((char *)output.at, (unsigned)output.len);
+    int sent = uv_try_write(stream, &buffer, 1);
+    if (sent == (int)output.len) {
+        output_clear(&client->sending);
+        return output.len;
+    }
+    const size_t done = sent > 0 ? (size_t)sent : 0;
+    buffer = uv_buf_init((char *)output.at + done, (unsigned)(output.len - done));
+    client->write.data = client;
+    if ((sent < 0 && sent != UV_EAGAIN) || uv_write(&client->write, stream, &buffer, 1, on_written) != 0) {
+        zk_client_close(client);
+        return 0;
+    }
+    client->writing = true;
+    client->queue.being_sent = output.len - done;
+    return output.len;
+}
+
+static size_t count_unsent(const struct zk_client *client)
+{
+    return client->queue.output.len + client->queue.being_sent + (client->tls ? tls_link_unsent(client->tls) : 0);
+}
+
+/* --- greeting --- */
+
+static void write_connected(struct zk_client *client, const struct zk_connected *connected)
+{
+    struct output *output = &client->queue.output;
+    struct jute_writer writer;
+    do {
+        writer = output_begin(output);
+        const size_t frame = jute_begin_frame(&writer);
+        jute_write_connected(&writer, connected);
+        jute_end_frame(&writer, frame);
+    } while (!output_end(output, &writer));
+    zk_client_attend(client);
+}
+
+void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcome)
+{
+    assert(client->state == CONNECTING);
+    client->state = CONNECTED;
+    zk_client_set_stranger(client, false);
+    client->timeout_ms = welcome->timeout_ms;
+    zk_queue_start(&client->queue, welcome->session, welcome->number, welcome->ids);
+    write_connected(client, &(struct zk_connected){.timeout_ms = (int32_t)welcome->timeout_ms,
+                                                   .session = (int64_t)welcome->session,
+                                                   .password = {welcome->password, ZK_PASSWORD_BYTES},
+                                                   .has_read_only = client->has_read_only});
+}
+
+void zk_client_refuse(struct zk_client *client)
+{
+    static const uint8_t zeros[ZK_PASSWORD_BYTES];
+    write_connected(client,
+                    &(struct zk_connected){.password = {zeros, sizeof zeros}, .has_read_only = client->has_read_only});
+    client->queue.ended = true;
+}
+
+void zk_client_end(struct zk_client *client)
+{
+    client->queue.ended = true;
+    zk_client_attend(client);
+}
+
+/* Reads the subject of the client's certificate. Returns false if the subject is too long to be an id. */
+static bool read_subject(struct zk_client *client)
+{
+    if (client->tls)
+        tls_link_subject(client->tls, &client->subject);
+    if (client->subject.len <= LIMIT_SUBJECT_BYTES)
+        return true;
+    tell_of_client(client, "the name in its certificate is too long");
+    return false;
+}
+
+static void client_greet(struct zk_client *client, const uint8_t *at, size_t len)
+{
+    const struct zk_host *host = client->port->common.host;
+    struct jute_reader reader = {.at = at, .left = len};
+    struct zk_connect connect;
+    if (!jute_read_connect(&reader, &connect) || !read_subject(client)) {
+        client->queue.ended = true;
+        return;
+    }
+    client->has_read_only = connect.has_read_only;
+    client->state = CONNECTING;
+    client->is_known = true;
+    host->connect(host->arg, client, &connect);
+}
+
+/* --- requests --- */
+
+/* Takes the next complete frame, without its length prefix. Returns false if there is none. */
+static bool take_frame(struct zk_client *client, const uint8_t **at, size_t *len)
+{
+    const size_t left = client->input.len - client->taken;
+    if (left < 4)
+        return false;
+    const uint8_t *frame = client->input.at + client->taken;
+    const int32_t length = jute_frame_length(frame);
+    if (client->state == GREETING && words_is_one(frame)) {
+        zk_client_answer_word(client, frame);
+        client->queue.ended = true;
+        return false;
+    }
+    if (length < 0 || length > (int32_t)LIMIT_ENTRY_BYTES) {
+        client->queue.ended = true;
+        return false;
+    }
+    if (left - 4 < (size_t)length)
+        return false;
+    *at = frame + 4;
+    *len = (size_t)length;
+    client->taken += 4 + *len;
+    return true;
+}
+
+static bool may_take(const struct zk_client *client)
+{
+    return !client->queue.ended && (client->state == GREETING || client->state == CONNECTED) &&
+           !zk_queue_is_full(&client->queue);
+}
+
+/* Discards the input that has been processed. */
+static void tidy_input(struct zk_client *client)
+{
+    struct output *input = &client->input;
+    if (client->taken == 0)
+        return;
+    input->len -= client->taken;
+    memmove(input->at, input->at + client->taken, input->len);
+    client->taken = 0;
+    if (input->len == 0)
+        output_clear(input);
+}
+
+/* The first request is always allowed, so that every turn makes progress. */
+static bool has_time(const struct zk_client *client, size_t count)
+{
+    return count == 0 || (count < PORT_CLIENT_REQUESTS && uv_hrtime() < client->port->until_ns);
+}
+
+/* Returns how many requests it took. */
+static size_t take_requests(struct zk_client *client)
+{
+    const uint8_t *frame;
+    size_t count = 0, len;
+    for (; has_time(client, count) && may_take(client) && take_frame(client, &frame, &len); count++) {
+        if (client->state == GREETING)
+            client_greet(client, frame, len);
+        else
+            zk_queue_take(&client->queue, frame, len);
+    }
+    tidy_input(client);
+    return count;
+}
+
+/* --- reading --- */
+
+/* Handles the end of the client's input. Requests that have already arrived are still served. */
+static void end_input(struct zk_client *client)
+{
+    stop_reading(client);
+    client->hung_up = true;
+    set_patience(client);
+}
+
+/* Returns the number of bytes that were read but not yet processed. */
+static size_t count_input(const struct zk_client *client)
+{
+    return client->input.len + (client->tls ? tls_link_kept(client->tls) : 0);
+}
+
+void zk_client_read(struct zk_client *client)
+{
+    struct zk_port *port = client->port;
+    const ssize_t len = read(socket_of(client), port->input, sizeof port->input);
+    if (len < 0 && (errno == EAGAIN || errno == EINTR))
+        return;
+    if (len < 0 || (len == 0 && client->state == ENDING)) {
+        zk_client_close(client);
+    } else if (len == 0) {
+        end_input(client);
+        zk_client_attend(client);
+    } else if (client->state != ENDING && !client->queue.ended) {
+        client->spoke = true;
+        zk_client_set_active(client, true);
+        if (client->tls)
+            tls_link_keep(client->tls, port->input, (size_t)len);
+        else
+            output_add(&client->input, port->input, (size_t)len);
+        if ((size_t)len == sizeof port->input || count_input(client) >= INPUT_BYTES)
+            stop_reading(client); /* Other clients get their turn first. */
+        if (client->tls && !tls_link_is_ready(client->tls))
+            zk_client_shake(client);
+        else
+            zk_client_attend(client);
+    }
+}
+
+static void go_on_reading(struct zk_client *client)
+{
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
+    if (!client->reading && !client->hung_up && !client->closing && count_input(client) < INPUT_BYTES)
+        client->reading = epoll_ctl(client->port->epoll, EPOLL_CTL_ADD, socket_of(client), &event) == 0;
+}
+
+void zk_client_read_tls(struct zk_client *client)
+{
+    char text[256];
+    if (client->queue.ended || tls_link_kept(client->tls) == 0)
+        return;
+    const enum tls_link_state state = tls_link_read(client->tls, &client->input, text, sizeof text);
+    if (state == TLS_LINK_ENDED && !client->hung_up)
+        end_input(client);
+    if (state != TLS_LINK_FAILED)
+        return;
+    client->queue.ended = true;
+    tell_of_client(client, text);
+}
+
+/*
+ * Shuts down the sending side after all output is sent, and waits for the client to hang up. Closing the socket with
+ * unread input would make the kernel reset the connection and discard replies that are still in transit.
+ */
+static void client_hang_up(struct zk_client *client)
+{
+    if (client->state == ENDING)
+        return;
+    client->state = ENDING;
+    zk_client_set_stranger(client, !client->closing);
+    client->queue.ended = true;
+    output_free(&client->input);
+    set_patience(client);
+    if (client->tls) {
+        tls_link_end(client->tls);
+        send_output(client);
+    }
+    go_on_reading(client);
+    if (client->closing) /* Sending failed, which closed the client. */
+        return;
+    if (client->hung_up || uv_shutdown(&client->shutdown, (uv_stream_t *)&client->socket, NULL) != 0)
+        zk_client_close(client);
+}
+
+/* --- a client's turn --- */
+
+/* Returns whether a complete request has arrived and can be served now. */
+static bool has_frame(const struct zk_client *client)
+{
+    const size_t left = client->input.len - client->taken;
+    return may_take(client) && left >= 4 &&
+           left - 4 >= (size_t)(uint32_t)jute_frame_length(client->input.at + client->taken);
+}
+
+static bool is_done(const struct zk_client *client)
+{
+    return client->queue.ended ||
+           (client->hung_up && !client->shakes && (client->queue.count == 0 || client->state != CONNECTED));
+}
+
+bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
+{
+    struct zk_queue *queue = &client->queue;
+    zk_client_set_active(client, true);
+    if (client->tls && !client->shakes)
+        zk_client_read_tls(client);
+    if (client->state == CONNECTED && queue->count > 0)
+        zk_queue_go_on(queue);
+    *requests += 1 + take_requests(client);
+    if (!client->closing) /* The replica may have disconnected all clients meanwhile. */
+        *bytes += send_output(client);
+    if (count_unsent(client) > LIMIT_CLIENT_UNSENT_BYTES)
+        zk_client_close(client);
+    if (client->closing)
+        return false;
+    set_syncs(client, zk_queue_syncs(queue));
+    const bool more = has_frame(client) || zk_queue_is_ready(queue);
+    if (!more && is_done(client) && !client->writing && queue->output.len == 0)
+        client_hang_up(client);
+    else
+        go_on_reading(client);
+    return more && !client->closing;
+}
+
+void zk_client_begin(struct zk_client *client)
+{
+    set_patience(client);
+    go_on_reading(client);
+}
+
+/* --- for the host --- */
+
+struct zk_queue *zk_client_queue(struct zk_client *client)
+{
+    return &client->queue;
+}
+
+void zk_client_set_data(struct zk_client *client, void *data)
+{
+    client->data = data;
+}
+
+void *zk_client_data(const struct zk_client *client)
+{
+    return client->data;
+}

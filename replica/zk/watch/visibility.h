@@ -1,0 +1,18 @@
+/*
+ * visibility.h - decides which paths a client may learn about. A file's permissions combine those of all its names, but
+ * each name is revealed only to the clients that can reach it. The functions are pure.
+ */
+#ifndef PACT_ZK_VISIBILITY_H
+#define PACT_ZK_VISIBILITY_H
+
+#include "proto/jute/jute.h"
+#include "replica/zk/watch/events.h"
+
+/* Returns whether a session may learn that a path does not exist. */
+bool sight_of_missing(const struct state *state, uint64_t session, struct jute_bytes path);
+/* Returns whether a session may read the znode at a path, or may learn that there is none. */
+bool sight_of_path(const struct state *state, uint64_t session, struct jute_bytes path);
+/* Returns whether a session may be told of an event. `state` is that after the event's entry. */
+bool sight_of_event(const struct state *state, uint64_t session, const struct watch_event *event);
+
+#endif

@@ -1,0 +1,64 @@
+#!/bin/bash
+# The members of an ensemble change while programs write: each of three replicas is replaced by one at another address,
+# three become five and three again, the leader itself is removed, an observer is given a vote. A mount that was told of
+# the first three goes on all the while: no acknowledged write is lost, none is done twice, none takes a second.
+# shellcheck source=tests/mount/support/members.common
+. "$(dirname "$0")/../support/members.common"
+# shellcheck source=tests/mount/support/zookeeper_clients.common
+. "$(dirname "$0")/../support/zookeeper_clients.common"
+
+zookeeper=$(free_ports 9)
+start_newcomer() { start_replica "$1" --zookeeper $((zookeeper + $1)); }
+
+start_ensemble 3
+start_mount "$mnt"
+begin_writing
+
+for i in 1 2 3; do replace $i; done
+check "the mount has followed" grep -q "^replica [123]$" "$mnt/.pact/ensemble"
+
+add 4
+begin a
+is "a client of ZooKeeper connects" new a connect $((zookeeper + 4))
+check "it reads who they are" grep -q "server.4=$PLACE:participant" <<<"$(zk a get /zookeeper/config watch)"
+add 5
+is "it is told that they change" "changed /zookeeper/config" a event
+check "all five follow or lead" eventually all_follow
+remove "$(leader)"
+remove "$(leader)"
+check "three are left" test "$(tr -cd , <<<"$ENSEMBLE" | wc -c)" == 2
+
+add 6 --observer
+observes() { [[ $(role "$1") == observer ]]; }
+check "it has no vote" eventually observes 6 # It may apply that entry later than the others.
+mkdir "$WORK/near" && start_mount_on 6 "$WORK/near" && echo far >"$WORK/near/note"
+check "it serves mounts" grep -q far "$WORK/near/note"
+stop_mount "$WORK/near"
+check "it gets a vote" ctl member add "6=$PLACE"
+check "which it uses" eventually all_follow
+
+judge
+
+# --- what cannot be ---
+
+refused() { # STATUS TEXT WORD...
+    local status=$1 text=$2
+    shift 2
+    ctl member "$@" >"$WORK/refusal" 2>&1
+    (($? == status)) && grep -q "$text" "$WORK/refusal"
+}
+check "an id is there once" refused 1 "there is a member with this id" add "6=127.0.0.1:1:2"
+check "nobody removes a stranger" refused 1 "no member with this id" remove 99
+check "ports are needed" refused 2 "not ID=HOST:PEERPORT:CLIENTPORT" replace 6=127.0.0.1:1
+check "a verb is needed" refused 2 "add, remove or replace" promote 6
+
+# --- all of them stop, and start as their scripts say, each with the members of its first day ---
+
+stop_mount "$mnt"
+members=("${!REPLICA_PIDS[@]}")
+stop_ensemble
+for i in "${members[@]}"; do ENSEMBLE=${FIRST[$i]} start_replica "$i"; done
+check "the ensemble starts again" eventually all_follow
+check "with the same state" eventually same_digests
+stop_ensemble
+finish

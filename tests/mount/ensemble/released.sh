@@ -1,0 +1,50 @@
+#!/bin/bash
+# Data that released programs wrote opens whole with today's: one replica and an ensemble of three, ended by SIGKILL with
+# sessions, locks and a torn log; at their own state version, at the newest one, and after one more restart.
+# tests/released/make writes the sets.
+. "$(dirname "$0")/../support/lib.sh"
+. "$(dirname "$0")/../../released/describe.sh"
+released=$(realpath "$(dirname "$0")/../../released")
+
+# same WHEN: the mount shows what its writer described
+same() {
+    start_mount "$WORK/m"
+    describe "$WORK/m" >"$WORK/now"
+    check "$1: $(grep -c '^== ' "$WORK/description") parts are as they were written" diff "$WORK/description" "$WORK/now"
+}
+version_is() { [[ $(status_of 1 | sed -E 's/.*"state_version":([0-9]+).*/\1/') == "$1" ]]; }
+
+KEYS=$WORK
+sets=0
+for archive in "$released"/*/*.tar.xz; do
+    sets=$((sets + 1))
+    echo "# ${archive#"$released/"}"
+    tar -C "$WORK" -xJf "$archive"
+    replicas=$(find "$WORK" -maxdepth 1 -name 'data-*' | wc -l)
+    check "its last entry is torn" grep -qa user.torn "$WORK/data-1"/log-*
+
+    start_ensemble "$replicas" --state-version "$(<"$WORK/state-version")"
+    same "opened"
+    check "at its own state version" version_is "$(<"$WORK/state-version")"
+    stop_mount "$WORK/m"
+    stop_ensemble
+
+    start_ensemble "$replicas"
+    check "raised to today's" eventually version_is "$(newest_version)"
+    same "raised"
+    stop_mount "$WORK/m"
+    stop_ensemble
+
+    start_ensemble "$replicas"
+    same "started again"
+    check "a counter goes on" mkdir "$WORK/m/queue/{seq}-new"
+    check "from where it was" test -d "$WORK/m/queue/0000000005-new"
+    check "what a quota counts is known" not bash -c "echo 'nodes 5' >'$WORK/m/config/.pact/quota'"
+    check "a lock holds" not flock -n -x "$WORK/m/locks/file" true
+    check "all replicas agree" eventually same_digests
+    stop_mount "$WORK/m"
+    stop_ensemble
+    rm -r "$WORK"/data-*
+done
+check "there are sets of one replica and of three ($sets)" test "$sets" -ge 2
+finish

@@ -1,0 +1,113 @@
+#!/bin/bash
+# From the first released programs to these, one host after the other, while mounts write: the ensemble's replicas first, then
+# the hosts that mount. upgrade_views.sh runs the same from a later release, whose mounts have views.
+# The replicas are replaced in the order follower, leader, follower, and a new one leads an old one as well as the reverse.
+# Every write that was acknowledged must be on every replica, once and in order.
+# Label: soak
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/released.common
+. "$(dirname "$0")/../support/released.common"
+
+new=$PACT_BIN newest=$(newest_version)
+find_released "${FROM_REVISION:-}" || skip "$RELEASED"
+
+use() { PACT_BIN=$1; }
+in_service() { leads "$1" || follows "$1"; }
+versions_are() { # N: all replicas are at this state version
+    local i
+    for i in 1 2 3; do [[ $(status_of "$i") == *"\"state_version\":$1,"* ]] || return 1; done
+}
+# Appends 1, 2, 3… to a file of its own until it is told to stop; the longest that one took, in ms, goes beside it.
+write() {
+    local i began took longest=0
+    for ((i = 1; ; i++)); do
+        [[ ! -e $WORK/stop-$2 ]] || break
+        began=${EPOCHREALTIME/./}
+        echo "$i" >>"$1/numbers-$2" || { echo "write $i" >>"$WORK/failed" && break; }
+        took=$(((${EPOCHREALTIME/./} - began) / 1000))
+        ((took <= longest)) || longest=$took
+    done
+    echo "$((i - 1)) $longest" >"$WORK/written-$2"
+}
+begin_writing() { # MNT NAME
+    write "$1" "$2" &
+    WRITERS[$2]=$!
+}
+end_writing() { # MNT NAME
+    local count longest
+    touch "$WORK/stop-$2"
+    wait "${WRITERS[$2]}"
+    read -r count longest <"$WORK/written-$2"
+    check "each of $count writes of $2 is there, once, in order; the longest took $longest ms" cmp <(seq "$count") "$1/numbers-$2"
+}
+further() { (($(tail -n 1 "$1/numbers-$2") > $3)); }
+goes_on() { eventually further "$1" "$2" "$(tail -n 1 "$1/numbers-$2")"; }
+declare -A WRITERS
+# replace I PROGRAMS WHAT: stops replica I under load and starts it from that directory of programs
+replace() {
+    local name
+    stop_replica "$1"
+    eventually leader >/dev/null || fail "nobody leads without replica $1"
+    for name in a b; do check "replica $1 is stopped: mount $name writes on" goes_on "$WORK/$name" $name; done
+    use "$2"
+    start_replica "$1"
+    use "$new"
+    eventually in_service "$1" || fail "replica $1 does not come back"
+    for name in a b; do check "$3: mount $name writes on" goes_on "$WORK/$name" $name; done
+}
+has_all() { # I NAME: replica I has exactly what that writer was told is done
+    local count
+    read -r count _ <"$WORK/written-$2"
+    SERVERS=127.0.0.1:${CLIENT_PORTS[$1]} ctl get "/numbers-$2" | cmp <(seq "$count") -
+}
+
+use "$RELEASED"
+start_ensemble 3
+first=$(($(leader) % 3 + 1))
+start_mount_on "$(leader)" "$WORK/a"
+start_mount_on $first "$WORK/b"
+for name in a b; do
+    begin_writing "$WORK/$name" $name
+    eventually test -s "$WORK/$name/numbers-$name" || fail "nothing is written"
+done
+old=$(status_of 1 | sed -nE 's/.*"state_version":([0-9]+).*/\1/p')
+use "$new"
+replace $first "$new" "replica $first, a follower, is new"
+second=$(leader)
+((second != first)) || second=$((first % 3 + 1)) # A busy machine has caused an election.
+replace "$second" "$new" "replica $second, which led, is new"
+last=$((6 - first - second))
+# The two new replicas elect one of themselves while the old one is away.
+replace $last "$RELEASED" "replica $last is back, and still old"
+check "it follows a new leader" eventually follows $last
+replace $last "$new" "replica $last, the last, is new"
+
+echo "# all replicas are new, the hosts that mount are not"
+held() { ctl status | grep -q "knows no later state version than $old"; }
+if [[ ${FROM_REVISION:-} ]]; then
+    check "mounts with views do not keep the ensemble at version $old" eventually versions_are "$newest"
+    old=$newest
+else
+    check "status says what keeps the ensemble at version $old" eventually held
+fi
+check "a mount of these programs works beside them" start_mount "$WORK/c"
+end_writing "$WORK/a" a
+stop_mount "$WORK/a"
+start_mount "$WORK/a"
+check "one old mount is left: it writes on" goes_on "$WORK/b" b
+check "and the ensemble is where it was" versions_are "$old"
+end_writing "$WORK/b" b
+check "no write failed" not cat "$WORK/failed"
+stop_mount "$WORK/b"
+check "the last one is gone: the ensemble goes on to version $newest by itself" eventually versions_are "$newest"
+check "nothing was lost on the way" cmp "$WORK/a/numbers-b" "$WORK/c/numbers-b"
+for name in a c; do stop_mount "$WORK/$name"; done
+check "all replicas have the same digest" eventually same_digests
+for i in 1 2 3; do kill_replica $i; done
+for i in 1 2 3; do start_replica $i; done
+eventually all_follow || fail "the ensemble does not come back from its disks"
+for i in 1 2 3; do
+    for name in a b; do check "after a restart of all, replica $i has every write of $name" has_all $i $name; done
+done
+stop_ensemble
+finish

@@ -1,0 +1,45 @@
+#!/bin/bash
+# The watch of a file goes on when another host removes or replaces one of several names, also if a local call tells the kernel
+# the new number of links just before the ghost removes the name.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/ghost.common
+. "$(dirname "$0")/../support/ghost.common"
+
+ghost_waits() { grep -qE 'vfs_(unlink|rename)' /proc/"$(worker_of "$(mount_pid "$B")")"/task/*/stack; }
+
+# A local chmod holds the file's lock while the replica is stopped. The ghost has looked the name up by then, and waits.
+survives() { # COMMAND...: takes the name "other" away
+    local chmod
+    ln "$A/file" "$A/other"
+    echo x >"$A/new"
+    announced
+    watch "$B/file"
+    hold open "$B/gate"
+    echo x >"$A/gate"
+    eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
+    "$@"
+    eventually level
+    kill -STOP "$PACTD_PID"
+    chmod 644 "$B/file" &
+    chmod=$!
+    eventually grep -q fuse_do_setattr "/proc/$chmod/stack"
+    release
+    eventually ghost_waits
+    kill -CONT "$PACTD_PID"
+    wait "$chmod"
+    announced
+    echo 2 >/proc/sys/vm/drop_caches # Newer kernels look at the count only when they drop the last name.
+    echo 2 >/proc/sys/vm/drop_caches
+    end_watch
+    ! grep DELETE_SELF "$WORK/events"
+}
+
+start_two
+echo x | tee "$A/file" >"$A/gate"
+sync "$B"
+cat "$B/file" "$B/gate" >/dev/null
+check "a name is removed" survives rm "$A/other"
+check "a name is replaced" survives mv "$A/new" "$A/other"
+stop_two
+finish

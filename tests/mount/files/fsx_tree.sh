@@ -1,0 +1,79 @@
+#!/bin/bash
+# Features meet: random calls on a small tree do what a model says (fsx_tree/model.h), with all of these at once. One mount has
+# a granted key and little memory, lags, and loses its connection. A second host replaces its files, and moves files and
+# directories across the grant's border. Files have hard links, lifetimes and watches of their own. With an odd seed the
+# first mount is made without root, and so raises no events. Then the model of one file (fsx/model.h) runs on the same mounts,
+# through two names of an ephemeral file.
+#
+# SEEDS="N …" plays those again, COUNT=N so many operations of each. WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+first=$((RANDOM * 2))
+seeds=${SEEDS:-$(seq $first $((first + $(limit 9 1))))} count=${COUNT:-$(repeated 15000)}
+full=$WORK/full home=$WORK/home team=$WORK/home/team KEYS=$WORK/keys
+patient=session_timeout=300s,op_timeout=${PATIENCE:-60}s,commit=1h # The models have no clock.
+nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups env "XDG_RUNTIME_DIR=$home")
+
+# The user needs /dev/fuse as udev would have it, and programs in a place that everybody can reach.
+mknod -m 666 "$WORK/fuse" c 10 229
+mount --bind "$WORK/fuse" /dev/fuse || fail "/dev/fuse"
+chmod 755 "$WORK"
+mkdir -p "$team"
+cp "$PACT_BIN/pactfs" "$PACT_TESTS"/fsx{,_tree,_relay} "$home"
+"$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
+
+# plant OWNER: the tree of fsx_tree/hosts.h. d0 is too large to be sent whole.
+plant() {
+    local i
+    mkdir -p "$full"/team/{d{0..3},ballast/{0..3},inbox-{full,team}} "$full"/away/d{4,5}
+    for i in {0..3}; do head -c 200000 /dev/urandom >"$full/team/ballast/$i/data"; done
+    for i in {0..4}; do head -c 900000 /dev/urandom >"$full/team/d0/large-$i"; done
+    chown -R "$1" "$full"/{team,away}
+}
+
+# mount_team [COMMAND...]: through a relay, both as the user whom the command makes
+mount_team() {
+    local port
+    port=$(free_ports 1)
+    "$@" "$home/fsx_relay" "$port" "${CLIENT_PORTS[1]}" &
+    relay=$!
+    WITHIN=("$@")
+    KEYS='' PACT_BIN=$home mount_at "$team" "127.0.0.1:$port" -o "key=$home/team.key,memory=256K,$patient"
+    WITHIN=()
+}
+
+# A worker that reads a process's descriptors in /proc holds each file for a moment, even if the process ends meanwhile.
+stop_idle() { # MNT
+    PATIENCE=10 eventually umount "$1" || fail "cannot unmount $1"
+    ended "$(mount_pid "$1")" "the mount at $1"
+    unset "MOUNT_PIDS[$1]"
+}
+
+play() { # SEED
+    local as=() owner=0:0 without who=root
+    read -ra without <<<"${WITHOUT:-}"
+    (($1 % 2 == 0)) || as=("${nobody[@]}") owner=65534:65534 who='a user' without+=(team-events)
+    start_ensemble 1
+    start_mount "$full" -o "$patient"
+    plant $owner
+    ctl grant --key-out "$home/team.key" team /team rw >/dev/null || fail "no grant"
+    chown -R $owner "$home"
+    mount_team "${as[@]}"
+
+    "${as[@]}" "$home/fsx_tree" "$1" "$count" "$full" "$team" "$relay" "${without[@]}" >"$WORK/out" 2>&1 ||
+        fail "seed $1, mounted by $who: $(<"$WORK/out")"
+    pass "seed $1, mounted by $who: $(<"$WORK/out")"
+    "${as[@]}" "$home/fsx" "$1" "$count" "$team/team/d0/{ephemeral}one" "$full/team/d1/other" >"$WORK/out" 2>&1 ||
+        fail "seed $1, one file under two names: $(<"$WORK/out")"
+    pass "seed $1, one file under two names: $(<"$WORK/out")"
+
+    stop_idle "$team"
+    stop_idle "$full"
+    kill_hard "$relay"
+    stop_ensemble
+    rm -r "$WORK/data-1" "$home/team.key"
+}
+
+for seed in $seeds; do play "$seed"; done
+finish

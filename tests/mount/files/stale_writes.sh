@@ -1,0 +1,46 @@
+#!/bin/bash
+# A modifying call that begins after another host's call has returned acts on that call's result, although its own mount
+# has not seen the result yet. A file that is removed or moved after the open stays the descriptor's file.
+# The cases are in stale_writes.py; a local directory says what is right.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+here=$(dirname "$0")
+start_pactd
+start_mount "$WORK/near"
+python3 "$here/../support/slow_link.py" "$PORT" 1000000000 >"$WORK/relay" &
+relay=$!
+eventually test -s "$WORK/relay" || fail "the relay does not start"
+mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/relay")"
+mkdir "$WORK/local"
+cases() { python3 "$here/stale_writes.py" "$WORK/near" "$WORK/far" "$WORK/local" "$relay" "$1"; }
+
+check "O_TRUNC and O_APPEND write to the file that has the name now, or create it" cases ordinary
+check "so do writes in place, and without O_CREAT the open fails" cases in-place
+check "a hard link that was removed and a symlink that was replaced count as well" cases links
+check "new names are made in the directory that has the path now" cases names
+check "unlink and rename act there too, or fail without a change" cases removals
+check "an open that came first needs no round trip, and keeps its file" cases opened
+
+echo "# the writer's own host"
+echo old >"$WORK/near/watched"
+sync "$WORK/far"
+inotifywait -m -e create,delete --format '%e %f' "$WORK/far" >"$WORK/events" 2>"$WORK/watching" &
+watcher=$!
+eventually grep -q established "$WORK/watching"
+kill -STOP $relay
+rm "$WORK/near/watched"
+exec 3>"$WORK/far/watched"
+kill -CONT $relay
+check "a file that is only opened is created after the commit interval" eventually test -e "$WORK/near/watched"
+echo new >&3
+exec 3>&-
+created_last() { [[ $(tail -n 1 "$WORK/events") == 'CREATE watched' ]]; }
+check "a watcher there hears of the creation" eventually created_last
+check "and reads what was written" test "$(<"$WORK/far/watched")" == new
+kill $watcher
+
+stop_mount "$WORK/far"
+stop_mount "$WORK/near"
+stop_pactd
+finish

@@ -1,0 +1,179 @@
+#!/bin/bash
+# open(O_TMPFILE) and linkat(2): a file has no name while it is written, and then others see all of it at once, or nothing.
+# That the calls on it answer what they do on tmpfs, tests/mount/files/posix.sh shows.
+. "$(dirname "$0")/../support/lib.sh"
+
+start_pactd
+start_mount "$WORK/a"
+start_mount "$WORK/b"
+a=$WORK/a b=$WORK/b
+mkdir "$a/d"
+
+# try NAME CODE: Python with these at hand; files are in d
+try() {
+    check "$1" python3 -IS -c 'import errno, fcntl, os, sys
+a, b = sys.argv[1] + "/d", sys.argv[2] + "/d"
+def unnamed(text=b"", flags=0, mode=0o640):
+    fd = os.open(a, os.O_TMPFILE | os.O_RDWR | flags, mode)
+    os.write(fd, text)
+    return fd
+def name(fd, to):
+    os.link("/proc/self/fd/%d" % fd, a + "/" + to, src_dir_fd=0) # with it, it follows
+def fails(number, call, *arguments):
+    try:
+        call(*arguments)
+    except OSError as error:
+        assert error.errno == number, error
+        return
+    raise AssertionError("it is done")
+def there(to):
+    os.system("sync " + b)
+    with open(b + "/" + to, "rb") as file:
+        return file.read()
+'"$2" "$a" "$b"
+}
+python3 -c 'import os, sys; os.open(sys.argv[1], os.O_TMPFILE | os.O_RDWR)' "$a/d" 2>"$WORK/said" ||
+    { grep -q 'not supported' "$WORK/said" && skip "this kernel does not pass O_TMPFILE on (Linux 6.1 does)"; }
+
+echo "# without a name"
+versions() { sync "$b" && getfattr --absolute-names -d -m user.pact "$b/d"; }
+versions >"$WORK/before"
+try "it is seen by nobody, however long it is open" '
+fd = unnamed(b"written")
+os.fsync(fd)
+other = os.open(a + "/../named", os.O_CREAT | os.O_WRONLY) # is committed while it is open, after what was written before
+os.write(other, b"x")
+while not os.path.exists(b + "/../named"): pass
+os.write(fd, b" and more")
+assert os.pread(fd, 99, 0) == b"written and more"
+assert os.fstat(fd).st_size == 16 and os.fstat(fd).st_nlink == 0
+os.system("sync " + b)
+assert os.listdir(a) == [] and os.listdir(b) == []'
+versions >"$WORK/after"
+check "nothing was stored" cmp "$WORK/before" "$WORK/after"
+
+echo "# with one"
+try "others see all of it at once" '
+fd = unnamed(b"whole")
+os.fchmod(fd, 0o604)
+os.utime(fd, ns=(1000000001, 2000000002))
+os.setxattr(fd, "user.colour", b"red")
+name(fd, "whole")
+assert there("whole") == b"whole"
+one, other = os.fstat(fd), os.stat(b + "/whole")
+assert one.st_ino == os.stat(a + "/whole").st_ino == other.st_ino
+assert (other.st_mode, other.st_nlink, other.st_mtime_ns) == (0o100604, 1, 2000000002), other
+assert os.getxattr(b + "/whole", "user.colour") == b"red"'
+try "and what is written to it afterwards" '
+fd = unnamed(b"one")
+name(fd, "grows")
+os.write(fd, b" two")
+assert os.fstat(fd).st_size == 7
+os.fsync(fd)
+assert there("grows") == b"one two"
+os.ftruncate(fd, 3)
+os.fchmod(fd, 0o600)
+name(fd, "again")
+os.close(fd)
+assert there("again") == b"one"
+assert os.stat(b + "/grows").st_mode == 0o100600 and os.stat(b + "/grows").st_nlink == 2'
+try "a name that is taken changes nothing" '
+fd = unnamed(b"late")
+fails(errno.EEXIST, name, fd, "whole")
+assert there("whole") == b"whole"
+name(fd, "later")
+assert there("later") == b"late"'
+try "with O_EXCL it never gets one" 'fails(errno.ENOENT, name, unnamed(b"", os.O_EXCL), "never")'
+try "a name can be numbered" '
+fd = unnamed(b"job")
+name(fd, "job-{seq}")
+assert there("job-0000000000") == b"job"'
+try "what others write to it while it gets a name is in it" '
+for i in range(5):
+    fd = unnamed(b"")
+    child = os.fork()
+    if not child:
+        for j in range(20):
+            os.write(fd, b"x" * 100)
+            os.fsync(fd)
+        os._exit(0)
+    name(fd, "race-%d" % i)
+    assert os.waitpid(child, 0)[1] == 0
+    os.close(fd)
+    assert there("race-%d" % i) == b"x" * 2000, len(there("race-%d" % i))'
+
+echo "# locks"
+try "are between those who have it open" '
+fd = unnamed(b"0")
+def add(times):
+    for i in range(times):
+        fcntl.lockf(fd, fcntl.LOCK_EX, 1, 0)
+        number = int(os.pread(fd, 9, 0))
+        os.pwrite(fd, b"%d" % (number + 1), 0)
+        fcntl.lockf(fd, fcntl.LOCK_UN, 1, 0)
+children = []
+for i in range(3):
+    children.append(os.fork())
+    if not children[-1]:
+        add(30)
+        os._exit(0)
+for child in children:
+    assert os.waitpid(child, 0)[1] == 0
+assert os.pread(fd, 9, 0) == b"90", os.pread(fd, 9, 0)
+again = os.open("/proc/self/fd/%d" % fd, os.O_RDWR)
+fcntl.flock(fd, fcntl.LOCK_EX)
+fails(errno.EAGAIN, fcntl.flock, again, fcntl.LOCK_SH | fcntl.LOCK_NB)
+os.close(fd)
+fcntl.flock(again, fcntl.LOCK_SH)'
+try "and of all hosts once it has a name" '
+fd = unnamed()
+fcntl.flock(fd, fcntl.LOCK_EX)
+fcntl.lockf(fd, fcntl.LOCK_EX, 10, 5)
+waiter = os.fork()
+if not waiter:
+    fcntl.lockf(fd, fcntl.LOCK_SH, 1, 5)
+    os._exit(0)
+name(fd, "locked")
+there("locked")
+other = os.open(b + "/locked", os.O_RDWR)
+fails(errno.EAGAIN, fcntl.flock, other, fcntl.LOCK_SH | fcntl.LOCK_NB)
+fails(errno.EAGAIN, fcntl.lockf, other, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, 14)
+fcntl.lockf(other, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, 15)
+fcntl.lockf(fd, fcntl.LOCK_UN)
+assert os.waitpid(waiter, 0)[1] == 0
+os.close(fd)
+fcntl.flock(other, fcntl.LOCK_EX)
+fcntl.lockf(other, fcntl.LOCK_EX)'
+try "a signal ends a wait" '
+fd = unnamed()
+fcntl.lockf(fd, fcntl.LOCK_EX)
+waiter = os.fork()
+if not waiter:
+    fcntl.lockf(fd, fcntl.LOCK_EX)
+    os._exit(0)
+while open("/proc/%d/stat" % waiter).read().rsplit(") ", 1)[1][0] != "S": pass
+assert os.waitpid(waiter, os.WNOHANG) == (0, 0)
+os.kill(waiter, 9)
+os.waitpid(waiter, 0)'
+
+if needs resent_calls; then
+    echo "# a worker is killed"
+    worker_of "$(mount_pid "$a")" >"$WORK/worker"
+    try "what has a name goes on; what has none is lost, and says so" '
+named, lost = unnamed(b"text"), unnamed(b"text")
+name(named, "kept")
+os.kill(int(open(sys.argv[1] + "/../worker").read()), 9)
+os.write(named, b" and more")
+os.fsync(named)
+assert there("kept") == b"text and more"
+assert os.fstat(named).st_ino == os.stat(a + "/kept").st_ino
+fails(errno.ESTALE, os.write, lost, b"more")
+fails(errno.ESTALE, name, lost, "lost")
+assert not os.path.exists(b + "/lost")
+name(unnamed(b"new"), "new")
+assert there("new") == b"new"'
+fi
+
+for mnt in "$a" "$b"; do stop_mount "$mnt"; done
+stop_pactd
+finish

@@ -1,0 +1,70 @@
+#!/bin/bash
+# A pactfs in a pid namespace of its own, as in a container that mounts for others: the kernel does not tell it who calls.
+# {owner} is possible all the same, and nobody goes on with a lock that was lost with the session.
+# shellcheck disable=SC2016  # what is given to `bash -c` or `eval` expands there
+. "$(dirname "$0")/../support/lib.sh"
+
+op() { "$PACT_TESTS/op" "$@"; }
+answers() { [[ $(op "${@:2}") == "$1" ]]; }
+value() { sed -n "s/^$2 //p" "$1/.pact/session"; } # MNT NAME
+connected() { [[ $(value "$a" state) == connected ]]; }
+a=$WORK/shared/a b=$WORK/b
+
+start_pactd
+start_mount "$b"
+mkdir "$WORK/shared"
+mount --bind "$WORK/shared" "$WORK/shared"
+mount --make-shared "$WORK/shared" # what is mounted inside is seen here
+trap 'umount -l "$a" "$WORK/shared"; cleanup' EXIT
+mkdir "$a"
+setsid unshare --pid --fork --kill-child --mount --propagation unchanged bash -c \
+    'mount --make-private /proc && mount -t proc proc /proc && exec "$@"' _ \
+    "$PACT_BIN/pactfs" "$SERVERS" "$a" -f -o session_timeout=3s 2>"$WORK/a.log" &
+outer=$!
+started "$WORK/a.log" $outer 'the mount answers' "the mount in a pid namespace"
+daemon=$(pgrep -P "$outer")
+
+echo "# owners"
+check "{owner=PID} is possible" answers OK mkdir "$a/{owner=$$}one"
+check "for a file, too" answers OK creat "$a/{owner=$$}two"
+mkdir "$a/policy"
+echo '{owner}' >"$a/policy/.pact/children"
+check "by a directory's policy, too" answers OK mkdir "$a/policy/three"
+check "what that means is logged, once" test "$(grep -c 'processes of another pid namespace' "$WORK/a.log")" == 1
+
+echo "# a lock that is lost"
+mkfifo "$WORK/go"
+setsid bash -c 'exec 8<>"$3" 9>>"$2/lock"; flock 9; echo held; read -r -u 8; "$1/op" mkdir "$2/mine"; read -r -u 8' \
+    _ "$PACT_TESTS" "$a" "$WORK/go" >"$WORK/holder" &
+holder=$!
+eventually grep -q held "$WORK/holder"
+check "others are not fenced by a lock that is held" answers OK mkdir "$a/others"
+before=$(value "$a" session)
+kill -STOP "$(worker_of "$daemon")"
+check "another host gets it when the session is over" flock -w 60 "$b/lock" true
+check "what had an owner is gone, too" eventually eval '[[ ! -e $b/one && ! -e $b/two && ! -e $b/policy/three ]]'
+kill -CONT "$(worker_of "$daemon")"
+another() { connected && [[ $(value "$a" session) != "$before" ]]; }
+check "a new session begins" eventually another
+echo >"$WORK/go"
+check "who held the lock is fenced" eventually grep -qx ESTALE "$WORK/holder"
+check "so are all who cannot be told from it" answers ESTALE mkdir "$a/x"
+check "they can read" test -d "$a/others"
+if needs resent_calls; then
+    worker=$(worker_of "$daemon")
+    kill -9 "$worker"
+    served_again() { [[ $(worker_of "$daemon") != "$worker" ]] && connected; }
+    eventually served_again || fail "nobody serves again"
+    check "the next process that serves knows that" answers ESTALE mkdir "$a/x"
+fi
+echo >"$WORK/go"
+wait "$holder"
+check "when the file is closed, the others go on" eventually answers OK mkdir "$a/x"
+
+eventually umount "$a"
+ended "$outer" "the mount"
+umount "$WORK/shared"
+trap cleanup EXIT
+stop_mount "$b"
+stop_pactd
+finish

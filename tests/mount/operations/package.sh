@@ -1,0 +1,50 @@
+#!/bin/bash
+# The Debian package in a system of its own (this one, with what is written to it kept apart): installed, used, upgraded,
+# removed, purged.
+# shellcheck disable=SC2016  # what is given to `eval` expands there
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/operations/package.common
+. "$(dirname "$0")/package.common"
+
+check "a package is made" make_package "$WORK"
+package=$(echo "$WORK"/pactfs_*.deb)
+check "lintian finds no error" eval '! command -v lintian || lintian --fail-on error "$package"'
+
+mkdir "$WORK/upper" "$WORK/work" "$WORK/root"
+check "a place for what is written" eval 'mount -t tmpfs none "$WORK/upper" && mkdir "$WORK/upper/"{files,work}'
+mount -t overlay overlay -o "lowerdir=/,upperdir=$WORK/upper/files,workdir=$WORK/upper/work" "$WORK/root" ||
+    skip "this kernel cannot lay a filesystem over /"
+trap 'umount -l "$WORK/root/proc" "$WORK/root/dev" "$WORK/root" "$WORK/upper" 2>/dev/null; cleanup' EXIT
+check "proc and dev" eval 'mount -t proc proc "$WORK/root/proc" && mount --rbind /dev "$WORK/root/dev"'
+inside() { chroot "$WORK/root" "$@"; }
+cp "$package" "$WORK/root/pactfs.deb"
+
+echo "# installed"
+check "dpkg installs it" inside dpkg -i /pactfs.deb
+check "with a user of its own, who has the data directory" \
+    test "$(inside stat -c '%U %a' /var/lib/pactfs)" == 'pactfs 700'
+for page in man8/pactd.8 man7/pactfs-{semantics,operations,zookeeper}.7; do
+    check "the manual page $page is there" inside test -e "/usr/share/man/$page.gz"
+done
+if inside sh -c 'command -v systemd-analyze' >/dev/null; then
+    check "systemd takes the units" \
+        inside systemd-analyze verify --man=no /lib/systemd/system/{pactd,pactfs,pactfs@mnt-pact}.service
+fi
+inside bash -c 'echo "id = 1
+ensemble = 1=127.0.0.1:7281:7181" >>/etc/pactfs/pactd.conf'
+port=$((21000 + RANDOM % 5000)) SERVERS=''
+(exec chroot "$WORK/root" setpriv --reuid pactfs --regid pactfs --clear-groups --no-new-privs --bounding-set=-all \
+    pactd --config /etc/pactfs/pactd.conf --ensemble "1=127.0.0.1:$port:$((port + 1))" 2>"$WORK/pactd.log") &
+PACTD_PID=$! SERVERS=127.0.0.1:$((port + 1))
+check "the configuration starts a replica, as that user" eventually inside pactctl -s "$SERVERS" create /made x
+
+echo "# upgraded, removed, purged"
+check "an upgrade keeps the configuration" eval '
+    inside dpkg -i /pactfs.deb && inside grep -q "^id = 1" /etc/pactfs/pactd.conf'
+check "and the data" eval '[[ $(inside pactctl -s "$SERVERS" get /made) == x ]]'
+kill "$PACTD_PID" && wait "$PACTD_PID"
+PACTD_PID=''
+check "removed, programs are gone" eval 'inside dpkg -r pactfs && ! inside test -e /usr/bin/pactd'
+check "and configuration and data are there" inside test -e /etc/pactfs/pactd.conf -a -d /var/lib/pactfs/
+check "purged, they are gone as well" eval 'inside dpkg -P pactfs && ! inside test -e /etc/pactfs -o -e /var/lib/pactfs'
+finish

@@ -1,0 +1,52 @@
+#!/bin/bash
+# The page of `pactd --http`: it names nobody's locks unless it is told to, others' names stay text on it, and in a browser
+# it follows what changes, and says so when the replica is silent.
+# shellcheck disable=SC2016  # what is given to `eval` expands there
+. "$(dirname "$0")/../support/lib.sh"
+
+http=$(free_ports 1)
+page() { curl -sS -m 20 "http://127.0.0.1:$http/"; }
+
+start_pactd --http "$http"
+start_mount "$WORK/m"
+# The lock's path and command would be elements of the page.
+directory="$WORK/m/<script>document.title=1<"
+command="$WORK/bin/<b>\"o&o\""
+mkdir "$directory" "$WORK/bin"
+cp "$(command -v flock)" "$command"
+take() { exec {lock}>"$directory/script>" && "$command" "$lock"; }
+take
+check "somebody holds a lock" eval 'ctl locks | grep -q holds'
+check "which is not on the page" eval 'page | grep -q Members && ! page | grep "Locks\|script&\|o&#38;o"'
+exec {lock}>&- # no pactd is to have it
+stop_pactd
+
+printf 'http = %s\nhttp-locks = yes\n' "$http" >"$WORK/pactd.conf"
+start_pactd --config "$WORK/pactd.conf"
+take
+check "it is if that is asked for" eval 'page | grep -q ">/&#60;script&#62;document.title=1&#60;/script&#62;<"'
+check "with its command" eval 'page | grep -q "<bdi>&#60;b&#62;&#34;o&#38;o&#34;</bdi>"'
+check "there is no page without a port" eval '
+    [[ $("$PACT_BIN/pactd" --id 1 --data "$WORK/none" --ensemble 1=127.0.0.1:0:1 --http-locks 2>&1) == *"--http, which is missing" ]]'
+
+if [[ ${PACT_SANITIZED:-} ]] || ! command -v chromium >/dev/null; then
+    echo "# no chromium, or sanitizers: the page is not tried in a browser"
+else
+    # Time passes there as fast as the replica answers. What is printed is the page as it stands at the end.
+    chromium --headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking \
+        --disable-component-update --disable-sync --user-data-dir="$WORK/browser" --virtual-time-budget=300000 --dump-dom \
+        "http://127.0.0.1:$http/" {lock}>&- >"$WORK/seen" 2>"$WORK/browser.said" &
+    browser=$!
+    eventually eval 'ss -Htn state established "dport = :$http" | grep -q .'
+    mkdir "$WORK/m/<i>new<"
+    exec {other}>"$WORK/m/<i>new<"'/i>'
+    "$command" "$other"
+    wait "$browser"
+    exec {other}>&-
+    check "a browser shows what has changed since it has the page" grep -q '/&lt;i&gt;new&lt;/i&gt;' "$WORK/seen"
+    check "and takes names for text" eval 'grep -q "<title>replica 1</title>" "$WORK/seen" && ! grep "<b>\|<i>" "$WORK/seen"'
+fi
+exec {lock}>&-
+stop_mount "$WORK/m"
+stop_pactd
+finish

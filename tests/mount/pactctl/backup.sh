@@ -1,0 +1,67 @@
+#!/bin/bash
+# pactctl backup: all of a running ensemble as it was at one moment, in a file that is whole or not there.
+. "$(dirname "$0")/../support/lib.sh"
+
+backup=$WORK/backup
+KEYS=$WORK/keys
+ctl keygen "$KEYS" >/dev/null
+start_ensemble 3
+ctl create /busy 0 >/dev/null
+
+(for ((i = 1;; i++)); do ctl set /busy "$i" || exit; done) >/dev/null 2>&1 &
+writer=$!
+check "a backup is taken while others write" ctl backup "$backup"
+check "and checked" ctl backup --check "$backup"
+fact() { ctl --json backup --check "$1" | sed -nE "s/.*\"$2\":\"?([0-9a-f]*).*/\1/p"; }
+kill "$writer"
+wait "$writer" 2>/dev/null
+ctl create /done yes >/dev/null
+check "what was written before it is in it" ctl backup "$backup"
+check "with the cluster's id" test "$(fact "$backup" cluster)" = "$(ctl --json status | sed -E 's/.*"cluster":"([^"]*).*/\1/')"
+check "and all znodes" test "$(fact "$backup" znodes)" = 3
+check "to a pipe, too" test "$(ctl backup - | ctl --json backup --check - | sed 's/"taken_ns":[0-9]*//')" = \
+    "$(ctl --json backup --check "$backup" | sed 's/"taken_ns":[0-9]*//')"
+check "nobody else may read it" test "$(stat -c %a "$backup")" = 600
+
+refused() { ctl_refuses "$1" "$2" backup "${@:3}"; } # WORDS STATUS ARGUMENT...
+before=$(sha256sum <"$backup")
+is_untouched() { [[ $(sha256sum <"$backup") == "$before" && ! -e $backup.partial ]]; }
+head -c 400 "$backup" >"$WORK/half"
+check "half a backup is refused" refused 'the rest is missing' 1 --check "$WORK/half"
+check "a file of a data directory is none" refused 'of a data directory' 1 --check "$WORK/data-1/meta"
+check "a directory is no place for one" refused 'Is a directory' 1 "$WORK"
+
+ctl create /large - >/dev/null < <(head -c 500000 /dev/urandom)
+full() { (ulimit -f 100 && refused 'File too large' 1 "$backup"); }
+check "without space it fails" full
+check "and leaves the last one as it was" is_untouched
+
+# One that is killed: no replica answers it, so it has begun and waits.
+for pid in "${REPLICA_PIDS[@]}"; do kill -STOP "$pid"; done
+"$PACT_BIN/pactctl" -s "$SERVERS" --key "$KEYS/mount.key" backup "$backup" &
+killed=$!
+eventually test -e "$backup.partial" || fail "it does not begin"
+check "two do not write one file" refused 'another process' 1 "$backup"
+kill -9 "$killed"
+wait "$killed" 2>/dev/null
+for pid in "${REPLICA_PIDS[@]}"; do kill -CONT "$pid"; done
+check "a killed one leaves the last one as it was" test "$(sha256sum <"$backup")" = "$before"
+check "and nothing that passes for a backup" refused 'the rest is missing' 1 --check "$backup.partial"
+check "the next one replaces both" eventually ctl backup "$backup"
+check "with what is there now" test "$(fact "$backup" znodes)" = 4
+check "and nothing is left over" test ! -e "$backup.partial"
+
+# A file that waits in memory is written in one burst, and the syncs of a replica on that disk wait behind it.
+cached() { fincore --bytes --noheadings --output RES "$1"; }
+for i in {1..4}; do ctl create "/large$i" - >/dev/null < <(head -c 1000000 /dev/urandom); done
+ctl backup "$backup" >/dev/null
+dd if=/dev/zero of="$WORK/probe" bs=1M count=1 conv=fsync status=none && dd if="$WORK/probe" iflag=nocache count=0 status=none
+if (($(cached "$WORK/probe") == 0)); then
+    check "a large one goes to the disk as it is written" test "$(cached "$backup")" -le $((512 * 1024))
+else
+    echo "# skipped: this file system keeps what is written in memory"
+fi
+check "a large one is whole" test "$(fact "$backup" znodes)" = 8
+
+stop_ensemble
+finish

@@ -1,0 +1,35 @@
+#!/bin/bash
+# pactctl completion bash: commands and the cluster's paths are completed, and a name in the tree is never carried out.
+. "$(dirname "$0")/../support/pactctl.common"
+start_pactd
+ctl mkdir /app /app/dir
+# shellcheck disable=SC2016  # it is a name
+trap_name='$(touch carried-out)'
+for name in "$trap_name" 'two words' web:80 web:81; do ctl create "/app/$name" x >/dev/null; done
+cd "$WORK" || exit
+PATH=$PACT_BIN:$PATH
+# shellcheck disable=SC1090
+source <(pactctl completion bash)
+compopt() { :; } # it works only while the shell itself completes
+
+# completes LINE EXPECTED: what is offered at the end of the line, one a line
+completes() {
+    COMP_LINE=$1 COMP_POINT=${#1} COMPREPLY=()
+    _pactctl
+    gives "$1" "$2" printf '%s\n' "${COMPREPLY[@]}"
+}
+completes "pactctl he" $'health \nhelp '
+export PACTFS_SERVERS=$SERVERS
+completes "pactctl get /a" /app
+completes "pactctl get " /app
+completes "pactctl get /app/d" /app/dir
+completes "pactctl get /app/two\\ w" '/app/two\ words'
+completes "pactctl get /app/web:8" $'80\n81' # bash has taken the word apart at the colon
+unset PACTFS_SERVERS
+completes "pactctl -s $SERVERS rm -r /app/d" /app/dir
+completes "pactctl -s $SERVERS get /app/\\$" "$(printf %q "/app/$trap_name")"
+completes "pactctl -s $SERVERS sessions /a" ""
+check "no name was carried out" test ! -e carried-out
+exits 2 "completion takes bash or zsh" pactctl completion fish
+stop_pactd
+finish

@@ -1,0 +1,86 @@
+#!/bin/bash
+# pactctl elect: of all who stand one leads, others can read who, and the next one in line takes over when it ends.
+. "$(dirname "$0")/../support/pactctl.common"
+start_ensemble 3
+
+# stand NAME ARGUMENT...: stands for election in the background; the command says so in $WORK/led; sets PID
+mkfifo "$WORK/go"
+stand() {
+    local name=$1
+    shift
+    "$PACT_BIN/pactctl" -s "$SERVERS" elect "$@" sh -c "echo $name >>'$WORK/led'; cat '$WORK/go'" 2>"$WORK/$name.said" &
+    PID=$!
+}
+ends() {
+    local got=0
+    wait "$2" || got=$?
+    check "  its exit status is $1 (is $got)" test "$got" = "$1"
+}
+candidates() { [[ $(ctl ls /jobs/leader 2>/dev/null | wc -l) == "$1" ]]; }
+led() { [[ $(<"$WORK/led") == "$1" ]]; }
+touch "$WORK/led"
+host=$(hostname)
+
+stand a /jobs/leader
+a=$PID
+check "the first one leads" eventually led a
+gives "its entry is named by number and host" "0000000000-$host" ctl ls /jobs/leader
+gives "  and says who it is" "$host" ctl get "/jobs/leader/0000000000-$host"
+stand b -d 10.0.0.2:80 /jobs/leader
+b=$PID
+eventually candidates 2
+stand c /jobs/leader
+c=$PID
+eventually candidates 3
+gives "others wait, with data of their own" 10.0.0.2:80 ctl get "/jobs/leader/0000000001-$host"
+ctl create /jobs/leader/0000000000-notes x >/dev/null
+ctl create /jobs/leader/about x >/dev/null
+check "nobody else leads" led a
+echo >"$WORK/go"
+ends 0 "$a"
+check "its command ends: the next one leads" eventually led $'a\nb'
+check "  its entry is gone" not ctl stat "/jobs/leader/0000000000-$host"
+
+echo "# who waits is ended; who leads loses its entry"
+stand d /jobs/leader
+d=$PID
+eventually candidates 5
+kill "$c"
+ends 143 "$c"
+check "its entry goes" eventually candidates 4
+ctl rm "/jobs/leader/0000000001-$host"
+ends 1 "$b"
+check "  it says why" grep -qx 'pactctl: /jobs/leader: it was taken away: sh is ended' "$WORK/b.said"
+check "the next one leads" eventually led $'a\nb\nd'
+
+echo "# the leader's host is silent"
+stand e /jobs/leader
+e=$PID
+eventually candidates 4
+kill -STOP "$d"
+check "another one leads when its session ends" eventually led $'a\nb\nd\ne'
+kill -CONT "$d"
+ends 1 "$d"
+check "  and it learns that" grep -q 'the session was lost' "$WORK/d.said"
+
+echo "# a replica ends"
+stop_replica "$(leader)"
+eventually leader
+check "who leads goes on" kill -0 "$e"
+echo >"$WORK/go"
+ends 0 "$e"
+
+echo "# the rest"
+# shellcheck disable=SC2016  # for the command's shell
+gives "the command knows its entry" "/one/0000000000-$host" ctl elect /one sh -c 'echo $PACTFS_ENTRY'
+status_is 7 ctl elect /one sh -c 'exit 7'
+exits 127 "nowhere: No such file" ctl elect /one nowhere
+exits 2 "elect takes a path and a command" ctl elect /one
+exits 2 "elect: bad option or value: -x" ctl elect -x /one true
+ctl create /file x >/dev/null
+exits 1 "/file: not a directory" ctl elect /file true
+gives "nobody stands any more" "" ctl ls /one
+stop_ensemble
+timeout -k 5 1 "$PACT_BIN/pactctl" -s "$SERVERS" elect /one true
+check "a signal ends one that finds no replica" test $? = 124
+finish

@@ -1,0 +1,44 @@
+#!/bin/bash
+# pactctl health tells by its exit status whether the ensemble can be written to: as members stop one by one, and come back.
+. "$(dirname "$0")/../support/pactctl.common"
+
+# healthy STATUS LINE: exits with this status and prints this one line
+healthy() {
+    status_is "$1" timeout 60 "$PACT_BIN/pactctl" -s "$SERVERS" health
+    check "  $2" grep -qxF -- "$2" "$WORK/out"
+}
+is_healthy() { ctl health; }
+
+start_ensemble 3
+eventually all_follow
+first=$(leader)
+healthy 0 "healthy: replica $first leads, 3 of 3 members can be reached"
+check "as JSON" grep -qxE "\{\"healthy\":true,\"leader\":$first,\"epoch\":[0-9]+,\"members\":3,\"reachable\":3\}" <(ctl health --json)
+
+echo "# the leader stops answering, and another one leads"
+kill -STOP "${REPLICA_PIDS[first]}"
+another_leads() { ctl health | grep 'leads' | grep -qv "replica $first leads"; }
+check "healthy again" eventually another_leads
+kill -CONT "${REPLICA_PIDS[first]}"
+eventually all_follow
+
+echo "# one is left"
+stop_replica 1
+stop_replica 2
+check "not healthy" eventually not is_healthy
+healthy 1 "pactctl: not healthy: nothing can be changed through replica 3, which reaches 1 of 3 members, itself included, and 2 are needed"
+status_is 1 ctl health --json
+check "  as JSON" grep -q '^{"healthy":false,"reason":"nothing can be changed' "$WORK/out"
+
+echo "# nobody is left"
+stop_replica 3
+SERVERS=127.0.0.1:${CLIENT_PORTS[3]}
+healthy 1 "pactctl: not healthy: $SERVERS: no replica can be reached"
+start_replica 1
+start_replica 2
+SERVERS=127.0.0.1:${CLIENT_PORTS[1]},127.0.0.1:${CLIENT_PORTS[2]}
+check "two are enough" eventually is_healthy
+exits 2 "health takes nothing" ctl health now
+exits 2 "not an address" "$PACT_BIN/pactctl" -s nothing health
+stop_ensemble
+finish

@@ -1,0 +1,94 @@
+#!/bin/bash
+# pactctl watch PATH -- COMMAND: the command runs for what has changed, one run at a time, and no last change is missed.
+. "$(dirname "$0")/../support/pactctl.common"
+start_pactd
+ctl create /app >/dev/null
+
+# begin ARGUMENT...: watches in the background until it has begun; sets PID
+begin() {
+    : >"$WORK/watching"
+    "$PACT_BIN/pactctl" -s "$SERVERS" watch "$@" >>"$WORK/log" 2>"$WORK/watching" &
+    PID=$!
+    eventually grep -q '^watching' "$WORK/watching"
+}
+ends() {
+    local got=0
+    wait "$2" || got=$?
+    check "  its exit status is $1 (is $got)" test "$got" = "$1"
+}
+logged() { [[ $(<"$WORK/log") == "$1" ]]; }
+# logs NAME TEXT: all that the runs have said since the last time
+logs_now() {
+    check "$1" eventually logged "$2" || sed 's/^/#   got: /' "$WORK/log"
+    : >"$WORK/log"
+}
+
+# shellcheck disable=SC2016  # for the command's shell
+tell='echo "$PACTFS_EVENT $PACTFS_PATH${PACTFS_TO:+ to $PACTFS_TO}"'
+begin /app -r -- sh -c "$tell"
+ctl create /app/a one >/dev/null
+logs_now "a create" "created /app/a"
+ctl set /app/a two
+logs_now "a change" "changed /app/a"
+# shellcheck disable=SC2016  # it is a name
+name='$(touch gone) `x` "y"'
+ctl create "/app/$name" >/dev/null
+logs_now "a name is no more than that" "created /app/$name"
+start_mount "$WORK/mnt"
+mv "$WORK/mnt/app/a" "$WORK/mnt/app/$name/b"
+logs_now "a rename" "renamed /app/a to /app/$name/b"
+ctl rm "/app/$name/b"
+logs_now "a delete, which leaves nothing of the rename" "deleted /app/$name/b"
+ctl create /other >/dev/null
+kill "$PID"
+ends 0 "$PID"
+logs_now "nothing else" ""
+
+echo "# locks"
+ctl create /locked >/dev/null
+begin /locked
+ctl lock /locked true
+ctl set /locked after
+logs_now "a lock is no change of its znode" "changed /locked"
+kill "$PID"
+ends 0 "$PID"
+
+echo "# many changes"
+mkfifo "$WORK/go"
+# shellcheck disable=SC2016
+begin /app -- sh -c 'echo "$PACTFS_CHANGES $PACTFS_PATH"; cat "$0"' "$WORK/go"
+ctl create /app/1 >/dev/null
+check "the first runs" eventually logged "1 /app/1"
+for i in 2 3 4; do ctl create "/app/$i" >/dev/null; done
+ctl sync >/dev/null
+check "  alone" logged "1 /app/1"
+echo >"$WORK/go"
+check "one more for the others" eventually logged $'1 /app/1\n\n3 /app/4'
+kill "$PID"
+ends 0 "$PID"
+: >"$WORK/log"
+
+echo "# commands that fail"
+begin /app -- sh -c 'echo ran; exit 3'
+ctl create /app/5 >/dev/null
+logs_now "it runs" ran
+check "  how it ended is told" eventually grep -qx 'pactctl: sh ended with status 3' "$WORK/watching"
+ctl create /app/6 >/dev/null
+logs_now "  and it runs again" ran
+kill "$PID"
+ends 0 "$PID"
+begin /app -- nowhere
+ctl create /app/7 >/dev/null
+ends 127 "$PID"
+
+echo "# the end of what is watched"
+begin /app/7 -- sh -c "$tell"
+ctl rm /app/7
+ends 1 "$PID"
+logs_now "the last change has its run" "deleted /app/7"
+check "  and it is said" grep -qx 'pactctl: /app/7 is gone' "$WORK/watching"
+exits 2 "watch takes -r, a path, and a command behind --" ctl watch /app true
+exits 2 "watch takes -r, a path, and a command behind --" ctl watch /app --
+stop_mount "$WORK/mnt"
+stop_pactd
+finish

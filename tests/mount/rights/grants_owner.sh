@@ -1,0 +1,98 @@
+#!/bin/bash
+# A node that was made with {owner=PID} goes with its process, also after the mount has lost the right to its place.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+KEYS=$WORK/keys
+"$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
+start_ensemble 1
+all=$WORK/all team=$WORK/team
+start_mount "$all"
+mkdir "$all"/{team,away,revoked,read-only}
+ctl grant --key-out "$WORK/team.key" team /team rw >/dev/null
+ctl grant team /revoked rw
+ctl grant team /read-only rw
+start_mount "$team" -o "key=$WORK/team.key,session_timeout=60s"
+value_of "$team/.pact/session" session
+session=$VALUE
+
+# own PATH...: a process, $owner, makes these files on the team's mount and owns them.
+own() {
+    # shellcheck disable=SC2016  # The inner shell names itself.
+    (cd "$team" && exec sh -c 'for path; do echo x >"$path{owner=$$}"; done; exec sleep 600' sh "$@") &
+    owner=$!
+    eventually test -s "$all/${*: -1}" || fail "the nodes were not made"
+}
+# shellcheck disable=SC2317  # called by eventually
+{
+    none_left() { [[ $(ctl ls -R /) != *leader* ]]; }
+    says() { value_of "$team/.pact/session" "$1" && [[ $VALUE == "$2" ]]; }
+    has_other_worker() { [[ $(worker_of "$(mount_pid "$team")") =~ ^[0-9]+$ && ${BASH_REMATCH[0]} != "$1" ]]; }
+}
+hidden() { eventually not test -e "$team/$1" || fail "the team still sees $1"; }
+# goes WHAT: the owner dies.
+goes() {
+    check "$1: the node stays while its process lives" not none_left
+    kill_hard "$owner"
+    check "and goes with it" eventually none_left
+    check "and the mount forgets it" eventually says owned 0
+}
+
+own team/leader
+mv "$all/team/leader" "$all/away"
+hidden team/leader
+goes "a file that was moved away"
+
+mkdir "$team/team/d"
+own team/d/leader team/leader
+mv "$all/team/d" "$all/away"
+hidden team/d
+goes "a directory that was moved away, beside a node that stayed"
+
+own team/leader
+ln "$all/team/leader" "$all/away/leader"
+rm "$team/team/leader"
+goes "a file whose last name is outside"
+
+own team/leader
+ln "$all/team/leader" "$all/away/leader"
+echo new >"$team/team/new"
+mv "$team/team/new" "$team/team/leader"
+rm "$team/team/leader"
+goes "a file whose name inside was replaced"
+
+own revoked/leader read-only/leader
+ctl revoke team /revoked
+ctl grant team /read-only r
+hidden revoked
+goes "a grant that was revoked or narrowed"
+
+own team/leader
+mv "$all/team/leader" "$all/away"
+hidden team/leader
+worker=$(worker_of "$(mount_pid "$team")")
+kill -9 "$worker"
+eventually has_other_worker "$worker" || fail "no worker took over"
+check "a new worker knows the owner of a node out of sight" eventually says owned 1
+goes "a worker that was replaced"
+
+own team/leader
+stop_replica 1
+kill -STOP "$(worker_of "$(mount_pid "$team")")"
+start_replica 1
+eventually mv "$all/team/leader" "$all/away" || fail "the replica does not come back"
+kill -CONT "$(worker_of "$(mount_pid "$team")")"
+hidden team/leader
+goes "a move while the mount was not connected"
+
+own team/taken
+mv "$all/team/taken" "$all/team/taken{ephemeral}"
+kill_hard "$owner"
+eventually says owned 0 || fail "the mount does not forget the node"
+check "a node that another session has taken over stays" ctl stat /team/taken
+
+check "all this has happened in one session" says session "$session"
+stop_mount "$team"
+stop_mount "$all"
+stop_ensemble
+finish

@@ -1,0 +1,396 @@
+# Sourced by the mount tests: one pactd, any number of mounts of it, or embedded ones, and checks that count.
+#
+#   start_pactd [OPTION...]         on a free port, the same again after stop_pactd; sets PACTD_PID, SERVERS
+#   start_mount MNT [OPTION...]     mounts $SERVERS; returns when it answers and announces
+#   start_embedded MNT [OPTION...]  mounts embedded:$DATA
+#   stop_mount MNT, stop_pactd      end cleanly; an exit status other than 0 fails the test
+#   start_ensemble N [OPTION...]    replicas 1 to N on loopback, until one leads; sets SERVERS to all of them
+#   start_replica I [OPTION...]     starts one of them (again); kill_replica I, stop_replica I, stop_ensemble
+#   start_mount_on I MNT [OPTION...] a mount of all of them that begins at replica I
+#   NETNS[I]=NAME, within I         the network namespace of replica I; WITHIN: what runs a command in it
+#   KEYS=DIR                        before start_ensemble: replicas, mounts and pactctl use the keys in there
+#   ctl ARGUMENT...                 pactctl on $SERVERS; status_of I, role I: what replica I says, and of itself
+#   same_digests, all_follow        of all replicas
+#   leader, leader_now              who leads: waited for, or at this moment if anybody does; replica_of MNT: whom a mount is attached to
+#   kill_hard PID, mount_pid MNT    mount_pid is the supervisor's: with it the mount dies
+#   worker_of PID                   of a supervisor: who serves the mount, and comes again; what stops a mount for a while stops that
+#   check NAME COMMAND...           counts; prints what the command said if it fails
+#   pass TEXT, fail TEXT            one check by hand; `fail` ends the test
+#   timed check …, timed fail …     marks a check that measures time, which a busy machine can fail. A test in which only such
+#                                   checks fail may be run again (tests/README.md)
+#   waits_in PID FUNCTION           whether a process, or PID/task/TID, sleeps in that function of the kernel
+#   eventually COMMAND...           succeeds within $PATIENCE s: a minute, as the machine may stand still at times
+#   limit STRICT LOOSE              what a time may be at most: STRICT with PACT_SOAK, on a quiet machine; else LOOSE
+#   repeated N                      how often: N with PACT_SOAK, else a tenth; a fortieth under the sanitizers
+#   needs FEATURE                   whether this kernel has it (kernel_can.c lists them); says so if not. For a part of a test:
+#                                   `if needs …; then`, for all of it: `needs … || skip`
+#   skip [REASON]                   ends the test, which ctest shows as skipped
+#   finish                          prints the count and ends with 0 or 1
+#
+# Everything is in $WORK, logs are $WORK/pactd.log, replica-I.log and MNT.log; all that was started is ended at exit, by its pid.
+# shellcheck shell=bash
+set -uo pipefail
+: "${PACT_BIN:?PACT_BIN must name the directory of the programs}"
+((EUID == 0)) || { echo "the mount tests need root" && exit 1; }
+# Each test has its mounts for itself: a mount lives as long as any namespace has it, and those of tests that run beside this
+# one would be copied into each namespace that this one makes.
+[[ ${PACT_OWN_NAMESPACE:-} ]] || PACT_OWN_NAMESPACE=1 exec unshare --mount --propagation private bash "$0" "$@"
+export LC_ALL=C.UTF-8 # messages in English, and $'\u…' as UTF-8
+# The programs that packages bring, and no wrappers before them, which may take longer than what they wrap.
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
+WORK=$(mktemp -d /tmp/pact-mount-XXXXXX)
+DATA=$WORK/data
+SERVERS='' PACTD_PID=''
+declare -A MOUNT_PIDS=()
+declare -a REPLICA_PIDS=() CLIENT_PORTS=() NETNS=() WITHIN=()
+ENSEMBLE='' KEYS=''
+CHECKS=0 FAILURES=0 PORT=0
+TIMED='' CONCLUDED=''
+
+# Whether the test has reached `finish` or `fail`, every failure is marked, and no program has reported a bug of its own.
+only_timed_failed() {
+    [[ $CONCLUDED && -s $WORK/.failures ]] && ! grep -qvx timed "$WORK/.failures" &&
+        ! grep -qsE 'Sanitizer|runtime error:|[Aa]ssertion' "$WORK"/*.log
+}
+
+cleanup() {
+    local pid mnt only_timed=''
+    cd /
+    for mnt in "${!MOUNT_PIDS[@]}"; do
+        umount -l "$mnt" 2>/dev/null
+    done
+    for pid in ${MOUNT_PIDS[@]+"${MOUNT_PIDS[@]}"} $PACTD_PID ${REPLICA_PIDS[@]+"${REPLICA_PIDS[@]}"} $(jobs -p); do
+        kill -9 "$pid" 2>/dev/null
+    done
+    wait 2>/dev/null
+    grep -lsF "mountpoint $WORK/" /run/pactfs/* | xargs -r rm # what killed mounts would tell their like
+    ! only_timed_failed || only_timed=1
+    if [[ ${PACT_KEEP:-} ]]; then echo "# kept: $WORK"; else rm -rf --one-file-system "$WORK"; fi
+    [[ ! $only_timed ]] || echo "# only timed checks have failed" # tests/may_run_again looks for this last line
+    ((FAILURES == 0)) || exit 1 # also of a test that does not end with `finish`
+}
+trap cleanup EXIT
+
+logs() {
+    local log
+    for log in "$WORK"/*.log; do
+        [[ ! -s $log ]] || { echo "# ${log##*/}:" && tail -n 40 "$log" | sed 's/^/#   /'; }
+    done
+}
+
+pass() {
+    CHECKS=$((CHECKS + 1))
+    echo "ok $CHECKS - $*"
+}
+
+# Failures are noted in a file, so that those of subshells count as well.
+not_ok() { # MARK TEXT
+    echo "${1:-plain}" >>"$WORK/.failures"
+    echo "not ok $CHECKS - $2${1:+ ($1)}"
+}
+
+timed() { TIMED=timed "$@"; }
+
+fail() {
+    CHECKS=$((CHECKS + 1)) CONCLUDED=1
+    not_ok "$TIMED" "$*"
+    logs
+    exit 1
+}
+
+check() {
+    local name=$1 mark=$TIMED TIMED='' # The mark does not extend to checks within the command.
+    shift
+    CHECKS=$((CHECKS + 1))
+    if "$@" >"$WORK/said" 2>&1; then
+        echo "ok $CHECKS - $name"
+        return 0
+    fi
+    FAILURES=$((FAILURES + 1))
+    not_ok "$mark" "$name"
+    sed 's/^/#   /' "$WORK/said" | head -20
+    return 1
+}
+
+not() { ! "$@"; }
+
+limit() {
+    if [[ ${PACT_SOAK:-} ]]; then echo "$1"; else echo "$2"; fi
+}
+
+repeated() {
+    local divisor=10
+    [[ ! ${PACT_SANITIZED:-} ]] || divisor=40
+    [[ ! ${PACT_SOAK:-} ]] || divisor=1
+    echo $((($1 + divisor - 1) / divisor))
+}
+
+# pause MS: without another process, of which waiting tests would make hundreds a second
+mkfifo "$WORK/.never"
+pause() {
+    local s
+    printf -v s '%d.%03d' $(($1 / 1000)) $(($1 % 1000))
+    read -rt "$s" <>"$WORK/.never" || true
+}
+
+# value_of FILE KEY: sets VALUE to what follows the key in its line; without another process, as pause
+value_of() {
+    local key
+    while read -r key VALUE; do
+        [[ $key != "$2" ]] || return 0
+    done <"$1"
+    VALUE=''
+    return 1
+}
+
+eventually() {
+    local deadline=$((SECONDS + ${PATIENCE:-60})) ms=10
+    until "$@" >/dev/null 2>&1; do
+        ((SECONDS < deadline)) || return 1
+        pause $ms
+        ((ms = ms < 100 ? ms * 3 / 2 : 100))
+    done
+}
+
+# User-mode Linux names any function there: where all sleep is on the stack.
+waits_in() {
+    local place stack
+    place=$(<"/proc/$1/wchan") && stack=$(<"/proc/$1/stack") || return
+    [[ $place == 0 || $stack == *$place+* ]] || place=$stack
+    [[ $place == *$2* ]]
+}
+
+# says LOG PID PATTERN: the log says so, or the process that writes it has ended
+says_or_ended() {
+    local found_in_log
+    mapfile -t found_in_log <"$1"
+    [[ "${found_in_log[*]}" =~ ${3//\\|/|} ]] || ! kill -0 "$2" 2>/dev/null
+}
+
+# started LOG PID PATTERN WHAT
+started() {
+    eventually says_or_ended "$1" "$2" "$3"
+    grep -q "$3" "$1" || fail "$4 does not start"
+}
+
+# ended PID WHAT: waits for it; its status must be 0
+ended() {
+    local status=0
+    wait "$1" || status=$?
+    ((status == 0)) || fail "$2 ended with status $status"
+}
+
+start_pactd() {
+    : >"$WORK/pactd.log"
+    ((PORT)) || PORT=$(free_ports 1) # keeps it while it is down
+    # Not from here, which may be in a mount.
+    (cd / && exec "$PACT_BIN/pactd" --id 1 --data "$DATA" --ensemble "1=127.0.0.1:0:$PORT" "$@" 2>"$WORK/pactd.log") &
+    PACTD_PID=$!
+    started "$WORK/pactd.log" "$PACTD_PID" 'serving on port' pactd
+    PORT=$(sed -n 's/.*serving on port \([0-9]*\).*/\1/p' "$WORK/pactd.log")
+    SERVERS=127.0.0.1:$PORT
+}
+
+stop_pactd() {
+    kill "$PACTD_PID"
+    ended "$PACTD_PID" pactd
+    PACTD_PID=''
+}
+
+# --- an ensemble ---
+
+# So many ports in a row that nobody listens on, below those that connections are given. A test gets none twice: its servers
+# may be down just now.
+free_ports() { # COUNT
+    local base used
+    touch "$WORK/.ports"
+    used=$(ss -Htan | awk '{ print $4 }' | sed 's/.*://' | sort -u - "$WORK/.ports")
+    until base=$((10000 + RANDOM % 20000)) && ! grep -qxFf <(seq "$base" $((base + $1 - 1))) <<<"$used"; do :; done
+    seq "$base" $((base + $1 - 1)) >>"$WORK/.ports"
+    echo "$base"
+}
+
+start_ensemble() {
+    local count=$1 base i
+    shift
+    base=$(free_ports $((2 * count)))
+    ENSEMBLE='' SERVERS=''
+    for ((i = 1; i <= count; i++)); do
+        CLIENT_PORTS[i]=$((base + 2 * i - 1))
+        ENSEMBLE+=${ENSEMBLE:+,}$i=127.0.0.1:$((base + 2 * i - 2)):${CLIENT_PORTS[i]}
+        SERVERS+=${SERVERS:+,}127.0.0.1:${CLIENT_PORTS[i]}
+    done
+    for ((i = 1; i <= count; i++)); do
+        start_replica "$i" "$@"
+    done
+    eventually leader || fail "nobody leads"
+}
+
+# within I: sets WITHIN to what runs a command in replica I's network namespace, if it has one
+within() {
+    WITHIN=()
+    [[ ! ${NETNS[$1]:-} ]] || WITHIN=(nsenter --net="/run/netns/${NETNS[$1]}")
+}
+
+start_replica() {
+    local i=$1
+    shift
+    [[ ! $KEYS ]] || set -- --key "$KEYS/replica.key" "$@"
+    within "$i"
+    (cd / && exec ${WITHIN[@]+"${WITHIN[@]}"} "$PACT_BIN/pactd" --id "$i" --data "$WORK/data-$i" --ensemble "$ENSEMBLE" "$@" 2>>"$WORK/replica-$i.log") &
+    WITHIN=()
+    REPLICA_PIDS[i]=$!
+}
+
+# Of a killed replica the status is no matter.
+kill_replica() {
+    kill_hard "${REPLICA_PIDS[$1]}"
+    unset "REPLICA_PIDS[$1]"
+}
+
+stop_replica() {
+    kill "${REPLICA_PIDS[$1]}"
+    ended "${REPLICA_PIDS[$1]}" "replica $1"
+    unset "REPLICA_PIDS[$1]"
+}
+
+stop_ensemble() {
+    local i
+    for i in "${!REPLICA_PIDS[@]}"; do
+        stop_replica "$i"
+    done
+}
+
+# The state version that an ensemble of these programs goes on to by itself.
+newest_version() { sed -nE 's/^ *STATE_VERSION = ([0-9]+),/\1/p' "$(dirname "${BASH_SOURCE[0]}")/../../../replica/state/state.h"; }
+
+ctl() { ${WITHIN[@]+"${WITHIN[@]}"} "$PACT_BIN/pactctl" -s "$SERVERS" ${KEYS:+--key "$KEYS/mount.key"} "$@"; }
+# pactctl ends with this status, and says so
+ctl_refuses() { # WORDS STATUS ARGUMENT...
+    local words=$1 status=$2 text code=0
+    shift 2
+    text=$(ctl "$@" 2>&1) || code=$?
+    echo "status $code: $text"
+    ((code == status)) && [[ $text == *"$words"* ]]
+}
+status_of() {
+    local WITHIN
+    within "$1"
+    local list=",$SERVERS" server
+    server=${list%":${CLIENT_PORTS[$1]}"*}
+    SERVERS=${server##*,}:${CLIENT_PORTS[$1]} ctl --json status
+}
+role() { [[ $(status_of "$1") =~ \{\"id\":$1,\"role\":\"([a-z]*) ]] && echo "${BASH_REMATCH[1]}"; }
+leads() { [[ $(status_of "$1") == *"{\"id\":$1,\"role\":\"leader\""* ]]; }
+follows() { [[ $(status_of "$1") == *"{\"id\":$1,\"role\":\"follower\""* ]]; }
+
+# Only one that runs and has not been stopped is asked.
+leader_now() {
+    local i state
+    for i in "${!REPLICA_PIDS[@]}"; do
+        { read -r _ _ state _ <"/proc/${REPLICA_PIDS[$i]}/stat"; } 2>/dev/null || continue
+        [[ $state != T ]] && leads "$i" && echo "$i" && return
+    done
+    return 1
+}
+
+leader() {
+    local deadline=$((SECONDS + ${PATIENCE:-60}))
+    until leader_now; do
+        ((SECONDS < deadline)) || return 1
+        pause 20
+    done
+}
+
+# The state of replica I as "zxid digest"; whether all that run have the same.
+digest_of() { status_of "$1" | sed -nE 's/.*"zxid":([0-9]+),"digest":"([0-9a-f]+)".*/\1 \2/p'; }
+same_digests() {
+    local i all=()
+    for i in "${!REPLICA_PIDS[@]}"; do all+=("$(digest_of "$i")"); done
+    [[ ${all[0]} && $(printf '%s\n' "${all[@]}" | sort -u | wc -l) == 1 ]]
+}
+# Every replica leads or follows.
+all_follow() {
+    local i
+    for i in "${!REPLICA_PIDS[@]}"; do leads "$i" || follows "$i" || return 1; done
+}
+
+replica_of() { value_of "$1/.pact/ensemble" replica && echo "$VALUE"; }
+attached_to() { value_of "$2/.pact/ensemble" replica && [[ $VALUE == "$1" ]]; }
+
+# A mount begins at a random one of its list: it is made until it is the right one.
+start_mount_on() {
+    local i=$1 mnt=$2
+    shift 2
+    start_mount "$mnt" "$@"
+    until attached_to "$i" "$mnt"; do
+        stop_mount "$mnt"
+        start_mount "$mnt" "$@"
+    done
+}
+
+# mount_at MNT SERVERS [OPTION...]
+mount_at() {
+    local mnt=$1 servers=$2
+    shift 2
+    [[ ! $KEYS ]] || set -- -o "key=$KEYS/mount.key" "$@"
+    [[ -d $mnt ]] || mkdir -p "$mnt" 2>/dev/null # a dead mount is there and cannot be looked at
+    local attempt
+    for attempt in 1 2 3; do # on a machine that stands still no replica may answer for op_timeout
+        : >"$mnt.log"
+        (cd / && exec ${WITHIN[@]+"${WITHIN[@]}"} "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
+        MOUNT_PIDS[$mnt]=$!
+        eventually says_or_ended "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers'
+        grep -q 'no replica can be reached' "$mnt.log" || break
+        echo "# attempt $attempt: $(<"$mnt.log")"
+    done
+    started "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers' "the mount at $mnt"
+}
+
+start_mount() {
+    local mnt=$1
+    shift
+    mount_at "$mnt" "$SERVERS" "$@"
+}
+
+start_embedded() {
+    local mnt=$1
+    shift
+    mount_at "$mnt" "embedded:$DATA" "$@"
+}
+
+mount_pid() { echo "${MOUNT_PIDS[$1]}"; }
+worker_of() { pgrep -x -P "$1" pactfs-worker; }
+
+stop_mount() {
+    umount "$1" || fail "cannot unmount $1"
+    ended "${MOUNT_PIDS[$1]}" "the mount at $1"
+    unset "MOUNT_PIDS[$1]"
+}
+
+kill_hard() {
+    kill -9 "$1"
+    wait "$1" 2>/dev/null
+    return 0
+}
+
+needs() {
+    local missing status=0
+    missing=$("$PACT_TESTS/kernel_can" "$1") || status=$?
+    ((status < 2)) || fail "the kernel does not say whether it has $1"
+    [[ ! $missing ]] || echo "# left out: $missing"
+    return $status
+}
+
+skip() {
+    echo "1..0 # skipped${1:+: $1}"
+    exit 77 # SKIP_RETURN_CODE
+}
+
+finish() {
+    CONCLUDED=1
+    ((FAILURES == 0)) || logs
+    echo "1..$CHECKS"
+    echo "# $((CHECKS - FAILURES)) of $CHECKS checks passed"
+    exit $((FAILURES > 0))
+}

@@ -1,3 +1,0 @@
-#!/bin/bash
-# upgrade_released.sh from the second release, whose mounts have views.
-FROM_REVISION=d47261b exec "$(dirname "$0")/upgrade_released.sh"

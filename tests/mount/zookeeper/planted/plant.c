@@ -1,0 +1,58 @@
+/* plant.c - makes pactd_planted of pactd: the bug is chosen by PACT_BUG, 1 to 3. */
+#include <stdlib.h>
+
+#include "replica/state/base/plant.h"
+#include "replica/zk/plant_zk.h"
+#include "replica/zk/queue.h"
+
+enum state_bug state_planted;
+enum zk_bug zk_planted;
+
+static struct {
+    struct zk_queue *of; /* NULL: nothing is held */
+    struct output event;
+} held;
+
+__attribute__((constructor)) static void plant(void)
+{
+    const char *bug = getenv("PACT_BUG");
+    switch (bug ? atoi(bug) : 0) {
+    case 1:
+        state_planted = STATE_BUG_NUMBERS_GO_ON;
+        break;
+    case 2:
+        zk_planted = ZK_BUG_READ_AHEAD;
+        break;
+    case 3:
+        zk_planted = ZK_BUG_EVENT_LATE;
+        break;
+    default:
+        abort();
+    }
+}
+
+void plant_hold_event(struct zk_queue *queue, size_t from)
+{
+    if (!ZK_BUG(EVENT_LATE) || held.of)
+        return;
+    held.of = queue;
+    output_add(&held.event, queue->output.at + from, queue->output.len - from);
+    queue->output.len = from;
+}
+
+void plant_give_event(struct zk_queue *queue)
+{
+    if (held.of != queue)
+        return;
+    output_add(&queue->output, held.event.at, held.event.len);
+    output_free(&held.event);
+    held.of = NULL;
+}
+
+/* Of another bug in the same file, which is not planted here. */
+void plant_keep(struct state *state, struct node *node)
+{
+    (void)state;
+    (void)node;
+    abort();
+}

@@ -1,0 +1,219 @@
+"""A ZooKeeper client that is told what to do: one command a line, its words separated by tabs; one line of answer.
+
+It speaks the protocol by itself (proto/jute/jute.h tells of it), so that the tests need no client library, and see frames as
+they are. An answer is the value, or the number of ZooKeeper's error behind "error".
+"""
+import socket
+import ssl
+import struct
+import sys
+
+OPS = {'create': 1, 'delete': 2, 'exists': 3, 'get': 4, 'set': 5, 'acl': 6, 'set_acl': 7, 'ls': 8, 'sync': 9, 'create2': 15}
+MODES = {'persistent': 0, 'ephemeral': 1, 'sequential': 2, 'ephemeral_sequential': 3}
+EVENTS = {1: 'created', 2: 'deleted', 3: 'changed', 4: 'children'}
+STAT = 'czxid mzxid ctime mtime version cversion aversion owner length children pzxid'.split()
+PING, SET_WATCHES, ADD_WATCH, AUTH, CLOSE, MULTI, GET_EPHEMERALS = 11, 101, 106, 100, -11, 14, 103
+
+
+def number(n): return struct.pack('>i', n)
+def long(n): return struct.pack('>q', n)
+def data(b): return number(len(b)) + b
+def text(s): return data(s.encode())
+def texts(list_): return number(len(list_)) + b''.join(map(text, list_))
+
+
+OPEN = number(1) + number(31) + text('world') + text('anyone')
+
+
+class Reader:
+    def __init__(self, frame): self.frame, self.at = frame, 0
+
+    def take(self, form):
+        value = struct.unpack_from('>' + form, self.frame, self.at)
+        self.at += struct.calcsize('>' + form)
+        return value
+
+    def data(self):
+        length = self.take('i')[0]
+        self.at += max(length, 0)
+        return self.frame[self.at - length:self.at] if length > 0 else b''
+
+    def text(self): return self.data().decode()
+    def texts(self): return [self.text() for _ in range(self.take('i')[0])]
+    def stat(self): return dict(zip(STAT, self.take('qqqqiiiqiiq')))
+
+
+class Client:
+    def __init__(self):
+        self.session, self.password, self.seen, self.xid = 0, bytes(16), 0, 0
+        self.socket, self.events, self.secure = None, [], None
+
+    def frame(self):
+        def exactly(count):
+            got = b''
+            while len(got) < count:
+                more = self.socket.recv(count - len(got))
+                if not more:
+                    raise ConnectionError('closed')
+                got += more
+            return got
+        return Reader(exactly(struct.unpack('>i', exactly(4))[0]))
+
+    def send(self, op, body=b'', xid=None):
+        self.xid += xid is None
+        xid = self.xid if xid is None else xid
+        self.socket.sendall(data(number(xid) + number(op) + body))
+        return xid
+
+    def reply(self, xid):
+        """Of this request, which must be the next: (error, reader). Events before it are kept."""
+        while True:
+            reply = self.frame()
+            its, zxid, error = reply.take('iqi')
+            if its == -1:
+                kind, state = reply.take('ii')
+                self.events.append('%s %s' % (EVENTS[kind], reply.text()))
+                continue
+            if its != xid:
+                raise ValueError('xid %d instead of %d' % (its, xid))
+            self.seen = max(self.seen, zxid)
+            return error, reply
+
+    def ask(self, op, body=b'', xid=None):
+        error, reply = self.reply(self.send(op, body, xid))
+        if error:
+            raise LookupError(error)
+        return reply
+
+    # --- commands: the words of the line are their arguments ---
+
+    def connect(self, port, timeout='300000', meanwhile=lambda: None):
+        """Goes on with the session that it had. Nobody pings while the test does other things: it lives long."""
+        if self.socket:
+            self.socket.close()
+        self.socket = socket.create_connection(('127.0.0.1', int(port)), 30)
+        if self.secure:
+            self.socket = self.secure.wrap_socket(self.socket, server_hostname='127.0.0.1')
+        self.socket.sendall(data(number(0) + long(self.seen) + number(int(timeout)) + long(self.session) +
+                                 data(self.password) + b'\0'))
+        meanwhile()
+        _, timeout, session = (reply := self.frame()).take('iiq')
+        if timeout == 0:
+            self.session, self.password = 0, bytes(16)
+            return 'expired'
+        same, self.session, self.password = session == self.session, session, reply.data()
+        return 'again' if same else 'new'
+
+    def tls(self, authority='', certificate='', newest='TLSv1_3'):
+        """Whether its next connections are encrypted. The certificate's file has its key, too."""
+        if not authority:
+            self.secure = None
+            return 'done'
+        self.secure = ssl.create_default_context(cafile=authority)
+        self.secure.maximum_version = ssl.TLSVersion[newest]
+        if certificate:
+            self.secure.load_cert_chain(certificate)
+        return 'done'
+
+    def server(self):
+        """The name in the server's certificate, and the protocol."""
+        subject = dict(pair for part in self.socket.getpeercert()['subject'] for pair in part)
+        return '%s %s' % (subject['commonName'], self.socket.version())
+
+    def get(self, path, watch=''): return self.ask(OPS['get'], text(path) + bytes([watch != ''])).text()
+    def read_ahead(self, path, count):
+        """So many reads at once, and only then their answers."""
+        xids = [self.send(OPS['get'], text(path) + b'\0') for _ in range(int(count))]
+        return str(sum(len(self.reply(xid)[1].data()) for xid in xids))
+
+    def ls(self, path, watch=''): return ' '.join(sorted(self.ask(OPS['ls'], text(path) + bytes([watch != ''])).texts()))
+
+    def exists(self, path, watch=''):
+        self.ask(OPS['exists'], text(path) + bytes([watch != '']))
+        return 'yes'
+
+    def stat(self, path, field): return str(self.ask(OPS['exists'], text(path) + b'\0').stat()[field])
+    def ephemerals(self): return ' '.join(sorted(self.ask(GET_EPHEMERALS, text('/')).texts())) or 'none'
+    def sync(self): return self.ask(OPS['sync'], text('/')).text()
+
+    def ping(self):
+        self.ask(PING, xid=-2)
+        return 'pong'
+
+    def create(self, path, value='', mode='persistent'):
+        return self.ask(OPS['create'], text(path) + text(value) + OPEN + number(MODES[mode])).text()
+
+    def set(self, path, value, version='-1'):
+        return str(self.ask(OPS['set'], text(path) + text(value) + number(int(version))).stat()['version'])
+
+    def auth(self, scheme, credentials=''):
+        self.ask(AUTH, number(0) + text(scheme) + text(credentials), -4)
+        return 'done'
+
+    def restrict(self, path, scheme, who):
+        """Only these may do anything with it."""
+        self.ask(OPS['set_acl'], text(path) + number(1) + number(31) + text(scheme) + text(who) + number(-1))
+        return 'done'
+
+    def delete(self, path, version='-1'):
+        self.ask(OPS['delete'], text(path) + number(int(version)))
+        return 'done'
+
+    def event(self):
+        """The next one, waited for."""
+        while not self.events:
+            reply = self.frame()
+            if reply.take('iqi')[0] != -1:
+                raise ValueError('a reply to nothing')
+            kind, _ = reply.take('ii')
+            self.events.append('%s %s' % (EVENTS[kind], reply.text()))
+        return self.events.pop(0)
+
+    def events_so_far(self):
+        """What came without waiting; a round trip, so that nothing is on its way."""
+        self.reply(self.send(OPS['exists'], text('/') + b'\0'))  # The client may have no right to the root.
+        events, self.events = self.events, []
+        return ', '.join(events) or 'none'
+
+    def watch(self, path, mode='0'):
+        return str(self.ask(ADD_WATCH, text(path) + number(int(mode))).take('i')[0])
+
+    def watch_again(self, kind, path):
+        """setWatches: `data`, `exist` or `child`, with the newest zxid that the client knows."""
+        lists = b''.join(texts([path] if kind == its else []) for its in ('data', 'exist', 'child'))
+        self.ask(SET_WATCHES, long(self.seen) + lists, -8)
+        return 'done'
+
+    def close(self):
+        self.ask(CLOSE)
+        return 'closed' if not self.socket.recv(1) else 'open'
+
+    def drop(self):
+        self.socket.close()
+        self.socket = None
+        return 'done'
+
+    def closed(self):
+        """Waits until the server hangs up."""
+        try:
+            while True:
+                self.frame()
+        except ConnectionError:
+            return 'closed'
+
+
+def main():
+    client = Client()
+    for line in sys.stdin:
+        command, *arguments = line.rstrip('\n').split('\t')
+        try:
+            answer = getattr(client, command)(*arguments)
+        except LookupError as error:
+            answer = 'error %s' % error
+        except (OSError, ValueError) as error:
+            answer = 'broken: %s' % error
+        print(answer.replace('\n', '\\n'), flush=True)
+
+
+if __name__ == '__main__':
+    main()
