@@ -225,10 +225,10 @@ int form_check_message(const struct message *message)
         return message->attach.host.len > LIMIT_HOST_BYTES ? ERR_TOO_BIG : ERR_OK;
     case MESSAGE_REFUSED:
         return message->refused.text.len > LIMIT_TEXT_BYTES ? ERR_TOO_BIG : ERR_OK;
-    case MESSAGE_HOLD:
-        return message->hold.count > LIMIT_HOLDS ? ERR_TOO_BIG : ERR_OK;
-    case MESSAGE_LET_GO:
-        return message->let_go.count > LIMIT_HOLDS ? ERR_TOO_BIG : ERR_OK;
+    case MESSAGE_SUBSCRIBE:
+        return message->subscribe.count > LIMIT_SUBSCRIPTIONS ? ERR_TOO_BIG : ERR_OK;
+    case MESSAGE_UNSUBSCRIBE:
+        return message->unsubscribe.count > LIMIT_SUBSCRIPTIONS ? ERR_TOO_BIG : ERR_OK;
     case MESSAGE_RECORDS:
     case MESSAGE_SNAPSHOT_CHUNK:
         return message->chunk.len > LIMIT_CHUNK_BYTES ? ERR_TOO_BIG : ERR_OK;

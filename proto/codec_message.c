@@ -36,9 +36,9 @@ static Pact__Attach *pack_attach(struct arena *arena, const struct message_attac
     return to;
 }
 
-static Pact__HoldAsk *pack_hold_ask(struct arena *arena, const struct hold_ask *from)
+static Pact__SubscribeItem *pack_subscribe_item(struct arena *arena, const struct subscribe_item *from)
 {
-    NEW(Pact__HoldAsk, hold_ask);
+    NEW(Pact__SubscribeItem, subscribe_item);
     to->kind = from->kind;
     to->id = from->id;
     to->path = pack_bytes(from->path);
@@ -63,21 +63,21 @@ static Pact__Attached *pack_attached(struct arena *arena, const struct message_a
     return to;
 }
 
-static Pact__Hold *pack_hold(struct arena *arena, const struct message_hold *from)
+static Pact__Subscribe *pack_subscribe(struct arena *arena, const struct message_subscribe *from)
 {
-    NEW(Pact__Hold, hold);
+    NEW(Pact__Subscribe, subscribe);
     to->list = arena_alloc(arena, from->count * sizeof *to->list);
     if (to->list == NULL)
         return to;
     to->n_list = from->count;
     for (size_t i = 0; i < from->count; i++)
-        to->list[i] = pack_hold_ask(arena, &from->list[i]);
+        to->list[i] = pack_subscribe_item(arena, &from->list[i]);
     return to;
 }
 
-static Pact__LetGo *pack_let_go(struct arena *arena, const struct message_let_go *from)
+static Pact__Unsubscribe *pack_unsubscribe(struct arena *arena, const struct message_unsubscribe *from)
 {
-    NEW(Pact__LetGo, let_go);
+    NEW(Pact__Unsubscribe, unsubscribe);
     to->ids = (uint64_t *)(uintptr_t)from->ids; /* packing only reads */
     to->n_ids = from->count;
     to->content_at = from->content_at;
@@ -239,11 +239,11 @@ static void pack_case(struct arena *arena, const struct message *from, Pact__Mes
     case MESSAGE_RECORDS:
         to->records = pack_bytes(from->chunk);
         break;
-    case MESSAGE_HOLD:
-        to->hold = pack_hold(arena, &from->hold);
+    case MESSAGE_SUBSCRIBE:
+        to->subscribe = pack_subscribe(arena, &from->subscribe);
         break;
-    case MESSAGE_LET_GO:
-        to->let_go = pack_let_go(arena, &from->let_go);
+    case MESSAGE_UNSUBSCRIBE:
+        to->unsubscribe = pack_unsubscribe(arena, &from->unsubscribe);
         break;
     case MESSAGE_ENTRIES:
         to->entries = pack_entries(arena, &from->entries);
@@ -327,18 +327,18 @@ static bool unpack_attached(const Pact__Attached *from, struct message_attached 
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster);
 }
 
-static bool unpack_hold(struct arena *arena, const Pact__Hold *from, struct message_hold *to)
+static bool unpack_subscribe(struct arena *arena, const Pact__Subscribe *from, struct message_subscribe *to)
 {
-    struct hold_ask *list = arena_alloc(arena, from->n_list * sizeof *list);
+    struct subscribe_item *list = arena_alloc(arena, from->n_list * sizeof *list);
     if (list == NULL)
         return false;
     for (size_t i = 0; i < from->n_list; i++) {
-        const Pact__HoldAsk *ask = from->list[i];
-        list[i] = (struct hold_ask){ask->kind, ask->id, unpack_bytes(ask->path), ask->number};
-        if (ask->kind < HOLD_NODE || ask->kind > HOLD_LAST)
+        const Pact__SubscribeItem *ask = from->list[i];
+        list[i] = (struct subscribe_item){ask->kind, ask->id, unpack_bytes(ask->path), ask->number};
+        if (ask->kind < SUBSCRIBE_NODE || ask->kind > SUBSCRIBE_LAST)
             return false;
     }
-    *to = (struct message_hold){list, from->n_list};
+    *to = (struct message_subscribe){list, from->n_list};
     return true;
 }
 
@@ -434,10 +434,11 @@ static bool unpack_case(struct arena *arena, const Pact__Message *from, struct m
     case MESSAGE_RECORDS:
         to->chunk = unpack_bytes(from->records);
         return true;
-    case MESSAGE_HOLD:
-        return unpack_hold(arena, from->hold, &to->hold);
-    case MESSAGE_LET_GO:
-        to->let_go = (struct message_let_go){from->let_go->ids, from->let_go->n_ids, from->let_go->content_at};
+    case MESSAGE_SUBSCRIBE:
+        return unpack_subscribe(arena, from->subscribe, &to->subscribe);
+    case MESSAGE_UNSUBSCRIBE:
+        to->unsubscribe = (struct message_unsubscribe){from->unsubscribe->ids, from->unsubscribe->n_ids,
+                                                       from->unsubscribe->content_at};
         return true;
     case MESSAGE_ENTRIES:
         return unpack_entries(arena, from->entries, &to->entries);

@@ -37,23 +37,24 @@ enum message_kind {
     MESSAGE_DETACHED = 17,
     MESSAGE_QUERY = 18, /* client → replica; allowed without ATTACH, to who knows the kind: status.queries */
     MESSAGE_ANSWER = 19,
-    MESSAGE_HOLD = 20,    /* client → replica, of a view: what it wants to be told of */
-    MESSAGE_LET_GO = 21,  /* and what no longer */
-    MESSAGE_RECORDS = 22, /* replica → client: the next bytes of its view (replica/state/view.h) */
+    MESSAGE_SUBSCRIBE = 20,   /* client → replica, of a view: what it wants to be told of */
+    MESSAGE_UNSUBSCRIBE = 21, /* and what no longer */
+    MESSAGE_RECORDS = 22,     /* replica → client: the next bytes of its view (replica/state/view.h) */
 };
 
 /* What a view wants to be told of: see replica/view/subscriptions.h. */
-enum hold_kind {
-    HOLD_NODE = 1,  /* a znode itself */
-    HOLD_NAMES = 2, /* a directory and its names */
-    HOLD_ALL = 3,   /* everything below it as well */
-    HOLD_SUMS = 4,  /* once: how much is below a directory, and below those above it */
+enum subscription_kind {
+    SUBSCRIBE_NODE = 1,  /* a znode itself */
+    SUBSCRIBE_NAMES = 2, /* a directory and its names */
+    SUBSCRIBE_ALL = 3,   /* everything below it as well */
+    SUBSCRIBE_SUMS = 4,  /* once: how much is below a directory, and below those above it */
     /* A client may ask for the following kinds only if ATTACHED says `knows_content`. */
-    HOLD_CONTENT = 5, /* the content of a file that the view has without it */
-    HOLD_KEEP = 6,    /* as HOLD_ALL, with the content of every file */
-    HOLD_UNKEEP = 7,  /* ends a HOLD_KEEP: each directory below it can be let go from then on */
-    HOLD_MISSED = 8,  /* once: the changes after the zxid in `id` that concern the earlier asks of the same message */
-    HOLD_LAST = HOLD_MISSED
+    SUBSCRIBE_CONTENT = 5, /* the content of a file that the view has without it */
+    SUBSCRIBE_KEEP = 6,    /* as SUBSCRIBE_ALL, with the content of every file */
+    SUBSCRIBE_UNKEEP = 7,  /* ends a SUBSCRIBE_KEEP: each directory below it can be let go from then on */
+    SUBSCRIBE_MISSED =
+        8, /* once: the changes after the zxid in `id` that concern the earlier asks of the same message */
+    SUBSCRIBE_LAST = SUBSCRIBE_MISSED
 };
 
 struct message_attach {
@@ -71,7 +72,7 @@ struct message_attach {
     uint32_t pid;
     bool knows_withheld;  /* it can be told that the content of a file is withheld; else that one is shown empty */
     bool knows_principal; /* its view can be told what its own principal may do */
-    bool knows_content;   /* its view can have a large file without the content, and asks for it by HOLD_CONTENT */
+    bool knows_content;   /* its view can have a large file without the content, and asks for it by SUBSCRIBE_CONTENT */
     bool view;            /* it wants to be told only of what it holds … */
     bool reads;           /* … and to read, also from a replica without a leader, as none has one */
     /* Not both 0: an observer gets the tree as it was, after no later zxid and no later time (ns since 1970). Who does
@@ -90,23 +91,23 @@ struct message_attached {
     uint32_t leader;    /* 0: none known */
     bool view;          /* nothing but RECORDS follows, of what the client asks for by HOLD */
     bool reads;         /* until there is a leader it can only read; then it is refused, and attaches anew */
-    bool knows_content; /* the replica knows HOLD_CONTENT and the kinds after it */
+    bool knows_content; /* the replica knows SUBSCRIBE_CONTENT and the kinds after it */
     bool judged; /* the replicas may refuse this client what its kernel allows: its principal may not do everything */
 };
 
-struct hold_ask {
-    enum hold_kind kind;
+struct subscribe_item {
+    enum subscription_kind kind;
     uint64_t id;
     struct bytes path; /* from there; empty: it is the znode itself */
     uint64_t number;   /* under which it is answered; 0: not at all */
 };
 
-struct message_hold {
-    const struct hold_ask *list;
+struct message_subscribe {
+    const struct subscribe_item *list;
     size_t count;
 };
 
-struct message_let_go {
+struct message_unsubscribe {
     const uint64_t *ids;
     size_t count;
     /* If this is not 0, only the content of these files is let go. The client had installed so many bytes of this
@@ -201,8 +202,8 @@ struct message {
         struct message_refused refused;
         struct message_snapshot_begin snapshot_begin;
         struct bytes chunk; /* and RECORDS */
-        struct message_hold hold;
-        struct message_let_go let_go;
+        struct message_subscribe subscribe;
+        struct message_unsubscribe unsubscribe;
         struct message_entries entries;
         struct message_submit submit;
         struct message_heartbeat heartbeat; /* and HEARTBEAT_ACK */

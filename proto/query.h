@@ -43,7 +43,7 @@ struct query {
     struct moment moment; /* for PAST */
     uint64_t max_bytes;   /* for PAST: a longer result is refused with TOO_BIG; 0 means no limit */
     /*
-     * For PAST, a directory's id or 0. If it is not 0, the result begins with a TOLD_WAY record for each old directory
+     * For PAST, a directory's id or 0. If it is not 0, the result begins with a ITEM_WAY record for each old directory
      * from that directory's path down to the queried znode.
      */
     uint64_t way_from;

@@ -52,12 +52,12 @@ endforeach()
 # Planted bugs tell a sanitizer nothing.
 if(NOT PACT_SANITIZE)
 file(GLOB holds_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/view/subscriptions*.c)
-add_executable(holds_planted unit/test_holds.c ${holds_sources})
-target_compile_definitions(holds_planted PRIVATE PACT_PLANT)
-target_link_libraries(holds_planted PRIVATE pact_test_support pact_replica pact_state PkgConfig::CMOCKA)
+add_executable(view_planted unit/test_subscriptions.c ${holds_sources})
+target_compile_definitions(view_planted PRIVATE PACT_PLANT)
+target_link_libraries(view_planted PRIVATE pact_test_support pact_replica pact_state PkgConfig::CMOCKA)
 foreach(bug RANGE 1 5)
-  add_test(NAME unit.holds_planted_${bug} COMMAND holds_planted ${bug})
-  set_tests_properties(unit.holds_planted_${bug} PROPERTIES LABELS unit TIMEOUT 600 WILL_FAIL TRUE)
+  add_test(NAME unit.view_planted_${bug} COMMAND view_planted ${bug})
+  set_tests_properties(unit.view_planted_${bug} PROPERTIES LABELS unit TIMEOUT 600 WILL_FAIL TRUE)
 endforeach()
 endif()
 
@@ -128,7 +128,7 @@ set(alone catchup crash failover netns storm)
 set(counts_kept mounting)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
-set(essential at backup borders missed export fsx fsx_tree holds links locks members metrics posix restore session zookeeper)
+set(essential at backup borders missed export fsx fsx_tree subscriptions links locks members metrics posix restore session zookeeper)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without

@@ -58,11 +58,11 @@ struct client_options {
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
     bool observer;                              /* no session: no writes */
     bool asks_only;                             /* nor a tree: client_query alone */
-    /* The path of a directory: the tree is a view, which has that directory's names and what is held by client_hold.
-     * NULL: it is everything. A replica that knows no views gives everything in any case. */
+    /* The path of a directory: the tree is a view, which has that directory's names and what is held by
+     * client_subscribe. NULL: it is everything. A replica that knows no views gives everything in any case. */
     const char *view;
     uint64_t view_id;     /* the id that this directory had for a client before this one; or 0 */
-    bool content_at_open; /* large files may come without their content, which client_hold then fetches */
+    bool content_at_open; /* large files may come without their content, which client_subscribe then fetches */
     /* What a client before this one was told of, and others rely on: directories with their names, other znodes by
      * themselves. */
     const uint64_t *known;
@@ -136,18 +136,18 @@ void client_unlock(struct client *client);
 /* Of a view: `done` is called once a directory's names, a znode, a file's content or the sums of a directory are in the
  * tree, if there is such a znode; or with OUTCOME_UNKNOWN: nobody has answered. In the client thread without a lock, or
  * at once. */
-void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg);
+void client_subscribe(struct client *client, enum subscription_kind kind, uint64_t id, client_done done, void *arg);
 /* Asks for a directory's names before anybody waits for them, unless they are on their way or no replica answers. */
-void client_hold_ahead(struct client *client, uint64_t id);
+void client_subscribe_ahead(struct client *client, uint64_t id);
 
 /* Of a view, from `idle`: these znodes need not be told of any more; `unused` says whether that is still so, while
  * nobody reads the tree (`changing`). */
-void client_let_go(struct client *client, const uint64_t *ids, size_t count, bool (*unused)(void *arg, uint64_t id),
-                   void *arg);
+void client_unsubscribe(struct client *client, const uint64_t *ids, size_t count,
+                        bool (*unused)(void *arg, uint64_t id), void *arg);
 
 /* The same of the content of large files. `unused` is called while the tree is locked for writing. */
-void client_let_go_content(struct client *client, const uint64_t *ids, size_t count,
-                           bool (*unused)(void *arg, uint64_t id), void *arg);
+void client_unsubscribe_content(struct client *client, const uint64_t *ids, size_t count,
+                                bool (*unused)(void *arg, uint64_t id), void *arg);
 
 /* Returns whether one of a file's names is at or below a kept path. In the client thread, under client_lock. */
 bool client_keeps(const struct client *client, const struct node *file);

@@ -21,9 +21,9 @@ static void ask_for_node(struct asks *asks, const struct state *state, const str
     const struct node *above = node_parent(state, node);
     bool directory = node_has_names(node), partial = node_is_partial(node);
     if (directory && !partial)
-        asks_add(asks, HOLD_NAMES, node_own_id(node), "");
-    else if (above != NULL && node_is_partial(above) && !node_is_further(node))
-        asks_add(asks, HOLD_NODE, node_own_id(node), "");
+        asks_add(asks, SUBSCRIBE_NAMES, node_own_id(node), "");
+    else if (above != NULL && node_is_partial(above) && !node_is_hard_link(node))
+        asks_add(asks, SUBSCRIBE_NODE, node_own_id(node), "");
 }
 
 /* Returns whether keeping a path also lists this znode. That is not so if a directory between the kept path and the
@@ -56,16 +56,16 @@ static void find_asks(struct client *client, struct asks *asks)
     struct asks kept = {0}, below = {0};
     keeps_begin(view->keeps, state, &kept);
     for (size_t i = 0; i < view->known_count && state_zxid(state) == 0; i++)
-        asks_add(asks, HOLD_NAMES, view->known[i], "");
+        asks_add(asks, SUBSCRIBE_NAMES, view->known[i], "");
     for (uint64_t cursor = 0; state_is_view(state) && (node = state_each_name(state, &cursor)) != NULL;)
         ask_for_node(is_listed_by_keep(view, state, node) ? &below : asks, state, node);
-    view->all = (state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_HOLDS / 2;
+    view->all = (state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_SUBSCRIPTIONS / 2;
     if (view->all) {
         asks->count = 0;
-        asks_add(asks, HOLD_ALL, ROOT_ID, "");
+        asks_add(asks, SUBSCRIBE_ALL, ROOT_ID, "");
     }
     append_asks(asks, &kept);
-    if (!view->all && asks->count + below.count <= LIMIT_HOLDS / 2)
+    if (!view->all && asks->count + below.count <= LIMIT_SUBSCRIPTIONS / 2)
         append_asks(asks, &below);
     free(kept.list);
     free(below.list);
@@ -73,7 +73,7 @@ static void find_asks(struct client *client, struct asks *asks)
 
 /* Sends a round of asks. The last ask is numbered, so its answer marks the end of the round. The caller holds the
  * mutex. */
-static void send_round(struct client *client, struct asks *asks, enum hold_kind kind, uint64_t id)
+static void send_round(struct client *client, struct asks *asks, enum subscription_kind kind, uint64_t id)
 {
     struct client_view *view = &client->view;
     asks_add(asks, kind, id, "");
@@ -100,8 +100,8 @@ void client_view_begin(struct client *client, bool knows_content)
     }
     view->attached = true;
     view->knows_content = knows_content;
-    asks_add(&asks, HOLD_NODE, ROOT_ID, "");
-    send_round(client, &asks, since != 0 ? HOLD_MISSED : HOLD_NODE, since != 0 ? since : ROOT_ID);
+    asks_add(&asks, SUBSCRIBE_NODE, ROOT_ID, "");
+    send_round(client, &asks, since != 0 ? SUBSCRIBE_MISSED : SUBSCRIBE_NODE, since != 0 ? since : ROOT_ID);
     pthread_mutex_unlock(&client->mutex);
     free(asks.list);
 }
@@ -125,11 +125,12 @@ static void ask_for_lost(const struct client *client, struct asks *asks)
 {
     const struct state *old = client->tree.state;
     const struct node *node;
-    for (uint64_t cursor = 0; asks->count < LIMIT_HOLDS / 4 && (node = state_each_name(old, &cursor)) != NULL;) {
+    for (uint64_t cursor = 0;
+         asks->count < LIMIT_SUBSCRIPTIONS / 4 && (node = state_each_name(old, &cursor)) != NULL;) {
         const struct node *now = state_entry(client->view.loading, node_own_id(node));
-        if (now == NULL && !node_has_names(node) && !node_is_further(node) &&
+        if (now == NULL && !node_has_names(node) && !node_is_hard_link(node) &&
             state_node(client->view.loading, node_parent_id(node)) == NULL)
-            asks_add(asks, HOLD_NODE, node_own_id(node), "");
+            asks_add(asks, SUBSCRIBE_NODE, node_own_id(node), "");
         else if ((now == NULL || node_is_partial(now)) && keeps_cover(client->view.keeps, old, node))
             ask_for_node(asks, old, node);
     }
@@ -146,13 +147,14 @@ static bool ask_for_more(struct client *client)
     if (view->rounds == 1 && state_is_view(client->tree.state))
         ask_for_lost(client, &asks);
     keeps_follow(view->keeps, view->loading, &asks);
-    for (uint64_t cursor = 0; asks.count < LIMIT_HOLDS / 2 && (node = state_each_node(view->loading, &cursor)) != NULL;)
+    for (uint64_t cursor = 0;
+         asks.count < LIMIT_SUBSCRIPTIONS / 2 && (node = state_each_node(view->loading, &cursor)) != NULL;)
         if (data_is_absent(node_data(node)) && had_content(client, node_own_id(node)))
-            asks_add(&asks, HOLD_CONTENT, node_own_id(node), "");
+            asks_add(&asks, SUBSCRIBE_CONTENT, node_own_id(node), "");
     const bool more = asks.count > 0;
     pthread_mutex_lock(&client->mutex);
     if (more)
-        send_round(client, &asks, HOLD_NODE, ROOT_ID);
+        send_round(client, &asks, SUBSCRIBE_NODE, ROOT_ID);
     pthread_mutex_unlock(&client->mutex);
     free(asks.list);
     return more;

@@ -221,7 +221,7 @@ static void hear_answer(struct client *client, const struct message_answer *part
         client_send_queries(client);
     else if (client->asks_only) /* else the learner hears of it as well */
         drop_link(client, code, LEARNER_RETRY_MS);
-    struct inquiry *done = queries_done(&client->queries);
+    struct pending_query *done = queries_done(&client->queries);
     pthread_mutex_unlock(&client->mutex);
     queries_tell(done);
 }
@@ -381,7 +381,7 @@ static void dial_server(struct client *client, uint64_t now_ms)
 {
     char text[256];
     struct dial *dial;
-    struct server *server = servers_current(&client->servers);
+    struct server_entry *server = servers_current(&client->servers);
     const struct link_events events = {.arg = client, .up = dial_up, .down = dial_down, .message = dial_message};
     int code = dial_open(server->address, &client->keys, &events, &dial, text, sizeof text);
     client->dialed_ms = now_ms;
@@ -461,7 +461,7 @@ static bool tick(struct client *client)
     struct ask *late = ask_take(&client->asks, closed ? UINT64_MAX : clock_boot_ms());
     struct hold_wait *waits = client_view_late(client, closed || nobody_answers(client));
     queries_expire(&client->queries, closed ? UINT64_MAX : clock_boot_ms(), client_refusal(client));
-    struct inquiry *done = queries_done(&client->queries);
+    struct pending_query *done = queries_done(&client->queries);
     client_finish_call(client);
     ask_tell(late, NULL);
     hold_waits_tell(waits, ERR_OUTCOME_UNKNOWN);

@@ -56,20 +56,20 @@ bool client_tell_missed(struct client *client, struct changes *difference,
 
 /* Rewrites an ask for a replica of an earlier release. Such a replica always sends file content, and it cannot end the
  * subscription to a subtree before the link ends. */
-static void ask_as_of_old(struct hold_ask *ask)
+static void ask_as_of_old(struct subscribe_item *ask)
 {
-    if (ask->kind == HOLD_KEEP)
-        ask->kind = HOLD_ALL;
-    else if (ask->kind > HOLD_SUMS)
-        *ask = (struct hold_ask){.kind = HOLD_NODE, .id = ROOT_ID, .path = {"", 0}, .number = ask->number};
+    if (ask->kind == SUBSCRIBE_KEEP)
+        ask->kind = SUBSCRIBE_ALL;
+    else if (ask->kind > SUBSCRIBE_SUMS)
+        *ask = (struct subscribe_item){.kind = SUBSCRIBE_NODE, .id = ROOT_ID, .path = {"", 0}, .number = ask->number};
 }
 
-void client_view_send(struct client *client, struct hold_ask *asks, size_t count)
+void client_view_send(struct client *client, struct subscribe_item *asks, size_t count)
 {
     for (size_t i = 0; i < count && !client->view.knows_content; i++)
         ask_as_of_old(&asks[i]);
     if (client->view.attached)
-        client_send(client, &(struct message){.kind = MESSAGE_HOLD, .hold = {asks, count}});
+        client_send(client, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {asks, count}});
 }
 
 /* --- waiting for answers --- */
@@ -119,7 +119,7 @@ bool nobody_answers(const struct client *client)
 }
 
 /* The caller of this function and of the next two holds the mutex. */
-static struct hold_wait *find_joinable(const struct client_view *view, enum hold_kind kind, uint64_t id)
+static struct hold_wait *find_joinable(const struct client_view *view, enum subscription_kind kind, uint64_t id)
 {
     struct hold_wait *wait = view->waits;
     while (wait != NULL && (!wait->joinable || wait->ask.kind != kind || wait->ask.id != id))
@@ -128,16 +128,16 @@ static struct hold_wait *find_joinable(const struct client_view *view, enum hold
 }
 
 /* `along`, unless NULL, is sent in the same message. */
-static struct hold_wait *ask_to_hold(struct client *client, enum hold_kind kind, uint64_t id,
-                                     const struct hold_ask *along)
+static struct hold_wait *ask_to_hold(struct client *client, enum subscription_kind kind, uint64_t id,
+                                     const struct subscribe_item *along)
 {
     struct client_view *view = &client->view;
     struct hold_wait *wait = mem_alloc(sizeof *wait);
     *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
                                .until_ms = clock_boot_ms() + client->op_timeout_ms,
-                               .joinable = kind == HOLD_NAMES || kind == HOLD_CONTENT};
+                               .joinable = kind == SUBSCRIBE_NAMES || kind == SUBSCRIBE_CONTENT};
     LL_APPEND(view->waits, wait);
-    struct hold_ask asks[] = {along != NULL ? *along : wait->ask, wait->ask};
+    struct subscribe_item asks[] = {along != NULL ? *along : wait->ask, wait->ask};
     client_view_send(client, asks, along != NULL ? 2 : 1);
     client_wake(client);
     return wait;
@@ -155,22 +155,23 @@ static struct hold_wait *join_wait(struct hold_wait *first)
 
 /* A file may be replaced before the replica gets the ask for its content. So the content of whatever has its name by
  * then is asked for too, and the kernel's retry of the open finds that. Returns false if the view lacks the file. */
-static bool find_successor(struct client *client, uint64_t id, char *name, struct hold_ask *ask)
+static bool find_successor(struct client *client, uint64_t id, char *name, struct subscribe_item *ask)
 {
     const struct node *file = state_node(client_lock(client), id);
     if (file != NULL) {
         const size_t len = node_name(file).len;
-        *ask = (struct hold_ask){HOLD_CONTENT, node_parent_id(file), {memcpy(name, node_name(file).at, len), len}, 0};
+        *ask = (struct subscribe_item){
+            SUBSCRIBE_CONTENT, node_parent_id(file), {memcpy(name, node_name(file).at, len), len}, 0};
     }
     client_unlock(client);
     return file != NULL;
 }
 
-void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client_done done, void *arg)
+void client_subscribe(struct client *client, enum subscription_kind kind, uint64_t id, client_done done, void *arg)
 {
     char name[LIMIT_NAME_BYTES];
-    struct hold_ask successor;
-    const bool has_successor = kind == HOLD_CONTENT && find_successor(client, id, name, &successor);
+    struct subscribe_item successor;
+    const bool has_successor = kind == SUBSCRIBE_CONTENT && find_successor(client, id, name, &successor);
     pthread_mutex_lock(&client->mutex);
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
@@ -184,12 +185,12 @@ void client_hold(struct client *client, enum hold_kind kind, uint64_t id, client
         done(arg, &(struct result){.code = ERR_OUTCOME_UNKNOWN});
 }
 
-void client_hold_ahead(struct client *client, uint64_t id)
+void client_subscribe_ahead(struct client *client, uint64_t id)
 {
     pthread_mutex_lock(&client->mutex);
     if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
-        find_joinable(&client->view, HOLD_NAMES, id) == NULL)
-        ask_to_hold(client, HOLD_NAMES, id, NULL);
+        find_joinable(&client->view, SUBSCRIBE_NAMES, id) == NULL)
+        ask_to_hold(client, SUBSCRIBE_NAMES, id, NULL);
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -205,13 +206,13 @@ static bool is_held(const struct state *state, const struct node *node)
 /* Unsubscribes. The message cancels earlier asks for these znodes, so a thread that needs one of them must ask again
  * afterwards. The message is therefore sent before any thread reads the tree again, and earlier waits can no longer be
  * joined. */
-static void send_let_go(struct client *client, const struct message_let_go *let_go)
+static void send_unsubscribe(struct client *client, const struct message_unsubscribe *let_go)
 {
     pthread_mutex_lock(&client->mutex);
     for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->joinable = false;
     if (client->view.attached)
-        client_send(client, &(struct message){.kind = MESSAGE_LET_GO, .let_go = *let_go});
+        client_send(client, &(struct message){.kind = MESSAGE_UNSUBSCRIBE, .unsubscribe = *let_go});
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -261,29 +262,30 @@ static void let_go(struct client *client, const uint64_t *ids, size_t count, lea
     if (!state_is_view(view) || client->view.loading != NULL)
         return;
     uint64_t *gone = mem_array(count + 1, sizeof *gone);
-    struct message_let_go message = {.ids = gone, .content_at = leave == leave_content ? client->view.installed : 0};
+    struct message_unsubscribe message = {.ids = gone,
+                                          .content_at = leave == leave_content ? client->view.installed : 0};
     if (client->events.changing != NULL)
         client->events.changing(client->events.arg);
-    for (size_t i = 0; i < count && message.count < LIMIT_HOLDS; i++) {
+    for (size_t i = 0; i < count && message.count < LIMIT_SUBSCRIPTIONS; i++) {
         const struct node *node = state_entry(view, ids[i]);
         if (node != NULL && !keeps_cover(client->view.keeps, view, node) && leave(client, node, unused, arg))
             gone[message.count++] = ids[i];
     }
     if (message.count > 0)
-        send_let_go(client, &message);
+        send_unsubscribe(client, &message);
     if (client->events.changed != NULL)
         client->events.changed(client->events.arg, NULL);
     free(gone);
 }
 
-void client_let_go(struct client *client, const uint64_t *ids, size_t count, bool (*unused)(void *arg, uint64_t id),
-                   void *arg)
+void client_unsubscribe(struct client *client, const uint64_t *ids, size_t count,
+                        bool (*unused)(void *arg, uint64_t id), void *arg)
 {
     let_go(client, ids, count, leave_node, unused, arg);
 }
 
-void client_let_go_content(struct client *client, const uint64_t *ids, size_t count,
-                           bool (*unused)(void *arg, uint64_t id), void *arg)
+void client_unsubscribe_content(struct client *client, const uint64_t *ids, size_t count,
+                                bool (*unused)(void *arg, uint64_t id), void *arg)
 {
     let_go(client, ids, count, leave_content, unused, arg);
 }

@@ -13,7 +13,7 @@
 /* A caller that waits for the answer to an ask. */
 struct hold_wait {
     struct hold_wait *next;
-    struct hold_ask ask; /* Its path is empty. */
+    struct subscribe_item ask; /* Its path is empty. */
     uint64_t until_ms;
     client_done done; /* NULL for a prefetch, for which no caller waits. */
     void *arg;
@@ -51,7 +51,7 @@ void client_view_stop(struct client *client);
 void client_view_take(struct client *client, struct bytes records);
 /* Sends asks, with the mutex held. For a replica of an earlier release it changes their kinds to those that it knows.
  */
-void client_view_send(struct client *client, struct hold_ask *asks, size_t count);
+void client_view_send(struct client *client, struct subscribe_item *asks, size_t count);
 /* Completes the waits up to this number. The mutex is not held. */
 void client_view_answered(struct client *client, uint64_t last_number);
 

@@ -7,7 +7,7 @@
 
 struct keep {
     char *path;
-    uint64_t id;   /* The znode at the path, for which HOLD_KEEP was sent, or 0 if there is none. */
+    uint64_t id;   /* The znode at the path, for which SUBSCRIBE_KEEP was sent, or 0 if there is none. */
     uint64_t was;  /* The value of `id` before the last resolution. */
     uint64_t *way; /* The directories along the path. The view has their names, or has asked for them. */
     size_t way_count, way_capacity;
@@ -17,7 +17,7 @@ struct keep {
 struct keeps {
     char *root;
     uint64_t root_id;   /* 0 until the id is known. */
-    bool asked_by_path; /* HOLD_KEEP of the root was asked for before its id was known */
+    bool asked_by_path; /* SUBSCRIBE_KEEP of the root was asked for before its id was known */
     size_t count;
     struct keep list[];
 };
@@ -31,10 +31,10 @@ static struct bytes trimmed(const char *path)
     return (struct bytes){path, len};
 }
 
-void asks_add(struct asks *asks, enum hold_kind kind, uint64_t id, const char *path)
+void asks_add(struct asks *asks, enum subscription_kind kind, uint64_t id, const char *path)
 {
     asks->list = mem_reserve(asks->list, &asks->capacity, asks->count + 1, sizeof *asks->list);
-    asks->list[asks->count++] = (struct hold_ask){.kind = kind, .id = id, .path = trimmed(path)};
+    asks->list[asks->count++] = (struct subscribe_item){.kind = kind, .id = id, .path = trimmed(path)};
 }
 
 struct keeps *keeps_new(const char *root, uint64_t root_id, const char *const *paths)
@@ -81,7 +81,7 @@ static void pass_directory(struct keep *keep, size_t depth, const struct state *
     keep->way[depth] = node_own_id(directory);
     keep->way_count = depth + 1;
     if (node_is_partial(directory) || !state_is_view(view))
-        asks_add(asks, HOLD_NAMES, node_own_id(directory), "");
+        asks_add(asks, SUBSCRIBE_NAMES, node_own_id(directory), "");
 }
 
 /* Returns the znode at the path, or NULL if the view has none there. */
@@ -111,7 +111,7 @@ static void follow(struct keeps *keeps, struct keep *keep, const struct state *v
         return;
     node_stat(node, &stat);
     if (keep->was != keep->id || keep->content != stat.change_zxid)
-        asks_add(asks, HOLD_CONTENT, keep->id, "");
+        asks_add(asks, SUBSCRIBE_CONTENT, keep->id, "");
     keep->content = stat.change_zxid;
 }
 
@@ -122,9 +122,9 @@ static bool is_within(const struct state *view, const struct node *node, const s
     return node != NULL;
 }
 
-/* Returns whether HOLD_KEEP must be sent for this path. For a directory that the key may not read, the replica keeps
- * the granted directories below it instead. Ending another keep below the path can undo that, so the path is then asked
- * for again. */
+/* Returns whether SUBSCRIBE_KEEP must be sent for this path. For a directory that the key may not read, the replica
+ * keeps the granted directories below it instead. Ending another keep below the path can undo that, so the path is then
+ * asked for again. */
 static bool must_ask(const struct keeps *keeps, const struct keep *keep, const struct state *view)
 {
     const struct node *node = state_node(view, keep->id);
@@ -150,10 +150,10 @@ void keeps_follow(struct keeps *keeps, const struct state *view, struct asks *as
         follow(keeps, &keeps->list[i], view, asks);
     for (size_t i = 0; i < keeps->count; i++)
         if (keeps->list[i].was != 0 && !is_kept(keeps, keeps->list[i].was))
-            asks_add(asks, HOLD_UNKEEP, keeps->list[i].was, "");
+            asks_add(asks, SUBSCRIBE_UNKEEP, keeps->list[i].was, "");
     for (size_t i = 0; i < keeps->count; i++)
         if (must_ask(keeps, &keeps->list[i], view))
-            asks_add(asks, HOLD_KEEP, keeps->list[i].id, "");
+            asks_add(asks, SUBSCRIBE_KEEP, keeps->list[i].id, "");
     keeps->asked_by_path = false;
 }
 
@@ -171,9 +171,9 @@ void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *ask
         return;
     keeps->asked_by_path = keeps_root;
     if (keeps->root_id != 0)
-        asks_add(asks, HOLD_NAMES, keeps->root_id, "");
+        asks_add(asks, SUBSCRIBE_NAMES, keeps->root_id, "");
     else
-        asks_add(asks, keeps_root ? HOLD_KEEP : HOLD_NAMES, ROOT_ID, keeps->root);
+        asks_add(asks, keeps_root ? SUBSCRIBE_KEEP : SUBSCRIBE_NAMES, ROOT_ID, keeps->root);
 }
 
 /* --- subscriptions that must stay --- */

@@ -10,11 +10,11 @@
 
 /* A list of asks that begins as {0}. The caller frees `list`. Paths are borrowed. */
 struct asks {
-    struct hold_ask *list;
+    struct subscribe_item *list;
     size_t count, capacity;
 };
 /* Appends an ask without a number. Slashes at either end of the path are dropped. */
-void asks_add(struct asks *asks, enum hold_kind kind, uint64_t id, const char *path);
+void asks_add(struct asks *asks, enum subscription_kind kind, uint64_t id, const char *path);
 
 struct keeps;
 

@@ -11,27 +11,27 @@ void queries_add(struct queries *queries, const struct query *query, uint64_t no
                  void *arg)
 {
     const struct bytes path = query->at.path;
-    struct inquiry *inquiry = mem_alloc(sizeof *inquiry + path.len);
-    *inquiry = (struct inquiry){.until_ms = now_ms + queries->wait_ms, .answered = answered, .arg = arg};
-    inquiry->asked = (struct message_query){.id = ++queries->last_id, .query = *query};
+    struct pending_query *pending = mem_alloc(sizeof *pending + path.len);
+    *pending = (struct pending_query){.until_ms = now_ms + queries->wait_ms, .answered = answered, .arg = arg};
+    pending->asked = (struct message_query){.id = ++queries->last_id, .query = *query};
     if (path.len > 0)
-        memcpy(inquiry->path, path.at, path.len);
-    inquiry->asked.query.at.path.at = inquiry->path;
-    LL_APPEND(queries->list, inquiry);
+        memcpy(pending->path, path.at, path.len);
+    pending->asked.query.at.path.at = pending->path;
+    LL_APPEND(queries->list, pending);
 }
 
-static void end_inquiry(struct queries *queries, struct inquiry *inquiry, int code)
+static void end_query(struct queries *queries, struct pending_query *pending, int code)
 {
-    LL_DELETE(queries->list, inquiry);
-    LL_APPEND(queries->done, inquiry);
-    inquiry->answer.code = code;
+    LL_DELETE(queries->list, pending);
+    LL_APPEND(queries->done, pending);
+    pending->answer.code = code;
 }
 
-static void begin_anew(struct inquiry *inquiry)
+static void begin_anew(struct pending_query *pending)
 {
-    inquiry->sent = false;
-    inquiry->records.len = 0;
-    inquiry->answer.zxid = 0;
+    pending->sent = false;
+    pending->records.len = 0;
+    pending->answer.zxid = 0;
 }
 
 const struct message_query *queries_next(struct queries *queries)
@@ -39,11 +39,11 @@ const struct message_query *queries_next(struct queries *queries)
     size_t under_way = 0;
     if (!queries->known)
         return NULL;
-    for (struct inquiry *inquiry = queries->list; inquiry != NULL && under_way < LIMIT_QUERIES;
-         inquiry = inquiry->next) {
-        if (!inquiry->sent) {
-            inquiry->sent = true;
-            return &inquiry->asked;
+    for (struct pending_query *pending = queries->list; pending != NULL && under_way < LIMIT_QUERIES;
+         pending = pending->next) {
+        if (!pending->sent) {
+            pending->sent = true;
+            return &pending->asked;
         }
         under_way++;
     }
@@ -53,18 +53,18 @@ const struct message_query *queries_next(struct queries *queries)
 void queries_link(struct queries *queries)
 {
     queries->known = false;
-    for (struct inquiry *inquiry = queries->list; inquiry != NULL; inquiry = inquiry->next)
-        begin_anew(inquiry);
+    for (struct pending_query *pending = queries->list; pending != NULL; pending = pending->next)
+        begin_anew(pending);
 }
 
 void queries_known(struct queries *queries, uint32_t kinds)
 {
     queries->known = true;
     queries->kinds = kinds;
-    for (struct inquiry *inquiry = queries->list, *next; inquiry != NULL; inquiry = next) {
-        next = inquiry->next;
-        if (inquiry->asked.query.kind > kinds)
-            end_inquiry(queries, inquiry, ERR_NOT_SUPPORTED);
+    for (struct pending_query *pending = queries->list, *next; pending != NULL; pending = next) {
+        next = pending->next;
+        if (pending->asked.query.kind > kinds)
+            end_query(queries, pending, ERR_NOT_SUPPORTED);
     }
 }
 
@@ -80,63 +80,63 @@ static void append_records(struct buffer *to, struct bytes from)
 static int check(const struct buffer *records)
 {
     struct bytes rest = {records->at, records->len};
-    struct told told;
-    while (told_next(&rest, &told))
+    struct query_item item;
+    while (query_next_item(&rest, &item))
         continue;
     return rest.len == 0 ? ERR_OK : ERR_CORRUPT;
 }
 
 int queries_hear(struct queries *queries, const struct message_answer *part, uint64_t now_ms)
 {
-    struct inquiry *inquiry;
-    LL_SEARCH_SCALAR(queries->list, inquiry, asked.id, part->id);
-    if (inquiry == NULL || !inquiry->sent)
+    struct pending_query *pending;
+    LL_SEARCH_SCALAR(queries->list, pending, asked.id, part->id);
+    if (pending == NULL || !pending->sent)
         return ERR_OK; /* The query has timed out. */
     if (part->code == ERR_BUSY || part->code == ERR_NO_QUORUM) {
-        begin_anew(inquiry);
+        begin_anew(pending);
         return part->code == ERR_BUSY ? ERR_OK : ERR_NO_QUORUM;
     }
-    inquiry->until_ms = now_ms + queries->wait_ms;
-    append_records(&inquiry->records, part->records);
-    if (inquiry->answer.zxid == 0)
-        inquiry->answer.zxid = part->zxid;
+    pending->until_ms = now_ms + queries->wait_ms;
+    append_records(&pending->records, part->records);
+    if (pending->answer.zxid == 0)
+        pending->answer.zxid = part->zxid;
     if (part->last || part->code != ERR_OK)
-        end_inquiry(queries, inquiry, part->code != ERR_OK ? part->code : check(&inquiry->records));
+        end_query(queries, pending, part->code != ERR_OK ? part->code : check(&pending->records));
     return ERR_OK;
 }
 
 void queries_expire(struct queries *queries, uint64_t now_ms, int code)
 {
-    for (struct inquiry *inquiry = queries->list, *next; inquiry != NULL; inquiry = next) {
-        next = inquiry->next;
-        if (inquiry->until_ms <= now_ms)
-            end_inquiry(queries, inquiry, code);
+    for (struct pending_query *pending = queries->list, *next; pending != NULL; pending = next) {
+        next = pending->next;
+        if (pending->until_ms <= now_ms)
+            end_query(queries, pending, code);
     }
 }
 
 uint64_t queries_deadline(const struct queries *queries)
 {
     uint64_t deadline_ms = UINT64_MAX;
-    for (const struct inquiry *inquiry = queries->list; inquiry != NULL; inquiry = inquiry->next)
-        deadline_ms = inquiry->until_ms < deadline_ms ? inquiry->until_ms : deadline_ms;
+    for (const struct pending_query *pending = queries->list; pending != NULL; pending = pending->next)
+        deadline_ms = pending->until_ms < deadline_ms ? pending->until_ms : deadline_ms;
     return deadline_ms;
 }
 
-struct inquiry *queries_done(struct queries *queries)
+struct pending_query *queries_done(struct queries *queries)
 {
-    struct inquiry *done = queries->done;
+    struct pending_query *done = queries->done;
     queries->done = NULL;
     return done;
 }
 
-void queries_tell(struct inquiry *done)
+void queries_tell(struct pending_query *done)
 {
     while (done != NULL) {
-        struct inquiry *inquiry = done;
-        done = inquiry->next;
-        inquiry->answer.records = (struct bytes){inquiry->records.at, inquiry->records.len};
-        inquiry->answered(inquiry->arg, &inquiry->answer);
-        buffer_free(&inquiry->records);
-        free(inquiry);
+        struct pending_query *pending = done;
+        done = pending->next;
+        pending->answer.records = (struct bytes){pending->records.at, pending->records.len};
+        pending->answered(pending->arg, &pending->answer);
+        buffer_free(&pending->records);
+        free(pending);
     }
 }

@@ -6,8 +6,8 @@
 #include "fs/client/client.h"
 #include "proto/codec.h"
 
-struct inquiry {
-    struct inquiry *next;
+struct pending_query {
+    struct pending_query *next;
     bool sent;         /* It was sent on the current link. */
     uint64_t until_ms; /* The query fails if no part of the answer arrives by then. */
     struct client_answer answer;
@@ -20,8 +20,8 @@ struct inquiry {
 
 /* The client owns this structure, and its mutex protects it. */
 struct queries {
-    struct inquiry *list; /* The unanswered queries, oldest first. */
-    struct inquiry *done; /* Finished queries whose callbacks have not run yet. */
+    struct pending_query *list; /* The unanswered queries, oldest first. */
+    struct pending_query *done; /* Finished queries whose callbacks have not run yet. */
     uint64_t last_id;
     bool known;       /* The replica has reported which kinds of query it answers. */
     uint32_t kinds;   /* The highest of those kinds. */
@@ -38,8 +38,8 @@ void queries_known(struct queries *queries, uint32_t kinds);
 int queries_hear(struct queries *queries, const struct message_answer *part, uint64_t now_ms);
 /* Fails the queries that have timed out, with `code`. A now_ms of UINT64_MAX fails all of them. */
 void queries_expire(struct queries *queries, uint64_t now_ms, int code);
-uint64_t queries_deadline(const struct queries *queries); /* Returns UINT64_MAX if nothing is pending. */
-struct inquiry *queries_done(struct queries *queries);    /* Removes and returns the finished queries. */
-void queries_tell(struct inquiry *done); /* Runs their callbacks and frees them. The mutex is not held. */
+uint64_t queries_deadline(const struct queries *queries);    /* Returns UINT64_MAX if nothing is pending. */
+struct pending_query *queries_done(struct queries *queries); /* Removes and returns the finished queries. */
+void queries_tell(struct pending_query *done); /* Runs their callbacks and frees them. The mutex is not held. */
 
 #endif

@@ -11,7 +11,7 @@ static int add_server(struct servers *servers, const char *at, size_t len, char 
     struct address resolved;
     if (servers->count == LIMIT_SERVERS)
         return error_say(ERR_INVALID, text, text_len, "more than %u servers", LIMIT_SERVERS);
-    struct server *server = &servers->list[servers->count++];
+    struct server_entry *server = &servers->list[servers->count++];
     snprintf(server->address, sizeof server->address, "%.*s", (int)(len < INT32_MAX ? len : INT32_MAX), at);
     int code = ERR_INVALID;
     if (len > 0 && len < sizeof server->address)
@@ -39,12 +39,12 @@ int servers_parse(struct servers *servers, const char *text_list, uint32_t seed,
     return found > 0 ? ERR_OK : ERR_UNREACHABLE;
 }
 
-struct server *servers_current(struct servers *servers)
+struct server_entry *servers_current(struct servers *servers)
 {
     return &servers->list[servers->current];
 }
 
-static struct server *find_server(struct servers *servers, const char *address)
+static struct server_entry *find_server(struct servers *servers, const char *address)
 {
     for (size_t i = 0; i < servers->count; i++)
         if (strcmp(servers->list[i].address, address) == 0)
@@ -52,7 +52,7 @@ static struct server *find_server(struct servers *servers, const char *address)
     return NULL;
 }
 
-static void keep_server(struct servers *servers, const struct server *server)
+static void keep_server(struct servers *servers, const struct server_entry *server)
 {
     if (servers->count < LIMIT_SERVERS && find_server(servers, server->address) == NULL)
         servers->list[servers->count++] = *server;
@@ -61,14 +61,14 @@ static void keep_server(struct servers *servers, const struct server *server)
 void servers_follow(struct servers *servers, const struct message_member *members, size_t count)
 {
     struct servers next = {0};
-    struct server current = *servers_current(servers);
+    struct server_entry current = *servers_current(servers);
     bool matches = false;
     for (size_t i = 0; i < count; i++) {
-        struct server server = {0};
+        struct server_entry server = {0};
         if (members[i].address.len == 0 || members[i].address.len >= sizeof server.address)
             continue;
         memcpy(server.address, members[i].address.at, members[i].address.len);
-        const struct server *known = find_server(servers, server.address);
+        const struct server_entry *known = find_server(servers, server.address);
         matches |= known != NULL;
         keep_server(&next, known != NULL ? known : &server);
     }

@@ -14,7 +14,7 @@
  * address, or too many) or ERR_UNREACHABLE (the name server knows none of the hosts). If it does not know one of
  * several, that is as if the host were down: ERR_OK, and text says which. */
 int servers_parse(struct servers *servers, const char *text_list, uint32_t seed, char *text, size_t text_len);
-struct server *servers_current(struct servers *servers);
+struct server_entry *servers_current(struct servers *servers);
 /* Takes the members that a status lists in place of those that are known: only if none of these is among them, as
  * behind NAT, they stay as well. The current one stays until it is left. */
 void servers_follow(struct servers *servers, const struct message_member *members, size_t count);

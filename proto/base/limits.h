@@ -99,7 +99,7 @@
 #define LIMIT_LINKS               1024u              /* of one principal to one replica */
 #define LIMIT_HANDSHAKES          1024u              /* of links that have not shown a key yet */
 #define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* to its port, with or without a link */
-#define LIMIT_HOLDS               8192u              /* directories and znodes that one mount is told of */
+#define LIMIT_SUBSCRIPTIONS       8192u              /* directories and znodes that one mount is told of */
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
 #define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
@@ -184,8 +184,8 @@
 #define UNBORN_WAIT_MS      100u /* OPEN and GETATTR wait this long for a RELEASE under way */
 #define TURN_WAIT_MS        100u /* and a RELEASE for those of what was closed before: they come at once, or much later */
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
-#define SOLO_POLL_US        50u /* it polls for so long after each reply */
-#define SOLO_WATCH_MS       4u  /* the other threads look this often whether it makes progress */
-#define SOLO_REST_MS        20u /* when that has ended, it does not begin again for so long */
+#define BUSY_POLL_POLL_US   50u /* it polls for so long after each reply */
+#define BUSY_POLL_WATCH_MS  4u  /* the other threads look this often whether it makes progress */
+#define BUSY_POLL_REST_MS   20u /* when that has ended, it does not begin again for so long */
 
 #endif

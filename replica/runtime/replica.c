@@ -37,10 +37,10 @@ static uint64_t receive(struct replica *replica)
 {
     bool more = false; /* It is ignored, because the descriptors stay readable. */
     uint64_t due_ms = UINT64_MAX;
-    if (replica->mesh)
-        due_ms = mesh_run(replica->mesh, clock_ms(), RECEIVE_BUDGET, &more);
+    if (replica->ensemble.mesh)
+        due_ms = mesh_run(replica->ensemble.mesh, clock_ms(), RECEIVE_BUDGET, &more);
     due_ms = number_min(due_ms, ensemble_tick(replica));
-    return number_min(due_ms, port_run(replica->port, clock_ms(), RECEIVE_BUDGET, &more));
+    return number_min(due_ms, port_run(replica->mounts.port, clock_ms(), RECEIVE_BUDGET, &more));
 }
 
 /* Runs one turn: receives, sends to the followers, syncs once, applies and streams. */
@@ -71,9 +71,9 @@ static void turn(struct replica *replica)
     more |= zk_run(replica);
     more |= attach_pump(replica, &due_ms);
     peers_flush(replica);
-    more |= replica->event_count > 0 || (replica->serving && replica->leader_queries.fresh);
+    more |= replica->ensemble.event_count > 0 || (replica->serving && replica->leader.queries.fresh);
     more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* appended after the sync */
-    replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->zab)));
+    replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->ensemble.zab)));
 }
 
 /* Runs a turn first, so that no peer or session is taken for silent while its messages are unread. */
@@ -163,7 +163,7 @@ static int open_disk(struct replica *replica, const char *data, char *text, size
 {
     int failed = disk_posix_open(data, &replica->disk);
     replica->disk_open = failed == 0;
-    replica->data_directory = mem_text(data);
+    replica->history.data_directory = mem_text(data);
     if (failed == 0)
         return ERR_OK;
     if (failed == -EBUSY)
@@ -175,12 +175,12 @@ static int open_disk(struct replica *replica, const char *data, char *text, size
 static int open_ports(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
     struct port_events events = messages_events(replica);
-    int code =
-        port_open(options->addresses, options->address_count, &options->keys, &events, &replica->port, text, text_len);
+    int code = port_open(options->addresses, options->address_count, &options->keys, &events, &replica->mounts.port,
+                         text, text_len);
     if (code != ERR_OK)
         return code;
-    replica_watch(replica, &replica->poll, port_fd(replica->port), &replica->polling);
-    if (replica->member_count > 0)
+    replica_watch(replica, &replica->poll, port_fd(replica->mounts.port), &replica->polling);
+    if (replica->ensemble.member_count > 0)
         code = peers_open(replica, text, text_len);
     if (code == ERR_OK)
         code = zk_open(replica, &options->zookeeper, text, text_len);
@@ -213,12 +213,12 @@ static void take_members(struct replica *replica, const struct replica_options *
             continue;
         }
         replica->member_address = strdup(given->address);
-        replica->peer_listen = listens ? strdup(listens) : NULL;
+        replica->ensemble.peer_listen = listens ? strdup(listens) : NULL;
     }
     assert(replica->member_address);
     replica->keys = options->keys;
     replica->key_file = options->key_file ? strdup(options->key_file) : NULL;
-    replica->ensemble = ensemble_text(options);
+    replica->given_members = ensemble_text(options);
     peers_untell(replica);
 }
 
@@ -235,17 +235,17 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->silence_ms = options->silence_ms ? options->silence_ms : ZAB_SILENCE_MS;
     replica->ready = options->ready;
     replica->ready_arg = options->ready_arg;
-    replica->checkpoint.none_at_end = options->ends_quickly;
-    replica->checkpoint.every_entries =
+    replica->history.checkpoint.none_at_end = options->ends_quickly;
+    replica->history.checkpoint.every_entries =
         options->snapshot_every_entries ? options->snapshot_every_entries : LOG_SNAPSHOT_EVERY_ENTRIES;
     if (options->history.span_ms)
-        replica->checkpoint.retention = retention_new(
+        replica->history.checkpoint.retention = retention_new(
             options->history.span_ms, options->history.max_bytes ? options->history.max_bytes : DEFAULT_HISTORY_BYTES);
-    replica->holds = holds_new();
+    replica->mounts.subscriptions = subscriptions_new();
     replica->arena = arena_new();
     replica->request_arena = arena_new();
     replica->scratch = mem_alloc(STREAM_SCRATCH_BYTES);
-    replica->started_ms = replica->alone_ms = clock_ms();
+    replica->started_ms = replica->ensemble.alone_ms = clock_ms();
     replica->slow_writes = (struct slow){.what = "a write", .advice = "`pactctl status` shows which member lags"};
     replica->slow_syncs = (struct slow){.what = "syncing the log", .advice = "give --data a disk that is less busy"};
     open_loop(replica);
@@ -288,18 +288,18 @@ static int load(struct replica *replica, const struct replica_options *options, 
         code = write_epochs(replica, store_epochs(replica->store), text, text_len);
     if (code != ERR_OK)
         return code;
-    if (replica->member_count > 0)
+    if (replica->ensemble.member_count > 0)
         priority_stand_back(BACK_A_LITTLE); /* The threads of the store and the ports keep their priority. */
     code = start_load(replica, text, text_len);
-    if (code == ERR_OK && replica->checkpoint.retention)
-        retention_note_snapshots(replica->checkpoint.retention, replica->store);
+    if (code == ERR_OK && replica->history.checkpoint.retention)
+        retention_note_snapshots(replica->history.checkpoint.retention, replica->store);
     priority_come_forward();
     return code == ERR_OK ? members_open(replica, options, text, text_len) : code;
 }
 
 static const char *remedy(const struct replica *replica)
 {
-    return replica->member_count > 0
+    return replica->ensemble.member_count > 0
                ? ". The other members have what was here: move the directory away, and start again with an empty one"
                : ". Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)";
 }
@@ -365,8 +365,8 @@ static void hang_up(struct replica *replica)
     http_close(replica);
     zk_close(replica);
     views_take_leave(replica);
-    port_close(replica->port);
-    replica->port = NULL;
+    port_close(replica->mounts.port);
+    replica->mounts.port = NULL;
     peers_close(replica);
     attach_free(replica);
     leader_queries_free(replica);
@@ -374,9 +374,9 @@ static void hang_up(struct replica *replica)
 
 static void serve(struct replica *replica)
 {
-    report(REPORT_INFO, "replica %u: serving on port %u", replica->id, port_number(replica->port));
+    report(REPORT_INFO, "replica %u: serving on port %u", replica->id, port_number(replica->mounts.port));
     if (replica->ready)
-        replica->ready(replica->ready_arg, port_number(replica->port));
+        replica->ready(replica->ready_arg, port_number(replica->mounts.port));
     uv_run(&replica->loop, UV_RUN_DEFAULT);
 }
 
@@ -430,14 +430,14 @@ void replica_free(struct replica *replica)
     close_loop(replica);
     zk_free(replica);
     tree_room_close(replica);
-    retention_free(replica->checkpoint.retention);
-    holds_free(replica->holds);
+    retention_free(replica->history.checkpoint.retention);
+    subscriptions_free(replica->mounts.subscriptions);
     removed_free(replica);
     changes_free(&replica->changes);
     session_table_free(&replica->session_table);
     recent_free(&replica->recent);
-    zab_free(replica->zab);
-    zab_update_free(&replica->update);
+    zab_free(replica->ensemble.zab);
+    zab_update_free(&replica->ensemble.update);
     state_free(replica->state);
     store_close(replica->store);
     if (replica->disk_open)
@@ -446,15 +446,15 @@ void replica_free(struct replica *replica)
     arena_free(replica->request_arena);
     buffer_free(&replica->encoded);
     buffer_free(&replica->entry);
-    buffer_free(&replica->mount_cache.message);
-    buffer_free(&replica->follower_cache.message);
+    buffer_free(&replica->mounts.cache.message);
+    buffer_free(&replica->ensemble.follower_cache.message);
     members_free(replica);
     free(replica->scratch);
     free(replica->member_address);
-    free(replica->peer_listen);
-    free(replica->ensemble);
+    free(replica->ensemble.peer_listen);
+    free(replica->given_members);
     free(replica->key_file);
-    free(replica->data_directory);
+    free(replica->history.data_directory);
     sodium_memzero(&replica->keys, sizeof replica->keys);
     free(replica);
 }

@@ -446,9 +446,9 @@ struct actor {
 };
 struct actor access_actor(const struct state *state, const struct session *session, uint64_t principal);
 /* Returns whether the actor has any of `perms`. All checks of rights end here. */
-bool access_judge(const struct actor *actor, const struct node *node, unsigned perms);
+bool access_authorize(const struct actor *actor, const struct node *node, unsigned perms);
 /* Returns whether the actor may use this name of a znode, whatever the znode's other names allow. */
-bool access_judge_name(const struct actor *actor, const struct node *name);
+bool access_authorize_name(const struct actor *actor, const struct node *name);
 /* Returns whether grants and modes let the actor remove this name. The directory's ACL list is not checked. */
 bool access_may_take(const struct actor *actor, const struct node *name);
 /* What change_allows needs of a znode that goes. */

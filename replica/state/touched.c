@@ -145,7 +145,7 @@ const struct node *node_znode(const struct node *name)
     return node_target(name);
 }
 
-bool node_is_further(const struct node *node)
+bool node_is_hard_link(const struct node *node)
 {
     return node_is_link(node);
 }

@@ -108,7 +108,7 @@ const struct touched *touches_find(const struct touches *touches, uint64_t id); 
 const struct node *state_entry(const struct state *state, uint64_t id);
 uint64_t node_own_id(const struct node *node);
 const struct node *node_znode(const struct node *name); /* the file under its first name; any other node itself */
-bool node_is_further(const struct node *node);
+bool node_is_hard_link(const struct node *node);
 bool node_has_names(const struct node *node); /* it is a directory */
 /* Returns whether the node is a file with more than one block of content, under any of its names. */
 bool node_is_large_file(const struct node *node);

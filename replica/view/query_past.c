@@ -31,5 +31,5 @@ void tell_way(struct record_queue *queue, const struct state *then, const struct
     for (uint32_t depth = directory == NULL ? 0 : tree_depth(directory); directory != NULL && depth >= first;
          directory = directory->parent, depth--)
         if (reads_all || principal_grant(then, principal, directory, false) != NULL)
-            tell_add_way(queue, directory);
+            query_add_way(queue, directory);
 }

@@ -10,7 +10,7 @@
  */
 bool tell_successor_allows(const struct state *now, uint64_t principal, const struct node *then);
 /*
- * Adds a TOLD_WAY for each ancestor of query->at that existed in `then`. It omits the ancestors that are nearer to the
+ * Adds a ITEM_WAY for each ancestor of query->at that existed in `then`. It omits the ancestors that are nearer to the
  * root than query->way_from is now, and those above the principal's grants.
  */
 void tell_way(struct record_queue *queue, const struct state *then, const struct state *now, uint64_t principal,

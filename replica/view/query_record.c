@@ -81,16 +81,16 @@ static const struct field lock_fields[] = {
 };
 
 static const struct field access_fields[] = {
-    FIELD(told_access, read),       FIELD(told_access, write),
-    FIELD(told_access, all),        FIELD(told_access, fixed),
-    FIELD(told_access, uid),        FIELD(told_access, gid),
-    FIELD(told_access, has_room),   FIELD(told_access, room.bytes),
-    FIELD(told_access, room.nodes), FIELD(told_access, room.tree_bytes),
+    FIELD(item_access, read),       FIELD(item_access, write),
+    FIELD(item_access, all),        FIELD(item_access, fixed),
+    FIELD(item_access, uid),        FIELD(item_access, gid),
+    FIELD(item_access, has_room),   FIELD(item_access, room.bytes),
+    FIELD(item_access, room.nodes), FIELD(item_access, room.tree_bytes),
 };
 
 static const struct field principal_fields[] = {
-    FIELD(told_principal, granted_keys), FIELD(told_principal, has_mount_key), FIELD(told_principal, whole),
-    FIELD(told_principal, fixed),        FIELD(told_principal, uid),           FIELD(told_principal, gid),
+    FIELD(item_principal, granted_keys), FIELD(item_principal, has_mount_key), FIELD(item_principal, whole),
+    FIELD(item_principal, fixed),        FIELD(item_principal, uid),           FIELD(item_principal, gid),
 };
 
 #define COUNT(fields) (sizeof(fields) / sizeof *(fields))
@@ -185,13 +185,13 @@ static void get_string(struct reader *in, char *to, size_t cap)
 
 /* --- writing --- */
 
-static void add_head(struct record_queue *queue, enum told_kind kind, const uint8_t *head, const struct writer *end)
+static void add_head(struct record_queue *queue, enum item_kind kind, const uint8_t *head, const struct writer *end)
 {
     record_queue_add(queue, (uint8_t)kind, &(struct payload){.head = {head, (size_t)(end->at - head)}});
 }
 
 /* Adds a record that ends with a text which may be too long for the head. */
-static void add_with_text(struct record_queue *queue, enum told_kind kind, const uint8_t *head, struct writer *end,
+static void add_with_text(struct record_queue *queue, enum item_kind kind, const uint8_t *head, struct writer *end,
                           struct bytes text)
 {
     put_varint(end, text.len);
@@ -199,7 +199,7 @@ static void add_with_text(struct record_queue *queue, enum told_kind kind, const
                      &(struct payload){.head = {head, (size_t)(end->at - head)}, .first = text, .second = {"", 1}});
 }
 
-void tell_add_node(struct record_queue *queue, const struct node *name, enum query_detail detail, bool masks)
+void query_add_node(struct record_queue *queue, const struct node *name, enum query_detail detail, bool masks)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES], masked[LIMIT_ACL_BYTES];
     struct node_stat stat;
@@ -208,7 +208,7 @@ void tell_add_node(struct record_queue *queue, const struct node *name, enum que
     put_fields(&out, &stat, node_fields, detail == TELL_LISTED ? LISTED_FIELDS : COUNT(node_fields));
     put_text(&out, node_name(name));
     if (detail != TELL_CONTENT) {
-        add_head(queue, TOLD_NODE, head, &out);
+        add_head(queue, ITEM_NODE, head, &out);
         return;
     }
     const struct more *more = node_target(name)->more;
@@ -220,179 +220,179 @@ void tell_add_node(struct record_queue *queue, const struct node *name, enum que
     put_varint(&out, payload.first.len);
     put_varint(&out, payload.second.len);
     payload.head = (struct bytes){head, (size_t)(out.at - head)};
-    record_queue_add(queue, TOLD_NODE, &payload);
+    record_queue_add(queue, ITEM_NODE, &payload);
 }
 
-void tell_add_way(struct record_queue *queue, const struct node *directory)
+void query_add_way(struct record_queue *queue, const struct node *directory)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     struct directory_place place;
     directory_place_of(directory, &place);
     put_fields(&out, &place, way_fields, COUNT(way_fields));
-    add_head(queue, TOLD_WAY, head, &out);
+    add_head(queue, ITEM_WAY, head, &out);
 }
 
-void tell_add_session(struct record_queue *queue, const struct session_info *info)
+void query_add_session(struct record_queue *queue, const struct session_info *info)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, info, session_fields, COUNT(session_fields));
     put_text(&out, bytes_of_text(info->host));
-    add_head(queue, TOLD_SESSION, head, &out);
+    add_head(queue, ITEM_SESSION, head, &out);
 }
 
-void tell_add_locked(struct record_queue *queue, uint64_t id, struct bytes path)
+void query_add_locked(struct record_queue *queue, uint64_t id, struct bytes path)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_varint(&out, id);
-    add_with_text(queue, TOLD_LOCKED, head, &out, path);
+    add_with_text(queue, ITEM_LOCKED, head, &out, path);
 }
 
-void tell_add_lock(struct record_queue *queue, const struct lock_info *info, const char *host)
+void query_add_lock(struct record_queue *queue, const struct lock_info *info, const char *host)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, info, lock_fields, COUNT(lock_fields));
     put_text(&out, bytes_of_text(info->command));
     put_text(&out, bytes_of_text(host));
-    add_head(queue, TOLD_LOCK, head, &out);
+    add_head(queue, ITEM_LOCK, head, &out);
 }
 
-void tell_add_access(struct record_queue *queue, const struct told_access *may, const char *name, struct bytes grant)
+void query_add_access(struct record_queue *queue, const struct item_access *may, const char *name, struct bytes grant)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, may, access_fields, COUNT(access_fields));
     put_text(&out, bytes_of_text(name));
-    add_with_text(queue, TOLD_ACCESS, head, &out, grant);
+    add_with_text(queue, ITEM_ACCESS, head, &out, grant);
 }
 
-void tell_add_principal(struct record_queue *queue, const struct told_principal *is, const char *name)
+void query_add_principal(struct record_queue *queue, const struct item_principal *is, const char *name)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_fields(&out, is, principal_fields, COUNT(principal_fields));
     put_text(&out, bytes_of_text(name));
-    add_head(queue, TOLD_PRINCIPAL, head, &out);
+    add_head(queue, ITEM_PRINCIPAL, head, &out);
 }
 
-void tell_add_grant(struct record_queue *queue, bool write, struct bytes path)
+void query_add_grant(struct record_queue *queue, bool write, struct bytes path)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_u8(&out, write);
-    add_with_text(queue, TOLD_GRANT, head, &out, path);
+    add_with_text(queue, ITEM_GRANT, head, &out, path);
 }
 
-void tell_add_members(struct record_queue *queue, struct bytes list)
+void query_add_members(struct record_queue *queue, struct bytes list)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES] = {0};
     struct writer out = {head};
-    add_with_text(queue, TOLD_MEMBERS, head, &out, list);
+    add_with_text(queue, ITEM_MEMBERS, head, &out, list);
 }
 
-void tell_add_state(struct record_queue *queue, const struct state *state)
+void query_add_state(struct record_queue *queue, const struct state *state)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_u64(&out, state_zxid(state));
     put_u64(&out, state_digest(state));
-    add_head(queue, TOLD_STATE, head, &out);
+    add_head(queue, ITEM_STATE, head, &out);
 }
 
 /* --- reading --- */
 
-static void get_node(struct reader *in, struct told *told)
+static void get_node(struct reader *in, struct query_item *item)
 {
-    get_fields(in, &told->node.stat, node_fields, COUNT(node_fields));
-    told->node.name = get_text(in);
-    in->bad |= told->node.stat.kind < KIND_DIRECTORY || told->node.stat.kind > KIND_SYMLINK;
-    told->node.policy = told->node.xattrs = told->node.acl = told->node.data = (struct bytes){"", 0};
+    get_fields(in, &item->node.stat, node_fields, COUNT(node_fields));
+    item->node.name = get_text(in);
+    in->bad |= item->node.stat.kind < KIND_DIRECTORY || item->node.stat.kind > KIND_SYMLINK;
+    item->node.policy = item->node.xattrs = item->node.acl = item->node.data = (struct bytes){"", 0};
     if (in->bad || in->left == 0)
         return;
-    told->node.has_content = true;
-    told->node.policy = get_text(in);
+    item->node.has_content = true;
+    item->node.policy = get_text(in);
     uint64_t xattrs_len = get_varint(in), acl_len = get_varint(in);
-    told->node.xattrs = get_bytes(in, xattrs_len);
-    told->node.acl = get_bytes(in, acl_len);
-    told->node.data = get_bytes(in, in->left);
-    in->bad |= !xattr_valid(told->node.xattrs);
-    if (told->node.stat.kind == KIND_FILE)
-        told->node.stat.special = xattr_special(told->node.xattrs);
+    item->node.xattrs = get_bytes(in, xattrs_len);
+    item->node.acl = get_bytes(in, acl_len);
+    item->node.data = get_bytes(in, in->left);
+    in->bad |= !xattr_valid(item->node.xattrs);
+    if (item->node.stat.kind == KIND_FILE)
+        item->node.stat.special = xattr_special(item->node.xattrs);
 }
 
-static void get_lock(struct reader *in, struct told *told)
+static void get_lock(struct reader *in, struct query_item *item)
 {
-    get_fields(in, &told->lock.info, lock_fields, COUNT(lock_fields));
-    get_string(in, told->lock.info.command, sizeof told->lock.info.command);
-    get_string(in, told->lock.host, sizeof told->lock.host);
-    in->bad |= told->lock.info.space < LOCK_FLOCK || told->lock.info.space > LOCK_POSIX;
+    get_fields(in, &item->lock.info, lock_fields, COUNT(lock_fields));
+    get_string(in, item->lock.info.command, sizeof item->lock.info.command);
+    get_string(in, item->lock.host, sizeof item->lock.host);
+    in->bad |= item->lock.info.space < LOCK_FLOCK || item->lock.info.space > LOCK_POSIX;
 }
 
-static void get_told(struct reader *in, struct told *told)
+static void get_told(struct reader *in, struct query_item *item)
 {
-    switch (told->kind) {
-    case TOLD_NODE:
-        get_node(in, told);
+    switch (item->kind) {
+    case ITEM_NODE:
+        get_node(in, item);
         break;
-    case TOLD_WAY:
-        get_fields(in, &told->way, way_fields, COUNT(way_fields));
+    case ITEM_WAY:
+        get_fields(in, &item->way, way_fields, COUNT(way_fields));
         break;
-    case TOLD_SESSION:
-        get_fields(in, &told->session, session_fields, COUNT(session_fields));
-        get_string(in, told->session.host, sizeof told->session.host);
+    case ITEM_SESSION:
+        get_fields(in, &item->session, session_fields, COUNT(session_fields));
+        get_string(in, item->session.host, sizeof item->session.host);
         break;
-    case TOLD_LOCKED:
-        told->locked.id = get_varint(in);
-        told->locked.path = get_text(in);
+    case ITEM_LOCKED:
+        item->locked.id = get_varint(in);
+        item->locked.path = get_text(in);
         break;
-    case TOLD_LOCK:
-        get_lock(in, told);
+    case ITEM_LOCK:
+        get_lock(in, item);
         break;
-    case TOLD_ACCESS:
-        get_fields(in, &told->access.may, access_fields, COUNT(access_fields));
-        told->access.name = get_text(in);
-        told->access.grant = get_text(in);
+    case ITEM_ACCESS:
+        get_fields(in, &item->access.may, access_fields, COUNT(access_fields));
+        item->access.name = get_text(in);
+        item->access.grant = get_text(in);
         break;
-    case TOLD_PRINCIPAL:
-        get_fields(in, &told->principal.is, principal_fields, COUNT(principal_fields));
-        told->principal.name = get_text(in);
+    case ITEM_PRINCIPAL:
+        get_fields(in, &item->principal.is, principal_fields, COUNT(principal_fields));
+        item->principal.name = get_text(in);
         break;
-    case TOLD_GRANT:
-        told->grant.write = get_u8(in) != 0;
-        told->grant.path = get_text(in);
+    case ITEM_GRANT:
+        item->grant.write = get_u8(in) != 0;
+        item->grant.path = get_text(in);
         break;
-    case TOLD_MEMBERS:
-        told->members = get_text(in);
+    case ITEM_MEMBERS:
+        item->members = get_text(in);
         break;
-    case TOLD_STATE:
-        told->state.zxid = get_u64(in);
-        told->state.digest = get_u64(in);
+    case ITEM_STATE:
+        item->state.zxid = get_u64(in);
+        item->state.digest = get_u64(in);
         break;
     default:
         in->bad = true;
     }
 }
 
-bool told_next(struct bytes *from, struct told *told)
+bool query_next_item(struct bytes *from, struct query_item *item)
 {
     struct reader in = {from->at, from->len, false};
     if (from->len == 0)
         return false;
     uint32_t len = get_u32(&in);
-    *told = (struct told){.kind = get_u8(&in)};
+    *item = (struct query_item){.kind = get_u8(&in)};
     struct bytes payload = get_bytes(&in, len);
     struct reader record = {payload.at, payload.len, in.bad};
-    get_told(&record, told);
+    get_told(&record, item);
     if (record.bad)
         return false;
     *from = (struct bytes){in.at, in.left};
     return true;
 }
 
-bool told_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value)
+bool item_next_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value)
 {
     return xattr_next(xattrs, name, value);
 }

@@ -12,11 +12,11 @@
 #include "replica/view/query_record.h"
 
 enum {
-    LOOKS = 4096,    /* One call of tell_read visits at most this many znodes or other items. */
+    LOOKS = 4096,    /* One call of query_read visits at most this many znodes or other items. */
     LEAST_BYTES = 64 /* the minimum size of a znode's record */
 };
 
-struct telling {
+struct query_cursor {
     struct state *state;
     struct state *now;      /* the current state if `state` is an earlier one, otherwise NULL */
     const struct node *top; /* with `now`: the queried znode in the earlier state */
@@ -34,92 +34,92 @@ struct telling {
  * Returns the current znode whose permissions apply to an old one: the znode itself, or its nearest ancestor that still
  * exists. If none up to `top` exists, returns the znode `place`.
  */
-static const struct node *find_living(const struct telling *telling, const struct node *node)
+static const struct node *find_living(const struct query_cursor *cursor, const struct node *node)
 {
     const struct node *living = NULL;
-    for (; living == NULL && node != NULL; node = node == telling->top ? NULL : node->parent)
-        living = state_node(telling->now, node_target(node)->id);
-    return living != NULL ? living : state_node(telling->now, telling->place);
+    for (; living == NULL && node != NULL; node = node == cursor->top ? NULL : node->parent)
+        living = state_node(cursor->now, node_target(node)->id);
+    return living != NULL ? living : state_node(cursor->now, cursor->place);
 }
 
-static bool may_read_now(const struct telling *telling, const struct node *living)
+static bool may_read_now(const struct query_cursor *cursor, const struct node *living)
 {
-    return principal_may_read_all(telling->now, telling->principal) ||
-           (living != NULL && principal_may_read(telling->now, telling->principal, living));
+    return principal_may_read_all(cursor->now, cursor->principal) ||
+           (living != NULL && principal_may_read(cursor->now, cursor->principal, living));
 }
 
 /* A znode that has since been moved out of the principal's grants is hidden from the history too, even its name. */
-static bool is_in_reach(const struct telling *telling, const struct node *node)
+static bool is_in_reach(const struct query_cursor *cursor, const struct node *node)
 {
-    if (telling->now == NULL)
+    if (cursor->now == NULL)
         return true;
-    const struct node *living = find_living(telling, node);
-    return may_read_now(telling, living) || (living != NULL && may_read_now(telling, living->parent));
+    const struct node *living = find_living(cursor, node);
+    return may_read_now(cursor, living) || (living != NULL && may_read_now(cursor, living->parent));
 }
 
 /*
  * A principal sees a directory's history only from the time of the grant, because the directory may have had another's
  * data before. A principal that may read everything now may read all history too.
  */
-static bool might_read_then(const struct telling *telling, const struct node *node)
+static bool might_read_then(const struct query_cursor *cursor, const struct node *node)
 {
-    return principal_may_read_all(telling->now, telling->principal) ||
-           principal_may_read(telling->state, telling->principal, node);
+    return principal_may_read_all(cursor->now, cursor->principal) ||
+           principal_may_read(cursor->state, cursor->principal, node);
 }
 
 /* This is the read check for everything that a result reveals about the tree. */
-static bool may_read(const struct telling *telling, const struct node *node)
+static bool may_read(const struct query_cursor *cursor, const struct node *node)
 {
-    if (telling->now == NULL)
-        return principal_may_read(telling->state, telling->principal, node);
-    return may_read_now(telling, find_living(telling, node)) &&
-           principal_modes_allow(telling->now, telling->principal, node) && might_read_then(telling, node) &&
-           tell_successor_allows(telling->now, telling->principal, node);
+    if (cursor->now == NULL)
+        return principal_may_read(cursor->state, cursor->principal, node);
+    return may_read_now(cursor, find_living(cursor, node)) &&
+           principal_modes_allow(cursor->now, cursor->principal, node) && might_read_then(cursor, node) &&
+           tell_successor_allows(cursor->now, cursor->principal, node);
 }
 
 /* A file may be read under any of its names, but a name outside the grants is neither listed nor confirmed. */
-static bool reaches_name(const struct telling *telling, const struct node *name)
+static bool reaches_name(const struct query_cursor *cursor, const struct node *name)
 {
-    return (telling->now != NULL && principal_may_read_all(telling->now, telling->principal)) ||
-           principal_reaches_name(telling->state, telling->principal, name);
+    return (cursor->now != NULL && principal_may_read_all(cursor->now, cursor->principal)) ||
+           principal_reaches_name(cursor->state, cursor->principal, name);
 }
 
 /* A principal sees a name if it may read the directory, or if it may read the znode and the name is in its grants. */
-static bool may_see(const struct telling *telling, const struct node *node)
+static bool may_see(const struct query_cursor *cursor, const struct node *node)
 {
-    return (may_read(telling, node) && reaches_name(telling, node)) ||
-           (node->parent != NULL && may_read(telling, node->parent));
+    return (may_read(cursor, node) && reaches_name(cursor, node)) ||
+           (node->parent != NULL && may_read(cursor, node->parent));
 }
 
 /* Returns the znode under its oldest name within the principal's grants, or `node` if it has no such name. */
-static const struct node *by_seen_name(const struct telling *telling, const struct node *node)
+static const struct node *by_seen_name(const struct query_cursor *cursor, const struct node *node)
 {
     const struct node *name = node;
-    while (name != NULL && !reaches_name(telling, name))
+    while (name != NULL && !reaches_name(cursor, name))
         name = node_next_name(name);
     return name != NULL ? name : node;
 }
 
 /* Turns "not found" into ERR_ACCESS if the principal may not see the directory in which the lookup failed. */
-static int code_for(const struct telling *telling, struct where at, int code)
+static int code_for(const struct query_cursor *cursor, struct where at, int code)
 {
-    const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(telling->state, at) : NULL;
-    if (telling->now != NULL) /* The grants were already checked against the current tree. */
-        return node == NULL || principal_modes_allow(telling->now, telling->principal, node) ? code : ERR_ACCESS;
-    return node == NULL || may_see(telling, node) ? code : ERR_ACCESS;
+    const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(cursor->state, at) : NULL;
+    if (cursor->now != NULL) /* The grants were already checked against the current tree. */
+        return node == NULL || principal_modes_allow(cursor->now, cursor->principal, node) ? code : ERR_ACCESS;
+    return node == NULL || may_see(cursor, node) ? code : ERR_ACCESS;
 }
 
 /* Returns the queried znode, or NULL with the reason in *code. */
-static const struct node *find_top(const struct telling *telling, const struct query *query, int *code)
+static const struct node *find_top(const struct query_cursor *cursor, const struct query *query, int *code)
 {
-    const struct node *top = state_find(telling->state, query->at, code);
+    const struct node *top = state_find(cursor->state, query->at, code);
     if (query->at.path.len == 0)
-        top = by_seen_name(telling, top);
+        top = by_seen_name(cursor, top);
     if (top == NULL)
-        *code = code_for(telling, query->at, *code);
-    else if (!may_see(telling, top))
+        *code = code_for(cursor, query->at, *code);
+    else if (!may_see(cursor, top))
         *code = ERR_ACCESS;
-    else if (!is_in_reach(telling, top))
+    else if (!is_in_reach(cursor, top))
         *code = ERR_NO_NODE;
     return *code == ERR_OK ? top : NULL;
 }
@@ -142,51 +142,51 @@ static struct bytes path_from_root(const struct node *node)
 }
 
 /* Answers QUERY_ACCESS. The answer does not reveal whether a path outside the grants exists. */
-static void tell_access(struct telling *telling, struct where at)
+static void tell_access(struct query_cursor *cursor, struct where at)
 {
-    const struct state *state = telling->state;
+    const struct state *state = cursor->state;
     const struct node *nearest = tree_nearest(state, at);
-    const struct node *node = nearest != NULL && (at.path.len == 0 || reaches_name(telling, nearest)) ? nearest : NULL;
+    const struct node *node = nearest != NULL && (at.path.len == 0 || reaches_name(cursor, nearest)) ? nearest : NULL;
     struct principal_info info = {0};
-    struct told_access may = {.all = principal_may_all(state, telling->principal)};
-    state_principal(state, telling->principal, &info);
+    struct item_access may = {.all = principal_may_all(state, cursor->principal)};
+    state_principal(state, cursor->principal, &info);
     may.fixed = info.fixed;
     may.uid = info.uid;
     may.gid = info.gid;
-    may.read = node != NULL && may_read(telling, node);
-    may.write = node != NULL && principal_may(state, telling->principal, node, ACL_WRITE | ACL_CREATE);
+    may.read = node != NULL && may_read(cursor, node);
+    may.write = node != NULL && principal_may(state, cursor->principal, node, ACL_WRITE | ACL_CREATE);
     int code;
     may.has_room = may.write;
     if (may.has_room)
         may.room = room_below(state, state_find(state, at, &code) != NULL ? node->parent : node);
     const struct node *grant =
-        may.read || may.write ? principal_grant(state, telling->principal, node, may.write) : NULL;
+        may.read || may.write ? principal_grant(state, cursor->principal, node, may.write) : NULL;
     struct bytes path = grant != NULL ? path_from_root(grant) : (struct bytes){"", 0};
-    tell_add_access(&telling->queue, &may, info.name, path);
+    query_add_access(&cursor->queue, &may, info.name, path);
     if (grant != NULL)
         free((void *)(uintptr_t)path.at);
 }
 
-static bool may_ask(const struct telling *telling, enum query_kind kind)
+static bool may_ask(const struct query_cursor *cursor, enum query_kind kind)
 {
     if (kind == QUERY_SESSIONS || kind == QUERY_MEMBERS)
-        return principal_may_all(telling->state, telling->principal);
-    return kind != QUERY_PRINCIPALS || principal_may_read_all(telling->state, telling->principal);
+        return principal_may_all(cursor->state, cursor->principal);
+    return kind != QUERY_PRINCIPALS || principal_may_read_all(cursor->state, cursor->principal);
 }
 
-static struct telling *begin_answer(const struct telling *telling, const struct query *query, int *code)
+static struct query_cursor *begin_answer(const struct query_cursor *cursor, const struct query *query, int *code)
 {
-    struct telling *kept;
+    struct query_cursor *kept;
     const struct node *top = NULL;
     *code = ERR_OK;
     if (query->kind == QUERY_NODES)
-        top = find_top(telling, query, code);
-    else if (!may_ask(telling, query->kind))
+        top = find_top(cursor, query, code);
+    else if (!may_ask(cursor, query->kind))
         *code = ERR_ACCESS;
     if (*code != ERR_OK)
         return NULL;
     kept = mem_new(sizeof *kept);
-    *kept = *telling;
+    *kept = *cursor;
     kept->query = *query;
     kept->query.at = (struct where){0}; /* The path is only borrowed, and is not needed after this call. */
     record_queue_init(&kept->queue);
@@ -197,19 +197,19 @@ static struct telling *begin_answer(const struct telling *telling, const struct 
     return kept;
 }
 
-struct telling *tell_begin(struct state *state, uint64_t principal, const struct query *query, int *code)
+struct query_cursor *query_begin(struct state *state, uint64_t principal, const struct query *query, int *code)
 {
-    return begin_answer(&(struct telling){.state = state, .principal = principal}, query, code);
+    return begin_answer(&(struct query_cursor){.state = state, .principal = principal}, query, code);
 }
 
 /* Only principals with full access get this early check, because subtree sums count znodes that others may not see. */
-static bool is_too_big(const struct telling *telling)
+static bool is_too_big(const struct query_cursor *cursor)
 {
     struct node_stat stat;
-    if (telling->query.max_bytes == 0 || telling->top == NULL || !principal_may_all(telling->now, telling->principal))
+    if (cursor->query.max_bytes == 0 || cursor->top == NULL || !principal_may_all(cursor->now, cursor->principal))
         return false;
-    node_stat(telling->walk.top, &stat);
-    return stat.subtree_bytes + stat.subtree_nodes * LEAST_BYTES > telling->query.max_bytes;
+    node_stat(cursor->walk.top, &stat);
+    return stat.subtree_bytes + stat.subtree_nodes * LEAST_BYTES > cursor->query.max_bytes;
 }
 
 /*
@@ -218,7 +218,7 @@ static bool is_too_big(const struct telling *telling)
  */
 static const struct node *find_successor(struct state *now, uint64_t principal, const struct query *query, int *code)
 {
-    const struct telling asked = {.state = now, .principal = principal};
+    const struct query_cursor asked = {.state = now, .principal = principal};
     const struct node *place = find_top(&asked, query, code);
     if ((*code != ERR_NO_NODE && *code != ERR_NOT_DIR) || query->at.id != ROOT_ID || query->at.path.len == 0)
         return place;
@@ -226,7 +226,7 @@ static const struct node *find_successor(struct state *now, uint64_t principal, 
     return tree_nearest(now, query->at);
 }
 
-struct bytes tell_past_path(struct state *now, uint64_t principal, const struct query *query, int *code)
+struct bytes query_past_path(struct state *now, uint64_t principal, const struct query *query, int *code)
 {
     const struct node *place = find_successor(now, principal, query, code);
     if (place == NULL || query->at.id == ROOT_ID)
@@ -237,185 +237,185 @@ struct bytes tell_past_path(struct state *now, uint64_t principal, const struct 
     return path;
 }
 
-struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
-                                int *code)
+struct query_cursor *query_begin_past(struct state *then, struct state *now, uint64_t principal,
+                                      const struct query *query, int *code)
 {
     const struct node *place = find_successor(now, principal, query, code);
     if (place == NULL)
         return NULL;
-    struct telling asked = {.state = then, .now = now, .principal = principal, .place = node_target(place)->id};
-    const struct bytes path = tell_past_path(now, principal, query, code);
+    struct query_cursor asked = {.state = then, .now = now, .principal = principal, .place = node_target(place)->id};
+    const struct bytes path = query_past_path(now, principal, query, code);
     struct query old = *query;
     old.kind = QUERY_NODES;
     old.at = (struct where){ROOT_ID, path};
     asked.top = state_find(then, old.at, code);
-    struct telling *telling = begin_answer(&asked, &old, code);
+    struct query_cursor *cursor = begin_answer(&asked, &old, code);
     if (query->way_from != 0 && asked.top == NULL && (*code == ERR_NO_NODE || *code == ERR_NOT_DIR)) {
-        telling = begin_answer(&asked, query, code);
-        telling->done = true;
+        cursor = begin_answer(&asked, query, code);
+        cursor->done = true;
     }
-    if (query->way_from != 0 && telling != NULL)
-        tell_way(&telling->queue, then, now, principal, &old);
+    if (query->way_from != 0 && cursor != NULL)
+        tell_way(&cursor->queue, then, now, principal, &old);
     free((void *)(uintptr_t)path.at);
-    if (telling == NULL || !is_too_big(telling))
-        return telling;
-    tell_end(telling);
+    if (cursor == NULL || !is_too_big(cursor))
+        return cursor;
+    query_end(cursor);
     *code = ERR_TOO_BIG;
     return NULL;
 }
 
-void tell_end(struct telling *telling)
+void query_end(struct query_cursor *cursor)
 {
-    if (telling->query.kind == QUERY_NODES)
-        walk_end(telling->state, &telling->walk);
-    record_queue_free(&telling->queue);
-    free(telling);
+    if (cursor->query.kind == QUERY_NODES)
+        walk_end(cursor->state, &cursor->walk);
+    record_queue_free(&cursor->queue);
+    free(cursor);
 }
 
 /* A password digest in an old ACL list is shown only if the principal could change the list then and may do so now. */
-static bool masks_acl(const struct telling *telling, const struct node *node)
+static bool masks_acl(const struct query_cursor *cursor, const struct node *node)
 {
-    if (telling->now == NULL)
-        return acl_is_masked(telling->state, telling->principal, node);
-    return !principal_may_all(telling->now, telling->principal) &&
-           !(principal_may(telling->state, telling->principal, node, ACL_ADMIN) &&
-             principal_may(telling->now, telling->principal, find_living(telling, node), ACL_ADMIN));
+    if (cursor->now == NULL)
+        return acl_is_masked(cursor->state, cursor->principal, node);
+    return !principal_may_all(cursor->now, cursor->principal) &&
+           !(principal_may(cursor->state, cursor->principal, node, ACL_ADMIN) &&
+             principal_may(cursor->now, cursor->principal, find_living(cursor, node), ACL_ADMIN));
 }
 
-static bool tell_node(struct telling *telling)
+static bool tell_node(struct query_cursor *cursor)
 {
-    const struct node *node = walk_next(&telling->walk);
+    const struct node *node = walk_next(&cursor->walk);
     if (node == NULL)
         return false;
-    enum query_detail detail = telling->query.detail;
-    if (detail == TELL_CONTENT && !may_read(telling, node))
+    enum query_detail detail = cursor->query.detail;
+    if (detail == TELL_CONTENT && !may_read(cursor, node))
         detail = TELL_STAT;
-    if (node == telling->walk.top || (may_read(telling, node->parent) && is_in_reach(telling, node)))
-        tell_add_node(&telling->queue, node, detail, detail == TELL_CONTENT && masks_acl(telling, node));
+    if (node == cursor->walk.top || (may_read(cursor, node->parent) && is_in_reach(cursor, node)))
+        query_add_node(&cursor->queue, node, detail, detail == TELL_CONTENT && masks_acl(cursor, node));
     return true;
 }
 
-static bool tell_session(struct telling *telling)
+static bool tell_session(struct query_cursor *cursor)
 {
     struct session_info info;
-    bool found = state_next_session(telling->state, &telling->id, &info);
+    bool found = state_next_session(cursor->state, &cursor->id, &info);
     if (found)
-        tell_add_session(&telling->queue, &info);
+        query_add_session(&cursor->queue, &info);
     return found;
 }
 
 /* A path is shown only if the principal could find it by listing directories, starting from a granted one. */
-static bool may_list_path(const struct telling *telling, const struct node *name)
+static bool may_list_path(const struct query_cursor *cursor, const struct node *name)
 {
-    if (principal_may_read_all(telling->state, telling->principal))
+    if (principal_may_read_all(cursor->state, cursor->principal))
         return true;
     for (const struct node *at = name; at->parent != NULL; at = at->parent)
-        if (!may_read(telling, at->parent))
-            return principal_grant(telling->state, telling->principal, at, false) == at;
-    return may_see(telling, name);
+        if (!may_read(cursor, at->parent))
+            return principal_grant(cursor->state, cursor->principal, at, false) == at;
+    return may_see(cursor, name);
 }
 
 /* Adds the locks of the next locked znode, which are about SHARE_TOTAL(LIMIT_NODE_LOCKS) records at most. */
-static bool tell_locks(struct telling *telling)
+static bool tell_locks(struct query_cursor *cursor)
 {
     struct lock_info info;
-    if (!state_next_locked(telling->state, &telling->id))
+    if (!state_next_locked(cursor->state, &cursor->id))
         return false;
-    const struct node *node = state_node(telling->state, telling->id);
-    while (node != NULL && !may_list_path(telling, node))
+    const struct node *node = state_node(cursor->state, cursor->id);
+    while (node != NULL && !may_list_path(cursor, node))
         node = node_next_name(node);
-    if (node == NULL && !principal_may_all(telling->state, telling->principal))
+    if (node == NULL && !principal_may_all(cursor->state, cursor->principal))
         return true;
     struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};
-    tell_add_locked(&telling->queue, telling->id, path);
+    query_add_locked(&cursor->queue, cursor->id, path);
     free((void *)(uintptr_t)path.at);
-    for (struct lock_walk walk = {.id = telling->id}; state_lock_next(telling->state, &walk, &info);) {
+    for (struct lock_walk walk = {.id = cursor->id}; state_lock_next(cursor->state, &walk, &info);) {
         struct session_info session = {0};
-        state_session(telling->state, info.session, &session);
-        tell_add_lock(&telling->queue, &info, session.host);
+        state_session(cursor->state, info.session, &session);
+        query_add_lock(&cursor->queue, &info, session.host);
     }
     return true;
 }
 
 /* Goes by id and not by index, because the table may change between two parts of the answer. */
-static bool find_next_principal(const struct telling *telling, struct principal_info *info)
+static bool find_next_principal(const struct query_cursor *cursor, struct principal_info *info)
 {
-    const struct state *state = telling->state;
+    const struct state *state = cursor->state;
     size_t index = 0;
-    if (telling->id == PRINCIPAL_MOUNT) /* "mount" is in the table only after it was changed. */
+    if (cursor->id == PRINCIPAL_MOUNT) /* "mount" is in the table only after it was changed. */
         return state_principal(state, PRINCIPAL_MOUNT, info);
-    while (index < state->principal_count && state->principals[index].id < telling->id)
+    while (index < state->principal_count && state->principals[index].id < cursor->id)
         index++;
     return state_next_principal(state, &index, info);
 }
 
-static bool tell_principal(struct telling *telling)
+static bool tell_principal(struct query_cursor *cursor)
 {
     struct principal_info info;
-    if (!find_next_principal(telling, &info))
+    if (!find_next_principal(cursor, &info))
         return false;
-    telling->id = info.id + 1;
-    const struct told_principal is = {.granted_keys = info.key_count,
+    cursor->id = info.id + 1;
+    const struct item_principal is = {.granted_keys = info.key_count,
                                       .has_mount_key = info.id == PRINCIPAL_MOUNT && !info.ended,
                                       .whole = info.whole,
                                       .fixed = info.fixed,
                                       .uid = info.uid,
                                       .gid = info.gid};
-    tell_add_principal(&telling->queue, &is, info.name);
+    query_add_principal(&cursor->queue, &is, info.name);
     for (uint32_t i = 0; i < info.grant_count; i++) {
-        const struct node *node = state_node(telling->state, info.grants[i].id);
+        const struct node *node = state_node(cursor->state, info.grants[i].id);
         struct bytes path = node != NULL ? path_from_root(node) : (struct bytes){NULL, 0};
-        tell_add_grant(&telling->queue, info.grants[i].write, path);
+        query_add_grant(&cursor->queue, info.grants[i].write, path);
         free((void *)(uintptr_t)path.at);
     }
     return true;
 }
 
-static bool tell_members(struct telling *telling)
+static bool tell_members(struct query_cursor *cursor)
 {
     uint64_t zxid;
-    if (telling->id++ == 0)
-        tell_add_members(&telling->queue, state_membership(telling->state, &zxid));
-    return telling->id == 1;
+    if (cursor->id++ == 0)
+        query_add_members(&cursor->queue, state_membership(cursor->state, &zxid));
+    return cursor->id == 1;
 }
 
 /* Queues the records of the next item, or none if the principal may not see it. Returns false at the end. */
-static bool tell_more(struct telling *telling)
+static bool tell_more(struct query_cursor *cursor)
 {
-    switch (telling->query.kind) {
+    switch (cursor->query.kind) {
     case QUERY_NODES:
-        return tell_node(telling);
+        return tell_node(cursor);
     case QUERY_SESSIONS:
-        return tell_session(telling);
+        return tell_session(cursor);
     case QUERY_LOCKS:
-        return tell_locks(telling);
+        return tell_locks(cursor);
     case QUERY_PRINCIPALS:
-        return tell_principal(telling);
+        return tell_principal(cursor);
     case QUERY_MEMBERS:
-        return tell_members(telling);
+        return tell_members(cursor);
     case QUERY_ACCESS: /* begin_answer has queued the only record. */
         return false;
     default:
-        if (telling->id++ == 0)
-            tell_add_state(&telling->queue, telling->state);
-        return telling->id == 1;
+        if (cursor->id++ == 0)
+            query_add_state(&cursor->queue, cursor->state);
+        return cursor->id == 1;
     }
 }
 
-int tell_read(struct telling *telling, void *to, size_t cap, size_t *len, bool *last)
+int query_read(struct query_cursor *cursor, void *to, size_t cap, size_t *len, bool *last)
 {
     *len = 0;
     for (int looks = 0; looks < LOOKS && *len < cap; looks++) {
-        *len += record_queue_read(&telling->queue, (uint8_t *)to + *len, cap - *len);
-        if (telling->queue.first == NULL && !telling->done)
-            telling->done = !tell_more(telling);
-        if (telling->queue.first == NULL && telling->done)
+        *len += record_queue_read(&cursor->queue, (uint8_t *)to + *len, cap - *len);
+        if (cursor->queue.first == NULL && !cursor->done)
+            cursor->done = !tell_more(cursor);
+        if (cursor->queue.first == NULL && cursor->done)
             break;
     }
-    *last = telling->queue.first == NULL && telling->done;
-    telling->told += *len;
-    if (telling->query.max_bytes != 0 && telling->told > telling->query.max_bytes)
+    *last = cursor->queue.first == NULL && cursor->done;
+    cursor->told += *len;
+    if (cursor->query.max_bytes != 0 && cursor->told > cursor->query.max_bytes)
         return ERR_TOO_BIG;
-    bool gone = telling->query.kind == QUERY_NODES && telling->walk.top == NULL;
+    bool gone = cursor->query.kind == QUERY_NODES && cursor->walk.top == NULL;
     return gone ? ERR_BUSY : ERR_OK;
 }

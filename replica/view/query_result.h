@@ -15,55 +15,55 @@
 #include "replica/state/access/room.h"
 #include "replica/state/principal.h"
 
-struct telling;
+struct query_cursor;
 
 /*
  * Begins the result of a query, limited to what the principal may see (principal.h). On failure, returns NULL and sets
- * *code to an error of state_find or to ERR_ACCESS. Call tell_end before the state is freed.
+ * *code to an error of state_find or to ERR_ACCESS. Call query_end before the state is freed.
  */
-struct telling *tell_begin(struct state *state, uint64_t principal, const struct query *query, int *code);
+struct query_cursor *query_begin(struct state *state, uint64_t principal, const struct query *query, int *code);
 /*
- * Works like tell_begin for a QUERY_PAST. The queried znode is looked up in `now`, and the result describes what was at
- * its path in `then`.
+ * Works like query_begin for a QUERY_PAST. The queried znode is looked up in `now`, and the result describes what was
+ * at its path in `then`.
  *
  * A principal that may read the whole tree now sees everything. Any other principal sees the znodes that it may read
  * now and could read then. For a znode that was deleted since, the directory that contained it decides. If the
  * principal acts as a fixed user, both the old modes and the modes of the znode now at the same path must allow
  * reading.
  *
- * With query->way_from, a path that did not exist is no error, and the result has only TOLD_WAY records. If the result
- * would be longer than the query allows, this function or tell_read fails with ERR_TOO_BIG.
+ * With query->way_from, a path that did not exist is no error, and the result has only ITEM_WAY records. If the result
+ * would be longer than the query allows, this function or query_read fails with ERR_TOO_BIG.
  */
-struct telling *tell_begin_past(struct state *then, struct state *now, uint64_t principal, const struct query *query,
-                                int *code);
+struct query_cursor *query_begin_past(struct state *then, struct state *now, uint64_t principal,
+                                      const struct query *query, int *code);
 /*
  * Returns the path from the root that a QUERY_PAST refers to. The caller frees it. *code is ERR_OK, or the error that
- * tell_begin_past would give before it reads the earlier state.
+ * query_begin_past would give before it reads the earlier state.
  */
-struct bytes tell_past_path(struct state *now, uint64_t principal, const struct query *query, int *code);
+struct bytes query_past_path(struct state *now, uint64_t principal, const struct query *query, int *code);
 /*
  * Reads the next bytes of the result, at most `cap`. *len may be 0 before the end, because long work is spread over
  * several calls. Returns ERR_OK, ERR_TOO_BIG above query->max_bytes, or ERR_BUSY if the queried znode was deleted
  * meanwhile. After ERR_BUSY the result is incomplete, and the query can be repeated.
  */
-int tell_read(struct telling *telling, void *to, size_t cap, size_t *len, bool *last);
-void tell_end(struct telling *telling);
+int query_read(struct query_cursor *cursor, void *to, size_t cap, size_t *len, bool *last);
+void query_end(struct query_cursor *cursor);
 
-enum told_kind {
-    TOLD_NODE = 1,
-    TOLD_SESSION = 2,
-    TOLD_LOCKED = 3,
-    TOLD_LOCK = 4,
-    TOLD_STATE = 5,
-    TOLD_ACCESS = 6,
-    TOLD_PRINCIPAL = 7,
-    TOLD_GRANT = 8,
-    TOLD_MEMBERS = 9,
-    TOLD_WAY = 16
+enum item_kind {
+    ITEM_NODE = 1,
+    ITEM_SESSION = 2,
+    ITEM_LOCKED = 3,
+    ITEM_LOCK = 4,
+    ITEM_STATE = 5,
+    ITEM_ACCESS = 6,
+    ITEM_PRINCIPAL = 7,
+    ITEM_GRANT = 8,
+    ITEM_MEMBERS = 9,
+    ITEM_WAY = 16
 };
 
 /* What a principal may do with a znode, or in the directory where it would be. */
-struct told_access {
+struct item_access {
     bool read, write;
     bool all;   /* The principal has full access. */
     bool fixed; /* The principal acts as the user `uid` and `gid`. */
@@ -73,7 +73,7 @@ struct told_access {
 };
 
 /* What `pactctl principals` shows of a principal. */
-struct told_principal {
+struct item_principal {
     uint32_t granted_keys; /* the number of keys that a grant or a rekey added */
     bool has_mount_key;    /* mount.key is valid for the principal too. */
     bool whole;            /* The principal may access the whole tree without a grant. */
@@ -82,14 +82,14 @@ struct told_principal {
 };
 
 /* A decoded record. Texts are NUL-terminated. All pointers borrow from the bytes of the result. */
-struct told {
-    enum told_kind kind;
+struct query_item {
+    enum item_kind kind;
     union {
         struct {
             struct node_stat stat; /* TELL_LISTED sets only id, parent, names, kind, version, size and unborn_of. */
             struct bytes name;
             bool has_content; /* The content was requested and may be read, so the next four are set. */
-            struct bytes policy, xattrs, acl, data; /* Read `xattrs` with told_xattr. */
+            struct bytes policy, xattrs, acl, data; /* Read `xattrs` with item_next_xattr. */
         } node;
         struct directory_place way;  /* mode, uid and gid of a directory above the path of a QUERY_PAST */
         struct session_info session; /* without nonce and secret */
@@ -105,18 +105,18 @@ struct told {
             uint64_t zxid, digest;
         } state;
         struct {
-            struct told_access may;
+            struct item_access may;
             struct bytes name;  /* of the principal */
             struct bytes grant; /* the path of the granted directory that gives the access, or empty */
         } access;
         struct {
-            struct told_principal is;
+            struct item_principal is;
             struct bytes name;
         } principal;
         struct {
             bool write;
             struct bytes path; /* from the root; empty: the directory was removed */
-        } grant;               /* It belongs to the preceding TOLD_PRINCIPAL. */
+        } grant;               /* It belongs to the preceding ITEM_PRINCIPAL. */
         struct bytes members;  /* the text of membership.h; empty: no list was logged */
     };
 };
@@ -125,14 +125,14 @@ struct told {
  * Decodes the first record and removes it from *from. Returns false at the end, or at a malformed record, in which case
  * *from is not empty.
  */
-bool told_next(struct bytes *from, struct told *told);
+bool query_next_item(struct bytes *from, struct query_item *item);
 /*
  * Builds a view (view.h) from the TELL_CONTENT result for a znode and its subtree. The caller owns the view. The znode
  * becomes a child of the view's root, unless it is the root itself. An unreadable file is marked as withheld, and an
  * unreadable directory has only its name. Returns ERR_OK or ERR_CORRUPT.
  */
-int told_view(struct bytes records, uint64_t zxid, struct state **view);
+int query_view(struct bytes records, uint64_t zxid, struct state **view);
 /* Decodes the first attribute of told.node.xattrs and removes it. Returns false at the end. */
-bool told_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value);
+bool item_next_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value);
 
 #endif

@@ -9,105 +9,110 @@
 #include "proto/base/memory.h"
 #include "replica/state/principal.h"
 
-/* --- the holders that an entry concerns --- */
+/* --- the subscribers that an entry concerns --- */
 
-/* Adds a holder to the current span only once, however many of its holds cover the node. */
-static struct told *add_told(struct holds *holds, struct holder *holder)
+/* Adds a subscriber to the current span only once, however many of its holds cover the node. */
+static struct told *add_told(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
-    if (holder->serial == holds->serial)
-        return &holds->told[holder->told];
-    holds->told = mem_reserve(holds->told, &holds->told_capacity, holds->told_count + 1, sizeof *holds->told);
-    holder->serial = holds->serial;
-    holder->told = holds->told_count++;
-    holds->told[holder->told] = (struct told){.holder = holder};
-    return &holds->told[holder->told];
+    if (subscriber->serial == subscriptions->serial)
+        return &subscriptions->told[subscriber->told];
+    subscriptions->told = mem_reserve(subscriptions->told, &subscriptions->told_capacity, subscriptions->told_count + 1,
+                                      sizeof *subscriptions->told);
+    subscriber->serial = subscriptions->serial;
+    subscriber->told = subscriptions->told_count++;
+    subscriptions->told[subscriber->told] = (struct told){.subscriber = subscriber};
+    return &subscriptions->told[subscriber->told];
 }
 
 struct side {
     bool before, after;
 };
 
-static void tell_holders(struct holds *holds, uint64_t id, enum hold_kind least, struct side side)
+static void send_to_subscribers(struct subscriptions *subscriptions, uint64_t id, enum subscription_kind least,
+                                struct side side)
 {
-    const struct held *held = held_find(holds, id);
-    struct hold *hold;
+    const struct held *held = held_find(subscriptions, id);
+    struct subscription *subscription;
     if (!held)
         return;
-    DL_FOREACH(held->list, hold)
+    DL_FOREACH(held->list, subscription)
     {
-        if (hold->kind < least || hold->holder->must_restart)
+        if (subscription->kind < least || subscription->subscriber->must_restart)
             continue;
-        struct told *told = add_told(holds, hold->holder);
+        struct told *told = add_told(subscriptions, subscription->subscriber);
         told->before |= side.before;
-        told->all |= side.before && hold->kind == HOLD_ALL;
+        told->all |= side.before && subscription->kind == SUBSCRIBE_ALL;
         told->after |= side.after;
     }
 }
 
-/* Adds the holders with HOLD_ALL on a directory or an ancestor. For the side before the entry it follows the old
- * parents, since the same entry may have moved or removed the directories. */
-static void tell_those_above(struct holds *holds, const struct state *state, uint64_t id, struct side side)
+/* Adds the subscribers with SUBSCRIBE_ALL on a directory or an ancestor. For the side before the entry it follows the
+ * old parents, since the same entry may have moved or removed the directories. */
+static void tell_those_above(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
+                             struct side side)
 {
-    while (holds->all && id) {
+    while (subscriptions->all && id) {
         const struct node *node = state_node(state, id);
-        const struct touched *touched = node && side.after ? NULL : touches_find(&holds->touches, id);
-        tell_holders(holds, id, HOLD_ALL, side);
+        const struct touched *touched = node && side.after ? NULL : touches_find(&subscriptions->touches, id);
+        send_to_subscribers(subscriptions, id, SUBSCRIBE_ALL, side);
         id = touched && touched->was && (side.before || !node) ? touched->from : node ? node_parent_id(node) : 0;
     }
 }
 
-static void tell_directory(struct holds *holds, const struct state *state, uint64_t id, struct side side)
+static void tell_directory(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
+                           struct side side)
 {
-    tell_holders(holds, id, HOLD_NAMES, side);
-    tell_those_above(holds, state, id, side);
+    send_to_subscribers(subscriptions, id, SUBSCRIBE_NAMES, side);
+    tell_those_above(subscriptions, state, id, side);
 }
 
-static void tell_session(struct holds *holds, uint64_t session)
+static void tell_session(struct subscriptions *subscriptions, uint64_t session)
 {
-    struct holder *holder;
-    HASH_FIND(hh, holds->by_session, &session, sizeof session, holder);
-    if (session && holder && !holder->must_restart)
-        add_told(holds, holder);
+    struct subscriber *subscriber;
+    HASH_FIND(hh, subscriptions->by_session, &session, sizeof session, subscriber);
+    if (session && subscriber && !subscriber->must_restart)
+        add_told(subscriptions, subscriber);
 }
 
-static void find_audience(struct holds *holds, const struct state *state, const struct touched *touched)
+static void find_audience(struct subscriptions *subscriptions, const struct state *state, const struct touched *touched)
 {
     bool only_names = !touched->itself && !touched->placed && touched->was && touched->is;
     struct side own = {touched->was, touched->is};
-    tell_holders(holds, touched->id, only_names ? HOLD_NAMES : HOLD_NODE, own);
+    send_to_subscribers(subscriptions, touched->id, only_names ? SUBSCRIBE_NAMES : SUBSCRIBE_NODE, own);
     if (only_names) {
-        tell_those_above(holds, state, touched->id, own);
+        tell_those_above(subscriptions, state, touched->id, own);
         return;
     }
     if (touched->was)
-        tell_directory(holds, state, touched->from, (struct side){.before = true});
+        tell_directory(subscriptions, state, touched->from, (struct side){.before = true});
     if (touched->is)
-        tell_directory(holds, state, touched->to, (struct side){.after = true});
-    tell_session(holds, touched->session);
+        tell_directory(subscriptions, state, touched->to, (struct side){.after = true});
+    tell_session(subscriptions, touched->session);
 }
 
-static struct span begin_span(struct holds *holds)
+static struct span begin_span(struct subscriptions *subscriptions)
 {
-    holds->serial++;
-    return (struct span){.from = holds->told_count};
+    subscriptions->serial++;
+    return (struct span){.from = subscriptions->told_count};
 }
 
-/* A directory that moves out of a HOLD_ALL tree gets its own HOLD_ALL from this entry on. This happens before any
- * record is written, since the same entry may change the directory's contents. */
-static void hold_moved_trees(struct holds *holds, const struct state *state)
+/* A directory that moves out of a SUBSCRIBE_ALL tree gets its own SUBSCRIBE_ALL from this entry on. This happens before
+ * any record is written, since the same entry may change the directory's contents. */
+static void hold_moved_trees(struct subscriptions *subscriptions, const struct state *state)
 {
-    for (size_t i = 0; holds->all && i < holds->touches.count; i++) {
-        const struct touched *touched = &holds->touches.list[i];
+    for (size_t i = 0; subscriptions->all && i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
         const struct node *node = touched->was && touched->is ? state_entry(state, touched->id) : NULL;
         if (!node || !node_has_names(node) || touched->from == touched->to)
             continue;
-        holds->told_count = 0;
-        begin_span(holds);
-        tell_those_above(holds, state, touched->from, (struct side){.before = true});
-        for (size_t j = 0; j < holds->told_count; j++) {
-            struct holder *holder = holds->told[j].holder;
-            if (!holder_covers(holds, state, holder, node) && !holder_may_not_read(holder, state, node))
-                hold_add(holds, holder, touched->id, HOLD_ALL);
+        subscriptions->told_count = 0;
+        begin_span(subscriptions);
+        tell_those_above(subscriptions, state, touched->from, (struct side){.before = true});
+        for (size_t j = 0; j < subscriptions->told_count; j++) {
+            struct subscriber *subscriber = subscriptions->told[j].subscriber;
+            if (!subscriber_covers(subscriptions, state, subscriber, node) &&
+                !subscriber_may_not_read(subscriber, state, node))
+                subscription_add(subscriptions, subscriber, touched->id, SUBSCRIBE_ALL);
         }
     }
 }
@@ -127,60 +132,62 @@ static bool find_directory_then(const void *arg, uint64_t id, struct directory_p
     return touched ? place->id != 0 : find_present_directory(tree->state, id, place);
 }
 
-static void restart(struct holder *holder)
+static void restart(struct subscriber *subscriber)
 {
-    holder->must_restart = true;
-    if (holder->wake)
-        holder->wake(holder->arg);
+    subscriber->must_restart = true;
+    if (subscriber->wake)
+        subscriber->wake(subscriber->arg);
 }
 
-/* Finds the limited holders that must start over. One that has only the directory's new parent counts too, because the
- * directory may bring a grant along. */
-static void find_upset(struct holds *holds, const struct state *state, const struct moments *moments)
+/* Finds the limited subscribers that must start over. One that has only the directory's new parent counts too, because
+ * the directory may bring a grant along. */
+static void find_upset(struct subscriptions *subscriptions, const struct state *state, const struct moments *moments)
 {
-    for (size_t i = 0; holds->limited && i < holds->touches.count; i++) {
-        const struct touched *touched = &holds->touches.list[i];
+    for (size_t i = 0; subscriptions->limited && i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
         if (!changes_reach(touched))
             continue;
-        holds->told_count = 0;
-        begin_span(holds);
-        find_audience(holds, state, touched);
+        subscriptions->told_count = 0;
+        begin_span(subscriptions);
+        find_audience(subscriptions, state, touched);
         if (touched->is && touched->from != touched->to)
             for (const struct node *up = state_node(state, touched->to); up; up = node_parent(state, up))
-                tell_holders(holds, node_own_id(up), HOLD_NODE, (struct side){0});
-        for (size_t j = 0; j < holds->told_count; j++)
-            if (holder_is_upset_by(holds->told[j].holder, state, moments, touched))
-                restart(holds->told[j].holder);
+                send_to_subscribers(subscriptions, node_own_id(up), SUBSCRIBE_NODE, (struct side){0});
+        for (size_t j = 0; j < subscriptions->told_count; j++)
+            if (subscriber_is_upset_by(subscriptions->told[j].subscriber, state, moments, touched))
+                restart(subscriptions->told[j].subscriber);
     }
 }
 
-static void find_audiences(struct holds *holds, const struct state *state)
+static void find_audiences(struct subscriptions *subscriptions, const struct state *state)
 {
-    const struct touches *touches = &holds->touches;
-    if (touches->count > holds->span_capacity) {
-        holds->span_capacity = touches->count * 2;
-        holds->spans = mem_grow(holds->spans, holds->span_capacity * sizeof *holds->spans);
-        holds->order = mem_grow(holds->order, holds->span_capacity * sizeof *holds->order);
+    const struct touches *touches = &subscriptions->touches;
+    if (touches->count > subscriptions->span_capacity) {
+        subscriptions->span_capacity = touches->count * 2;
+        subscriptions->spans =
+            mem_grow(subscriptions->spans, subscriptions->span_capacity * sizeof *subscriptions->spans);
+        subscriptions->order =
+            mem_grow(subscriptions->order, subscriptions->span_capacity * sizeof *subscriptions->order);
     }
-    holds->told_count = 0;
+    subscriptions->told_count = 0;
     for (size_t i = 0; i < touches->count; i++) {
-        holds->spans[i] = begin_span(holds);
-        find_audience(holds, state, &touches->list[i]);
-        holds->spans[i].count = holds->told_count - holds->spans[i].from;
+        subscriptions->spans[i] = begin_span(subscriptions);
+        find_audience(subscriptions, state, &touches->list[i]);
+        subscriptions->spans[i].count = subscriptions->told_count - subscriptions->spans[i].from;
     }
 }
 
 /* A file that replaces one whose content a mount uses comes with its content. Otherwise an open could lose the race
  * with each new version, because the content of a replaced file cannot be fetched any more. */
-static void pass_on_use(struct holds *holds, const struct changes *changes)
+static void pass_on_use(struct subscriptions *subscriptions, const struct changes *changes)
 {
     for (size_t i = 0; i + 1 < changes->count; i++) {
         const struct change *change = &changes->list[i];
-        const struct touched *next = change->replaced ? touches_find(&holds->touches, change[1].id) : NULL;
-        const struct span *span = next ? &holds->spans[next - holds->touches.list] : NULL;
+        const struct touched *next = change->replaced ? touches_find(&subscriptions->touches, change[1].id) : NULL;
+        const struct span *span = next ? &subscriptions->spans[next - subscriptions->touches.list] : NULL;
         for (size_t j = 0; span && j < span->count; j++) {
-            struct told *told = &holds->told[span->from + j];
-            told->needs_content |= holder_uses_content(told->holder, change->id);
+            struct told *told = &subscriptions->told[span->from + j];
+            told->needs_content |= subscriber_uses_content(told->subscriber, change->id);
         }
     }
 }
@@ -188,160 +195,163 @@ static void pass_on_use(struct holds *holds, const struct changes *changes)
 /* --- records of what was touched --- */
 
 /* Writes the departures of one kind: VIEW_LIFT or VIEW_GONE. */
-static void write_departures(struct holds *holds, enum view_record kind)
+static void write_departures(struct subscriptions *subscriptions, enum view_record kind)
 {
-    for (size_t i = 0; i < holds->touches.count; i++) {
-        const struct touched *touched = &holds->touches.list[i];
+    for (size_t i = 0; i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
         bool leaves = touched->was && (touched->placed || !touched->is);
-        for (size_t j = 0; leaves && j < holds->spans[i].count; j++) {
-            const struct told *told = &holds->told[holds->spans[i].from + j];
+        for (size_t j = 0; leaves && j < subscriptions->spans[i].count; j++) {
+            const struct told *told = &subscriptions->told[subscriptions->spans[i].from + j];
             bool stays = touched->is && (told->after || touched->id == touched->znode);
-            if (!told->before || stays != (kind == VIEW_LIFT) || (stays && HOLDS_BUG(NO_LEAVE)))
+            if (!told->before || stays != (kind == VIEW_LIFT) || (stays && VIEW_BUG(NO_LEAVE)))
                 continue;
-            view_write_id(holder_step(holds, told->holder), kind, touched->id);
-            holder_note_departure(told->holder, touched->id);
+            view_write_id(subscriber_step(subscriptions, told->subscriber), kind, touched->id);
+            subscriber_note_departure(told->subscriber, touched->id);
         }
     }
 }
 
-static void put_in_order(struct holds *holds, const struct touched *touched)
+static void put_in_order(struct subscriptions *subscriptions, const struct touched *touched)
 {
-    struct span *span = touched ? &holds->spans[touched - holds->touches.list] : NULL;
+    struct span *span = touched ? &subscriptions->spans[touched - subscriptions->touches.list] : NULL;
     if (!span || span->ordered)
         return;
     span->ordered = true;
-    put_in_order(holds, touches_find(&holds->touches, touched->to));
+    put_in_order(subscriptions, touches_find(&subscriptions->touches, touched->to));
     if (touched->znode != touched->id)
-        put_in_order(holds, touches_find(&holds->touches, touched->znode));
-    holds->order[holds->ordered++] = (size_t)(touched - holds->touches.list);
+        put_in_order(subscriptions, touches_find(&subscriptions->touches, touched->znode));
+    subscriptions->order[subscriptions->ordered++] = (size_t)(touched - subscriptions->touches.list);
 }
 
-/* Marks a new directory as listed if the holder covers it or created it: a creator usually goes on working in it. Names
- * that the same entry put there were sent only to holders with HOLD_ALL above it. */
-static void tell_new_names(struct holds *holds, struct holder *holder, const struct node *node, bool covered, bool own)
+/* Marks a new directory as listed if the subscriber covers it or created it: a creator usually goes on working in it.
+ * Names that the same entry put there were sent only to subscribers with SUBSCRIBE_ALL above it. */
+static void tell_new_names(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct node *node,
+                           bool covered, bool own)
 {
-    if (!covered && (!own || node_first_child(node) || holder->count >= LIMIT_HOLDS / 2))
+    if (!covered && (!own || node_first_child(node) || subscriber->count >= LIMIT_SUBSCRIPTIONS / 2))
         return;
     if (!covered)
-        hold_add(holds, holder, node_own_id(node), HOLD_NAMES);
-    view_write_id(holder_step(holds, holder), VIEW_LISTED, node_own_id(node));
+        subscription_add(subscriptions, subscriber, node_own_id(node), SUBSCRIBE_NAMES);
+    view_write_id(subscriber_step(subscriptions, subscriber), VIEW_LISTED, node_own_id(node));
 }
 
-/* Queues a listing of a moved directory's subtree if the holder may lack it, or its content. A listing under way may
- * not have reached the old place yet, and may already have passed the new one. */
-static void tell_moved_tree(struct holds *holds, const struct state *state, const struct told *told,
+/* Queues a listing of a moved directory's subtree if the subscriber may lack it, or its content. A listing under way
+ * may not have reached the old place yet, and may already have passed the new one. */
+static void tell_moved_tree(struct subscriptions *subscriptions, const struct state *state, const struct told *told,
                             const struct touched *touched, bool covered)
 {
-    struct holder *holder = told->holder;
-    const bool comes_to_keep = holder_keeps(holds, state, holder, state_node(state, touched->to)) &&
-                               !holder_keeps(holds, state, holder, state_node(state, touched->from));
-    const bool may_lack = holder->jobs || (holder_is_user(holder, state) && touched->from != touched->to);
+    struct subscriber *subscriber = told->subscriber;
+    const bool comes_to_keep = subscriber_keeps(subscriptions, state, subscriber, state_node(state, touched->to)) &&
+                               !subscriber_keeps(subscriptions, state, subscriber, state_node(state, touched->from));
+    const bool may_lack = subscriber->jobs || (subscriber_is_user(subscriber, state) && touched->from != touched->to);
     if (comes_to_keep || (told->all ? may_lack : covered))
-        holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = touched->id}, false);
+        subscriber_add_job(subscriber, &(struct job){.kind = SUBSCRIBE_ALL, .id = touched->id}, false);
 }
 
-static void write_record(struct holds *holds, const struct state *state, const struct told *told,
+static void write_record(struct subscriptions *subscriptions, const struct state *state, const struct told *told,
                          const struct touched *touched)
 {
     const struct node *node = state_entry(state, touched->id);
-    struct holder *holder = told->holder;
-    if (!node_has_names(node) && !node_is_further(node))
-        holder_write_file(holds, holder, state, node, &(struct file_news){touched, told});
-    else if (holder_may_not_read(holder, state, node))
-        holder_write_whole(holds, holder, state, node);
-    else if (!node_is_further(node) && acl_is_masked(state, holder->principal, node))
-        view_write_file(holder_step(holds, holder), node, &(struct view_form){.masked = true});
-    else if (node_is_further(node) || !holder_had_data(holder, state, told))
-        holder_write_shared(holds, holder, node, VIEW_WHOLE, touched);
+    struct subscriber *subscriber = told->subscriber;
+    if (!node_has_names(node) && !node_is_hard_link(node))
+        subscriber_write_file(subscriptions, subscriber, state, node, &(struct file_news){touched, told});
+    else if (subscriber_may_not_read(subscriber, state, node))
+        subscriber_write_whole(subscriptions, subscriber, state, node);
+    else if (!node_is_hard_link(node) && acl_is_masked(state, subscriber->principal, node))
+        view_write_file(subscriber_step(subscriptions, subscriber), node, &(struct view_form){.masked = true});
+    else if (node_is_hard_link(node) || !subscriber_had_data(subscriber, state, told))
+        subscriber_write_shared(subscriptions, subscriber, node, VIEW_WHOLE, touched);
     else
-        holder_write_shared(holds, holder, node, touched->written ? VIEW_PATCHED : VIEW_KEPT, touched);
+        subscriber_write_shared(subscriptions, subscriber, node, touched->written ? VIEW_PATCHED : VIEW_KEPT, touched);
 }
 
-/* Returns where the holder's view has a touched node after the entry. */
+/* Returns where the subscriber's view has a touched node after the entry. */
 static enum sight sight_of(const struct state *state, const struct told *told, const struct touched *touched)
 {
     const struct node *node = state_entry(state, touched->id);
-    const enum sight sight =
-        holder_sight(told->holder, state, node, told->holder->limited && hold_find(told->holder, touched->id));
-    const bool is_new = !told->before && !holder_has_file(told->holder, touched->id);
+    const enum sight sight = subscriber_visibility(
+        told->subscriber, state, node, told->subscriber->limited && subscription_find(told->subscriber, touched->id));
+    const bool is_new = !told->before && !subscriber_has_file(told->subscriber, touched->id);
     return sight == SIGHT_SHELF && is_new ? SIGHT_NONE : sight;
 }
 
-static void write_arrival(struct holds *holds, const struct state *state, const struct told *told,
+static void write_arrival(struct subscriptions *subscriptions, const struct state *state, const struct told *told,
                           const struct touched *touched, uint64_t session)
 {
     const struct node *node = state_entry(state, touched->id), *parent = node_parent(state, node);
-    struct holder *holder = told->holder;
-    const bool further = node_is_further(node), arrives = touched->placed || !touched->was;
+    struct subscriber *subscriber = told->subscriber;
+    const bool further = node_is_hard_link(node), arrives = touched->placed || !touched->was;
     const enum sight sight = sight_of(state, told, touched);
     if ((!told->after && (!told->before || further)) || sight == SIGHT_NONE)
         return;
-    bool covered = arrives && node_has_names(node) && holder_covers(holds, state, holder, node);
-    if ((!told->after && !HOLDS_BUG(MOVED_AWAY)) || sight == SIGHT_SHELF) /* it moved to where nothing is held */
-        hold_add(holds, holder, touched->id, HOLD_NODE);
+    bool covered = arrives && node_has_names(node) && subscriber_covers(subscriptions, state, subscriber, node);
+    if ((!told->after && !VIEW_BUG(MOVED_AWAY)) || sight == SIGHT_SHELF) /* it moved to where nothing is held */
+        subscription_add(subscriptions, subscriber, touched->id, SUBSCRIBE_NODE);
     else if (node_next_name(node) && !further)
-        holder_keep_named(holds, holder, state, node);
-    if (sight == SIGHT_PLACE && (arrives || holder->limited) && hold_find(holder, touched->id))
-        holder_make_known(holds, holder, state, parent);
-    else if (sight == SIGHT_PLACE && arrives && touched->was && holder->jobs &&
-             holder_covers(holds, state, holder, parent))
+        subscriber_keep_named(subscriptions, subscriber, state, node);
+    if (sight == SIGHT_PLACE && (arrives || subscriber->limited) && subscription_find(subscriber, touched->id))
+        subscriber_make_known(subscriptions, subscriber, state, parent);
+    else if (sight == SIGHT_PLACE && arrives && touched->was && subscriber->jobs &&
+             subscriber_covers(subscriptions, state, subscriber, parent))
         /* The listing may not have got there yet. The view would then drop the znode and its listed names. */
-        holder_write_way(holds, holder, state, parent);
+        subscriber_write_way(subscriptions, subscriber, state, parent);
     if (further)
-        holder_write_target(holds, holder, state, node);
-    write_record(holds, state, told, touched);
+        subscriber_write_target(subscriptions, subscriber, state, node);
+    write_record(subscriptions, state, told, touched);
     if (!told->before && touched->was)
-        view_write_locks(holder_step(holds, holder), state, touched->znode);
+        view_write_locks(subscriber_step(subscriptions, subscriber), state, touched->znode);
     if (arrives && node_has_names(node) && touched->was)
-        tell_moved_tree(holds, state, told, touched, covered);
+        tell_moved_tree(subscriptions, state, told, touched, covered);
     else if (node_has_names(node) && !touched->was)
-        tell_new_names(holds, holder, node, covered, session && holder->session == session);
+        tell_new_names(subscriptions, subscriber, node, covered, session && subscriber->session == session);
 }
 
-/* Corrects `after` and `before` if they come from a HOLD_ALL whose user is not allowed to reach the node. */
-static void check_reach(const struct holds *holds, const struct state *state, struct told *told,
+/* Corrects `after` and `before` if they come from a SUBSCRIBE_ALL whose user is not allowed to reach the node. */
+static void check_reach(const struct subscriptions *subscriptions, const struct state *state, struct told *told,
                         const struct touched *touched)
 {
-    const struct holder *holder = told->holder;
-    if (!holds->all || !touched->to || !holder_is_user(holder, state) || hold_find(holder, touched->id) ||
-        holder_told_below(holds, state, holder, state_node(state, touched->to)))
+    const struct subscriber *subscriber = told->subscriber;
+    if (!subscriptions->all || !touched->to || !subscriber_is_user(subscriber, state) ||
+        subscription_find(subscriber, touched->id) ||
+        subscriber_sent_below(subscriptions, state, subscriber, state_node(state, touched->to)))
         return;
     told->after = false;
     told->before &= touched->placed;
 }
 
-/* A tree that comes under a HOLD_ALL is listed later, and the same entry may put a file somewhere into it. An empty job
- * marks that listing as under way already, so the file's record comes with the directories above it. */
-static void expect_listings(struct holds *holds, const struct state *state)
+/* A tree that comes under a SUBSCRIBE_ALL is listed later, and the same entry may put a file somewhere into it. An
+ * empty job marks that listing as under way already, so the file's record comes with the directories above it. */
+static void expect_listings(struct subscriptions *subscriptions, const struct state *state)
 {
-    for (size_t i = 0; holds->all && i < holds->touches.count; i++) {
-        const struct touched *touched = &holds->touches.list[i];
+    for (size_t i = 0; subscriptions->all && i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
         const struct node *node =
             touched->was && touched->is && touched->placed ? state_entry(state, touched->id) : NULL;
-        for (size_t j = 0; node && node_has_names(node) && j < holds->spans[i].count; j++) {
-            const struct told *told = &holds->told[holds->spans[i].from + j];
-            if (!told->all && !told->holder->jobs && holder_covers(holds, state, told->holder, node))
-                holder_add_job(told->holder, &(struct job){0}, false);
+        for (size_t j = 0; node && node_has_names(node) && j < subscriptions->spans[i].count; j++) {
+            const struct told *told = &subscriptions->told[subscriptions->spans[i].from + j];
+            if (!told->all && !told->subscriber->jobs &&
+                subscriber_covers(subscriptions, state, told->subscriber, node))
+                subscriber_add_job(told->subscriber, &(struct job){0}, false);
         }
     }
 }
 
-static void write_arrivals(struct holds *holds, const struct state *state, uint64_t session)
+static void write_arrivals(struct subscriptions *subscriptions, const struct state *state, uint64_t session)
 {
-    expect_listings(holds, state);
-    holds->ordered = 0;
-    for (size_t i = 0; i < holds->touches.count; i++)
-        put_in_order(holds, &holds->touches.list[i]);
-    for (size_t i = 0; i < holds->ordered; i++) {
-        const size_t index = holds->order[i];
-        const struct touched *touched = &holds->touches.list[index];
-        holds->record_of = NULL;
-        for (size_t j = 0; touched->is && j < holds->spans[index].count; j++) {
-            struct told told = holds->told[holds->spans[index].from + j];
+    expect_listings(subscriptions, state);
+    subscriptions->ordered = 0;
+    for (size_t i = 0; i < subscriptions->touches.count; i++)
+        put_in_order(subscriptions, &subscriptions->touches.list[i]);
+    for (size_t i = 0; i < subscriptions->ordered; i++) {
+        const size_t index = subscriptions->order[i];
+        const struct touched *touched = &subscriptions->touches.list[index];
+        subscriptions->record_of = NULL;
+        for (size_t j = 0; touched->is && j < subscriptions->spans[index].count; j++) {
+            struct told told = subscriptions->told[subscriptions->spans[index].from + j];
             /* A mount that creates or writes a file has it open. */
-            told.needs_content |= (!touched->was || touched->written) && session && told.holder->session == session;
-            check_reach(holds, state, &told, touched);
-            write_arrival(holds, state, &told, touched, session);
+            told.needs_content |= (!touched->was || touched->written) && session && told.subscriber->session == session;
+            check_reach(subscriptions, state, &told, touched);
+            write_arrival(subscriptions, state, &told, touched, session);
         }
     }
 }
@@ -350,197 +360,202 @@ static void write_arrivals(struct holds *holds, const struct state *state, uint6
  * Removes from limited views the nodes that their principals may no longer see. This follows the arrivals, since the
  * same entry may have moved a node out of a directory that it hides.
  */
-static void write_hidden(struct holds *holds, const struct state *state, const struct moments *moments)
+static void write_hidden(struct subscriptions *subscriptions, const struct state *state, const struct moments *moments)
 {
-    for (size_t i = 0; holds->limited && i < holds->touches.count; i++) {
-        const struct touched *touched = &holds->touches.list[i];
-        for (size_t j = 0; touched->was && touched->is && j < holds->spans[i].count; j++) {
-            const struct told *told = &holds->told[holds->spans[i].from + j];
-            const bool had = told->before && (touched->placed || hold_find(told->holder, touched->id));
-            if (told->holder->limited && had && sight_of(state, told, touched) == SIGHT_NONE)
-                holder_hide(holds, told->holder, state, moments, state_entry(state, touched->id), told->all);
+    for (size_t i = 0; subscriptions->limited && i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
+        for (size_t j = 0; touched->was && touched->is && j < subscriptions->spans[i].count; j++) {
+            const struct told *told = &subscriptions->told[subscriptions->spans[i].from + j];
+            const bool had = told->before && (touched->placed || subscription_find(told->subscriber, touched->id));
+            if (told->subscriber->limited && had && sight_of(state, told, touched) == SIGHT_NONE)
+                subscriber_hide(subscriptions, told->subscriber, state, moments, state_entry(state, touched->id),
+                                told->all);
         }
     }
 }
 
-static size_t count_holds(const struct held *held)
+static size_t count_subscriptions(const struct held *held)
 {
-    const struct hold *hold;
+    const struct subscription *subscription;
     size_t count;
-    DL_COUNT(held->list, hold, count);
+    DL_COUNT(held->list, subscription, count);
     return count;
 }
 
-static void forget_gone(struct holds *holds)
+static void forget_gone(struct subscriptions *subscriptions)
 {
-    for (size_t i = 0; i < holds->touches.count; i++) {
-        const struct touched *touched = &holds->touches.list[i];
-        struct held *held = touched->is ? NULL : held_find(holds, touched->id);
-        for (size_t left = held ? count_holds(held) : 0; left > 0; left--)
-            hold_remove(holds, held->list);
-        for (size_t j = 0; !touched->is && j < holds->spans[i].count; j++)
-            holder_forget_file(holds->told[holds->spans[i].from + j].holder, touched->id);
+    for (size_t i = 0; i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
+        struct held *held = touched->is ? NULL : held_find(subscriptions, touched->id);
+        for (size_t left = held ? count_subscriptions(held) : 0; left > 0; left--)
+            subscription_remove(subscriptions, held->list);
+        for (size_t j = 0; !touched->is && j < subscriptions->spans[i].count; j++)
+            subscriber_forget_file(subscriptions->told[subscriptions->spans[i].from + j].subscriber, touched->id);
     }
 }
 
 /* --- locks, changes, results --- */
 
-/* Finds the holders that see a znode. A znode that is seen through another of its names has its own hold. */
-static struct span find_watchers(struct holds *holds, const struct state *state, uint64_t id, uint64_t session)
+/* Finds the subscribers that see a znode. A znode that is seen through another of its names has its own hold. */
+static struct span find_watchers(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
+                                 uint64_t session)
 {
-    struct span span = begin_span(holds);
+    struct span span = begin_span(subscriptions);
     const struct node *node = state_node(state, id);
-    tell_holders(holds, id, HOLD_NODE, (struct side){0});
+    send_to_subscribers(subscriptions, id, SUBSCRIBE_NODE, (struct side){0});
     if (node)
-        tell_directory(holds, state, node_parent_id(node), (struct side){0});
-    tell_session(holds, session);
-    span.count = holds->told_count - span.from;
+        tell_directory(subscriptions, state, node_parent_id(node), (struct side){0});
+    tell_session(subscriptions, session);
+    span.count = subscriptions->told_count - span.from;
     return span;
 }
 
-static void write_locks(struct holds *holds, const struct state *state)
+static void write_locks(struct subscriptions *subscriptions, const struct state *state)
 {
-    const struct touches *touches = &holds->touches;
+    const struct touches *touches = &subscriptions->touches;
     for (size_t i = 0; i < touches->lock_count; i++) {
         const struct touched_lock *lock = &touches->locks[i];
         const struct bytes record = {touches->lock_records.at + lock->at, lock->len};
-        const struct span span = find_watchers(holds, state, lock->id, lock->session);
+        const struct span span = find_watchers(subscriptions, state, lock->id, lock->session);
         const struct node *node = state_node(state, lock->id);
         for (size_t j = 0; j < span.count; j++) {
-            struct holder *holder = holds->told[span.from + j].holder;
-            if (!node || lock->session == holder->session || !holder_may_not_read(holder, state, node))
-                view_append(holder_step(holds, holder), record);
+            struct subscriber *subscriber = subscriptions->told[span.from + j].subscriber;
+            if (!node || lock->session == subscriber->session || !subscriber_may_not_read(subscriber, state, node))
+                view_append(subscriber_step(subscriptions, subscriber), record);
         }
-        holds->told_count = span.from;
+        subscriptions->told_count = span.from;
     }
 }
 
-static void add_span(struct holds *holds, const struct touched *touched)
+static void add_span(struct subscriptions *subscriptions, const struct touched *touched)
 {
-    const struct span *span = touched ? &holds->spans[touched - holds->touches.list] : NULL;
+    const struct span *span = touched ? &subscriptions->spans[touched - subscriptions->touches.list] : NULL;
     for (size_t i = 0; span && i < span->count; i++)
-        add_told(holds, holds->told[span->from + i].holder);
+        add_told(subscriptions, subscriptions->told[span->from + i].subscriber);
 }
 
 /* A transaction may create a name and remove it again. The touched node then does not say where that name was. */
-static void add_passed(struct holds *holds, const struct state *state, const struct change *change)
+static void add_passed(struct subscriptions *subscriptions, const struct state *state, const struct change *change)
 {
     const uint64_t directories[] = {change->parent, change->kind == CHANGE_RENAME ? change->to_parent : 0};
     for (size_t i = 0; i < 2; i++) {
-        tell_directory(holds, state, directories[i], (struct side){.before = true});
-        tell_those_above(holds, state, directories[i], (struct side){.after = true});
+        tell_directory(subscriptions, state, directories[i], (struct side){.before = true});
+        tell_those_above(subscriptions, state, directories[i], (struct side){.after = true});
     }
 }
 
-/* Finds the holders that are concerned by any of `count` related changes. `alone` says that the entry has no others. */
-static struct span find_change_audience(struct holds *holds, const struct state *state, const struct change *change,
-                                        size_t count, bool alone)
+/* Finds the subscribers that are concerned by any of `count` related changes. `alone` says that the entry has no
+ * others. */
+static struct span find_change_audience(struct subscriptions *subscriptions, const struct state *state,
+                                        const struct change *change, size_t count, bool alone)
 {
     if (change->kind == CHANGE_LOCK)
-        return find_watchers(holds, state, change->id, change->lock_session);
-    struct span span = begin_span(holds);
-    if (change->kind == CHANGE_SESSION_CLOSE) { /* Holders that saw its znodes deleted get it too. */
-        tell_session(holds, change->id);
-        for (size_t i = 0; i < holds->stepping_count; i++)
-            add_told(holds, holds->stepping[i]);
+        return find_watchers(subscriptions, state, change->id, change->lock_session);
+    struct span span = begin_span(subscriptions);
+    if (change->kind == CHANGE_SESSION_CLOSE) { /* Subscribers that saw its znodes deleted get it too. */
+        tell_session(subscriptions, change->id);
+        for (size_t i = 0; i < subscriptions->stepping_count; i++)
+            add_told(subscriptions, subscriptions->stepping[i]);
     }
     for (size_t i = 0; i < count && change_is_of_tree(change); i++) {
-        add_span(holds, touches_find(&holds->touches, change[i].id));
-        add_span(holds, touches_find(&holds->touches, change[i].name_id));
+        add_span(subscriptions, touches_find(&subscriptions->touches, change[i].id));
+        add_span(subscriptions, touches_find(&subscriptions->touches, change[i].name_id));
         if (!alone)
-            add_passed(holds, state, &change[i]);
+            add_passed(subscriptions, state, &change[i]);
     }
-    span.count = holds->told_count - span.from;
+    span.count = subscriptions->told_count - span.from;
     return span;
 }
 
-/* Appends the changes from `index` on, as a limited holder may see them. */
-static void write_shown(struct holds *holds, struct holder *holder, const struct state *state,
+/* Appends the changes from `index` on, as a limited subscriber may see them. */
+static void write_shown(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                         const struct moments *moments, const struct changes *changes, size_t index)
 {
-    changes_clear(&holds->shown);
-    holder_show_change(holder, state, moments, changes, index, &holds->shown);
-    for (size_t i = 0; i < holds->shown.count; i++)
-        view_write_change(holder_step(holds, holder), &holds->shown.list[i]);
-    holder_reveal(holds, holder, state);
+    changes_clear(&subscriptions->shown);
+    subscriber_show_change(subscriber, state, moments, changes, index, &subscriptions->shown);
+    for (size_t i = 0; i < subscriptions->shown.count; i++)
+        view_write_change(subscriber_step(subscriptions, subscriber), &subscriptions->shown.list[i]);
+    subscriber_reveal(subscriptions, subscriber, state);
 }
 
-static void write_changes(struct holds *holds, const struct state *state, const struct moments *moments,
+static void write_changes(struct subscriptions *subscriptions, const struct state *state, const struct moments *moments,
                           const struct changes *changes)
 {
     for (size_t i = 0, count; i < changes->count; i += count) {
         const struct change *change = &changes->list[i];
         count = changes_together(changes, i);
-        const struct span span = find_change_audience(holds, state, change, count, count == changes->count);
-        holds->record.len = 0;
+        const struct span span = find_change_audience(subscriptions, state, change, count, count == changes->count);
+        subscriptions->record.len = 0;
         if (span.count && change->kind == CHANGE_SESSION_CLOSE)
-            view_write_id(&holds->record, VIEW_ENDED, change->id);
+            view_write_id(&subscriptions->record, VIEW_ENDED, change->id);
         for (size_t j = 0; span.count && j < count; j++)
-            view_write_change(&holds->record, &change[j]);
+            view_write_change(&subscriptions->record, &change[j]);
         for (size_t j = 0; j < span.count; j++) {
-            struct holder *holder = holds->told[span.from + j].holder;
-            if (holder->limited && change_is_of_tree(change))
-                write_shown(holds, holder, state, moments, changes, i);
+            struct subscriber *subscriber = subscriptions->told[span.from + j].subscriber;
+            if (subscriber->limited && change_is_of_tree(change))
+                write_shown(subscriptions, subscriber, state, moments, changes, i);
             else
-                view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
+                view_append(subscriber_step(subscriptions, subscriber),
+                            (struct bytes){subscriptions->record.at, subscriptions->record.len});
         }
-        holds->told_count = span.from;
+        subscriptions->told_count = span.from;
     }
 }
 
 /* Writes the current usage if a quota covers the node, so that the mount can check its next write before sending it. */
-static void write_room(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
+static void write_room(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                       uint64_t id)
 {
     const struct node *node = state_node(state, id);
     if (node_is_under_quota(node))
-        holder_write_sums(holds, holder, state, node);
+        subscriber_write_sums(subscriptions, subscriber, state, node);
 }
 
-static void write_result(struct holds *holds, const struct state *state, const struct entry *entry,
+static void write_result(struct subscriptions *subscriptions, const struct state *state, const struct entry *entry,
                          const struct result *result)
 {
     struct session_info info;
-    struct holder *holder;
-    HASH_FIND(hh, holds->by_session, &entry->session, sizeof entry->session, holder);
-    if (!entry->session || !holder || holder->must_restart || result->none ||
+    struct subscriber *subscriber;
+    HASH_FIND(hh, subscriptions->by_session, &entry->session, sizeof entry->session, subscriber);
+    if (!entry->session || !subscriber || subscriber->must_restart || result->none ||
         !state_session(state, entry->session, &info))
         return;
-    view_write_result(holder_step(holds, holder), entry->number, result, holder->version);
+    view_write_result(subscriber_step(subscriptions, subscriber), entry->number, result, subscriber->version);
     if (result->code == ERR_OK && result->id)
-        write_room(holds, holder, state, result->id);
+        write_room(subscriptions, subscriber, state, result->id);
 }
 
-static void write_steps(struct holds *holds, const struct state *state, const struct entry *entry,
+static void write_steps(struct subscriptions *subscriptions, const struct state *state, const struct entry *entry,
                         const struct result *result, const struct changes *changes)
 {
-    const struct tree_before before = {state, &holds->touches}, after = {state, NULL};
+    const struct tree_before before = {state, &subscriptions->touches}, after = {state, NULL};
     const struct moments moments = {find_directory_then, &before, &after};
-    touches_sort(&holds->touches);
-    find_upset(holds, state, &moments);
-    hold_moved_trees(holds, state);
-    find_audiences(holds, state);
-    if (holds->told_count) {
-        pass_on_use(holds, changes);
+    touches_sort(&subscriptions->touches);
+    find_upset(subscriptions, state, &moments);
+    hold_moved_trees(subscriptions, state);
+    find_audiences(subscriptions, state);
+    if (subscriptions->told_count) {
+        pass_on_use(subscriptions, changes);
         /* All nodes leave their old places first, so that their new places are free. Moved nodes leave before removed
          * ones, since a removed node may be the directory they were in. */
-        write_departures(holds, VIEW_LIFT);
-        write_departures(holds, VIEW_GONE);
-        write_arrivals(holds, state, entry->session);
-        write_hidden(holds, state, &moments);
+        write_departures(subscriptions, VIEW_LIFT);
+        write_departures(subscriptions, VIEW_GONE);
+        write_arrivals(subscriptions, state, entry->session);
+        write_hidden(subscriptions, state, &moments);
     }
-    holds_check_indirect(holds, state);
-    write_locks(holds, state);
-    write_changes(holds, state, &moments, changes);
-    write_result(holds, state, entry, result);
-    holds_end_steps(holds, state, entry->session, entry->number);
-    forget_gone(holds);
+    subscriptions_check_indirect(subscriptions, state);
+    write_locks(subscriptions, state);
+    write_changes(subscriptions, state, &moments, changes);
+    write_result(subscriptions, state, entry, result);
+    subscriptions_end_steps(subscriptions, state, entry->session, entry->number);
+    forget_gone(subscriptions);
 }
 
-void holds_applied(struct holds *holds, const struct state *state, const struct entry *entry,
-                   const struct result *result, const struct changes *changes)
+void subscriptions_applied(struct subscriptions *subscriptions, const struct state *state, const struct entry *entry,
+                           const struct result *result, const struct changes *changes)
 {
-    if (holds->holders)
-        write_steps(holds, state, entry, result, changes);
-    holds_spread_room(holds, state);
-    holds_remember(holds, changes);
+    if (subscriptions->subscribers)
+        write_steps(subscriptions, state, entry, result, changes);
+    subscriptions_spread_room(subscriptions, state);
+    subscriptions_remember(subscriptions, changes);
 }

@@ -1,17 +1,18 @@
 /*
  * subscriptions.h - tracks which parts of the tree each mount subscribes to, and writes the records that update its
- * view. A subscription is called a *hold*, and the subscribing mount a *holder*. An entry costs nothing for a mount
+ * view. A subscription is called a *hold*, and the subscribing mount a *subscriber*. An entry costs nothing for a mount
  * whose holds it does not concern.
  *
  * A mount receives records of its view (replica/state/view.h), one step for each entry that concerns it:
  *
  *     hold        the mount receives
- *     HOLD_NODE   the node's position, its attributes and data, and its deletion
- *     HOLD_NAMES  the same for a directory, its names, and the znodes that they name
- *     HOLD_ALL    the same for a whole subtree
- *     HOLD_KEEP   the same as HOLD_ALL, and no file is sent without its content
+ *     SUBSCRIBE_NODE   the node's position, its attributes and data, and its deletion
+ *     SUBSCRIBE_NAMES  the same for a directory, its names, and the znodes that they name
+ *     SUBSCRIBE_ALL    the same for a whole subtree
+ *     SUBSCRIBE_KEEP   the same as SUBSCRIBE_ALL, and no file is sent without its content
  *
- *  1. A mount has a record of each directory above what it holds. Each gets a HOLD_NODE, so that its moves are sent.
+ *  1. A mount has a record of each directory above what it holds. Each gets a SUBSCRIBE_NODE, so that its moves are
+ * sent.
  *  2. A node that moves to where the mount holds nothing gets its own hold from that entry on, so no change is missed.
  *  3. A request is answered after all records that were written before, and at that position.
  *  4. While a listing is under way, changed nodes are sent whole, because the view may not have them yet.
@@ -35,76 +36,82 @@ enum {
      * A listing continues when fewer bytes than this are unsent. A slice fits into one message, so the mount installs
      * it while the next is written, and neither end needs a larger buffer than the one that it keeps.
      */
-    HOLDER_SLICE_BYTES = 48 * 1024,
-    HOLDER_OWED_BYTES = 8 * 1024 * 1024,  /* a holder with more than this unsent must start over */
-    HOLDS_OWED_BYTES = 256 * 1024 * 1024, /* for all holders; beyond it, those over their share start over */
-    HOLDS_AHEAD_BYTES = 64 * 1024,        /* the most that a listing prefetches */
+    SUBSCRIBER_SLICE_BYTES = 48 * 1024,
+    SUBSCRIBER_OWED_BYTES = 8 * 1024 * 1024, /* a subscriber with more than this unsent must start over */
+    SUBSCRIPTIONS_OWED_BYTES =
+        256 * 1024 * 1024,                 /* for all subscribers; beyond it, those over their share start over */
+    SUBSCRIPTIONS_AHEAD_BYTES = 64 * 1024, /* the most that a listing prefetches */
 };
 
-struct holds;
-struct holder;
+struct subscriptions;
+struct subscriber;
 
-struct holds *holds_new(void);
-void holds_free(struct holds *holds); /* All holders must have been freed. */
+struct subscriptions *subscriptions_new(void);
+void subscriptions_free(struct subscriptions *subscriptions); /* All subscribers must have been freed. */
 /* Returns the collector to pass to state_watch before each entry. */
-struct touches *holds_touches(struct holds *holds);
-size_t holds_count(const struct holds *holds); /* of all holders together */
+struct touches *subscriptions_touches(struct subscriptions *subscriptions);
+size_t subscriptions_count(const struct subscriptions *subscriptions); /* of all subscribers together */
 
 /*
- * Creates a holder that also receives the results of the requests of `session`, unless that is 0. `version` is the
- * newest state version that its client knows. `wake`, unless NULL, is called when the holder gets records to send.
+ * Creates a subscriber that also receives the results of the requests of `session`, unless that is 0. `version` is the
+ * newest state version that its client knows. `wake`, unless NULL, is called when the subscriber gets records to send.
  */
-struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, uint32_t version,
-                          void (*wake)(void *arg), void *arg);
-/* Sets the holder's principal, which decides which digests of ACL lists the holder is sent. */
-void holder_set_principal(struct holder *holder, uint64_t principal);
-/* Limits the holder to what the principal may read. With `knows_withheld`, it is also told which files have their
+struct subscriber *subscriber_new(struct subscriptions *subscriptions, const struct state *state, uint64_t session,
+                                  uint32_t version, void (*wake)(void *arg), void *arg);
+/* Sets the subscriber's principal, which decides which digests of ACL lists the subscriber is sent. */
+void subscriber_set_principal(struct subscriber *subscriber, uint64_t principal);
+/* Limits the subscriber to what the principal may read. With `knows_withheld`, it is also told which files have their
  * content withheld. */
-void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld);
-/* Lets the holder be sent large files without their content. */
-void holder_allow_absent(struct holder *holder);
-bool holder_rests(const struct holder *holder); /* It has no unsent records and no pending listing. */
-void holder_free(struct holds *holds, struct holder *holder);
+void subscriber_limit(struct subscriber *subscriber, uint64_t principal, bool knows_withheld);
+/* Lets the subscriber be sent large files without their content. */
+void subscriber_allow_absent(struct subscriber *subscriber);
+bool subscriber_is_idle(const struct subscriber *subscriber); /* It has no unsent records and no pending listing. */
+void subscriber_free(struct subscriptions *subscriptions, struct subscriber *subscriber);
 
 /*
- * Queues a request of any kind but HOLD_MISSED. The answer carries `number`, and 0 asks for no answer. Returns
- * ERR_TOO_MANY if the holder has LIMIT_HOLDS holds, or that many pending listings.
+ * Queues a request of any kind but SUBSCRIBE_MISSED. The answer carries `number`, and 0 asks for no answer. Returns
+ * ERR_TOO_MANY if the subscriber has LIMIT_SUBSCRIPTIONS holds, or that many pending listings.
  */
-int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number);
+int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, uint64_t id, uint64_t number);
 /*
  * Requests the changes after `zxid` that concern `asks`, ignoring those that have a path. The changes are sent after
- * the answers to all earlier requests. Returns ERR_TOO_MANY if the holder has requested them before.
+ * the answers to all earlier requests. Returns ERR_TOO_MANY if the subscriber has requested them before.
  */
-int holder_ask_missed(struct holder *holder, uint64_t zxid, const struct hold_ask *asks, size_t count, uint64_t number);
-void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id);
-/* Stops sending a file's content. `installed` is message_let_go.content_at. */
-void holder_let_go_content(const struct holds *holds, struct holder *holder, const struct state *state, uint64_t id,
-                           uint64_t installed);
-/* Tells the holder its principal's grants, if there are any. They stay valid as long as its link lasts. */
-void holder_tell_principal(struct holds *holds, struct holder *holder, const struct state *state, uint64_t principal);
-/* Tells the holder the state's position, unless it knows it already. */
-void holder_tell_position(struct holds *holds, struct holder *holder, const struct state *state);
-/* Lists what the holder asked for, as far as there is room. Returns true if there is more to list. */
-bool holder_work(struct holds *holds, struct holder *holder, const struct state *state);
+int subscriber_ask_missed(struct subscriber *subscriber, uint64_t zxid, const struct subscribe_item *asks, size_t count,
+                          uint64_t number);
+void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, uint64_t id);
+/* Stops sending a file's content. `installed` is message_unsubscribe.content_at. */
+void subscriber_unsubscribe_content(const struct subscriptions *subscriptions, struct subscriber *subscriber,
+                                    const struct state *state, uint64_t id, uint64_t installed);
+/* Tells the subscriber its principal's grants, if there are any. They stay valid as long as its link lasts. */
+void subscriber_send_principal(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                               const struct state *state, uint64_t principal);
+/* Tells the subscriber the state's position, unless it knows it already. */
+void subscriber_send_position(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                              const struct state *state);
+/* Lists what the subscriber asked for, as far as there is room. Returns true if there is more to list. */
+bool subscriber_work(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state);
 
-/* Remembers the changes of an applied entry, and writes its records for the holders it concerns. */
-void holds_applied(struct holds *holds, const struct state *state, const struct entry *entry,
-                   const struct result *result, const struct changes *changes);
+/* Remembers the changes of an applied entry, and writes its records for the subscribers it concerns. */
+void subscriptions_applied(struct subscriptions *subscriptions, const struct state *state, const struct entry *entry,
+                           const struct result *result, const struct changes *changes);
 /* Only remembers the changes. This is for the entries that a replica replays from its log, while it has no mounts. */
-void holds_remember(struct holds *holds, const struct changes *changes);
+void subscriptions_remember(struct subscriptions *subscriptions, const struct changes *changes);
 /*
- * Returns whether the holder's view must be rebuilt. That is so after an entry has:
- *  - moved or removed a grant of this holder,
+ * Returns whether the subscriber's view must be rebuilt. That is so after an entry has:
+ *  - moved or removed a grant of this subscriber,
  *  - changed the modes that let its user into a held directory, or
  *  - brought more than LIMIT_MISSED_CHANGES names into a tree that it holds whole.
- * No records are written for the holder from that entry on. The caller must send the unsent records, and then make the
- * mount attach again. The holder's `wake` is called when this becomes true.
+ * No records are written for the subscriber from that entry on. The caller must send the unsent records, and then make
+ * the mount attach again. The subscriber's `wake` is called when this becomes true.
  */
-bool holder_must_restart(const struct holder *holder);
+bool subscriber_must_restart(const struct subscriber *subscriber);
 
-/* holder_owed returns the bytes to send next; holder_sent records that `len` of them were sent. */
-struct bytes holder_owed(const struct holder *holder);
-void holder_sent(struct holds *holds, struct holder *holder, size_t len);
-bool holder_lags(const struct holds *holds, const struct holder *holder); /* It has too many unsent bytes. */
+/* subscriber_owed returns the bytes to send next; subscriber_sent records that `len` of them were sent. */
+struct bytes subscriber_owed(const struct subscriber *subscriber);
+void subscriber_sent(struct subscriptions *subscriptions, struct subscriber *subscriber, size_t len);
+bool subscriber_lags(const struct subscriptions *subscriptions,
+                     const struct subscriber *subscriber); /* It has too many unsent bytes. */
 
 #endif

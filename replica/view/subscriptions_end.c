@@ -6,60 +6,62 @@
 
 /* --- a whole tree --- */
 
-static void set_kind(struct holds *holds, struct hold *hold, enum hold_kind kind)
+static void set_kind(struct subscriptions *subscriptions, struct subscription *subscription,
+                     enum subscription_kind kind)
 {
-    holds->all -= hold->kind == HOLD_ALL;
-    hold->kind = kind;
+    subscriptions->all -= subscription->kind == SUBSCRIBE_ALL;
+    subscription->kind = kind;
 }
 
-/* Returns the first directory from `name` on that has no HOLD_ALL of its own, or NULL. */
-static const struct node *next_covered(const struct holder *holder, const struct node *name)
+/* Returns the first directory from `name` on that has no SUBSCRIBE_ALL of its own, or NULL. */
+static const struct node *next_covered(const struct subscriber *subscriber, const struct node *name)
 {
     for (; name; name = node_next_sibling(name)) {
-        const struct hold *hold = hold_find(holder, node_own_id(name));
-        if (node_has_names(name) && !(hold && hold->kind == HOLD_ALL))
+        const struct subscription *subscription = subscription_find(subscriber, node_own_id(name));
+        if (node_has_names(name) && !(subscription && subscription->kind == SUBSCRIBE_ALL))
             return name;
     }
     return NULL;
 }
 
 /* Steps through the directories below `top` that only its hold covers. Returns NULL at the end. */
-static const struct node *next_below(const struct holder *holder, const struct state *state, const struct node *top,
-                                     const struct node *at)
+static const struct node *next_below(const struct subscriber *subscriber, const struct state *state,
+                                     const struct node *top, const struct node *at)
 {
-    const struct node *next = next_covered(holder, node_first_child(at));
+    const struct node *next = next_covered(subscriber, node_first_child(at));
     for (; !next && at != top; at = node_parent(state, at))
-        next = next_covered(holder, node_next_sibling(at));
+        next = next_covered(subscriber, node_next_sibling(at));
     return next;
 }
 
-static bool lists_a_tree(const struct holder *holder)
+static bool lists_a_tree(const struct subscriber *subscriber)
 {
-    const struct job *job = holder->jobs;
-    while (job && job->kind != HOLD_ALL)
+    const struct job *job = subscriber->jobs;
+    while (job && job->kind != SUBSCRIBE_ALL)
         job = job->next;
     return job;
 }
 
 /* The hold stays as it is while the view may lack a part of the tree. With a fixed user, that is always possible. */
-void holder_unkeep(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
+void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                       uint64_t id)
 {
     const struct node *top = state_node(state, id), *at = top;
-    struct hold *hold = hold_find(holder, id);
-    size_t count = holder->count;
-    if (!hold || hold->kind != HOLD_ALL)
+    struct subscription *subscription = subscription_find(subscriber, id);
+    size_t count = subscriber->count;
+    if (!subscription || subscription->kind != SUBSCRIBE_ALL)
         return;
-    hold->keeps = false;
-    if (holder_is_user(holder, state) || lists_a_tree(holder) ||
-        holder_covers(holds, state, holder, node_parent(state, top)))
+    subscription->keeps = false;
+    if (subscriber_is_user(subscriber, state) || lists_a_tree(subscriber) ||
+        subscriber_covers(subscriptions, state, subscriber, node_parent(state, top)))
         return;
-    while (count < LIMIT_HOLDS / 2 && (at = next_below(holder, state, top, at)))
+    while (count < LIMIT_SUBSCRIPTIONS / 2 && (at = next_below(subscriber, state, top, at)))
         count++;
     if (at)
         return;
-    for (at = top; (at = next_below(holder, state, top, at));)
-        hold_add(holds, holder, node_own_id(at), HOLD_NAMES);
-    set_kind(holds, hold, HOLD_NAMES);
+    for (at = top; (at = next_below(subscriber, state, top, at));)
+        subscription_add(subscriptions, subscriber, node_own_id(at), SUBSCRIBE_NAMES);
+    set_kind(subscriptions, subscription, SUBSCRIBE_NAMES);
 }
 
 /* --- one directory or znode --- */
@@ -67,18 +69,18 @@ void holder_unkeep(struct holds *holds, struct holder *holder, const struct stat
 /*
  * Returns the ids of the children that keep their own holds when a directory's hold ends. The caller frees the array.
  */
-static uint64_t *keep_children(struct holds *holds, struct holder *holder, const struct state *state,
-                               const struct node *directory, size_t *count)
+static uint64_t *keep_children(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                               const struct state *state, const struct node *directory, size_t *count)
 {
     size_t capacity = 16;
     uint64_t *ids = mem_alloc(capacity * sizeof *ids);
     *count = 0;
     for (const struct node *child = node_first_child(directory); child; child = node_next_sibling(child)) {
         const uint64_t id = node_own_id(child);
-        if (holder_sees_elsewhere(holds, state, holder, child))
-            hold_add(holds, holder, id, HOLD_NODE);
-        if (!hold_find(holder, id)) {
-            holder_forget_file(holder, id);
+        if (subscriber_sees_elsewhere(subscriptions, state, subscriber, child))
+            subscription_add(subscriptions, subscriber, id, SUBSCRIBE_NODE);
+        if (!subscription_find(subscriber, id)) {
+            subscriber_forget_file(subscriber, id);
             continue;
         }
         ids = mem_reserve(ids, &capacity, *count + 1, sizeof *ids);
@@ -89,41 +91,44 @@ static uint64_t *keep_children(struct holds *holds, struct holder *holder, const
 
 /* Returns whether the node leads through an unreadable directory to a grant. The mount was told that such names are all
  * the directory has, so it would never ask for the node again. */
-static bool is_passage(const struct state *state, const struct holder *holder, const struct node *node)
+static bool is_passage(const struct state *state, const struct subscriber *subscriber, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
-    return above && holder_may_not_read(holder, state, above) && holder_is_on_way(holder, state, node);
+    return above && subscriber_may_not_read(subscriber, state, above) && subscriber_is_on_way(subscriber, state, node);
 }
 
 /* The root, and a directory above another held node, stay known to the mount. */
-void holder_let_go(struct holds *holds, struct holder *holder, const struct state *state, uint64_t id)
+void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, uint64_t id)
 {
     const struct node *node = state_node(state, id), *above = node ? node_parent(state, node) : NULL;
-    struct hold *hold = hold_find(holder, id);
+    struct subscription *subscription = subscription_find(subscriber, id);
     size_t count = 0;
-    if (!hold || !node || hold->keeps || holder->must_restart)
+    if (!subscription || !node || subscription->keeps || subscriber->must_restart)
         return;
-    holder_unkeep(holds, holder, state, id); /* A tree that has moved out of a HOLD_ALL has a HOLD_ALL of its own. */
-    if (hold->kind == HOLD_ALL)
+    subscriber_unkeep(subscriptions, subscriber, state,
+                      id); /* A tree that has moved out of a SUBSCRIBE_ALL has a SUBSCRIBE_ALL of its own. */
+    if (subscription->kind == SUBSCRIBE_ALL)
         return;
-    if (holder_covers(holds, state, holder, node)) {
-        if (!holder_is_user(holder, state)) /* With a fixed user, this hold may be the only way to the node. */
-            hold_remove(holds, hold);
+    if (subscriber_covers(subscriptions, state, subscriber, node)) {
+        if (!subscriber_is_user(subscriber, state)) /* With a fixed user, this hold may be the only way to the node. */
+            subscription_remove(subscriptions, subscription);
         return;
     }
-    bool names = hold->kind == HOLD_NAMES;
-    holder_note_unheld(holder, id);
-    set_kind(holds, hold, HOLD_NODE);
-    uint64_t *kept = keep_children(holds, holder, state, node, &count);
-    if (names && !HOLDS_BUG(LET_GO))
-        view_write_left(holder_step(holds, holder), id, kept, count);
+    bool names = subscription->kind == SUBSCRIBE_NAMES;
+    subscriber_note_unsubscribed(subscriber, id);
+    set_kind(subscriptions, subscription, SUBSCRIBE_NODE);
+    uint64_t *kept = keep_children(subscriptions, subscriber, state, node, &count);
+    if (names && !VIEW_BUG(LET_GO))
+        view_write_left(subscriber_step(subscriptions, subscriber), id, kept, count);
     free(kept);
-    count += !above || holder_sees_elsewhere(holds, state, holder, node) || is_passage(state, holder, node);
+    count += !above || subscriber_sees_elsewhere(subscriptions, state, subscriber, node) ||
+             is_passage(state, subscriber, node);
     if (!count)
-        hold_remove(holds, hold);
-    if (!count && !holder_told_below(holds, state, holder, above)) {
-        view_write_id(holder_step(holds, holder), VIEW_GONE, id);
-        holder_forget_file(holder, id);
+        subscription_remove(subscriptions, subscription);
+    if (!count && !subscriber_sent_below(subscriptions, state, subscriber, above)) {
+        view_write_id(subscriber_step(subscriptions, subscriber), VIEW_GONE, id);
+        subscriber_forget_file(subscriber, id);
     }
-    holds_end_steps(holds, state, 0, 0);
+    subscriptions_end_steps(subscriptions, state, 0, 0);
 }

@@ -7,149 +7,156 @@
 
 /* --- jobs --- */
 
-void holder_add_job(struct holder *holder, const struct job *job, bool first)
+void subscriber_add_job(struct subscriber *subscriber, const struct job *job, bool first)
 {
     struct job *added = mem_alloc(sizeof *added);
     *added = *job;
     if (first)
-        DL_PREPEND(holder->jobs, added);
+        DL_PREPEND(subscriber->jobs, added);
     else
-        DL_APPEND(holder->jobs, added);
-    holder->job_count++;
+        DL_APPEND(subscriber->jobs, added);
+    subscriber->job_count++;
 }
 
-static void end_job(struct holder *holder, struct job *job)
+static void end_job(struct subscriber *subscriber, struct job *job)
 {
-    DL_DELETE(holder->jobs, job);
-    holder->job_count--;
+    DL_DELETE(subscriber->jobs, job);
+    subscriber->job_count--;
     free(job);
 }
 
-void holder_drop_jobs(struct holder *holder)
+void subscriber_drop_jobs(struct subscriber *subscriber)
 {
-    while (holder->jobs)
-        end_job(holder, holder->jobs);
+    while (subscriber->jobs)
+        end_job(subscriber, subscriber->jobs);
 }
 
-int holder_ask(struct holder *holder, enum hold_kind kind, uint64_t id, uint64_t number)
+int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, uint64_t id, uint64_t number)
 {
-    bool more = kind == HOLD_NODE || kind == HOLD_NAMES;
-    if (holder->job_count >= LIMIT_HOLDS || (more && holder->count >= LIMIT_HOLDS && !hold_find(holder, id)))
+    bool more = kind == SUBSCRIBE_NODE || kind == SUBSCRIBE_NAMES;
+    if (subscriber->job_count >= LIMIT_SUBSCRIPTIONS ||
+        (more && subscriber->count >= LIMIT_SUBSCRIPTIONS && !subscription_find(subscriber, id)))
         return ERR_TOO_MANY;
-    holder->ahead = kind == HOLD_NAMES ? HOLDS_AHEAD_BYTES : 0;
-    const bool keeps = kind == HOLD_KEEP;
-    struct job job = {.kind = keeps ? HOLD_ALL : kind, .id = id, .number = number, .keeps = keeps, .asked = true};
+    subscriber->ahead = kind == SUBSCRIBE_NAMES ? SUBSCRIPTIONS_AHEAD_BYTES : 0;
+    const bool keeps = kind == SUBSCRIBE_KEEP;
+    struct job job = {.kind = keeps ? SUBSCRIBE_ALL : kind, .id = id, .number = number, .keeps = keeps, .asked = true};
     /* The file may be replaced before the job runs, and the new file must then come with its content too. */
-    job.begun = kind == HOLD_CONTENT && holder_want_content(holder, id);
-    holder_add_job(holder, &job, false);
+    job.begun = kind == SUBSCRIBE_CONTENT && subscriber_want_content(subscriber, id);
+    subscriber_add_job(subscriber, &job, false);
     return ERR_OK;
 }
 
 /* --- records --- */
 
-static void write_directory(struct holds *holds, struct holder *holder, const struct state *state,
-                            const struct node *directory)
+static void write_directory(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, const struct node *directory)
 {
-    if (holder_may_not_read(holder, state, directory))
-        view_write_passage(holder_step(holds, holder), directory);
+    if (subscriber_may_not_read(subscriber, state, directory))
+        view_write_passage(subscriber_step(subscriptions, subscriber), directory);
     else
-        view_write_file(holder_step(holds, holder), directory,
-                        &(struct view_form){.masked = acl_is_masked(state, holder->principal, directory)});
+        view_write_file(subscriber_step(subscriptions, subscriber), directory,
+                        &(struct view_form){.masked = acl_is_masked(state, subscriber->principal, directory)});
 }
 
-void holder_write_whole(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+void subscriber_write_whole(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, const struct node *node)
 {
-    if (node_has_names(node) && holder_may_not_read(holder, state, node)) {
-        view_write_passage(holder_step(holds, holder), node);
+    if (node_has_names(node) && subscriber_may_not_read(subscriber, state, node)) {
+        view_write_passage(subscriber_step(subscriptions, subscriber), node);
         return;
     }
     if (node_has_names(node))
-        write_directory(holds, holder, state, node);
-    else if (node_is_further(node))
-        view_write_node(holder_step(holds, holder), node, VIEW_WHOLE, NULL);
+        write_directory(subscriptions, subscriber, state, node);
+    else if (node_is_hard_link(node))
+        view_write_node(subscriber_step(subscriptions, subscriber), node, VIEW_WHOLE, NULL);
     else
-        holder_write_file(holds, holder, state, node, NULL);
-    if (!node_is_further(node))
-        view_write_locks(holder_step(holds, holder), state, node_own_id(node));
+        subscriber_write_file(subscriptions, subscriber, state, node, NULL);
+    if (!node_is_hard_link(node))
+        view_write_locks(subscriber_step(subscriptions, subscriber), state, node_own_id(node));
 }
 
-void holder_write_sums(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+void subscriber_write_sums(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                           const struct state *state, const struct node *node)
 {
     for (; node; node = node_parent(state, node))
-        if (node_has_names(node) && !holder_may_not_read(holder, state, node))
-            view_write_sums(holder_step(holds, holder), node);
+        if (node_has_names(node) && !subscriber_may_not_read(subscriber, state, node))
+            view_write_sums(subscriber_step(subscriptions, subscriber), node);
 }
 
-void holder_hold_place(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+void subscriber_add_place(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                          const struct node *node)
 {
-    if (holder_sight(holder, state, node, true) == SIGHT_PLACE)
-        holder_make_known(holds, holder, state, node_parent(state, node));
+    if (subscriber_visibility(subscriber, state, node, true) == SIGHT_PLACE)
+        subscriber_make_known(subscriptions, subscriber, state, node_parent(state, node));
 }
 
-void holder_keep_named(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+void subscriber_keep_named(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                           const struct state *state, const struct node *node)
 {
-    const bool told = holder_told_below(holds, state, holder, node_parent(state, node));
-    if ((told && !holder_is_user(holder, state)) || HOLDS_BUG(OTHER_NAME))
+    const bool told = subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node));
+    if ((told && !subscriber_is_user(subscriber, state)) || VIEW_BUG(OTHER_NAME))
         return;
-    holder_hold_place(holds, holder, state, node);
-    hold_add(holds, holder, node_own_id(node), HOLD_NODE);
+    subscriber_add_place(subscriptions, subscriber, state, node);
+    subscription_add(subscriptions, subscriber, node_own_id(node), SUBSCRIBE_NODE);
 }
 
-bool holder_sees_elsewhere(const struct holds *holds, const struct state *state, const struct holder *holder,
-                           const struct node *node)
+bool subscriber_sees_elsewhere(const struct subscriptions *subscriptions, const struct state *state,
+                               const struct subscriber *subscriber, const struct node *node)
 {
-    for (const struct node *name = node_is_further(node) ? NULL : node_next_name(node); name;
+    for (const struct node *name = node_is_hard_link(node) ? NULL : node_next_name(node); name;
          name = node_next_name(name))
-        if (holder_told_below(holds, state, holder, node_parent(state, name)))
+        if (subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, name)))
             return true;
     return false;
 }
 
-void holder_write_way(struct holds *holds, struct holder *holder, const struct state *state,
-                      const struct node *directory)
+void subscriber_write_way(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                          const struct node *directory)
 {
-    if (!holder->jobs || !node_parent(state, directory) || holder->way == node_own_id(directory) ||
-        hold_find(holder, node_own_id(directory)))
+    if (!subscriber->jobs || !node_parent(state, directory) || subscriber->way == node_own_id(directory) ||
+        subscription_find(subscriber, node_own_id(directory)))
         return;
-    holder_write_way(holds, holder, state, node_parent(state, directory));
-    write_directory(holds, holder, state, directory);
-    holder->way = node_own_id(directory);
+    subscriber_write_way(subscriptions, subscriber, state, node_parent(state, directory));
+    write_directory(subscriptions, subscriber, state, directory);
+    subscriber->way = node_own_id(directory);
 }
 
-void holder_write_target(struct holds *holds, struct holder *holder, const struct state *state, const struct node *name)
+void subscriber_write_target(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                             const struct state *state, const struct node *name)
 {
-    holder_keep_named(holds, holder, state, node_znode(name));
-    holder_write_linked(holds, holder, state, name);
+    subscriber_keep_named(subscriptions, subscriber, state, node_znode(name));
+    subscriber_write_linked(subscriptions, subscriber, state, name);
 }
 
-static void write_child(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+static void write_child(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                        const struct node *node)
 {
-    if (node_is_further(node))
-        holder_write_target(holds, holder, state, node);
-    holder_write_whole(holds, holder, state, node);
+    if (node_is_hard_link(node))
+        subscriber_write_target(subscriptions, subscriber, state, node);
+    subscriber_write_whole(subscriptions, subscriber, state, node);
 }
 
 /* --- listing --- */
 
-static bool has_room(const struct holder *holder)
+static bool has_room(const struct subscriber *subscriber)
 {
-    return holder->owed.len - holder->sent < HOLDER_SLICE_BYTES;
+    return subscriber->owed.len - subscriber->sent < SUBSCRIBER_SLICE_BYTES;
 }
 
 /* Only the first job can have begun. A moved name becomes the last in its directory, even if it stays in the same
  * one. */
-void holder_note_departure(struct holder *holder, uint64_t id)
+void subscriber_note_departure(struct subscriber *subscriber, uint64_t id)
 {
-    if (holder->jobs && holder->jobs->after == id)
-        holder->jobs->after = 0;
+    if (subscriber->jobs && subscriber->jobs->after == id)
+        subscriber->jobs->after = 0;
 }
 
-void holder_note_unheld(struct holder *holder, uint64_t id)
+void subscriber_note_unsubscribed(struct subscriber *subscriber, uint64_t id)
 {
-    if (!holder->jobs || holder->jobs->id != id)
+    if (!subscriber->jobs || subscriber->jobs->id != id)
         return;
-    holder->jobs->after = 0;
-    holder->jobs->begun = false;
+    subscriber->jobs->after = 0;
+    subscriber->jobs->begun = false;
 }
 
 static const struct node *next_child(const struct state *state, const struct node *directory, uint64_t after)
@@ -159,160 +166,169 @@ static const struct node *next_child(const struct state *state, const struct nod
 }
 
 /* Returns true once all children are listed. */
-static bool list_children(struct holds *holds, struct holder *holder, const struct state *state,
+static bool list_children(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *directory, struct job *job)
 {
     const struct node *child = next_child(state, directory, job->after);
-    for (; child && has_room(holder); child = node_next_sibling(child)) {
-        write_child(holds, holder, state, child);
+    for (; child && has_room(subscriber); child = node_next_sibling(child)) {
+        write_child(subscriptions, subscriber, state, child);
         job->after = node_own_id(child);
     }
     return !child;
 }
 
 /* Drops all holds but `id` and those that keep content: a mount that holds the whole tree needs no others. */
-static void drop_other_holds(struct holds *holds, struct holder *holder, uint64_t id)
+static void drop_other_subscriptions(struct subscriptions *subscriptions, struct subscriber *subscriber, uint64_t id)
 {
-    struct hold *hold, *next;
-    HASH_ITER(hh, holder->holds, hold, next)
-    if (hold->id != id && !hold->keeps)
-        hold_remove(holds, hold);
+    struct subscription *subscription, *next;
+    HASH_ITER(hh, subscriber->subscriptions, subscription, next)
+    if (subscription->id != id && !subscription->keeps)
+        subscription_remove(subscriptions, subscription);
 }
 
-static void begin_listing(struct holds *holds, struct holder *holder, const struct state *state,
+static void begin_listing(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *node, struct job *job)
 {
     job->begun = true;
-    holder_make_known(holds, holder, state, node_parent(state, node));
-    holder_write_whole(holds, holder, state, node);
-    const bool keeps = job->keeps && (job->asked || !holder_keeps(holds, state, holder, node));
-    if (job->kind != HOLD_ALL || keeps || !holder_covers(holds, state, holder, node))
-        hold_add(holds, holder, job->id, job->kind);
+    subscriber_make_known(subscriptions, subscriber, state, node_parent(state, node));
+    subscriber_write_whole(subscriptions, subscriber, state, node);
+    const bool keeps = job->keeps && (job->asked || !subscriber_keeps(subscriptions, state, subscriber, node));
+    if (job->kind != SUBSCRIBE_ALL || keeps || !subscriber_covers(subscriptions, state, subscriber, node))
+        subscription_add(subscriptions, subscriber, job->id, job->kind);
     if (keeps)
-        hold_find(holder, job->id)->keeps = true;
-    if (job->kind == HOLD_ALL && job->id == ROOT_ID && !holder_is_user(holder, state))
-        drop_other_holds(holds, holder, job->id);
+        subscription_find(subscriber, job->id)->keeps = true;
+    if (job->kind == SUBSCRIBE_ALL && job->id == ROOT_ID && !subscriber_is_user(subscriber, state))
+        drop_other_subscriptions(subscriptions, subscriber, job->id);
 }
 
-/* Queues the subdirectories: all of them for HOLD_ALL, otherwise as many as the look-ahead allows. */
-static void go_on_below(struct holder *holder, const struct node *directory, const struct job *job)
+/* Queues the subdirectories: all of them for SUBSCRIBE_ALL, otherwise as many as the look-ahead allows. */
+static void go_on_below(struct subscriber *subscriber, const struct node *directory, const struct job *job)
 {
     const struct node *child = node_first_child(directory);
-    if (job->kind == HOLD_ALL)
-        holder_add_job(holder, &(struct job){.number = job->number}, true);
-    for (; child && (job->kind == HOLD_ALL || holder->ahead); child = node_next_sibling(child)) {
+    if (job->kind == SUBSCRIBE_ALL)
+        subscriber_add_job(subscriber, &(struct job){.number = job->number}, true);
+    for (; child && (job->kind == SUBSCRIBE_ALL || subscriber->ahead); child = node_next_sibling(child)) {
         if (!node_has_names(child))
             continue;
         const struct job below = {
-            .kind = job->kind, .id = node_own_id(child), .ahead = job->kind == HOLD_NAMES, .keeps = job->keeps};
-        const struct hold *hold = hold_find(holder, below.id);
-        if (below.ahead && hold && hold->kind >= HOLD_NAMES)
+            .kind = job->kind, .id = node_own_id(child), .ahead = job->kind == SUBSCRIBE_NAMES, .keeps = job->keeps};
+        const struct subscription *subscription = subscription_find(subscriber, below.id);
+        if (below.ahead && subscription && subscription->kind >= SUBSCRIBE_NAMES)
             continue;
-        if (below.ahead && holder->job_count + holder->count >= LIMIT_HOLDS / 2)
+        if (below.ahead && subscriber->job_count + subscriber->count >= LIMIT_SUBSCRIPTIONS / 2)
             return;
-        holder_add_job(holder, &below, !below.ahead);
+        subscriber_add_job(subscriber, &below, !below.ahead);
     }
 }
 
 /* --- the way to what may be read --- */
 
-/* Lists only the names that lead to a granted directory. HOLD_ALL then covers everything below the granted
+/* Lists only the names that lead to a granted directory. SUBSCRIBE_ALL then covers everything below the granted
  * directories. */
-static void list_passages(struct holds *holds, struct holder *holder, const struct state *state,
+static void list_passages(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *directory, struct job *job)
 {
     uint32_t index = 0;
     const struct node *granted;
-    holder_make_known(holds, holder, state, directory);
-    if (job->kind == HOLD_ALL)
-        holder_add_job(holder, &(struct job){.number = job->number}, true);
-    while ((granted = principal_next_grant(state, holder->principal, directory, &index))) {
-        holder_make_known(holds, holder, state, granted);
-        if (job->kind == HOLD_ALL && granted != directory) /* A user may be granted a directory that it cannot read. */
-            holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(granted), .keeps = job->keeps},
-                           true);
+    subscriber_make_known(subscriptions, subscriber, state, directory);
+    if (job->kind == SUBSCRIBE_ALL)
+        subscriber_add_job(subscriber, &(struct job){.number = job->number}, true);
+    while ((granted = principal_next_grant(state, subscriber->principal, directory, &index))) {
+        subscriber_make_known(subscriptions, subscriber, state, granted);
+        if (job->kind == SUBSCRIBE_ALL &&
+            granted != directory) /* A user may be granted a directory that it cannot read. */
+            subscriber_add_job(subscriber,
+                               &(struct job){.kind = SUBSCRIBE_ALL, .id = node_own_id(granted), .keeps = job->keeps},
+                               true);
     }
-    view_write_id(holder_step(holds, holder), VIEW_LISTED, job->id);
-    if (job->kind == HOLD_ALL)
+    view_write_id(subscriber_step(subscriptions, subscriber), VIEW_LISTED, job->id);
+    if (job->kind == SUBSCRIBE_ALL)
         job->number = 0;
 }
 
-void holder_hold_node(struct holds *holds, struct holder *holder, const struct state *state, const struct node *node)
+void subscriber_add_node(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                         const struct node *node)
 {
-    if (holder_may_not_read(holder, state, node) && !holder_is_on_way(holder, state, node))
+    if (subscriber_may_not_read(subscriber, state, node) && !subscriber_is_on_way(subscriber, state, node))
         return;
-    holder_hold_place(holds, holder, state, node);
-    holder_write_whole(holds, holder, state, node);
-    hold_add(holds, holder, node_own_id(node), HOLD_NODE);
-    /* The holder may know a directory above its grants only while a grant is below, so it must hear when that ends. */
-    if (node_parent_id(node) && holder_may_not_read(holder, state, node))
-        holder_make_known(holds, holder, state, principal_next_grant(state, holder->principal, node, &(uint32_t){0}));
+    subscriber_add_place(subscriptions, subscriber, state, node);
+    subscriber_write_whole(subscriptions, subscriber, state, node);
+    subscription_add(subscriptions, subscriber, node_own_id(node), SUBSCRIBE_NODE);
+    /* The subscriber may know a directory above its grants only while a grant is below, so it must hear when that ends.
+     */
+    if (node_parent_id(node) && subscriber_may_not_read(subscriber, state, node))
+        subscriber_make_known(subscriptions, subscriber, state,
+                              principal_next_grant(state, subscriber->principal, node, &(uint32_t){0}));
 }
 
 /* Returns true when the job is done. */
-static bool list_names(struct holds *holds, struct holder *holder, const struct state *state, struct job *job)
+static bool list_names(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                       struct job *job)
 {
     const struct node *node = state_node(state, job->id);
-    const size_t owed = holder->owed.len;
-    if (node && !node_has_names(node) && !holder_told_below(holds, state, holder, node_parent(state, node)))
-        holder_hold_node(holds, holder, state, node);
+    const size_t owed = subscriber->owed.len;
+    if (node && !node_has_names(node) &&
+        !subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node)))
+        subscriber_add_node(subscriptions, subscriber, state, node);
     if (!node || !node_has_names(node))
         return true;
-    if (holder_may_not_read(holder, state, node)) {
-        if (holder_is_on_way(holder, state, node))
-            list_passages(holds, holder, state, node, job);
+    if (subscriber_may_not_read(subscriber, state, node)) {
+        if (subscriber_is_on_way(subscriber, state, node))
+            list_passages(subscriptions, subscriber, state, node, job);
         return true;
     }
     /* A view that is being reloaded after a reconnect has already received these names for an earlier request. */
-    if (holder->interests && job->kind == HOLD_NAMES && !job->begun && holder_covers(holds, state, holder, node))
+    if (subscriber->interests && job->kind == SUBSCRIBE_NAMES && !job->begun &&
+        subscriber_covers(subscriptions, state, subscriber, node))
         return true;
     if (!job->begun)
-        begin_listing(holds, holder, state, node, job);
-    bool done = list_children(holds, holder, state, node, job);
-    const size_t written = holder->owed.len - owed;
+        begin_listing(subscriptions, subscriber, state, node, job);
+    bool done = list_children(subscriptions, subscriber, state, node, job);
+    const size_t written = subscriber->owed.len - owed;
     if (job->ahead)
-        holder->ahead -= written < holder->ahead ? written : holder->ahead;
+        subscriber->ahead -= written < subscriber->ahead ? written : subscriber->ahead;
     if (!done)
         return false;
-    view_write_id(holder_step(holds, holder), VIEW_LISTED, job->id);
-    go_on_below(holder, node, job);
-    if (job->kind == HOLD_ALL)
+    view_write_id(subscriber_step(subscriptions, subscriber), VIEW_LISTED, job->id);
+    go_on_below(subscriber, node, job);
+    if (job->kind == SUBSCRIBE_ALL)
         job->number = 0; /* the answer follows the listings of the subdirectories */
     return true;
 }
 
-static bool do_job(struct holds *holds, struct holder *holder, const struct state *state, struct job *job)
+static bool do_job(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                   struct job *job)
 {
-    if (job->ahead && !holder->ahead && !job->begun)
+    if (job->ahead && !subscriber->ahead && !job->begun)
         return true;
-    if (job->kind == HOLD_NAMES || job->kind == HOLD_ALL)
-        return list_names(holds, holder, state, job);
-    const struct node *node = job->kind == HOLD_MISSED ? NULL : state_node(state, job->id);
-    if (job->kind == HOLD_MISSED)
-        holder_write_missed(holds, holder, state, job->id);
-    else if (node && job->kind == HOLD_NODE)
-        holder_hold_node(holds, holder, state, node);
-    else if (node && job->kind == HOLD_SUMS)
-        holder_write_sums(holds, holder, state, node);
-    else if (node && job->kind == HOLD_UNKEEP)
-        holder_unkeep(holds, holder, state, job->id);
-    else if (node && job->kind == HOLD_CONTENT && (job->begun || holder_want_content(holder, job->id)))
-        holder_write_content(holds, holder, state, node);
+    if (job->kind == SUBSCRIBE_NAMES || job->kind == SUBSCRIBE_ALL)
+        return list_names(subscriptions, subscriber, state, job);
+    const struct node *node = job->kind == SUBSCRIBE_MISSED ? NULL : state_node(state, job->id);
+    if (job->kind == SUBSCRIBE_MISSED)
+        subscriber_write_missed(subscriptions, subscriber, state, job->id);
+    else if (node && job->kind == SUBSCRIBE_NODE)
+        subscriber_add_node(subscriptions, subscriber, state, node);
+    else if (node && job->kind == SUBSCRIBE_SUMS)
+        subscriber_write_sums(subscriptions, subscriber, state, node);
+    else if (node && job->kind == SUBSCRIBE_UNKEEP)
+        subscriber_unkeep(subscriptions, subscriber, state, job->id);
+    else if (node && job->kind == SUBSCRIBE_CONTENT && (job->begun || subscriber_want_content(subscriber, job->id)))
+        subscriber_write_content(subscriptions, subscriber, state, node);
     return true;
 }
 
-bool holder_work(struct holds *holds, struct holder *holder, const struct state *state)
+bool subscriber_work(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state)
 {
-    if (holder->must_restart)
+    if (subscriber->must_restart)
         return false;
-    while (holder->jobs && has_room(holder)) {
-        struct job *job = holder->jobs;
-        if (!do_job(holds, holder, state, job))
+    while (subscriber->jobs && has_room(subscriber)) {
+        struct job *job = subscriber->jobs;
+        if (!do_job(subscriptions, subscriber, state, job))
             break;
         if (job->number)
-            view_write_id(holder_step(holds, holder), VIEW_ANSWER, job->number);
-        end_job(holder, job);
+            view_write_id(subscriber_step(subscriptions, subscriber), VIEW_ANSWER, job->number);
+        end_job(subscriber, job);
     }
-    holds_end_steps(holds, state, 0, 0);
-    return holder->jobs;
+    subscriptions_end_steps(subscriptions, state, 0, 0);
+    return subscriber->jobs;
 }

@@ -24,8 +24,8 @@ struct past_entry {
 /* A znode whose changes the mount has missed. */
 struct interest {
     uint64_t id;
-    enum hold_kind kind; /* 0: a file that had a name in a held directory, and whose other names do not count */
-    bool followed;       /* The mount did not request it. It has moved out of what the mount requested. */
+    enum subscription_kind kind; /* 0: a file that had a name in a held directory, and whose other names do not count */
+    bool followed;               /* The mount did not request it. It has moved out of what the mount requested. */
     UT_hash_handle hh;
 };
 
@@ -66,47 +66,47 @@ static void fill_entry(struct past_entry *entry, const struct changes *changes, 
             *place++ = touches->list[i].place;
 }
 
-static void drop_oldest_entry(struct holds *holds)
+static void drop_oldest_entry(struct subscriptions *subscriptions)
 {
-    struct past_entry *oldest = holds->past;
-    DL_DELETE(holds->past, oldest);
-    holds->past_changes -= oldest->change_count;
-    holds->past_from = oldest->zxid;
+    struct past_entry *oldest = subscriptions->past;
+    DL_DELETE(subscriptions->past, oldest);
+    subscriptions->past_changes -= oldest->change_count;
+    subscriptions->past_from = oldest->zxid;
     free(oldest);
 }
 
-void holds_forget_past(struct holds *holds)
+void subscriptions_forget_changes(struct subscriptions *subscriptions)
 {
-    while (holds->past)
-        drop_oldest_entry(holds);
+    while (subscriptions->past)
+        drop_oldest_entry(subscriptions);
 }
 
 /* A gap before `zxid` means that the state was replaced, by a snapshot or after the log was cut. */
-static void begin_past_at(struct holds *holds, uint64_t zxid)
+static void begin_past_at(struct subscriptions *subscriptions, uint64_t zxid)
 {
-    holds_forget_past(holds);
-    holds->past_from = holds->past_to = zxid;
+    subscriptions_forget_changes(subscriptions);
+    subscriptions->past_from = subscriptions->past_to = zxid;
 }
 
-static void add_entry(struct holds *holds, const struct changes *changes)
+static void add_entry(struct subscriptions *subscriptions, const struct changes *changes)
 {
-    const struct touches *touches = &holds->touches;
+    const struct touches *touches = &subscriptions->touches;
     size_t count = 0, place_count = 0, text_bytes = 0;
-    if (touches->after_zxid != holds->past_to)
-        begin_past_at(holds, touches->after_zxid);
-    holds->past_to = changes->zxid;
+    if (touches->after_zxid != subscriptions->past_to)
+        begin_past_at(subscriptions, touches->after_zxid);
+    subscriptions->past_to = changes->zxid;
     for (size_t i = 0; i < changes->count; i++) {
         count += change_is_of_tree(&changes->list[i]);
         text_bytes += name_bytes(changes->list[i].name) + name_bytes(changes->list[i].to_name);
     }
     if (count > LIMIT_MISSED_CHANGES)
-        begin_past_at(holds, changes->zxid);
+        begin_past_at(subscriptions, changes->zxid);
     if (count == 0 || count > LIMIT_MISSED_CHANGES)
         return;
     for (size_t i = 0; i < touches->count; i++)
         place_count += changes_reach(&touches->list[i]);
-    while (holds->past && holds->past_changes + count > LIMIT_MISSED_CHANGES)
-        drop_oldest_entry(holds);
+    while (subscriptions->past && subscriptions->past_changes + count > LIMIT_MISSED_CHANGES)
+        drop_oldest_entry(subscriptions);
     struct past_entry *entry = mem_alloc(sizeof *entry + count * sizeof *entry->changes +
                                          place_count * sizeof(struct directory_place) + text_bytes);
     *entry = (struct past_entry){.zxid = changes->zxid,
@@ -115,14 +115,14 @@ static void add_entry(struct holds *holds, const struct changes *changes)
                                  .change_count = (uint32_t)count,
                                  .place_count = (uint32_t)place_count};
     fill_entry(entry, changes, touches);
-    DL_APPEND(holds->past, entry);
-    holds->past_changes += count;
+    DL_APPEND(subscriptions->past, entry);
+    subscriptions->past_changes += count;
 }
 
-void holds_remember(struct holds *holds, const struct changes *changes)
+void subscriptions_remember(struct subscriptions *subscriptions, const struct changes *changes)
 {
-    add_entry(holds, changes);
-    touches_clear(&holds->touches);
+    add_entry(subscriptions, changes);
+    touches_clear(&subscriptions->touches);
 }
 
 /* --- where directories were --- */
@@ -185,29 +185,29 @@ static bool find_old_directory(const void *arg, uint64_t id, struct directory_pl
 
 /* --- what the mount held --- */
 
-static struct interest *find_interest(const struct holder *holder, uint64_t id)
+static struct interest *find_interest(const struct subscriber *subscriber, uint64_t id)
 {
     struct interest *interest;
-    HASH_FIND(hh, holder->interests, &id, sizeof id, interest);
+    HASH_FIND(hh, subscriber->interests, &id, sizeof id, interest);
     return interest;
 }
 
-static void add_interest(struct holder *holder, uint64_t id, enum hold_kind kind, bool followed)
+static void add_interest(struct subscriber *subscriber, uint64_t id, enum subscription_kind kind, bool followed)
 {
-    struct interest *interest = find_interest(holder, id);
+    struct interest *interest = find_interest(subscriber, id);
     if (!interest) {
         interest = mem_new(sizeof *interest);
         *interest = (struct interest){.id = id, .kind = kind, .followed = followed};
-        HASH_ADD(hh, holder->interests, id, sizeof interest->id, interest);
+        HASH_ADD(hh, subscriber->interests, id, sizeof interest->id, interest);
     }
     interest->followed |= followed && !interest->kind;
     interest->kind = kind > interest->kind ? kind : interest->kind;
 }
 
-void holder_drop_interests(struct holder *holder)
+void subscriber_drop_interests(struct subscriber *subscriber)
 {
-    struct interest *interest = holder->interests;
-    HASH_CLEAR(hh, holder->interests);
+    struct interest *interest = subscriber->interests;
+    HASH_CLEAR(hh, subscriber->interests);
     while (interest) {
         struct interest *next = interest->hh.next;
         free(interest);
@@ -215,29 +215,31 @@ void holder_drop_interests(struct holder *holder)
     }
 }
 
-int holder_ask_missed(struct holder *holder, uint64_t zxid, const struct hold_ask *asks, size_t count, uint64_t number)
+int subscriber_ask_missed(struct subscriber *subscriber, uint64_t zxid, const struct subscribe_item *asks, size_t count,
+                          uint64_t number)
 {
-    if (holder->asked_missed)
+    if (subscriber->asked_missed)
         return ERR_TOO_MANY;
-    holder->asked_missed = true;
+    subscriber->asked_missed = true;
     for (size_t i = 0; i < count; i++)
-        if (!asks[i].path.len && (asks[i].kind <= HOLD_ALL || asks[i].kind == HOLD_KEEP))
-            add_interest(holder, asks[i].id, asks[i].kind == HOLD_KEEP ? HOLD_ALL : asks[i].kind, false);
-    holder_add_job(holder, &(struct job){.kind = HOLD_MISSED, .id = zxid, .number = number}, false);
+        if (!asks[i].path.len && (asks[i].kind <= SUBSCRIBE_ALL || asks[i].kind == SUBSCRIBE_KEEP))
+            add_interest(subscriber, asks[i].id, asks[i].kind == SUBSCRIBE_KEEP ? SUBSCRIBE_ALL : asks[i].kind, false);
+    subscriber_add_job(subscriber, &(struct job){.kind = SUBSCRIBE_MISSED, .id = zxid, .number = number}, false);
     return ERR_OK;
 }
 
-/* Returns how the mount held the names in a directory: by HOLD_ALL, by HOLD_NAMES, or not (0). */
-static enum hold_kind held_names(const struct holder *holder, const struct old_tree *tree, uint64_t directory)
+/* Returns how the mount held the names in a directory: by SUBSCRIBE_ALL, by SUBSCRIBE_NAMES, or not (0). */
+static enum subscription_kind held_names(const struct subscriber *subscriber, const struct old_tree *tree,
+                                         uint64_t directory)
 {
-    const struct interest *own = find_interest(holder, directory);
+    const struct interest *own = find_interest(subscriber, directory);
     struct directory_place place = {.parent = directory};
     while (find_old_directory(tree, place.parent, &place)) {
-        const struct interest *interest = find_interest(holder, place.id);
-        if (interest && interest->kind == HOLD_ALL)
-            return HOLD_ALL;
+        const struct interest *interest = find_interest(subscriber, place.id);
+        if (interest && interest->kind == SUBSCRIBE_ALL)
+            return SUBSCRIBE_ALL;
     }
-    return own && own->kind == HOLD_NAMES ? HOLD_NAMES : 0;
+    return own && own->kind == SUBSCRIBE_NAMES ? SUBSCRIBE_NAMES : 0;
 }
 
 static bool takes_name(const struct change *change)
@@ -245,116 +247,121 @@ static bool takes_name(const struct change *change)
     return change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
-/* A file can be changed under a name that is not held while another of its names is held. holder_has_file knows the
+/* A file can be changed under a name that is not held while another of its names is held. subscriber_has_file knows the
  * files for which that is still so. This finds the files that have lost one of the two names since. */
-static void note_former_names(struct holder *holder, struct old_tree tree, const struct past_entry *entry)
+static void note_former_names(struct subscriber *subscriber, struct old_tree tree, const struct past_entry *entry)
 {
     for (; entry; tree.zxid = entry->zxid, entry = entry->next) {
         for (const struct change *change = entry->changes; change < entry->changes + entry->change_count; change++) {
             if (!takes_name(change) || change->node_kind == KIND_DIRECTORY)
                 continue;
             const struct node *rest = change->linked ? state_node(tree.state, change->id) : NULL;
-            if (held_names(holder, &tree, change->parent) || (rest && held_names(holder, &tree, node_parent_id(rest))))
-                add_interest(holder, change->id, 0, false);
+            if (held_names(subscriber, &tree, change->parent) ||
+                (rest && held_names(subscriber, &tree, node_parent_id(rest))))
+                add_interest(subscriber, change->id, 0, false);
         }
     }
 }
 
 /* Returns whether the mount would have been sent a change. As on a live link, what moves out of a held directory is
  * held by itself from then on. */
-static bool follow_change(struct holder *holder, const struct old_tree *before, const struct old_tree *after,
+static bool follow_change(struct subscriber *subscriber, const struct old_tree *before, const struct old_tree *after,
                           const struct change *change)
 {
     /* The same entry may have moved the directory into what is held, or out of it. */
-    const enum hold_kind was = held_names(holder, before, change->parent);
-    const enum hold_kind from = was ? was : held_names(holder, after, change->parent);
-    const enum hold_kind to = change->kind == CHANGE_RENAME ? held_names(holder, after, change->to_parent) : from;
-    const bool is_tree = change->node_kind == KIND_DIRECTORY && from == HOLD_ALL;
-    if (from && (!to || (is_tree && to != HOLD_ALL)))
-        add_interest(holder, change->id, is_tree ? HOLD_ALL : HOLD_NODE, true);
+    const enum subscription_kind was = held_names(subscriber, before, change->parent);
+    const enum subscription_kind from = was ? was : held_names(subscriber, after, change->parent);
+    const enum subscription_kind to =
+        change->kind == CHANGE_RENAME ? held_names(subscriber, after, change->to_parent) : from;
+    const bool is_tree = change->node_kind == KIND_DIRECTORY && from == SUBSCRIBE_ALL;
+    if (from && (!to || (is_tree && to != SUBSCRIBE_ALL)))
+        add_interest(subscriber, change->id, is_tree ? SUBSCRIBE_ALL : SUBSCRIBE_NODE, true);
     else if (from && change->linked) /* The file has a name that may lie elsewhere. */
-        add_interest(holder, change->id, HOLD_NODE, true);
-    const struct interest *interest = find_interest(holder, change->id);
+        add_interest(subscriber, change->id, SUBSCRIBE_NODE, true);
+    const struct interest *interest = find_interest(subscriber, change->id);
     const bool of_name = change->kind == CHANGE_CREATE || takes_name(change);
-    return from || to || (interest && (interest->kind || !of_name)) || holder_has_file(holder, change->id);
+    return from || to || (interest && (interest->kind || !of_name)) || subscriber_has_file(subscriber, change->id);
 }
 
 /* --- sending --- */
 
-static void write_entry(struct holds *holds, struct holder *holder, struct old_tree *after, struct past_entry *entry)
+static void write_entry(struct subscriptions *subscriptions, struct subscriber *subscriber, struct old_tree *after,
+                        struct past_entry *entry)
 {
     const struct old_tree before = *after;
     const struct moments moments = {find_old_directory, &before, after};
     const struct changes changes = {.list = entry->changes, .count = entry->change_count};
-    struct changes *shown = &holds->shown;
+    struct changes *shown = &subscriptions->shown;
     after->zxid = entry->zxid;
     changes_clear(shown);
     for (size_t i = 0, count; i < changes.count; i += count) {
         bool concerns = false;
         count = changes_together(&changes, i);
         for (size_t j = 0; j < count; j++)
-            concerns |= follow_change(holder, &before, after, &changes.list[i + j]);
+            concerns |= follow_change(subscriber, &before, after, &changes.list[i + j]);
         if (concerns)
-            holder_show_change(holder, after->state, &moments, &changes, i, shown);
+            subscriber_show_change(subscriber, after->state, &moments, &changes, i, shown);
     }
     shown->zxid = entry->zxid;
     shown->session = entry->session;
     shown->number = entry->number;
     if (shown->count)
-        view_write_missed(holder_step(holds, holder), shown);
+        view_write_missed(subscriber_step(subscriptions, subscriber), shown);
 }
 
 /* The hold begins now, and not with its listing, so that no change falls between the missed ones and the later ones. */
-static void hold_moved_tree(struct holds *holds, struct holder *holder, const struct state *state,
-                            const struct node *top)
+static void hold_moved_tree(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, const struct node *top)
 {
-    if (holder_covers(holds, state, holder, top) || holder_may_not_read(holder, state, top))
+    if (subscriber_covers(subscriptions, state, subscriber, top) || subscriber_may_not_read(subscriber, state, top))
         return;
-    holder_hold_node(holds, holder, state, top);
-    hold_add(holds, holder, node_own_id(top), HOLD_ALL);
-    holder_add_job(holder, &(struct job){.kind = HOLD_ALL, .id = node_own_id(top)}, false);
+    subscriber_add_node(subscriptions, subscriber, state, top);
+    subscription_add(subscriptions, subscriber, node_own_id(top), SUBSCRIBE_ALL);
+    subscriber_add_job(subscriber, &(struct job){.kind = SUBSCRIBE_ALL, .id = node_own_id(top)}, false);
 }
 
 /* A file that has moved away may still be open or watched on the mount. */
-static void hold_followed(struct holds *holds, struct holder *holder, const struct state *state)
+static void hold_followed(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state)
 {
-    const size_t until = holder->owed.len + HOLDER_OWED_BYTES / 2;
-    const struct interest *interest = holder->interests;
-    for (; interest && holder->count < LIMIT_HOLDS / 2 && holder->owed.len < until; interest = interest->hh.next) {
+    const size_t until = subscriber->owed.len + SUBSCRIBER_OWED_BYTES / 2;
+    const struct interest *interest = subscriber->interests;
+    for (; interest && subscriber->count < LIMIT_SUBSCRIPTIONS / 2 && subscriber->owed.len < until;
+         interest = interest->hh.next) {
         const struct node *node = interest->followed ? state_node(state, interest->id) : NULL;
-        if (node && !hold_find(holder, interest->id) &&
-            !holder_told_below(holds, state, holder, node_parent(state, node)))
-            holder_hold_node(holds, holder, state, node);
-        if (node && interest->kind == HOLD_ALL)
-            hold_moved_tree(holds, holder, state, node);
+        if (node && !subscription_find(subscriber, interest->id) &&
+            !subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node)))
+            subscriber_add_node(subscriptions, subscriber, state, node);
+        if (node && interest->kind == SUBSCRIBE_ALL)
+            hold_moved_tree(subscriptions, subscriber, state, node);
     }
 }
 
 /* Returns the first entry after `zxid`, or NULL. It searches from the end, as most gaps are short. */
-static struct past_entry *first_after(const struct holds *holds, uint64_t zxid)
+static struct past_entry *first_after(const struct subscriptions *subscriptions, uint64_t zxid)
 {
-    struct past_entry *first = NULL, *entry = holds->past ? holds->past->prev : NULL;
-    for (; entry && entry->zxid > zxid && first != holds->past; entry = entry->prev)
+    struct past_entry *first = NULL, *entry = subscriptions->past ? subscriptions->past->prev : NULL;
+    for (; entry && entry->zxid > zxid && first != subscriptions->past; entry = entry->prev)
         first = entry;
     return first;
 }
 
-void holder_write_missed(struct holds *holds, struct holder *holder, const struct state *state, uint64_t zxid)
+void subscriber_write_missed(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                             const struct state *state, uint64_t zxid)
 {
-    if (holds->past_to != state_zxid(state))
-        begin_past_at(holds, state_zxid(state));
-    if (zxid >= holds->past_from) {
-        const size_t owed = holder->owed.len;
-        struct past_entry *entry = first_after(holds, zxid);
+    if (subscriptions->past_to != state_zxid(state))
+        begin_past_at(subscriptions, state_zxid(state));
+    if (zxid >= subscriptions->past_from) {
+        const size_t owed = subscriber->owed.len;
+        struct past_entry *entry = first_after(subscriptions, zxid);
         struct old_tree tree = index_places(state, entry);
         tree.zxid = zxid;
-        note_former_names(holder, tree, entry);
-        for (; entry && !HOLDS_BUG(NOTHING_MISSED); entry = entry->next)
-            write_entry(holds, holder, &tree, entry);
+        note_former_names(subscriber, tree, entry);
+        for (; entry && !VIEW_BUG(NOTHING_MISSED); entry = entry->next)
+            write_entry(subscriptions, subscriber, &tree, entry);
         free(tree.places);
-        view_write_id(holder_step(holds, holder), VIEW_MISSED_END, zxid);
-        holder->missed_bytes = holder->owed.len - owed;
-        hold_followed(holds, holder, state);
+        view_write_id(subscriber_step(subscriptions, subscriber), VIEW_MISSED_END, zxid);
+        subscriber->missed_bytes = subscriber->owed.len - owed;
+        hold_followed(subscriptions, subscriber, state);
     }
-    holder_drop_interests(holder);
+    subscriber_drop_interests(subscriber);
 }

@@ -14,30 +14,30 @@ static uint64_t distance(uint64_t a, uint64_t b)
     return number_max(a, b) - number_min(a, b);
 }
 
-static bool lacks_room_figure(const struct holder *holder, uint64_t room)
+static bool lacks_room_figure(const struct subscriber *subscriber, uint64_t room)
 {
-    const uint64_t tolerance = number_min(room, holder->told_room) < NEAR_BYTES ? 0 : COARSE_BYTES;
-    return holder->version >= STATE_VERSION_LIMITS && distance(room, holder->told_room) > tolerance;
+    const uint64_t tolerance = number_min(room, subscriber->told_room) < NEAR_BYTES ? 0 : COARSE_BYTES;
+    return subscriber->version >= STATE_VERSION_LIMITS && distance(room, subscriber->told_room) > tolerance;
 }
 
-void holder_write_room(struct holder *holder, const struct state *state)
+void subscriber_write_room(struct subscriber *subscriber, const struct state *state)
 {
     const uint64_t room = state_tree_room(state);
-    if (!lacks_room_figure(holder, room))
+    if (!lacks_room_figure(subscriber, room))
         return;
-    view_write_room(&holder->owed, room);
-    holder->told_room = room;
+    view_write_room(&subscriber->owed, room);
+    subscriber->told_room = room;
 }
 
 /* A smaller change reaches each mount with its next step or heartbeat. */
-void holds_spread_room(struct holds *holds, const struct state *state)
+void subscriptions_spread_room(struct subscriptions *subscriptions, const struct state *state)
 {
-    const uint64_t room = state_tree_room(state), least = number_min(room, holds->spread_room);
-    if (least >= NEAR_BYTES || distance(room, holds->spread_room) <= least / SPREAD_SHARE)
+    const uint64_t room = state_tree_room(state), least = number_min(room, subscriptions->spread_room);
+    if (least >= NEAR_BYTES || distance(room, subscriptions->spread_room) <= least / SPREAD_SHARE)
         return;
-    holds->spread_room = room;
-    for (struct holder *holder = holds->by_session; holder; holder = holder->hh.next)
-        if (!holder->must_restart && lacks_room_figure(holder, room))
-            holder_step(holds, holder);
-    holds_end_steps(holds, state, 0, 0);
+    subscriptions->spread_room = room;
+    for (struct subscriber *subscriber = subscriptions->by_session; subscriber; subscriber = subscriber->hh.next)
+        if (!subscriber->must_restart && lacks_room_figure(subscriber, room))
+            subscriber_step(subscriptions, subscriber);
+    subscriptions_end_steps(subscriptions, state, 0, 0);
 }

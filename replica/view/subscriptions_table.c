@@ -8,296 +8,302 @@
 
 /* --- the table --- */
 
-struct holds *holds_new(void)
+struct subscriptions *subscriptions_new(void)
 {
-    return mem_new(sizeof(struct holds));
+    return mem_new(sizeof(struct subscriptions));
 }
 
-void holds_free(struct holds *holds)
+void subscriptions_free(struct subscriptions *subscriptions)
 {
-    assert(!holds->holders);
-    holds_forget_past(holds);
-    changes_free(&holds->shown);
-    touches_free(&holds->touches);
-    view_bytes_free(&holds->record);
-    free(holds->told);
-    free(holds->spans);
-    free(holds->order);
-    free(holds->stepping);
-    free(holds);
+    assert(!subscriptions->subscribers);
+    subscriptions_forget_changes(subscriptions);
+    changes_free(&subscriptions->shown);
+    touches_free(&subscriptions->touches);
+    view_bytes_free(&subscriptions->record);
+    free(subscriptions->told);
+    free(subscriptions->spans);
+    free(subscriptions->order);
+    free(subscriptions->stepping);
+    free(subscriptions);
 }
 
-struct touches *holds_touches(struct holds *holds)
+struct touches *subscriptions_touches(struct subscriptions *subscriptions)
 {
-    return &holds->touches;
+    return &subscriptions->touches;
 }
 
-size_t holds_count(const struct holds *holds)
+size_t subscriptions_count(const struct subscriptions *subscriptions)
 {
-    return holds->count;
+    return subscriptions->count;
 }
 
-struct held *held_find(const struct holds *holds, uint64_t id)
+struct held *held_find(const struct subscriptions *subscriptions, uint64_t id)
 {
     struct held *held;
-    HASH_FIND(hh, holds->nodes, &id, sizeof id, held);
+    HASH_FIND(hh, subscriptions->nodes, &id, sizeof id, held);
     return held;
 }
 
-struct hold *hold_find(const struct holder *holder, uint64_t id)
+struct subscription *subscription_find(const struct subscriber *subscriber, uint64_t id)
 {
-    struct hold *hold;
-    HASH_FIND(hh, holder->holds, &id, sizeof id, hold);
-    return hold;
+    struct subscription *subscription;
+    HASH_FIND(hh, subscriber->subscriptions, &id, sizeof id, subscription);
+    return subscription;
 }
 
-void hold_add(struct holds *holds, struct holder *holder, uint64_t id, enum hold_kind kind)
+void subscription_add(struct subscriptions *subscriptions, struct subscriber *subscriber, uint64_t id,
+                      enum subscription_kind kind)
 {
-    struct hold *hold = hold_find(holder, id);
-    struct held *held = held_find(holds, id);
-    if (hold) {
-        holds->all += kind == HOLD_ALL && hold->kind != HOLD_ALL;
-        hold->kind = kind > hold->kind ? kind : hold->kind;
+    struct subscription *subscription = subscription_find(subscriber, id);
+    struct held *held = held_find(subscriptions, id);
+    if (subscription) {
+        subscriptions->all += kind == SUBSCRIBE_ALL && subscription->kind != SUBSCRIBE_ALL;
+        subscription->kind = kind > subscription->kind ? kind : subscription->kind;
         return;
     }
     if (!held) {
         held = mem_new(sizeof *held);
         held->id = id;
-        HASH_ADD(hh, holds->nodes, id, sizeof held->id, held);
+        HASH_ADD(hh, subscriptions->nodes, id, sizeof held->id, held);
     }
-    hold = mem_new(sizeof *hold);
-    *hold = (struct hold){.id = id, .kind = kind, .holder = holder};
-    HASH_ADD(hh, holder->holds, id, sizeof hold->id, hold);
-    DL_APPEND(held->list, hold);
-    holder->count++;
-    holds->count++;
-    holds->all += kind == HOLD_ALL;
+    subscription = mem_new(sizeof *subscription);
+    *subscription = (struct subscription){.id = id, .kind = kind, .subscriber = subscriber};
+    HASH_ADD(hh, subscriber->subscriptions, id, sizeof subscription->id, subscription);
+    DL_APPEND(held->list, subscription);
+    subscriber->count++;
+    subscriptions->count++;
+    subscriptions->all += kind == SUBSCRIBE_ALL;
 }
 
-void hold_remove(struct holds *holds, struct hold *hold)
+void subscription_remove(struct subscriptions *subscriptions, struct subscription *subscription)
 {
-    struct held *held = held_find(holds, hold->id);
-    DL_DELETE(held->list, hold);
-    if (hold->prev_indirect)
-        DL_DELETE2(holds->indirect, hold, prev_indirect, next_indirect);
-    HASH_DELETE(hh, hold->holder->holds, hold);
-    hold->holder->count--;
-    holds->count--;
-    holds->all -= hold->kind == HOLD_ALL;
-    free(hold);
+    struct held *held = held_find(subscriptions, subscription->id);
+    DL_DELETE(held->list, subscription);
+    if (subscription->prev_indirect)
+        DL_DELETE2(subscriptions->indirect, subscription, prev_indirect, next_indirect);
+    HASH_DELETE(hh, subscription->subscriber->subscriptions, subscription);
+    subscription->subscriber->count--;
+    subscriptions->count--;
+    subscriptions->all -= subscription->kind == SUBSCRIBE_ALL;
+    free(subscription);
     if (held->list)
         return;
-    HASH_DELETE(hh, holds->nodes, held);
+    HASH_DELETE(hh, subscriptions->nodes, held);
     free(held);
 }
 
-/* --- holders --- */
+/* --- subscribers --- */
 
-struct holder *holder_new(struct holds *holds, const struct state *state, uint64_t session, uint32_t version,
-                          void (*wake)(void *arg), void *arg)
+struct subscriber *subscriber_new(struct subscriptions *subscriptions, const struct state *state, uint64_t session,
+                                  uint32_t version, void (*wake)(void *arg), void *arg)
 {
-    struct holder *holder = mem_new(sizeof *holder), *before;
-    holder->home = holds;
-    holder->session = session;
-    holder->version = version;
-    holder->told_room = TREE_ROOM_ANY;
-    holder->wake = wake;
-    holder->arg = arg;
-    HASH_FIND(hh, holds->by_session, &session, sizeof session, before);
+    struct subscriber *subscriber = mem_new(sizeof *subscriber), *before;
+    subscriber->home = subscriptions;
+    subscriber->session = session;
+    subscriber->version = version;
+    subscriber->told_room = TREE_ROOM_ANY;
+    subscriber->wake = wake;
+    subscriber->arg = arg;
+    HASH_FIND(hh, subscriptions->by_session, &session, sizeof session, before);
     if (before) /* The session's previous link is closing. */
-        HASH_DELETE(hh, holds->by_session, before);
+        HASH_DELETE(hh, subscriptions->by_session, before);
     if (session)
-        HASH_ADD(hh, holds->by_session, session, sizeof holder->session, holder);
-    holds->holders++;
-    view_write_globals(&holder->owed, state);
-    view_write_session(&holder->owed, state, session, version);
-    holder_write_room(holder, state);
-    view_write_position(&holder->owed, state, 0, 0);
-    holds->owed += holder->owed.len;
-    return holder;
+        HASH_ADD(hh, subscriptions->by_session, session, sizeof subscriber->session, subscriber);
+    subscriptions->subscribers++;
+    view_write_globals(&subscriber->owed, state);
+    view_write_session(&subscriber->owed, state, session, version);
+    subscriber_write_room(subscriber, state);
+    view_write_position(&subscriber->owed, state, 0, 0);
+    subscriptions->owed += subscriber->owed.len;
+    return subscriber;
 }
 
-void holder_free(struct holds *holds, struct holder *holder)
+void subscriber_free(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
-    struct hold *hold, *next;
-    struct holder *listed;
-    HASH_ITER(hh, holder->holds, hold, next)
-    hold_remove(holds, hold);
-    HASH_FIND(hh, holds->by_session, &holder->session, sizeof holder->session, listed);
-    if (listed == holder)
-        HASH_DELETE(hh, holds->by_session, holder);
-    holder_drop_jobs(holder);
-    holder_drop_interests(holder);
-    holder_forget_files(holder);
-    holds->owed -= holder->owed.len;
-    holds->holders--;
-    holds->limited -= holder->limited;
-    view_bytes_free(&holder->owed);
-    free(holder);
+    struct subscription *subscription, *next;
+    struct subscriber *listed;
+    HASH_ITER(hh, subscriber->subscriptions, subscription, next)
+    subscription_remove(subscriptions, subscription);
+    HASH_FIND(hh, subscriptions->by_session, &subscriber->session, sizeof subscriber->session, listed);
+    if (listed == subscriber)
+        HASH_DELETE(hh, subscriptions->by_session, subscriber);
+    subscriber_drop_jobs(subscriber);
+    subscriber_drop_interests(subscriber);
+    subscriber_forget_files(subscriber);
+    subscriptions->owed -= subscriber->owed.len;
+    subscriptions->subscribers--;
+    subscriptions->limited -= subscriber->limited;
+    view_bytes_free(&subscriber->owed);
+    free(subscriber);
 }
 
-void holder_set_principal(struct holder *holder, uint64_t principal)
+void subscriber_set_principal(struct subscriber *subscriber, uint64_t principal)
 {
-    holder->principal = principal;
+    subscriber->principal = principal;
 }
 
-void holder_limit(struct holder *holder, uint64_t principal, bool knows_withheld)
+void subscriber_limit(struct subscriber *subscriber, uint64_t principal, bool knows_withheld)
 {
-    holder->home->limited += !holder->limited;
-    holder->limited = true;
-    holder->knows_withheld = knows_withheld;
-    holder->principal = principal;
+    subscriber->home->limited += !subscriber->limited;
+    subscriber->limited = true;
+    subscriber->knows_withheld = knows_withheld;
+    subscriber->principal = principal;
 }
 
-void holder_allow_absent(struct holder *holder)
+void subscriber_allow_absent(struct subscriber *subscriber)
 {
-    holder->knows_content = true;
+    subscriber->knows_content = true;
 }
 
-bool holder_must_restart(const struct holder *holder)
+bool subscriber_must_restart(const struct subscriber *subscriber)
 {
-    return holder->must_restart;
+    return subscriber->must_restart;
 }
 
-bool holder_rests(const struct holder *holder)
+bool subscriber_is_idle(const struct subscriber *subscriber)
 {
-    return !holder->jobs && !holder->must_restart && holder->sent == holder->owed.len;
+    return !subscriber->jobs && !subscriber->must_restart && subscriber->sent == subscriber->owed.len;
 }
 
-struct bytes holder_owed(const struct holder *holder)
+struct bytes subscriber_owed(const struct subscriber *subscriber)
 {
-    return (struct bytes){holder->owed.at + holder->sent, holder->owed.len - holder->sent};
+    return (struct bytes){subscriber->owed.at + subscriber->sent, subscriber->owed.len - subscriber->sent};
 }
 
-void holder_sent(struct holds *holds, struct holder *holder, size_t len)
+void subscriber_sent(struct subscriptions *subscriptions, struct subscriber *subscriber, size_t len)
 {
     enum { ROOM_KEPT = 64 * 1024 };
-    holder->sent += len;
-    if (holder->sent < holder->owed.len)
+    subscriber->sent += len;
+    if (subscriber->sent < subscriber->owed.len)
         return;
-    holds->owed -= holder->owed.len;
-    holder->owed_from += holder->owed.len;
-    holder->owed.len = holder->sent = holder->missed_bytes = 0;
-    if (holder->owed.capacity > ROOM_KEPT)
-        view_bytes_free(&holder->owed);
+    subscriptions->owed -= subscriber->owed.len;
+    subscriber->owed_from += subscriber->owed.len;
+    subscriber->owed.len = subscriber->sent = subscriber->missed_bytes = 0;
+    if (subscriber->owed.capacity > ROOM_KEPT)
+        view_bytes_free(&subscriber->owed);
 }
 
-bool holder_lags(const struct holds *holds, const struct holder *holder)
+bool subscriber_lags(const struct subscriptions *subscriptions, const struct subscriber *subscriber)
 {
-    size_t waits = holder->owed.len - holder->sent;
-    return waits > HOLDER_OWED_BYTES + holder->missed_bytes ||
-           (holds->owed > HOLDS_OWED_BYTES && waits > HOLDS_OWED_BYTES / LIMIT_LINKS);
+    size_t waits = subscriber->owed.len - subscriber->sent;
+    return waits > SUBSCRIBER_OWED_BYTES + subscriber->missed_bytes ||
+           (subscriptions->owed > SUBSCRIPTIONS_OWED_BYTES && waits > SUBSCRIPTIONS_OWED_BYTES / LIMIT_LINKS);
 }
 
 /* --- steps --- */
 
-struct view_bytes *holder_step(struct holds *holds, struct holder *holder)
+struct view_bytes *subscriber_step(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
-    if (holder->stepping)
-        return &holder->owed;
-    holds->stepping =
-        mem_reserve(holds->stepping, &holds->stepping_capacity, holds->stepping_count + 1, sizeof(struct holder *));
-    holder->stepping = true;
-    holder->way = 0;
-    if (holder->wake)
-        holder->wake(holder->arg);
-    holder->step_from = holder->owed.len;
-    holds->stepping[holds->stepping_count++] = holder;
-    return &holder->owed;
+    if (subscriber->stepping)
+        return &subscriber->owed;
+    subscriptions->stepping = mem_reserve(subscriptions->stepping, &subscriptions->stepping_capacity,
+                                          subscriptions->stepping_count + 1, sizeof(struct subscriber *));
+    subscriber->stepping = true;
+    subscriber->way = 0;
+    if (subscriber->wake)
+        subscriber->wake(subscriber->arg);
+    subscriber->step_from = subscriber->owed.len;
+    subscriptions->stepping[subscriptions->stepping_count++] = subscriber;
+    return &subscriber->owed;
 }
 
-void holder_write_shared(struct holds *holds, struct holder *holder, const struct node *node, enum view_content content,
-                         const struct touched *touched)
+void subscriber_write_shared(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                             const struct node *node, enum view_content content, const struct touched *touched)
 {
-    if (holds->record_of != touched || holds->record_content != content) {
-        holds->record.len = 0;
-        view_write_node(&holds->record, node, content, touched->before);
-        holds->record_of = touched;
-        holds->record_content = content;
+    if (subscriptions->record_of != touched || subscriptions->record_content != content) {
+        subscriptions->record.len = 0;
+        view_write_node(&subscriptions->record, node, content, touched->before);
+        subscriptions->record_of = touched;
+        subscriptions->record_content = content;
     }
-    view_append(holder_step(holds, holder), (struct bytes){holds->record.at, holds->record.len});
+    view_append(subscriber_step(subscriptions, subscriber),
+                (struct bytes){subscriptions->record.at, subscriptions->record.len});
 }
 
-void holds_end_steps(struct holds *holds, const struct state *state, uint64_t session, uint64_t number)
+void subscriptions_end_steps(struct subscriptions *subscriptions, const struct state *state, uint64_t session,
+                             uint64_t number)
 {
-    for (size_t i = 0; i < holds->stepping_count; i++) {
-        struct holder *holder = holds->stepping[i];
-        holder_write_room(holder, state);
-        view_write_position(&holder->owed, state, session, number);
-        holder->told_zxid = state_zxid(state);
-        holder->stepping = false;
-        holds->owed += holder->owed.len - holder->step_from;
+    for (size_t i = 0; i < subscriptions->stepping_count; i++) {
+        struct subscriber *subscriber = subscriptions->stepping[i];
+        subscriber_write_room(subscriber, state);
+        view_write_position(&subscriber->owed, state, session, number);
+        subscriber->told_zxid = state_zxid(state);
+        subscriber->stepping = false;
+        subscriptions->owed += subscriber->owed.len - subscriber->step_from;
     }
-    holds->stepping_count = 0;
+    subscriptions->stepping_count = 0;
 }
 
-void holder_tell_position(struct holds *holds, struct holder *holder, const struct state *state)
+void subscriber_send_position(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                              const struct state *state)
 {
-    if (holder->told_zxid >= state_zxid(state) || holder->must_restart)
+    if (subscriber->told_zxid >= state_zxid(state) || subscriber->must_restart)
         return;
-    holder_step(holds, holder);
-    holds_end_steps(holds, state, 0, 0);
+    subscriber_step(subscriptions, subscriber);
+    subscriptions_end_steps(subscriptions, state, 0, 0);
 }
 
-void holder_tell_principal(struct holds *holds, struct holder *holder, const struct state *state, uint64_t principal)
+void subscriber_send_principal(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                               const struct state *state, uint64_t principal)
 {
     struct principal_info info;
     if (!state_principal(state, principal, &info) || !info.grant_count)
         return;
-    view_write_principal(holder_step(holds, holder), &info);
-    holds_end_steps(holds, state, 0, 0);
+    view_write_principal(subscriber_step(subscriptions, subscriber), &info);
+    subscriptions_end_steps(subscriptions, state, 0, 0);
 }
 
 /* --- what a mount knows --- */
 
 /* A listing for a fixed user does not descend below a directory that the user may not list. */
-bool holder_covers(const struct holds *holds, const struct state *state, const struct holder *holder,
-                   const struct node *directory)
+bool subscriber_covers(const struct subscriptions *subscriptions, const struct state *state,
+                       const struct subscriber *subscriber, const struct node *directory)
 {
-    const bool user = holds->all && holder_is_user(holder, state);
-    for (const struct node *at = directory; holds->all && at; at = node_parent(state, at)) {
-        const struct hold *hold = hold_find(holder, node_own_id(at));
-        if (user && at != directory && holder_may_not_read(holder, state, at))
+    const bool user = subscriptions->all && subscriber_is_user(subscriber, state);
+    for (const struct node *at = directory; subscriptions->all && at; at = node_parent(state, at)) {
+        const struct subscription *subscription = subscription_find(subscriber, node_own_id(at));
+        if (user && at != directory && subscriber_may_not_read(subscriber, state, at))
             return false;
-        if (hold && hold->kind == HOLD_ALL)
+        if (subscription && subscription->kind == SUBSCRIBE_ALL)
             return true;
     }
     return false;
 }
 
-bool holder_keeps(const struct holds *holds, const struct state *state, const struct holder *holder,
-                  const struct node *node)
+bool subscriber_keeps(const struct subscriptions *subscriptions, const struct state *state,
+                      const struct subscriber *subscriber, const struct node *node)
 {
-    for (; holds->all && node; node = node_parent(state, node)) {
-        const struct hold *hold = hold_find(holder, node_own_id(node));
-        if (hold && hold->keeps)
+    for (; subscriptions->all && node; node = node_parent(state, node)) {
+        const struct subscription *subscription = subscription_find(subscriber, node_own_id(node));
+        if (subscription && subscription->keeps)
             return true;
     }
     return false;
 }
 
-bool holder_told_below(const struct holds *holds, const struct state *state, const struct holder *holder,
-                       const struct node *directory)
+bool subscriber_sent_below(const struct subscriptions *subscriptions, const struct state *state,
+                           const struct subscriber *subscriber, const struct node *directory)
 {
-    const struct hold *hold = hold_find(holder, node_own_id(directory));
-    return ((hold && hold->kind >= HOLD_NAMES) || holder_covers(holds, state, holder, directory)) &&
-           !holder_may_not_read(holder, state, directory);
+    const struct subscription *subscription = subscription_find(subscriber, node_own_id(directory));
+    return ((subscription && subscription->kind >= SUBSCRIBE_NAMES) ||
+            subscriber_covers(subscriptions, state, subscriber, directory)) &&
+           !subscriber_may_not_read(subscriber, state, directory);
 }
 
-void holder_make_known(struct holds *holds, struct holder *holder, const struct state *state,
-                       const struct node *directory)
+void subscriber_make_known(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                           const struct state *state, const struct node *directory)
 {
-    if (!directory || hold_find(holder, node_own_id(directory)))
+    if (!directory || subscription_find(subscriber, node_own_id(directory)))
         return;
-    /* A holder that acts as a user is not told the contents of a directory it may not list, whatever it holds. */
-    const bool user = holder_is_user(holder, state);
-    if (!user && holder_covers(holds, state, holder, directory)) {
-        holder_write_way(holds, holder, state, directory);
+    /* A subscriber that acts as a user is not told the contents of a directory it may not list, whatever it holds. */
+    const bool user = subscriber_is_user(subscriber, state);
+    if (!user && subscriber_covers(subscriptions, state, subscriber, directory)) {
+        subscriber_write_way(subscriptions, subscriber, state, directory);
         return;
     }
     const struct node *above = node_parent(state, directory);
-    holder_make_known(holds, holder, state, above);
-    if (!above || user || holder->jobs || !holder_told_below(holds, state, holder, above))
-        holder_write_whole(holds, holder, state, directory);
-    hold_add(holds, holder, node_own_id(directory), HOLD_NODE);
+    subscriber_make_known(subscriptions, subscriber, state, above);
+    if (!above || user || subscriber->jobs || !subscriber_sent_below(subscriptions, state, subscriber, above))
+        subscriber_write_whole(subscriptions, subscriber, state, directory);
+    subscription_add(subscriptions, subscriber, node_own_id(directory), SUBSCRIBE_NODE);
 }

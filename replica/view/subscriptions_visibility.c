@@ -1,4 +1,4 @@
-/* subscriptions_visibility.c - what a holder with a limited key may know of the tree and of its changes: see
+/* subscriptions_visibility.c - what a subscriber with a limited key may know of the tree and of its changes: see
  * subscriptions.h. */
 #include <stdlib.h>
 
@@ -7,31 +7,31 @@
 
 /* --- nodes --- */
 
-bool holder_may_not_read(const struct holder *holder, const struct state *state, const struct node *node)
+bool subscriber_may_not_read(const struct subscriber *subscriber, const struct state *state, const struct node *node)
 {
-    return holder->limited && !principal_may_read(state, holder->principal, node);
+    return subscriber->limited && !principal_may_read(state, subscriber->principal, node);
 }
 
-bool holder_is_user(const struct holder *holder, const struct state *state)
+bool subscriber_is_user(const struct subscriber *subscriber, const struct state *state)
 {
     struct principal_info info;
-    return holder->limited && state_principal(state, holder->principal, &info) && info.fixed;
+    return subscriber->limited && state_principal(state, subscriber->principal, &info) && info.fixed;
 }
 
-/* Only a file's content is withheld: a holder that sees a symbolic link may know its target. */
-bool holder_withholds(const struct holder *holder, const struct state *state, const struct node *file)
+/* Only a file's content is withheld: a subscriber that sees a symbolic link may know its target. */
+bool subscriber_withholds(const struct subscriber *subscriber, const struct state *state, const struct node *file)
 {
     struct node_stat stat;
-    if (!holder_may_not_read(holder, state, file))
+    if (!subscriber_may_not_read(subscriber, state, file))
         return false;
     node_stat(file, &stat);
     return stat.kind == KIND_FILE;
 }
 
-bool holder_is_on_way(const struct holder *holder, const struct state *state, const struct node *node)
+bool subscriber_is_on_way(const struct subscriber *subscriber, const struct state *state, const struct node *node)
 {
     uint32_t index = 0;
-    return node_has_names(node) && principal_next_grant(state, holder->principal, node, &index);
+    return node_has_names(node) && principal_next_grant(state, subscriber->principal, node, &index);
 }
 
 bool find_present_directory(const void *state, uint64_t id, struct directory_place *place)
@@ -42,32 +42,34 @@ bool find_present_directory(const void *state, uint64_t id, struct directory_pla
     return directory;
 }
 
-static unsigned rights_now(const struct holder *holder, const struct state *state, uint64_t directory)
+static unsigned rights_now(const struct subscriber *subscriber, const struct state *state, uint64_t directory)
 {
-    return principal_directory_rights(state, holder->principal, directory, find_present_directory, state);
+    return principal_directory_rights(state, subscriber->principal, directory, find_present_directory, state);
 }
 
-/* Returns the first of a file's names that is in a directory which the holder may list, or NULL. */
-static const struct node *listed_name(const struct holder *holder, const struct state *state, const struct node *name)
+/* Returns the first of a file's names that is in a directory which the subscriber may list, or NULL. */
+static const struct node *listed_name(const struct subscriber *subscriber, const struct state *state,
+                                      const struct node *name)
 {
-    while (name && (rights_now(holder, state, node_parent_id(name)) & DIRECTORY_LIST) == 0)
+    while (name && (rights_now(subscriber, state, node_parent_id(name)) & DIRECTORY_LIST) == 0)
         name = node_next_name(name);
     return name;
 }
 
-enum sight holder_sight(const struct holder *holder, const struct state *state, const struct node *node, bool by_id)
+enum sight subscriber_visibility(const struct subscriber *subscriber, const struct state *state,
+                                 const struct node *node, bool by_id)
 {
-    if (!holder->limited || !node_parent_id(node) || HOLDS_BUG(NO_BORDER))
+    if (!subscriber->limited || !node_parent_id(node) || VIEW_BUG(NO_BORDER))
         return SIGHT_PLACE;
-    const unsigned rights = rights_now(holder, state, node_parent_id(node));
-    if ((rights & DIRECTORY_LIST) != 0 || holder_is_on_way(holder, state, node))
+    const unsigned rights = rights_now(subscriber, state, node_parent_id(node));
+    if ((rights & DIRECTORY_LIST) != 0 || subscriber_is_on_way(subscriber, state, node))
         return SIGHT_PLACE;
-    if (node_is_further(node))
+    if (node_is_hard_link(node))
         return SIGHT_NONE;
     if (by_id && (rights & DIRECTORY_SEARCH) != 0)
         return SIGHT_PLACE;
-    const bool has_other = node_next_name(node) && !holder_may_not_read(holder, state, node);
-    return has_other || listed_name(holder, state, node) ? SIGHT_SHELF : SIGHT_NONE;
+    const bool has_other = node_next_name(node) && !subscriber_may_not_read(subscriber, state, node);
+    return has_other || listed_name(subscriber, state, node) ? SIGHT_SHELF : SIGHT_NONE;
 }
 
 /* --- changes --- */
@@ -78,9 +80,9 @@ size_t changes_together(const struct changes *changes, size_t index)
     return (change->exchange || change->replaced) && index + 1 < changes->count ? 2 : 1;
 }
 
-/* The context for filtering the changes of one entry for one holder. */
+/* The context for filtering the changes of one entry for one subscriber. */
 struct look {
-    const struct holder *holder;
+    const struct subscriber *subscriber;
     const struct state *state;
     const struct moments *moments;
     struct changes *shown;
@@ -94,7 +96,7 @@ struct look {
 static unsigned rights_of(const struct look *look, uint64_t directory, bool leaves)
 {
     const struct moments *moments = look->moments;
-    const uint64_t principal = look->holder->principal;
+    const uint64_t principal = look->subscriber->principal;
     struct directory_place place;
     const bool was = moments->find(moments->before, directory, &place);
     const bool is = moments->find(moments->after, directory, &place);
@@ -111,7 +113,8 @@ static bool was_on_way(const struct look *look, uint64_t id, bool before)
 {
     const struct moments *moments = look->moments;
     struct principal_info info;
-    for (uint32_t i = 0; state_principal(look->state, look->holder->principal, &info) && i < info.grant_count; i++) {
+    for (uint32_t i = 0; state_principal(look->state, look->subscriber->principal, &info) && i < info.grant_count;
+         i++) {
         struct directory_place place = {.parent = info.grants[i].id};
         while (moments->find(before ? moments->before : moments->after, place.parent, &place))
             if (place.id == id)
@@ -135,9 +138,10 @@ static bool sees_name(const struct look *look, const struct change *change, uint
 {
     const struct node *node = state_node(look->state, change->id);
     const unsigned rights = rights_of(look, directory, leaves);
-    if (!directory || (rights & DIRECTORY_LIST) != 0 || HOLDS_BUG(NO_BORDER))
+    if (!directory || (rights & DIRECTORY_LIST) != 0 || VIEW_BUG(NO_BORDER))
         return true;
-    if ((rights & DIRECTORY_SEARCH) != 0 && change->name_id == change->id && hold_find(look->holder, change->id))
+    if ((rights & DIRECTORY_SEARCH) != 0 && change->name_id == change->id &&
+        subscription_find(look->subscriber, change->id))
         return true;
     const bool stays = change->kind != CHANGE_RENAME || change->parent == change->to_parent;
     return node && stays && node_parent_id(node) == directory && was_on_way(look, change->id, leaves) &&
@@ -159,13 +163,13 @@ static void set_name(struct change *change, uint64_t directory, char *name)
     change->name = name;
 }
 
-/* Returns whether the holder still sees a file after one of its names has gone. */
+/* Returns whether the subscriber still sees a file after one of its names has gone. */
 static bool lives_on(const struct look *look, const struct change *change)
 {
     const struct node *file = state_node(look->state, change->id);
     if (!file)
         return change->linked;
-    return change->node_kind != KIND_DIRECTORY && listed_name(look->holder, look->state, file);
+    return change->node_kind != KIND_DIRECTORY && listed_name(look->subscriber, look->state, file);
 }
 
 /* A move out of sight is shown as a removal. */
@@ -191,7 +195,7 @@ static void show_coming(const struct look *look, const struct change *change)
 /* A change of content or attributes under a hidden name is shown under another name of the file. */
 static void show_elsewhere(const struct look *look, const struct change *change)
 {
-    const struct node *name = listed_name(look->holder, look->state, state_node(look->state, change->id));
+    const struct node *name = listed_name(look->subscriber, look->state, state_node(look->state, change->id));
     if (!name || (rights_of(look, node_parent_id(name), false) & DIRECTORY_LIST) == 0)
         return;
     struct change *shown = changes_add_copy(look->shown, change);
@@ -238,13 +242,14 @@ static void show_renames(const struct look *look, const struct change *list, siz
             show_coming(look, &list[i]);
 }
 
-void holder_show_change(const struct holder *holder, const struct state *state, const struct moments *moments,
-                        const struct changes *changes, size_t index, struct changes *shown)
+void subscriber_show_change(const struct subscriber *subscriber, const struct state *state,
+                            const struct moments *moments, const struct changes *changes, size_t index,
+                            struct changes *shown)
 {
-    const struct look look = {holder, state, moments, shown, changes};
+    const struct look look = {subscriber, state, moments, shown, changes};
     const struct change *change = &changes->list[index];
     const size_t count = changes_together(changes, index);
-    if (!holder->limited)
+    if (!subscriber->limited)
         for (size_t i = 0; i < count; i++)
             changes_add_copy(shown, &change[i]);
     else if (count == 2 || change->kind == CHANGE_RENAME)
@@ -255,9 +260,9 @@ void holder_show_change(const struct holder *holder, const struct state *state, 
 
 /* --- what comes into sight --- */
 
-static bool is_placed_now(const struct holds *holds, const struct node *name)
+static bool is_placed_now(const struct subscriptions *subscriptions, const struct node *name)
 {
-    const struct touched *touched = touches_find(&holds->touches, node_own_id(name));
+    const struct touched *touched = touches_find(&subscriptions->touches, node_own_id(name));
     return touched && (!touched->was || touched->placed);
 }
 
@@ -265,185 +270,191 @@ static bool is_placed_now(const struct holds *holds, const struct node *name)
  * Names that the entry itself has created are skipped, since they have changes of their own. The depth of the recursion
  * is at most LIMIT_DEPTH.
  */
-static void reveal_below(struct holds *holds, struct holder *holder, const struct state *state,
+static void reveal_below(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                          const struct node *directory)
 {
-    if (holder_may_not_read(holder, state, directory))
+    if (subscriber_may_not_read(subscriber, state, directory))
         return;
     for (const struct node *name = node_first_child(directory); name; name = node_next_sibling(name)) {
-        if (is_placed_now(holds, name))
+        if (is_placed_now(subscriptions, name))
             continue;
-        changes_clear(&holds->shown);
-        view_write_change(holder_step(holds, holder), changes_add(&holds->shown, CHANGE_CREATE, name));
+        changes_clear(&subscriptions->shown);
+        view_write_change(subscriber_step(subscriptions, subscriber),
+                          changes_add(&subscriptions->shown, CHANGE_CREATE, name));
         if (node_has_names(name))
-            reveal_below(holds, holder, state, name);
+            reveal_below(subscriptions, subscriber, state, name);
     }
 }
 
-void holder_reveal(struct holds *holds, struct holder *holder, const struct state *state)
+void subscriber_reveal(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state)
 {
     const struct node *come[2]; /* An exchange brings two at most. */
     size_t count = 0;
-    for (size_t i = 0; i < holds->shown.count && count < 2; i++) {
-        const struct change *change = &holds->shown.list[i];
-        const struct touched *touched = touches_find(&holds->touches, change->id);
+    for (size_t i = 0; i < subscriptions->shown.count && count < 2; i++) {
+        const struct change *change = &subscriptions->shown.list[i];
+        const struct touched *touched = touches_find(&subscriptions->touches, change->id);
         const struct node *node = change->kind == CHANGE_CREATE ? state_node(state, change->id) : NULL;
-        if (node && node_has_names(node) && touched && touched->was && holder_covers(holds, state, holder, node))
+        if (node && node_has_names(node) && touched && touched->was &&
+            subscriber_covers(subscriptions, state, subscriber, node))
             come[count++] = node;
     }
     for (size_t i = 0; i < count; i++)
-        reveal_below(holds, holder, state, come[i]);
-    changes_clear(&holds->shown);
+        reveal_below(subscriptions, subscriber, state, come[i]);
+    changes_clear(&subscriptions->shown);
 }
 
 /* --- what goes out of sight --- */
 
-static void drop_node(struct holds *holds, struct holder *holder, uint64_t id)
+static void drop_node(struct subscriptions *subscriptions, struct subscriber *subscriber, uint64_t id)
 {
-    struct hold *hold = hold_find(holder, id);
-    if (hold)
-        hold_remove(holds, hold);
-    holder_forget_file(holder, id);
-    holder_note_unheld(holder, id);
+    struct subscription *subscription = subscription_find(subscriber, id);
+    if (subscription)
+        subscription_remove(subscriptions, subscription);
+    subscriber_forget_file(subscriber, id);
+    subscriber_note_unsubscribed(subscriber, id);
 }
 
-/* A file of which one name goes out of sight stays in the view if the holder may use another of its names, since
+/* A file of which one name goes out of sight stays in the view if the subscriber may use another of its names, since
  * the file may be open. */
-static void hide_file_name(struct holds *holds, struct holder *holder, const struct state *state,
-                           const struct node *name)
+static void hide_file_name(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                           const struct state *state, const struct node *name)
 {
     const struct node *file = node_znode(name);
     const uint64_t id = node_own_id(file);
-    const enum sight sight = holder_sight(holder, state, file, hold_find(holder, id));
+    const enum sight sight = subscriber_visibility(subscriber, state, file, subscription_find(subscriber, id));
     if (name != file && sight != SIGHT_NONE)
         return;
     if (sight == SIGHT_SHELF) {
-        hold_add(holds, holder, id, HOLD_NODE);
-        holder_write_file(holds, holder, state, file, NULL);
+        subscription_add(subscriptions, subscriber, id, SUBSCRIBE_NODE);
+        subscriber_write_file(subscriptions, subscriber, state, file, NULL);
         return;
     }
-    if (name != file && hold_find(holder, id))
-        view_write_id(holder_step(holds, holder), VIEW_GONE, id);
-    drop_node(holds, holder, id);
+    if (name != file && subscription_find(subscriber, id))
+        view_write_id(subscriber_step(subscriptions, subscriber), VIEW_GONE, id);
+    drop_node(subscriptions, subscriber, id);
 }
 
-static void write_removal(struct holds *holds, struct holder *holder, const struct state *state,
+static void write_removal(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *name)
 {
-    changes_clear(&holds->shown);
-    struct change *change = changes_add(&holds->shown, CHANGE_DELETE, name);
+    changes_clear(&subscriptions->shown);
+    struct change *change = changes_add(&subscriptions->shown, CHANGE_DELETE, name);
     change->hidden = true;
-    change->linked = !node_has_names(name) && listed_name(holder, state, node_znode(name));
-    view_write_change(holder_step(holds, holder), change);
+    change->linked = !node_has_names(name) && listed_name(subscriber, state, node_znode(name));
+    view_write_change(subscriber_step(subscriptions, subscriber), change);
 }
 
 /* Reports the removal of each name below, from the leaves up, because the mount may have one of them open. The depth of
  * the recursion is at most LIMIT_DEPTH. */
-static void hide_below(struct holds *holds, struct holder *holder, const struct state *state,
+static void hide_below(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                        const struct moments *moments, const struct node *node, bool covered)
 {
     const uint64_t id = node_own_id(node);
-    const struct hold *hold = hold_find(holder, id);
+    const struct subscription *subscription = subscription_find(subscriber, id);
     if (!node_has_names(node)) {
-        hide_file_name(holds, holder, state, node);
+        hide_file_name(subscriptions, subscriber, state, node);
         return;
     }
-    covered |= hold && hold->kind == HOLD_ALL;
-    const unsigned rights = principal_directory_rights(state, holder->principal, id, moments->find, moments->before);
-    const bool listed = (covered || (hold && hold->kind == HOLD_NAMES)) && (rights & DIRECTORY_LIST) != 0;
-    for (const struct node *child = hold || listed ? node_first_child(node) : NULL; child;
+    covered |= subscription && subscription->kind == SUBSCRIBE_ALL;
+    const unsigned rights =
+        principal_directory_rights(state, subscriber->principal, id, moments->find, moments->before);
+    const bool listed =
+        (covered || (subscription && subscription->kind == SUBSCRIBE_NAMES)) && (rights & DIRECTORY_LIST) != 0;
+    for (const struct node *child = subscription || listed ? node_first_child(node) : NULL; child;
          child = node_next_sibling(child)) {
-        if (is_placed_now(holds, child) || (!listed && !hold_find(holder, node_own_id(child))))
+        if (is_placed_now(subscriptions, child) || (!listed && !subscription_find(subscriber, node_own_id(child))))
             continue;
         const bool had_name = listed || (!node_next_name(child) && rights != 0);
-        hide_below(holds, holder, state, moments, child, covered);
+        hide_below(subscriptions, subscriber, state, moments, child, covered);
         if (had_name)
-            write_removal(holds, holder, state, child);
+            write_removal(subscriptions, subscriber, state, child);
     }
-    drop_node(holds, holder, id);
+    drop_node(subscriptions, subscriber, id);
 }
 
-void holder_hide(struct holds *holds, struct holder *holder, const struct state *state, const struct moments *moments,
-                 const struct node *node, bool covered)
+void subscriber_hide(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                     const struct moments *moments, const struct node *node, bool covered)
 {
-    hide_below(holds, holder, state, moments, node, covered);
-    view_write_id(holder_step(holds, holder), VIEW_GONE, node_own_id(node));
+    hide_below(subscriptions, subscriber, state, moments, node, covered);
+    view_write_id(subscriber_step(subscriptions, subscriber), VIEW_GONE, node_own_id(node));
 }
 
 /* --- files that are readable through another hard link --- */
 
-void holder_note_indirect(struct holds *holds, struct holder *holder, const struct state *state,
-                          const struct node *file, bool withheld)
+void subscriber_note_indirect(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                              const struct state *state, const struct node *file, bool withheld)
 {
-    if (!holder->limited || !node_next_name(file) ||
-        (rights_now(holder, state, node_parent_id(file)) & DIRECTORY_SEARCH) != 0)
+    if (!subscriber->limited || !node_next_name(file) ||
+        (rights_now(subscriber, state, node_parent_id(file)) & DIRECTORY_SEARCH) != 0)
         return;
-    hold_add(holds, holder, node_own_id(file), HOLD_NODE);
-    struct hold *hold = hold_find(holder, node_own_id(file));
-    hold->withheld = withheld;
-    if (!hold->prev_indirect)
-        DL_APPEND2(holds->indirect, hold, prev_indirect, next_indirect);
+    subscription_add(subscriptions, subscriber, node_own_id(file), SUBSCRIBE_NODE);
+    struct subscription *subscription = subscription_find(subscriber, node_own_id(file));
+    subscription->withheld = withheld;
+    if (!subscription->prev_indirect)
+        DL_APPEND2(subscriptions->indirect, subscription, prev_indirect, next_indirect);
 }
 
-static void check_indirect(struct holds *holds, const struct state *state, struct hold *hold)
+static void check_indirect(struct subscriptions *subscriptions, const struct state *state,
+                           struct subscription *subscription)
 {
-    struct holder *holder = hold->holder;
-    const struct node *file = state_node(state, hold->id);
-    if (!file || holder->must_restart)
+    struct subscriber *subscriber = subscription->subscriber;
+    const struct node *file = state_node(state, subscription->id);
+    if (!file || subscriber->must_restart)
         return;
-    const enum sight sight = holder_sight(holder, state, file, true);
+    const enum sight sight = subscriber_visibility(subscriber, state, file, true);
     if (sight == SIGHT_NONE) {
-        view_write_id(holder_step(holds, holder), VIEW_GONE, hold->id);
-        drop_node(holds, holder, hold->id);
-    } else if (hold->withheld != holder_withholds(holder, state, file)) {
-        hold->withheld = !hold->withheld;
-        holder_hold_place(holds, holder, state, file);
-        holder_write_file(holds, holder, state, file, NULL);
+        view_write_id(subscriber_step(subscriptions, subscriber), VIEW_GONE, subscription->id);
+        drop_node(subscriptions, subscriber, subscription->id);
+    } else if (subscription->withheld != subscriber_withholds(subscriber, state, file)) {
+        subscription->withheld = !subscription->withheld;
+        subscriber_add_place(subscriptions, subscriber, state, file);
+        subscriber_write_file(subscriptions, subscriber, state, file, NULL);
     }
 }
 
-void holds_check_indirect(struct holds *holds, const struct state *state)
+void subscriptions_check_indirect(struct subscriptions *subscriptions, const struct state *state)
 {
     bool changed = false;
-    for (size_t i = 0; holds->indirect && i < holds->touches.count; i++)
-        changed |= changes_reach(&holds->touches.list[i]);
-    for (struct hold *hold = changed ? holds->indirect : NULL, *next; hold; hold = next) {
-        next = hold->next_indirect;
-        check_indirect(holds, state, hold);
+    for (size_t i = 0; subscriptions->indirect && i < subscriptions->touches.count; i++)
+        changed |= changes_reach(&subscriptions->touches.list[i]);
+    for (struct subscription *subscription = changed ? subscriptions->indirect : NULL, *next; subscription;
+         subscription = next) {
+        next = subscription->next_indirect;
+        check_indirect(subscriptions, state, subscription);
     }
 }
 
 /* --- what cannot be sent as a step --- */
 
-static bool is_granted(const struct holder *holder, const struct state *state, uint64_t id)
+static bool is_granted(const struct subscriber *subscriber, const struct state *state, uint64_t id)
 {
     struct principal_info info;
     bool granted = false;
-    for (uint32_t i = 0; state_principal(state, holder->principal, &info) && i < info.grant_count && !granted; i++)
+    for (uint32_t i = 0; state_principal(state, subscriber->principal, &info) && i < info.grant_count && !granted; i++)
         granted = info.grants[i].id == id;
     return granted;
 }
 
-bool holder_is_upset_by(const struct holder *holder, const struct state *state, const struct moments *moments,
-                        const struct touched *touched)
+bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct state *state,
+                            const struct moments *moments, const struct touched *touched)
 {
-    if (!holder->limited)
+    if (!subscriber->limited)
         return false;
     if (!touched->is)
-        return is_granted(holder, state, touched->id);
+        return is_granted(subscriber, state, touched->id);
     const struct node *directory = state_node(state, touched->id);
-    const uint64_t principal = holder->principal;
+    const uint64_t principal = subscriber->principal;
     const unsigned from = principal_directory_rights(state, principal, touched->from, moments->find, moments->before);
-    const unsigned to = rights_now(holder, state, touched->to);
+    const unsigned to = rights_now(subscriber, state, touched->to);
     const unsigned had = principal_directory_rights(state, principal, touched->id, moments->find, moments->before);
-    const unsigned has = rights_now(holder, state, touched->id);
-    const bool on_way = holder_is_on_way(holder, state, directory);
+    const unsigned has = rights_now(subscriber, state, touched->id);
+    const bool on_way = subscriber_is_on_way(subscriber, state, directory);
     if (on_way && touched->from != touched->to && (from & to & DIRECTORY_LIST) == 0)
         return true;
     struct node_stat stat;
     node_stat(directory, &stat);
     if (from == 0 && to != 0 && stat.subtree_nodes > LIMIT_MISSED_CHANGES &&
-        holder_covers(holder->home, state, holder, directory))
+        subscriber_covers(subscriber->home, state, subscriber, directory))
         return true; /* One step cannot hold a creation for each of these names. */
     const bool stays_in_sight = on_way || (from != 0 && to != 0);
     return stays_in_sight && had != has;

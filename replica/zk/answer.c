@@ -95,7 +95,7 @@ enum zk_error answer_read(const struct asking *asking, const struct zk_request *
         return builtin_read(request, asking->config, scratch, reply);
     const struct node *node = convert_find(asking->state, request->path);
     if (!node)
-        return sight_of_missing(asking->state, asking->session, request->path) ? ZK_NONODE : ZK_NOAUTH;
+        return may_see_missing(asking->state, asking->session, request->path) ? ZK_NONODE : ZK_NOAUTH;
     if (!access_allows(asking->state, node, asking->session, needed(request->op)))
         return ZK_NOAUTH;
     node_stat(node, &stat);

@@ -59,7 +59,7 @@ static void set_watches(struct zk_queue *queue, const struct zk_request *request
         while (jute_next_text(&paths, &path)) {
             const int32_t event =
                 list < ZK_LIST_PERSISTENT ? missed(state, path, list, (uint64_t)request->seen_zxid) : 0;
-            if (event && sight_of_path(state, queue->session, path))
+            if (event && may_see_path(state, queue->session, path))
                 zk_queue_event(queue, event, convert_jute(path), state_zxid(state));
             else
                 reply_add_watch(queue, path, kinds[list]);

@@ -10,7 +10,7 @@
  *   server*.c   a replica's machine: its loop, its links and its disk
  *   members.c   an operator who changes which replicas vote
  *   operator.c  scripts that start replicas with any command line and any disk
- *   mount*.c    a client and its link; mount_holds.c asks for parts of the tree and lets go of them
+ *   mount*.c    a client and its link; mount_subscriptions.c asks for parts of the tree and lets go of them
  *   workload.c  what programs ask for: registers, lifetimes and locks; tree.c: renames, links, modes and grants
  *   zk.c        ZooKeeper's clients, who change replicas with requests under way
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is

@@ -122,7 +122,7 @@ void __wrap_members_change(struct replica *replica, uint64_t session, const stru
 {
     struct cluster *cluster = server_running()->cluster;
     if (ZAB_BUG(SECOND_CHANGE))
-        replica->proposed_zxid = 0;
+        replica->leader.proposed_zxid = 0;
     if (cluster->options.script || (!cluster->healed && is_prudent(cluster, replica, &asked->set_members))) {
         __real_members_change(replica, session, asked, judged);
         return;

@@ -179,8 +179,8 @@ static void start_client(struct mount *mount)
                                      .open = open,
                                      .missed_since = mount->position};
     options.view = mount->replays ? NULL : mount->has_programs ? "/" : "";
-    options.known_count = mount->view ? view_held(mount->view, HOLD_NODE, known) : 0;
-    options.open_count = mount->view ? view_held(mount->view, HOLD_CONTENT, open) : 0;
+    options.known_count = mount->view ? view_held(mount->view, SUBSCRIBE_NODE, known) : 0;
+    options.open_count = mount->view ? view_held(mount->view, SUBSCRIBE_CONTENT, open) : 0;
     options.session_timeout_ms = cluster->options.session_ms;
     if (options.session_timeout_ms == 0)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);

@@ -64,7 +64,7 @@ void mount_sync(struct mount *mount, client_done done, void *arg);
 
 bool mount_server(const struct mount *mount, unsigned *server); /* Returns false if no link is up. */
 
-/* --- mount_holds.c --- */
+/* --- mount_subscriptions.c --- */
 
 void holds_begin(struct mount *mount);
 void holds_idle(struct mount *mount); /* from client_events.idle */

@@ -143,7 +143,7 @@ static struct server *await_leader(struct cluster *cluster)
 {
     for (unsigned waited = 0; waited < SETTLE_MS && !cluster->outcome->failed; waited += LOOK_MS) {
         for (struct server *server = NULL; next_machine(cluster, all, &server);)
-            if (server->life != 0 && replica_leads(server->replica) && !server->replica->taking_over)
+            if (server->life != 0 && replica_leads(server->replica) && !server->replica->leader.taking_over)
                 return server;
         cluster_pass(cluster, LOOK_MS);
     }
@@ -156,7 +156,7 @@ static uint64_t propose(struct server *leader, const struct request *request)
     struct process *before = process_enter(&leader->process);
     expect_that(leader->cluster, pipeline_propose_own(leader->replica, request) == ERR_OK,
                 "the leader takes a request");
-    const uint64_t zxid = zab_last(leader->replica->zab);
+    const uint64_t zxid = zab_last(leader->replica->ensemble.zab);
     process_leave(before);
     cluster_pass(leader->cluster, 4 * TICK_MS);
     return zxid;
@@ -225,7 +225,8 @@ void operator_remove_backup(void)
 static bool votes(const struct server *server)
 {
     const struct replica *replica = server->replica;
-    return server->life != 0 && replica->serving && zab_voter(replica->zab) && zab_listed(replica->zab);
+    return server->life != 0 && replica->serving && zab_voter(replica->ensemble.zab) &&
+           zab_listed(replica->ensemble.zab);
 }
 
 /* Returns the epoch of the ensemble that exactly these machines are, or 0. */
@@ -238,11 +239,11 @@ static uint32_t ensemble_epoch(const struct cluster *cluster, const char *machin
         if (!votes(server))
             continue;
         first = first ? first : server->replica;
-        if (zab_epoch(first->zab) != zab_epoch(server->replica->zab) ||
+        if (zab_epoch(first->ensemble.zab) != zab_epoch(server->replica->ensemble.zab) ||
             state_digest(first->state) != state_digest(server->replica->state))
             return 0;
     }
-    return first ? zab_epoch(first->zab) : 0;
+    return first ? zab_epoch(first->ensemble.zab) : 0;
 }
 
 static uint32_t await_ensemble(struct cluster *cluster, const char *machines)

@@ -10,7 +10,7 @@
 #include "tests/sim/wrap.h"
 
 enum sim_bug sim_planted;
-enum holds_bug holds_planted;
+enum view_bug view_planted;
 
 WRAP(submit_request);
 WRAP(session_table_number);
@@ -92,8 +92,8 @@ void __wrap_leader_query_heartbeat(struct replica *replica, struct attachment *a
 /* A replica that answers heartbeats by itself sees no need to send its mounts to one that has a leader. */
 void __wrap_attach_send_away(struct replica *replica)
 {
-    if (!PLANTED(HEARTBEAT_WITHOUT_QUORUM) || !replica_is_alone(replica, clock_ms()) || replica->install.peer ||
-        !replica_is_committed(replica))
+    if (!PLANTED(HEARTBEAT_WITHOUT_QUORUM) || !replica_is_alone(replica, clock_ms()) ||
+        replica->ensemble.install.peer || !replica_is_committed(replica))
         __real_attach_send_away(replica);
 }
 
@@ -103,7 +103,7 @@ void __wrap_leader_queries_ask(struct replica *replica)
 {
     __real_leader_queries_ask(replica);
     if (PLANTED(BARRIER_WITHOUT_QUORUM) && replica_leads(replica))
-        leader_queries_led(replica, replica->leader_queries.last_token, zab_committed(replica->zab));
+        leader_queries_led(replica, replica->leader.queries.last_token, zab_committed(replica->ensemble.zab));
 }
 
 void __wrap_leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,

@@ -23,7 +23,7 @@ struct bug {
     enum zab_bug zab;
     enum sim_bug sim;
     enum state_bug state;
-    enum holds_bug holds;
+    enum view_bug subscriptions;
     const char *checker; /* the invariant that it is to try; NULL: any may find it */
     /* Some bugs show only under faults that rarely meet by chance. Their runs get those faults alone, so that a few
      * seeds find them however the product's timing changes. */
@@ -33,7 +33,7 @@ struct bug {
 #define ZAB(bug)   .name = "zab:" #bug, .zab = BUG_##bug
 #define SIM(bug)   .name = #bug, .sim = SIM_##bug
 #define STATE(bug) .name = "state:" #bug, .state = STATE_BUG_##bug
-#define HOLDS(bug) .name = "holds:" #bug, .holds = HOLDS_BUG_##bug
+#define HOLDS(bug) .name = "holds:" #bug, .subscriptions = VIEW_BUG_##bug
 #define F(fault)   (1u << (fault))
 
 /* BUG_OLD_ENTRY is not among them: whoever leaves a leader resets the link to it, so that nothing of an older term is
@@ -127,7 +127,7 @@ static bool is_found_by(const struct bug *bug, const char *checker)
 {
     if (bug->checker)
         return strcmp(checker, bug->checker) == 0;
-    return !bug->name || bug->holds != HOLDS_BUG_NONE || !strstr("View Kept Told Secret Cost", checker);
+    return !bug->name || bug->subscriptions != VIEW_BUG_NONE || !strstr("View Kept Told Secret Cost", checker);
 }
 
 static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
@@ -136,7 +136,7 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
     zab_planted = bug->zab;
     sim_planted = bug->sim;
     state_planted = bug->state;
-    holds_planted = bug->holds;
+    view_planted = bug->subscriptions;
     signal(SIGABRT, on_abort);
     signal(SIGSEGV, on_abort);
     signal(SIGPROF, on_abort);

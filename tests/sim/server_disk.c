@@ -60,7 +60,7 @@ static int sync_file(void *self, struct disk_file *file)
     struct server *server = server_running();
     if (!server_has_effect(server))
         return -EIO;
-    if (PLANTED(SNAPSHOT_NOT_DURABLE) && server->replica && server->replica->install.writer)
+    if (PLANTED(SNAPSHOT_NOT_DURABLE) && server->replica && server->replica->ensemble.install.writer)
         return 0;
     if (!server->in_worker)
         process_block(&server->process, server->sync_us + server->slow_us);
@@ -120,7 +120,7 @@ int __wrap_store_append(struct store *store, uint64_t zxid, struct bytes entry)
         return code;
     struct item *item = item_new(zxid, entry);
     items_push(&server->log, item);
-    if (zab_role(server->replica->zab) == ZAB_LEADING)
+    if (zab_role(server->replica->ensemble.zab) == ZAB_LEADING)
         check_proposes(server->cluster, server->id, item, state_zxid(server->replica->state));
     return ERR_OK;
 }

@@ -26,16 +26,16 @@ void view_check_free(struct view_check *view); /* NULL is allowed */
 
 /* Notes an ask before it is made. The result is the argument for view_answered; NULL: the ask is not to be made, as too
  * many are under way. A probe asks for next to nothing, and its answer shows that all before it has come. */
-struct view_ask *view_asks(struct view_check *view, enum hold_kind kind, uint64_t id, bool probe);
+struct view_ask *view_asks(struct view_check *view, enum subscription_kind kind, uint64_t id, bool probe);
 void view_answered(void *arg, const struct result *result);
 void view_lets_go(struct view_check *view, uint64_t id);
 void view_drops_content(struct view_check *view, uint64_t id);
 /* The client follows a kept path in several round trips. Returns whether the mount is to ask for the root now, so that
  * the answer shows that one more round trip is over. */
 bool view_needs_round(const struct view_check *view);
-/* Fills `ids` with what the mount relies on of this kind (HOLD_NODE: of any), for the client that takes over. Returns
- * how many there are. */
-size_t view_held(const struct view_check *view, enum hold_kind kind, uint64_t ids[VIEW_ASKS]);
+/* Fills `ids` with what the mount relies on of this kind (SUBSCRIBE_NODE: of any), for the client that takes over.
+ * Returns how many there are. */
+size_t view_held(const struct view_check *view, enum subscription_kind kind, uint64_t ids[VIEW_ASKS]);
 
 /* --- what comes --- */
 

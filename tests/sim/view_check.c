@@ -44,7 +44,7 @@ bool view_may_read(const struct view_check *view, const struct node *node)
                     (view->principal != PRINCIPAL_MOUNT && principal_may_read(view->mirror, view->principal, node)));
 }
 
-bool view_holds(const struct view_check *view, enum hold_kind kind, uint64_t id)
+bool view_holds(const struct view_check *view, enum subscription_kind kind, uint64_t id)
 {
     if (id == ROOT_ID && view->mount->has_programs)
         return true;
@@ -54,7 +54,7 @@ bool view_holds(const struct view_check *view, enum hold_kind kind, uint64_t id)
     return false;
 }
 
-struct view_ask *view_asks(struct view_check *view, enum hold_kind kind, uint64_t id, bool probe)
+struct view_ask *view_asks(struct view_check *view, enum subscription_kind kind, uint64_t id, bool probe)
 {
     struct view_ask *ask = view->asks; /* The first is the probe's. */
     while (!probe && ask < view->asks + VIEW_ASKS - 1 && (ask == view->asks || ask->waiting || ask->valid))
@@ -62,8 +62,8 @@ struct view_ask *view_asks(struct view_check *view, enum hold_kind kind, uint64_
     if (ask->waiting)
         return NULL;
     *ask = (struct view_ask){view, kind, id, state_zxid(view->mirror), view->rounds, probe, .waiting = true};
-    ask->valid = id != ROOT_ID && kind != HOLD_SUMS && view_may_read(view, state_node(view->mirror, id));
-    if (!probe && (id != ROOT_ID || kind != HOLD_NODE)) {
+    ask->valid = id != ROOT_ID && kind != SUBSCRIBE_SUMS && view_may_read(view, state_node(view->mirror, id));
+    if (!probe && (id != ROOT_ID || kind != SUBSCRIBE_NODE)) {
         trace(view->cluster, "mount %u asks for hold %d of %" PRIu64, view->mount->index, kind, id);
         cost_asked(view, kind, id);
     }
@@ -92,7 +92,7 @@ void view_answered(void *arg, const struct result *result)
 void view_forget_nodes(struct view_check *view)
 {
     for (struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
-        ask->valid &= ask->kind == HOLD_NAMES;
+        ask->valid &= ask->kind == SUBSCRIBE_NAMES;
 }
 
 void view_lets_go(struct view_check *view, uint64_t id)
@@ -109,7 +109,7 @@ void view_drops_content(struct view_check *view, uint64_t id)
     trace(view->cluster, "mount %u lets go of the content of %" PRIu64, view->mount->index, id);
     view->dropped = true;
     for (struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
-        ask->valid &= ask->id != id || ask->kind != HOLD_CONTENT;
+        ask->valid &= ask->id != id || ask->kind != SUBSCRIBE_CONTENT;
 }
 
 bool view_needs_round(const struct view_check *view)
@@ -120,11 +120,11 @@ bool view_needs_round(const struct view_check *view)
     return view->mount->keep && view->rounds < KEEP_ROUNDS;
 }
 
-size_t view_held(const struct view_check *view, enum hold_kind kind, uint64_t ids[VIEW_ASKS])
+size_t view_held(const struct view_check *view, enum subscription_kind kind, uint64_t ids[VIEW_ASKS])
 {
     size_t count = 0;
     for (const struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
-        if (ask->valid && !ask->waiting && (ask->kind == kind || kind == HOLD_NODE))
+        if (ask->valid && !ask->waiting && (ask->kind == kind || kind == SUBSCRIBE_NODE))
             ids[count++] = ask->id;
     return count;
 }

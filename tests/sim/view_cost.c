@@ -45,7 +45,7 @@ static uint64_t weight_below(const struct view_check *view, const struct node *d
     uint64_t names = 0, content = 0, needed = 0;
     for (const struct node *child = node_first_child(directory); child; child = node_next_sibling(child)) {
         const uint64_t size = content_at(view->mirror, child, top);
-        names += (node_is_further(child) ? (uint64_t)WAY_BYTES : 0) + NAME_BYTES + weight_below(view, child, top);
+        names += (node_is_hard_link(child) ? (uint64_t)WAY_BYTES : 0) + NAME_BYTES + weight_below(view, child, top);
         content += size;
         needed += size <= LIMIT_BLOCK_BYTES || node_next_name(node_znode(child)) || has_content(view, child) ? size : 0;
     }
@@ -138,10 +138,10 @@ void cost_applied(struct view_check *view, const struct entry *entry)
 }
 
 /* A listing looks ahead into the directories below. */
-void cost_asked(struct view_check *view, enum hold_kind kind, uint64_t id)
+void cost_asked(struct view_check *view, enum subscription_kind kind, uint64_t id)
 {
     const struct node *node = state_node(view->mirror, id);
-    view->now.asked += kind == HOLD_NAMES ? weight_with_all(view, node) : weight_alone(node);
+    view->now.asked += kind == SUBSCRIBE_NAMES ? weight_with_all(view, node) : weight_alone(node);
     view->now.listings++;
 }
 

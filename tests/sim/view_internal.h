@@ -15,7 +15,7 @@
 /* A hold that the mount has asked for. It is in force from its answer on, while `valid` is set. */
 struct view_ask {
     struct view_check *view;
-    enum hold_kind kind;
+    enum subscription_kind kind;
     uint64_t id;
     uint64_t asked_zxid; /* the view's position then */
     unsigned rounds;     /* view_check.rounds then */
@@ -74,7 +74,7 @@ struct view_check {
 
 /* view_check.c */
 bool view_may_read(const struct view_check *view, const struct node *node); /* a node of the mirror */
-bool view_holds(const struct view_check *view, enum hold_kind kind, uint64_t id);
+bool view_holds(const struct view_check *view, enum subscription_kind kind, uint64_t id);
 /* Relies on no hold of a single znode any more. The client keeps no list of those, so it can lose one with the
  * directory that the znode was in. */
 void view_forget_nodes(struct view_check *view);
@@ -94,7 +94,7 @@ void secrets_scan(struct view_check *view, struct bytes records);
 
 /* view_cost.c */
 void cost_applied(struct view_check *view, const struct entry *entry);
-void cost_asked(struct view_check *view, enum hold_kind kind, uint64_t id);
+void cost_asked(struct view_check *view, enum subscription_kind kind, uint64_t id);
 void cost_receives(struct view_check *view, const struct message *message);
 void cost_settle(struct view_check *view); /* ends a window */
 

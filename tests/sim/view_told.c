@@ -29,9 +29,10 @@ static bool places(const struct change *change)
 static bool is_owed(const struct view_check *view, const struct change *change)
 {
     if (view->mount->key_name == KEY_USER && change->node_kind != KIND_DIRECTORY)
-        return view_holds(view, HOLD_NAMES, change->parent);
-    return view_holds(view, HOLD_NAMES, change->parent) ||
-           (!places(change) && (view_holds(view, HOLD_NODE, change->id) || view_holds(view, HOLD_NAMES, change->id)));
+        return view_holds(view, SUBSCRIBE_NAMES, change->parent);
+    return view_holds(view, SUBSCRIBE_NAMES, change->parent) ||
+           (!places(change) &&
+            (view_holds(view, SUBSCRIBE_NODE, change->id) || view_holds(view, SUBSCRIBE_NAMES, change->id)));
 }
 
 /* A name that the same entry gives to the file brings the file as it is afterwards. */
@@ -41,7 +42,7 @@ static bool is_owed_by_other_name(const struct view_check *view, const struct ch
         if (view->changes.list[i].id == change->id && places(&view->changes.list[i]))
             return false;
     for (const struct node *name = state_node(view->mirror, change->id); name; name = node_next_name(name))
-        if (view_holds(view, HOLD_NAMES, node_parent_id(name)))
+        if (view_holds(view, SUBSCRIBE_NAMES, node_parent_id(name)))
             return true;
     return false;
 }
@@ -60,8 +61,8 @@ void told_applied(struct view_check *view)
             .name = name_print(change->name),
             .to_name = name_print(change->to_name),
             .owed = is_owed(view, change) || is_owed_by_other_name(view, change),
-            .indirect = !view_holds(view, HOLD_NAMES, change->parent),
-            .owed_arrival = change->kind == CHANGE_RENAME && view_holds(view, HOLD_NAMES, change->to_parent),
+            .indirect = !view_holds(view, SUBSCRIBE_NAMES, change->parent),
+            .owed_arrival = change->kind == CHANGE_RENAME && view_holds(view, SUBSCRIBE_NAMES, change->to_parent),
             .second = second};
         second = !second && (change->exchange || change->replaced);
     }

@@ -100,11 +100,11 @@ static void compare_name(struct view_check *view, const struct node *seen)
 void compare_held(struct view_check *view, const struct view_ask *ask)
 {
     const struct node *seen = state_node(mount_tree(view->mount), ask->id);
-    if (!seen && ask->kind == HOLD_CONTENT) /* Content is held only with the file. */
+    if (!seen && ask->kind == SUBSCRIBE_CONTENT) /* Content is held only with the file. */
         return;
-    if (is_comparable(view) && (!seen || (ask->kind == HOLD_NAMES && node_is_partial(seen))))
+    if (is_comparable(view) && (!seen || (ask->kind == SUBSCRIBE_NAMES && node_is_partial(seen))))
         differs(view, "View", state_node(view->mirror, ask->id), seen ? "is held but partial" : "is held but missing");
-    else if (is_comparable(view) && ask->kind == HOLD_CONTENT && data_is_absent(node_data(seen)))
+    else if (is_comparable(view) && ask->kind == SUBSCRIBE_CONTENT && data_is_absent(node_data(seen)))
         differs(view, "View", seen, "is held but has no content");
 }
 

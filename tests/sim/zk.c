@@ -289,7 +289,7 @@ bool zk_run(struct replica *replica)
     struct connection *link;
     if (replica->clients_resend)
         zk_resend(replica);
-    if (!replica->serving || replica->taking_over || state_version(replica->state) < STATE_VERSION_CLIENTS)
+    if (!replica->serving || replica->leader.taking_over || state_version(replica->state) < STATE_VERSION_CLIENTS)
         return false;
     for (size_t at = 0; (link = next_link(server, &at, &client)) != NULL;) {
         if (link->stage != LINK_OPEN && link->arrived && !link->begun) {

@@ -451,17 +451,18 @@ static void sample_status(struct sample *sample, struct message_status *to)
     }
 }
 
-static void sample_hold(struct sample *sample, struct message_hold *to)
+static void sample_hold(struct sample *sample, struct message_subscribe *to)
 {
-    *to = (struct message_hold){sample->holds, below(sample, SAMPLE_HOLDS + 1)};
+    *to = (struct message_subscribe){sample->holds, below(sample, SAMPLE_HOLDS + 1)};
     for (size_t i = 0; i < to->count; i++)
-        sample->holds[i] = (struct hold_ask){HOLD_NODE + (enum hold_kind)below(sample, HOLD_LAST), number(sample),
-                                             sample_bytes(sample, LIMIT_PATH_BYTES), number(sample)};
+        sample->holds[i] =
+            (struct subscribe_item){SUBSCRIBE_NODE + (enum subscription_kind)below(sample, SUBSCRIBE_LAST),
+                                    number(sample), sample_bytes(sample, LIMIT_PATH_BYTES), number(sample)};
 }
 
-static void sample_let_go(struct sample *sample, struct message_let_go *to)
+static void sample_unsubscribe(struct sample *sample, struct message_unsubscribe *to)
 {
-    *to = (struct message_let_go){sample->ids, below(sample, SAMPLE_HOLDS + 1), 0};
+    *to = (struct message_unsubscribe){sample->ids, below(sample, SAMPLE_HOLDS + 1), 0};
     to->content_at = number(sample);
     for (size_t i = 0; i < to->count; i++)
         sample->ids[i] = number(sample);
@@ -502,11 +503,11 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
     case MESSAGE_SNAPSHOT_BEGIN:
         to->snapshot_begin = (struct message_snapshot_begin){number(sample), number(sample)};
         break;
-    case MESSAGE_HOLD:
-        sample_hold(sample, &to->hold);
+    case MESSAGE_SUBSCRIBE:
+        sample_hold(sample, &to->subscribe);
         break;
-    case MESSAGE_LET_GO:
-        sample_let_go(sample, &to->let_go);
+    case MESSAGE_UNSUBSCRIBE:
+        sample_unsubscribe(sample, &to->unsubscribe);
         break;
     case MESSAGE_RECORDS:
     case MESSAGE_SNAPSHOT_CHUNK:

@@ -18,7 +18,7 @@ struct sample {
     struct request ops[64];
     struct bytes entries[64];
     struct message_member members[8];
-    struct hold_ask holds[SAMPLE_HOLDS];
+    struct subscribe_item holds[SAMPLE_HOLDS];
     uint64_t ids[SAMPLE_HOLDS];
     uint8_t pool[256 * KIB];
 };

@@ -389,7 +389,7 @@ static void print_entries(FILE *to, const struct message_entries *from)
         PRINT_BYTES(list[i]);
 }
 
-static void print_hold(FILE *to, const struct message_hold *from)
+static void print_hold(FILE *to, const struct message_subscribe *from)
 {
     for (size_t i = 0; i < from->count; i++) {
         PRINT(list[i].kind);
@@ -418,13 +418,13 @@ void sample_print_message(FILE *to, const struct message *from)
         PRINT(snapshot_begin.zxid);
         PRINT(snapshot_begin.nodes);
         break;
-    case MESSAGE_HOLD:
-        print_hold(to, &from->hold);
+    case MESSAGE_SUBSCRIBE:
+        print_hold(to, &from->subscribe);
         break;
-    case MESSAGE_LET_GO:
-        for (size_t i = 0; i < from->let_go.count; i++)
-            PRINT(let_go.ids[i]);
-        PRINT(let_go.content_at);
+    case MESSAGE_UNSUBSCRIBE:
+        for (size_t i = 0; i < from->unsubscribe.count; i++)
+            PRINT(unsubscribe.ids[i]);
+        PRINT(unsubscribe.content_at);
         break;
     case MESSAGE_RECORDS:
     case MESSAGE_SNAPSHOT_CHUNK:

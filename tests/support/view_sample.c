@@ -7,44 +7,45 @@
 
 enum { ENTRIES_BEFORE = 60, ENTRIES_AFTER = 60 };
 
-static void apply_next(struct workload *workload, struct state *state, struct holds *holds, struct changes *changes)
+static void apply_next(struct workload *workload, struct state *state, struct subscriptions *subscriptions,
+                       struct changes *changes)
 {
     struct result result;
     struct work *work = workload_next(workload, state);
-    state_watch(state, holds_touches(holds));
+    state_watch(state, subscriptions_touches(subscriptions));
     state_apply(state, &work->entry, &result, changes);
-    holds_applied(holds, state, &work->entry, &result, changes);
+    subscriptions_applied(subscriptions, state, &work->entry, &result, changes);
     free(work);
 }
 
-static void take_owed(struct holds *holds, struct holder *holder, struct view_bytes *records)
+static void take_owed(struct subscriptions *subscriptions, struct subscriber *subscriber, struct view_bytes *records)
 {
-    view_append(records, holder_owed(holder));
-    holder_sent(holds, holder, holder_owed(holder).len);
+    view_append(records, subscriber_owed(subscriber));
+    subscriber_sent(subscriptions, subscriber, subscriber_owed(subscriber).len);
 }
 
 void view_sample(uint64_t seed, struct view_bytes *records)
 {
     struct workload workload = {.random = seed, .clients = seed % 2 == 0};
     struct state *state = state_new();
-    struct holds *holds = holds_new();
+    struct subscriptions *subscriptions = subscriptions_new();
     struct changes changes = {0};
     for (int i = 0; i < ENTRIES_BEFORE; i++)
-        apply_next(&workload, state, holds, &changes);
-    struct holder *holder = holder_new(holds, state, 1, STATE_VERSION, NULL, NULL);
-    const struct hold_ask all = {.kind = HOLD_ALL, .id = ROOT_ID};
-    holder_allow_absent(holder);
-    holder_ask(holder, all.kind, all.id, 1);
-    holder_ask_missed(holder, 0, &all, 1, 2);
-    while (holder_work(holds, holder, state))
-        take_owed(holds, holder, records);
+        apply_next(&workload, state, subscriptions, &changes);
+    struct subscriber *subscriber = subscriber_new(subscriptions, state, 1, STATE_VERSION, NULL, NULL);
+    const struct subscribe_item all = {.kind = SUBSCRIBE_ALL, .id = ROOT_ID};
+    subscriber_allow_absent(subscriber);
+    subscriber_ask(subscriber, all.kind, all.id, 1);
+    subscriber_ask_missed(subscriber, 0, &all, 1, 2);
+    while (subscriber_work(subscriptions, subscriber, state))
+        take_owed(subscriptions, subscriber, records);
     for (uint64_t id = 1; id < ENTRIES_BEFORE; id += 2) /* Their later records come without content. */
-        holder_let_go_content(holds, holder, state, id, UINT64_MAX);
+        subscriber_unsubscribe_content(subscriptions, subscriber, state, id, UINT64_MAX);
     for (int i = 0; i < ENTRIES_AFTER; i++)
-        apply_next(&workload, state, holds, &changes);
-    take_owed(holds, holder, records);
-    holder_free(holds, holder);
-    holds_free(holds);
+        apply_next(&workload, state, subscriptions, &changes);
+    take_owed(subscriptions, subscriber, records);
+    subscriber_free(subscriptions, subscriber);
+    subscriptions_free(subscriptions);
     changes_free(&changes);
     state_free(state);
 }

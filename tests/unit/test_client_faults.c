@@ -429,17 +429,17 @@ static void status(void **state)
 
 /* --- questions over a mount's own link --- */
 
-struct told {
+struct query_item {
     int answers, silences;
     uint32_t leader;
 };
 
 static void on_told(void *arg, const struct message_status *status)
 {
-    struct told *told = arg;
+    struct query_item *item = arg;
     if (status != NULL)
-        told->leader = status->leader;
-    __atomic_add_fetch(status != NULL ? &told->answers : &told->silences, 1, __ATOMIC_RELEASE);
+        item->leader = status->leader;
+    __atomic_add_fetch(status != NULL ? &item->answers : &item->silences, 1, __ATOMIC_RELEASE);
 }
 
 static void await_told(int *count, int wanted)
@@ -455,24 +455,24 @@ static void asked_over_the_link(void **state)
 {
     struct fixture *fixture = *state;
     struct mount mount;
-    struct told told = {0};
+    struct query_item item = {0};
     assert_int_equal(mount_try(&mount, patient(fixture), 10000), ERR_OK);
     for (int i = 0; i < 100; i++)
-        client_ask(mount.client, on_told, &told);
-    await_told(&told.answers, 100);
-    assert_int_equal(told.leader, 1);
+        client_ask(mount.client, on_told, &item);
+    await_told(&item.answers, 100);
+    assert_int_equal(item.leader, 1);
     host_stop(&fixture->host);
     mount_wait(&mount, suspended);
-    client_ask(mount.client, on_told, &told);
-    client_ask(mount.client, on_told, &told);
-    await_told(&told.silences, 2);
+    client_ask(mount.client, on_told, &item);
+    client_ask(mount.client, on_told, &item);
+    await_told(&item.silences, 2);
     host_start(&fixture->host);
     mount_wait(&mount, mount_connected);
-    client_ask(mount.client, on_told, &told);
-    await_told(&told.answers, 101);
-    client_ask(mount.client, on_told, &told);
+    client_ask(mount.client, on_told, &item);
+    await_told(&item.answers, 101);
+    client_ask(mount.client, on_told, &item);
     mount_close(&mount);
-    assert_int_equal(told.answers + told.silences, 104);
+    assert_int_equal(item.answers + item.silences, 104);
 }
 
 int main(void)

@@ -115,16 +115,16 @@ static struct pile answer_of(struct state *state, const struct node *name)
     const struct where at = {node_parent_id(name) == 0 ? ROOT_ID : node_parent_id(name), node_name(name)};
     struct pile answer = {0};
     int code;
-    struct telling *telling = tell_begin(state, PRINCIPAL_REPLICA,
-                                         &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_CONTENT}, &code);
+    struct query_cursor *cursor = query_begin(
+        state, PRINCIPAL_REPLICA, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_CONTENT}, &code);
     assert_int_equal(code, ERR_OK);
     for (bool last = false; !last;) {
         size_t len;
-        assert_int_equal(tell_read(telling, pile_room(&answer, answer.len + PART_BYTES), PART_BYTES, &len, &last),
+        assert_int_equal(query_read(cursor, pile_room(&answer, answer.len + PART_BYTES), PART_BYTES, &len, &last),
                          ERR_OK);
         answer.len += len;
     }
-    tell_end(telling);
+    query_end(cursor);
     return answer;
 }
 

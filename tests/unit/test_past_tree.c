@@ -24,11 +24,11 @@ static struct past_tree *tree_of(struct story *story, const char *path, int want
     size_t len;
     bool last;
     int code;
-    struct telling *telling = tell_begin(story->state, PRINCIPAL_MOUNT, &query, &code);
-    assert_non_null(telling);
-    assert_int_equal(tell_read(telling, room, ROOM, &len, &last), ERR_OK);
+    struct query_cursor *cursor = query_begin(story->state, PRINCIPAL_MOUNT, &query, &code);
+    assert_non_null(cursor);
+    assert_int_equal(query_read(cursor, room, ROOM, &len, &last), ERR_OK);
     assert_true(last);
-    tell_end(telling);
+    query_end(cursor);
     assert_int_equal(past_tree_new((struct bytes){room, len}, &tree), wanted);
     free(room); /* it was copied */
     return tree;
@@ -49,7 +49,7 @@ static void all_names_are_found(void **unused)
     (void)unused;
     struct story *story = story_new();
     char name[32];
-    struct told told;
+    struct query_item item;
     uint32_t count;
     story_version(story, STATE_VERSION);
     story_session(story, 1);
@@ -68,9 +68,9 @@ static void all_names_are_found(void **unused)
         snprintf(name, sizeof name, "d/%d", i);
         const uint32_t at = past_tree_child(tree, 0, name + 2);
         assert_int_not_equal(at, 0);
-        past_tree_get(tree, at, &told);
-        assert_int_equal(told.node.data.len, strlen(name));
-        assert_memory_equal(told.node.data.at, name, strlen(name));
+        past_tree_get(tree, at, &item);
+        assert_int_equal(item.node.data.len, strlen(name));
+        assert_memory_equal(item.node.data.at, name, strlen(name));
         assert_int_equal(past_tree_parent(tree, at), 0);
     }
     const uint32_t *children = past_tree_children(tree, 0, &count);

@@ -14,7 +14,7 @@
 #include "fs/mount/session/readers.h"
 #include "proto/base/limits.h"
 
-enum { PROGRAM = 100, OTHER = 200, KERNEL = 0, MANY = 1000, SOON_US = 10, LATE_US = 10 * SOLO_POLL_US, US = 1000 };
+enum { PROGRAM = 100, OTHER = 200, KERNEL = 0, MANY = 1000, SOON_US = 10, LATE_US = 10 * BUSY_POLL_POLL_US, US = 1000 };
 
 /* For the kernel's clock a deadline after the first has passed, and one after the second never comes. */
 static const uint64_t long_ago_ns = 1, far_ahead_ns = UINT64_MAX / 4;
@@ -79,7 +79,7 @@ static void a_busy_program_is_polled_for_until_its_request_comes(void **state)
     serve_many(PROGRAM, SOON_US);
     assert_in_range(serve(PROGRAM, SOON_US), SOON_US, SOON_US + 1);
     assert_in_range(serve(KERNEL, SOON_US), SOON_US, SOON_US + 1);
-    assert_int_equal(serve(PROGRAM, LATE_US), SOLO_POLL_US);
+    assert_int_equal(serve(PROGRAM, LATE_US), BUSY_POLL_POLL_US);
 }
 
 static void nobody_polls_for_a_slow_program_or_for_several(void **state)
@@ -104,7 +104,7 @@ static void polling_ends_when_the_program_slows_down(void **state)
 {
     (void)state;
     begin_solo(far_ahead_ns);
-    assert_in_range(serve_many(PROGRAM, LATE_US), SOLO_POLL_US, 10 * SOLO_POLL_US);
+    assert_in_range(serve_many(PROGRAM, LATE_US), BUSY_POLL_POLL_US, 10 * BUSY_POLL_POLL_US);
     assert_null(atomic_load(&readers.solo));
 }
 
@@ -115,7 +115,7 @@ static void polling_that_delays_the_program_takes_little_of_the_time(void **stat
     uint64_t polled_us = 0;
     begin_at(far_ahead_ns);
     for (int i = 0; i < 100 * MANY; i++)
-        polled_us += serve(PROGRAM, atomic_load(&readers.solo) ? SOLO_POLL_US + SOON_US : SOON_US);
+        polled_us += serve(PROGRAM, atomic_load(&readers.solo) ? BUSY_POLL_POLL_US + SOON_US : SOON_US);
     assert_in_range(polled_us, 1, (atomic_load(&now_ns) - far_ahead_ns) / US / 50);
 }
 

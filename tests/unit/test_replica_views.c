@@ -25,10 +25,10 @@ static void attach_view(struct probe *probe, const struct host *host, const char
     assert_true(probe_expect(probe, MESSAGE_ATTACHED));
 }
 
-static void ask(struct probe *probe, enum hold_kind kind, uint64_t id, const char *path, uint64_t number)
+static void ask(struct probe *probe, enum subscription_kind kind, uint64_t id, const char *path, uint64_t number)
 {
-    const struct hold_ask list = {kind, id, {path, strlen(path)}, number};
-    probe_send(probe, &(struct message){.kind = MESSAGE_HOLD, .hold = {&list, 1}});
+    const struct subscribe_item list = {kind, id, {path, strlen(path)}, number};
+    probe_send(probe, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {&list, 1}});
 }
 
 /* Whether the records that have come are in order, and end with this answer. */
@@ -68,12 +68,12 @@ static void what_is_not_there_is_answered(void **state)
     probe_attach(&writer, "writer");
     call(&writer, "file");
     attach_view(&mount, host, "mount");
-    ask(&mount, HOLD_NAMES, ROOT_ID, "no/such/place", 1);
+    ask(&mount, SUBSCRIBE_NAMES, ROOT_ID, "no/such/place", 1);
     await_answer(&mount, view, 1);
-    ask(&mount, HOLD_ALL, 123456789, "", 2);
+    ask(&mount, SUBSCRIBE_ALL, 123456789, "", 2);
     await_answer(&mount, view, 2);
     assert_null(node_first_child(state_node(view, ROOT_ID)));
-    ask(&mount, HOLD_NAMES, ROOT_ID, "", 3);
+    ask(&mount, SUBSCRIBE_NAMES, ROOT_ID, "", 3);
     await_answer(&mount, view, 3);
     assert_non_null(node_child(view, state_node(view, ROOT_ID), "file", 4));
     state_free(view);
@@ -85,12 +85,12 @@ static void who_asks_for_too_much_is_refused(void **state)
 {
     struct host *host = *state;
     struct probe mount = {0}, other = {0};
-    struct hold_ask *list = calloc(LIMIT_HOLDS, sizeof *list);
+    struct subscribe_item *list = calloc(LIMIT_SUBSCRIPTIONS, sizeof *list);
     attach_view(&mount, host, "greedy");
-    for (size_t i = 0; i < LIMIT_HOLDS; i++)
-        list[i] = (struct hold_ask){HOLD_NAMES, ROOT_ID, {"", 0}, i + 1};
-    probe_send(&mount, &(struct message){.kind = MESSAGE_HOLD, .hold = {list, LIMIT_HOLDS}});
-    probe_send(&mount, &(struct message){.kind = MESSAGE_HOLD, .hold = {list, LIMIT_HOLDS}});
+    for (size_t i = 0; i < LIMIT_SUBSCRIPTIONS; i++)
+        list[i] = (struct subscribe_item){SUBSCRIBE_NAMES, ROOT_ID, {"", 0}, i + 1};
+    probe_send(&mount, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {list, LIMIT_SUBSCRIPTIONS}});
+    probe_send(&mount, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {list, LIMIT_SUBSCRIPTIONS}});
     assert_true(probe_expect(&mount, MESSAGE_REFUSED));
     assert_int_equal(mount.last.refused.code, ERR_TOO_MANY);
     probe_open(&other, host->address, NULL);
@@ -111,7 +111,7 @@ static void who_takes_nothing_is_left_behind(void **state)
     probe_open(&writer, host->address, NULL);
     probe_attach(&writer, "writer");
     attach_view(&mount, host, "deaf");
-    ask(&mount, HOLD_ALL, ROOT_ID, "", 1);
+    ask(&mount, SUBSCRIBE_ALL, ROOT_ID, "", 1);
     assert_true(probe_expect(&mount, MESSAGE_RECORDS));
     for (int i = 0; i < 24; i++) {
         char path[16];

@@ -86,7 +86,7 @@ static void a_further_name_does_not_replace_its_file(void **unused)
     install(view, one, child(one->state, "a"));
     install(view, other, child(other->state, "a"));
     assert_non_null(child(view, "a"));
-    assert_false(node_is_further(child(view, "a")));
+    assert_false(node_is_hard_link(child(view, "a")));
     assert_int_equal(state_names_here(view), 2);
     state_free(view);
     story_free(one);

@@ -12,44 +12,45 @@
 enum { OLDER_VERSION = STATE_VERSION_LIMITS - 1 };
 
 struct viewer {
-    struct holder *holder;
+    struct subscriber *subscriber;
     struct state *view;
     struct view_step step;
 };
 
 /* Installs all that the viewer is owed. Returns how many bytes that were. */
-static size_t catch_up(struct holds *holds, struct viewer *viewer)
+static size_t catch_up(struct subscriptions *subscriptions, struct viewer *viewer)
 {
-    const struct bytes owed = holder_owed(viewer->holder);
+    const struct bytes owed = subscriber_owed(viewer->subscriber);
     for (size_t done = 0, len; done < owed.len; done += len) {
         const uint8_t *at = (const uint8_t *)owed.at + done;
         assert_int_equal(view_step_len((struct bytes){at, owed.len - done}, &len), ERR_OK);
         assert_int_equal(view_install(viewer->view, (struct bytes){at, len}, &viewer->step), ERR_OK);
     }
-    holder_sent(holds, viewer->holder, owed.len);
+    subscriber_sent(subscriptions, viewer->subscriber, owed.len);
     return owed.len;
 }
 
-static struct viewer open_viewer(struct holds *holds, const struct story *story, uint32_t version)
+static struct viewer open_viewer(struct subscriptions *subscriptions, const struct story *story, uint32_t version)
 {
-    struct viewer viewer = {holder_new(holds, story->state, story->session, version, NULL, NULL), .view = view_new()};
-    catch_up(holds, &viewer);
+    struct viewer viewer = {subscriber_new(subscriptions, story->state, story->session, version, NULL, NULL),
+                            .view = view_new()};
+    catch_up(subscriptions, &viewer);
     return viewer;
 }
 
-static void close_viewer(struct holds *holds, struct viewer *viewer)
+static void close_viewer(struct subscriptions *subscriptions, struct viewer *viewer)
 {
-    holder_free(holds, viewer->holder);
+    subscriber_free(subscriptions, viewer->subscriber);
     view_step_free(&viewer->step);
     state_free(viewer->view);
 }
 
-static void apply_held(struct story *story, struct holds *holds, struct request request)
+static void apply_held(struct story *story, struct subscriptions *subscriptions, struct request request)
 {
-    state_watch(story->state, holds_touches(holds));
+    state_watch(story->state, subscriptions_touches(subscriptions));
     story_apply(story, request);
     const struct entry entry = {story->result.zxid, .session = story->session, .number = story->changes.number};
-    holds_applied(holds, story->state, &entry, &story->result, &story->changes);
+    subscriptions_applied(subscriptions, story->state, &entry, &story->result, &story->changes);
 }
 
 static struct request limit_request(uint64_t bytes)
@@ -65,23 +66,24 @@ static struct request create_request(const char *path)
 static void expect_refusal(uint32_t version, int code, uint64_t room)
 {
     struct story *story = story_new();
-    struct holds *holds = holds_new();
+    struct subscriptions *subscriptions = subscriptions_new();
     struct result kept;
     story_version(story, STATE_VERSION);
     story_session(story, 1);
-    struct viewer viewer = open_viewer(holds, story, version);
-    apply_held(story, holds, limit_request(1));
-    apply_held(story, holds, create_request("f"));
-    catch_up(holds, &viewer);
+    struct viewer viewer = open_viewer(subscriptions, story, version);
+    apply_held(story, subscriptions, limit_request(1));
+    apply_held(story, subscriptions, create_request("f"));
+    catch_up(subscriptions, &viewer);
     assert_int_equal(viewer.step.result.code, code);
     assert_int_equal(state_tree_room(viewer.view), room);
-    close_viewer(holds, &viewer);
-    viewer = open_viewer(holds, story, version); /* The result also comes with the session, after a reconnect. */
+    close_viewer(subscriptions, &viewer);
+    viewer =
+        open_viewer(subscriptions, story, version); /* The result also comes with the session, after a reconnect. */
     assert_true(state_result(viewer.view, story->session, story->changes.number, &kept));
     assert_int_equal(kept.code, code);
     assert_int_equal(state_tree_room(viewer.view), room);
-    close_viewer(holds, &viewer);
-    holds_free(holds);
+    close_viewer(subscriptions, &viewer);
+    subscriptions_free(subscriptions);
     story_free(story);
 }
 
@@ -96,24 +98,24 @@ static void an_idle_mount_is_told_only_when_room_is_short(void **state)
 {
     (void)state;
     struct story *story = story_new();
-    struct holds *holds = holds_new();
+    struct subscriptions *subscriptions = subscriptions_new();
     story_version(story, STATE_VERSION);
-    apply_held(story, holds, limit_request(100 * (uint64_t)MIB));
+    apply_held(story, subscriptions, limit_request(100 * (uint64_t)MIB));
     story_session(story, 1);
-    struct viewer idle = open_viewer(holds, story, STATE_VERSION);
+    struct viewer idle = open_viewer(subscriptions, story, STATE_VERSION);
     story_session(story, 2);
-    apply_held(story, holds, create_request("f"));
-    assert_int_equal(catch_up(holds, &idle), 0);
-    apply_held(story, holds, limit_request(state_tree_bytes(story->state)));
-    catch_up(holds, &idle);
+    apply_held(story, subscriptions, create_request("f"));
+    assert_int_equal(catch_up(subscriptions, &idle), 0);
+    apply_held(story, subscriptions, limit_request(state_tree_bytes(story->state)));
+    catch_up(subscriptions, &idle);
     assert_int_equal(state_tree_room(idle.view), 0);
-    apply_held(story, holds,
+    apply_held(story, subscriptions,
                (struct request){.kind = OP_DELETE, .delete = {story_at("f"), .version = NO_VERSION_CHECK}});
-    catch_up(holds, &idle);
+    catch_up(subscriptions, &idle);
     assert_true(state_tree_room(idle.view) > 0);
     assert_int_equal(state_tree_room(idle.view), state_tree_room(story->state));
-    close_viewer(holds, &idle);
-    holds_free(holds);
+    close_viewer(subscriptions, &idle);
+    subscriptions_free(subscriptions);
     story_free(story);
 }
 

@@ -122,7 +122,7 @@ uint64_t noted_run(struct port *port, uint64_t now_ms, size_t budget, bool *more
             poll(&(struct pollfd){.fd = turns.from, .events = POLLIN}, 1, -1);
         else
             turns.phase = (enum phase)next;
-    if (got == 0 && zk_port_clients(turns.replica->zk->port) == 0)
+    if (got == 0 && zk_port_clients(turns.replica->zookeeper.server->port) == 0)
         replica_stop(turns.replica);
     turns.looked_ms = worked_ms();
     return real_run(port, now_ms, budget, more);
@@ -132,7 +132,7 @@ static void on_ready(void *arg, uint16_t port)
 {
     struct turns *of = arg;
     (void)port;
-    of->clients = start_clients(zk_port_number(of->replica->zk->port, false), &of->from);
+    of->clients = start_clients(zk_port_number(of->replica->zookeeper.server->port, false), &of->from);
 }
 
 /* One replica, until its clients have come and gone. */

@@ -9,7 +9,7 @@ struct client_handover;
 
 enum { SERVER_ADDRESS_BYTES = 128 };
 
-struct server {
+struct server_entry {
     char address[SERVER_ADDRESS_BYTES];
     uint64_t not_before_ms; /* it refused us: leave it alone until then */
     bool gone;              /* it is no member any more: forgotten once it is left */
@@ -17,7 +17,7 @@ struct server {
 
 /* The replicas to which a client may attach (fs/client/servers.h). */
 struct servers {
-    struct server list[LIMIT_SERVERS];
+    struct server_entry list[LIMIT_SERVERS];
     size_t count, current;
 };
 

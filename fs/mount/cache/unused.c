@@ -116,7 +116,7 @@ void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid)
     }
     client_unlock(mount->client);
     for (size_t i = 0; i < count; i++)
-        client_hold_ahead(mount->client, ids[i]);
+        client_subscribe_ahead(mount->client, ids[i]);
 }
 
 /* --- changes by other hosts --- */
@@ -169,7 +169,7 @@ static void hold_moved(struct mount *mount, const struct change *change)
     struct node_stat to;
     if (change->kind == CHANGE_RENAME && change->parent != change->to_parent &&
         inodes_known(mount->inodes, change->id) && mount_stat(mount, change->to_parent, &to) == ERR_OK && to.partial)
-        client_hold(mount->client, HOLD_NODE, change->id, ignore_answer, NULL);
+        client_subscribe(mount->client, SUBSCRIBE_NODE, change->id, ignore_answer, NULL);
 }
 
 void unused_changed(struct mount *mount, const struct changes *changes)
@@ -303,7 +303,7 @@ static void set_needed(struct unused *unused, uint64_t id, bool is_needed)
     }
     if (needed || !is_needed)
         return;
-    if (HASH_COUNT(unused->needed) >= LIMIT_HOLDS) /* Some records may be for directories that are gone. */
+    if (HASH_COUNT(unused->needed) >= LIMIT_SUBSCRIPTIONS) /* Some records may be for directories that are gone. */
         forget_all_needed(unused);
     needed = mem_new(sizeof *needed);
     needed->id = id;
@@ -335,7 +335,7 @@ static void note_forgotten(struct mount *mount, uint64_t id)
     client_unlock(mount->client);
 }
 
-void unused_let_go(struct mount *mount)
+void unused_unsubscribe(struct mount *mount)
 {
     struct unused *unused = mount->unused;
     size_t count;
@@ -348,6 +348,6 @@ void unused_let_go(struct mount *mount)
         note_forgotten(mount, forgotten[i]);
     free(forgotten);
     if (unused->ahead.count)
-        client_let_go(mount->client, unused->ahead.list, unused->ahead.count, is_unused, mount);
+        client_unsubscribe(mount->client, unused->ahead.list, unused->ahead.count, is_unused, mount);
     unused->ahead.count = 0;
 }

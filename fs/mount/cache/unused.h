@@ -1,7 +1,7 @@
 /* unused.h - the policy for directories that no local process uses. It decides which are read ahead, and from which the
  * mount unsubscribes, so that other hosts' changes to them cost this host nothing.
  *
- * With each listing a replica sends a little of what is below (HOLDS_AHEAD_BYTES). A thread that goes from one
+ * With each listing a replica sends a little of what is below (SUBSCRIPTIONS_AHEAD_BYTES). A thread that goes from one
  * directory to its sibling again and again is walking the tree, so the next siblings are requested while it reads: one
  * more with each step, up to WALK_AHEAD.
  *
@@ -31,6 +31,6 @@ void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid);
 /* Counts other hosts' changes, which the tree already shows. */
 void unused_changed(struct mount *mount, const struct changes *changes);
 /* Unsubscribes from what the kernel has forgotten since the last call, and asks the kernel to forget more. */
-void unused_let_go(struct mount *mount);
+void unused_unsubscribe(struct mount *mount);
 
 #endif

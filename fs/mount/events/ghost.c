@@ -73,7 +73,7 @@ static bool set_kind(const struct change *change, struct ghost_change *to)
     return false;
 }
 
-static uint64_t further_name(const struct change *change)
+static uint64_t hard_link(const struct change *change)
 {
     return change->name_id == change->id ? 0 : change->name_id;
 }
@@ -83,7 +83,7 @@ static struct ghost_change ghost_of(const struct change *change, uint64_t zxid)
     return (struct ghost_change){.zxid = zxid,
                                  .node_kind = change->node_kind,
                                  .id = change->id,
-                                 .name_id = further_name(change),
+                                 .name_id = hard_link(change),
                                  .parent = change->parent,
                                  .to_parent = change->to_parent,
                                  .name = change->name ? change->name : "",
@@ -160,7 +160,7 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     set_hidden(ghosts, change, &ghost, hidden_name);
     if (replaced) {
         ghost.other = change->id;
-        ghost.other_name_id = further_name(change);
+        ghost.other_name_id = hard_link(change);
         ghost.other_kind = change->node_kind;
         ghost.linked = change->linked;
     }
@@ -168,7 +168,7 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     if (exchange) {
         ghost.kind = GHOST_EXCHANGE;
         ghost.other = next->id;
-        ghost.other_name_id = further_name(next);
+        ghost.other_name_id = hard_link(next);
         ghost.other_kind = next->node_kind;
     }
     if (told)

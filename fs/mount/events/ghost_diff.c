@@ -105,7 +105,7 @@ static bool slot_same(const struct slot *a, const struct slot *b)
 
 /* --- records --- */
 
-static uint64_t further_name(const struct record *record)
+static uint64_t hard_link(const struct record *record)
 {
     return record->id == record->znode ? 0 : record->id;
 }
@@ -332,7 +332,7 @@ static bool told_place(struct ghost_diff *diff, uint64_t id, struct slot *to, st
         *late = (struct ghost_change){.kind = GHOST_RENAME,
                                       .node_kind = record->kind,
                                       .id = record->znode,
-                                      .name_id = further_name(record),
+                                      .name_id = hard_link(record),
                                       .parent = (*spent)->parent,
                                       .name = (*spent)->name,
                                       .to_parent = to->parent};
@@ -542,7 +542,7 @@ static void give(struct ghost_diff *diff, struct record *record, struct ghost_ch
     *change = (struct ghost_change){.kind = kind_of(record),
                                     .node_kind = record->kind,
                                     .id = record->znode,
-                                    .name_id = further_name(record),
+                                    .name_id = hard_link(record),
                                     .parent = from->parent,
                                     .name = diff->spent[0]->name,
                                     .data = record->data,

@@ -78,7 +78,7 @@ static void add_files(struct mount *mount, const struct node *directory, struct 
 {
     for (const struct node *file = node_first_child(directory); file; file = node_next_sibling(file)) {
         const uint64_t id = node_own_id(file);
-        if (node_is_further(file) || !node_is_large_file(file) || data_is_absent(node_data(file)) ||
+        if (node_is_hard_link(file) || !node_is_large_file(file) || data_is_absent(node_data(file)) ||
             client_keeps(mount->client, file))
             continue;
         if (!is_closed(mount, id)) {
@@ -112,17 +112,17 @@ static bool drop_down_to(struct mount *mount, uint64_t wanted_bytes)
         qsort(found.list, found.count, sizeof *found.list, compare_opened);
     uint64_t *ids = mem_array(found.count + 1, sizeof *ids);
     size_t count = 0;
-    for (; count < found.count && count < LIMIT_HOLDS && bytes > wanted_bytes; count++) {
+    for (; count < found.count && count < LIMIT_SUBSCRIPTIONS && bytes > wanted_bytes; count++) {
         ids[count] = found.list[count].id;
         bytes -= found.list[count].bytes;
     }
     if (count)
-        client_let_go_content(mount->client, ids, count, is_closed, mount);
+        client_unsubscribe_content(mount->client, ids, count, is_closed, mount);
     for (size_t i = 0; i < count; i++)
         inode_follow(mount, ids[i]);
     free(ids);
     free(found.list);
-    return found.has_open || count == LIMIT_HOLDS;
+    return found.has_open || count == LIMIT_SUBSCRIPTIONS;
 }
 
 static uint64_t view_bytes(struct mount *mount)
@@ -133,7 +133,7 @@ static uint64_t view_bytes(struct mount *mount)
 }
 
 /* A scan takes time in proportion to the view, so the next one waits until the view has grown by an eighth. */
-void contents_let_go(struct mount *mount)
+void contents_drop(struct mount *mount)
 {
     struct contents *contents = mount->contents;
     const uint64_t bytes = view_bytes(mount);

@@ -20,6 +20,6 @@ void content_unpin(struct mount *mount, uint64_t id);
 bool content_is_absent(struct mount *mount, uint64_t id);
 
 /* Drops content if the view is too large. The client thread calls it when it is idle. */
-void contents_let_go(struct mount *mount);
+void contents_drop(struct mount *mount);
 
 #endif

@@ -114,10 +114,10 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
     if (!control_is(ino))
         /* This precedes the reply, after which the caller may open the next directory. */
         unused_read_ahead(mount, id, fuse_req_ctx(req)->pid);
-    if (control_is(ino) || !hold_lacks(mount, id, NEED_NAMES))
+    if (control_is(ino) || !view_lacks(mount, id, NEED_NAMES))
         open_listed(req, ino, fi);
     else
-        hold_submit(call_opening(hold_call(req, open_held), ino, fi), id, NEED_NAMES);
+        subscribe_submit(call_opening(subscribe_call(req, open_held), ino, fi), id, NEED_NAMES);
 }
 
 static void open_synced(struct call *call)
@@ -136,7 +136,7 @@ void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_names(req, ino, fi);
         return;
     }
-    call_sync(call_opening(hold_call(req, open_synced), ino, fi));
+    call_sync(call_opening(subscribe_call(req, open_synced), ino, fi));
 }
 
 void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)

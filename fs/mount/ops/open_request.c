@@ -94,7 +94,7 @@ static void open_with_content(fuse_req_t req, struct opening *opening)
     const fuse_ino_t ino = opening->ino;
     content_pin(mount, ino);
     if (content_is_absent(mount, ino))
-        call_hold(carry(call_new(req, finish_content), opening), HOLD_CONTENT, ino);
+        call_hold(carry(call_new(req, finish_content), opening), SUBSCRIBE_CONTENT, ino);
     else
         open_now(req, opening);
     content_unpin(mount, ino);
@@ -115,8 +115,8 @@ static void open_with_sums(fuse_req_t req, struct opening *opening)
     enum control kind = control_is(opening->ino) ? control_kind(opening->ino) : CONTROL_NONE;
     bool sums = kind == CONTROL_STAT || (kind == CONTROL_QUOTA && writes);
     bool room = writes && (kind == CONTROL_NONE || kind == CONTROL_DATA);
-    if ((sums || room) && hold_lacks(mount, id, sums ? NEED_SUMS : NEED_ROOM))
-        hold_submit(carry(call_new(req, finish_sums), opening), id, NEED_SUMS);
+    if ((sums || room) && view_lacks(mount, id, sums ? NEED_SUMS : NEED_ROOM))
+        subscribe_submit(carry(call_new(req, finish_sums), opening), id, NEED_SUMS);
     else
         open_with_content(req, opening);
 }
@@ -271,7 +271,7 @@ static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_in
     if (open_writes(fi->flags))
         open_to_write(req, &opening);
     else if (mount_of(req)->linearizable)
-        call_sync(carry(hold_call(req, open_synced), &opening));
+        call_sync(carry(subscribe_call(req, open_synced), &opening));
     else
         open_with_sums(req, &opening);
 }
@@ -290,7 +290,7 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     }
     files_wait_closing(mount_of(req)->files, ino);
     if (reads && open_must_wait(req, ino))
-        open_wait(call_opening(hold_call(req, open_waited), ino, fi));
+        open_wait(call_opening(subscribe_call(req, open_waited), ino, fi));
     else
         begin_open(req, ino, fi);
 }

@@ -22,43 +22,43 @@ static const struct fuse_lowlevel_ops *living;
 
 /* Gets the node of the call's inode. Replies with an error and returns false if the inode came from another worker that
  * knew more names in this past. */
-static bool get_told(const struct past_call *call, const struct past_tree *tree, struct told *told)
+static bool get_told(const struct past_call *call, const struct past_tree *tree, struct query_item *item)
 {
     const bool found = past_at(call->ino) < past_tree_names(tree);
     if (found)
-        past_tree_get(tree, past_at(call->ino), told);
+        past_tree_get(tree, past_at(call->ino), item);
     else
         reply_inode_code(call->req, ERR_NO_NODE);
     return found;
 }
 
 /* Checks permissions if the kernel does not. */
-static int check_access(fuse_req_t req, const struct told *told, int mask)
+static int check_access(fuse_req_t req, const struct query_item *item, int mask)
 {
-    return mount_of(req)->kernel_permissions ? ERR_OK : access_allowed(req, &told->node.stat, mask);
+    return mount_of(req)->kernel_permissions ? ERR_OK : access_allowed(req, &item->node.stat, mask);
 }
 
 /* Returns a file's content. The text of a file in .pact may be stored in `room`. */
-static struct bytes content_of(fuse_ino_t ino, const struct told *told, char room[CONTROL_TEXT_BYTES])
+static struct bytes content_of(fuse_ino_t ino, const struct query_item *item, char room[CONTROL_TEXT_BYTES])
 {
     const enum control kind = past_control(ino);
     if (kind == CONTROL_NONE || kind == CONTROL_DATA)
-        return told->node.data;
-    return (struct bytes){room, control_node_text(kind, told->node.policy, &told->node.stat, room)};
+        return item->node.data;
+    return (struct bytes){room, control_node_text(kind, item->node.policy, &item->node.stat, room)};
 }
 
 /* `ino` must belong to the same past as the call's inode. */
 static void get_attr_of(const struct past_call *call, const struct past_tree *tree, fuse_ino_t ino, struct stat *attr)
 {
-    struct told told;
+    struct query_item item;
     struct stat directory;
     char room[CONTROL_TEXT_BYTES];
-    past_tree_get(tree, past_at(ino), &told);
-    inode_attr(mount_of(call->req), &told.node.stat, attr);
+    past_tree_get(tree, past_at(ino), &item);
+    inode_attr(mount_of(call->req), &item.node.stat, attr);
     if (past_control(ino)) {
         directory = *attr;
         const bool is_file = past_control(ino) != CONTROL_DIRECTORY;
-        control_describe(past_control(ino), &directory, is_file ? content_of(ino, &told, room).len : 0, attr);
+        control_describe(past_control(ino), &directory, is_file ? content_of(ino, &item, room).len : 0, attr);
     }
     attr->st_ino = ino;
 }
@@ -74,7 +74,7 @@ static fuse_ino_t ino_at(const struct past_call *call, const struct past_tree *t
  * control files that describe the past znode. */
 static const char *entry_at(const struct past_call *call, const struct past_tree *tree, uint64_t i, fuse_ino_t *ino)
 {
-    struct told told;
+    struct query_item item;
     uint32_t count;
     const uint32_t directory = past_at(call->ino), *children = past_tree_children(tree, directory, &count);
     const bool is_control = past_control(call->ino) != CONTROL_NONE;
@@ -89,9 +89,9 @@ static const char *entry_at(const struct past_call *call, const struct past_tree
     }
     if (i - 2 >= count)
         return NULL;
-    past_tree_get(tree, children[i - 2], &told);
+    past_tree_get(tree, children[i - 2], &item);
     *ino = ino_at(call, tree, children[i - 2]);
-    return told.node.name.at;
+    return item.node.name.at;
 }
 
 /* Returns the inode of call->name, or 0 if there is none. */
@@ -128,10 +128,10 @@ static void answer_moment(const struct past_call *call, const struct past_tree *
 
 static void answer_lookup(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
-    if (!get_told(call, tree, &told))
+    struct query_item item;
+    if (!get_told(call, tree, &item))
         return;
-    const int code = check_access(call->req, &told, X_OK);
+    const int code = check_access(call->req, &item, X_OK);
     const fuse_ino_t ino = find_name(call, tree);
     if (code != ERR_OK || !ino)
         reply_code(call->req, code != ERR_OK ? code : ERR_NO_NODE);
@@ -141,9 +141,9 @@ static void answer_lookup(const struct past_call *call, const struct past_tree *
 
 static void answer_getattr(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     struct stat attr;
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
     get_attr_of(call, tree, call->ino, &attr);
     fuse_reply_attr(call->req, &attr, KEEP_S);
@@ -151,19 +151,19 @@ static void answer_getattr(const struct past_call *call, const struct past_tree 
 
 static void answer_access(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
-    if (get_told(call, tree, &told))
-        reply_code(call->req, call->mask & W_OK ? ERR_READ_ONLY : check_access(call->req, &told, call->mask));
+    struct query_item item;
+    if (get_told(call, tree, &item))
+        reply_code(call->req, call->mask & W_OK ? ERR_READ_ONLY : check_access(call->req, &item, call->mask));
 }
 
 static void answer_readlink(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     char target[LIMIT_PATH_BYTES + 1];
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
-    const size_t len = told.node.data.len < sizeof target ? told.node.data.len : sizeof target - 1;
-    memcpy(target, told.node.data.at, len);
+    const size_t len = item.node.data.len < sizeof target ? item.node.data.len : sizeof target - 1;
+    memcpy(target, item.node.data.at, len);
     target[len] = 0;
     fuse_reply_readlink(call->req, target);
 }
@@ -172,13 +172,13 @@ static void answer_readlink(const struct past_call *call, const struct past_tree
 
 static void answer_open(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     /* No handle is needed, because the inode identifies the content. */
     struct fuse_file_info fi = {.flags = call->mask};
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
-    int code = check_access(call->req, &told, R_OK);
-    if (code == ERR_OK && !told.node.has_content) /* The key may see the name, but not the content. */
+    int code = check_access(call->req, &item, R_OK);
+    if (code == ERR_OK && !item.node.has_content) /* The key may see the name, but not the content. */
         code = ERR_ACCESS;
     if (code != ERR_OK)
         reply_code(call->req, code);
@@ -188,11 +188,11 @@ static void answer_open(const struct past_call *call, const struct past_tree *tr
 
 static void answer_read(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     char room[CONTROL_TEXT_BYTES];
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
-    const struct bytes data = content_of(call->ino, &told, room);
+    const struct bytes data = content_of(call->ino, &item, room);
     const size_t from = (size_t)call->offset < data.len ? (size_t)call->offset : data.len;
     const size_t len = data.len - from < call->size ? data.len - from : call->size;
     fuse_reply_buf(call->req, (const char *)data.at + from, len);
@@ -201,10 +201,10 @@ static void answer_read(const struct past_call *call, const struct past_tree *tr
 /* Offsets are those of entry_at. */
 static void answer_readdir(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     fuse_ino_t ino;
     size_t len = 0;
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
     char *buffer = mem_alloc(call->size);
     for (uint64_t i = (uint64_t)call->offset;; i++) {
@@ -226,12 +226,12 @@ static void answer_readdir(const struct past_call *call, const struct past_tree 
 
 static void answer_getxattr(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     struct bytes name, value;
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
-    const int code = past_control(call->ino) ? ERR_NO_XATTR : check_access(call->req, &told, R_OK);
-    for (struct bytes left = told.node.xattrs; code == ERR_OK && told_xattr(&left, &name, &value);) {
+    const int code = past_control(call->ino) ? ERR_NO_XATTR : check_access(call->req, &item, R_OK);
+    for (struct bytes left = item.node.xattrs; code == ERR_OK && item_next_xattr(&left, &name, &value);) {
         if (bytes_are(name, call->name)) {
             reply_xattr(call->req, value.at, value.len, call->size);
             return;
@@ -242,19 +242,19 @@ static void answer_getxattr(const struct past_call *call, const struct past_tree
 
 static void answer_listxattr(const struct past_call *call, const struct past_tree *tree)
 {
-    struct told told;
+    struct query_item item;
     struct bytes name, value;
     size_t len = 0;
-    if (!get_told(call, tree, &told))
+    if (!get_told(call, tree, &item))
         return;
-    char *names = mem_alloc(told.node.xattrs.len + 1);
-    for (struct bytes left = told.node.xattrs; told_xattr(&left, &name, &value);) {
+    char *names = mem_alloc(item.node.xattrs.len + 1);
+    for (struct bytes left = item.node.xattrs; item_next_xattr(&left, &name, &value);) {
         /* The NUL fits, because each packed attribute also has length fields. */
         memcpy(names + len, name.at, name.len);
         names[len + name.len] = 0;
         len += name.len + 1;
     }
-    const bool has_none = told.node.stat.kind == KIND_SYMLINK || told.node.stat.special || past_control(call->ino);
+    const bool has_none = item.node.stat.kind == KIND_SYMLINK || item.node.stat.special || past_control(call->ino);
     reply_xattr(call->req, names, has_none ? 0 : len, call->size);
     free(names);
 }

@@ -126,15 +126,15 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
     struct mount *mount = mount_of(req);
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
     if (control_is(ino) || !has_prefix(name, VIRTUAL) || mount_ghost(mount, req) ||
-        !hold_lacks(mount, id, NEED_NAMES)) {
+        !view_lacks(mount, id, NEED_NAMES)) {
         read_xattr(req, ino, name, size);
         return;
     }
-    struct call *call = hold_call(req, read_xattr_held);
+    struct call *call = subscribe_call(req, read_xattr_held);
     call->parent = ino;
     call->finish_value = (int)size;
     call_set_name(call, name);
-    hold_submit(call, id, NEED_NAMES);
+    subscribe_submit(call, id, NEED_NAMES);
 }
 
 /* A list of names, each with its NUL, may take LIMIT_XATTRS_BYTES plus room for the virtual names. */

@@ -52,9 +52,9 @@ struct pasts {
     int code;
     uint64_t zxid;
     struct past_tree *tree;
-    struct bytes way; /* Owned. */
-    struct told told; /* The answer for pasts_ask. */
-    uint64_t drops;   /* counts calls of pasts_drop */
+    struct bytes way;       /* Owned. */
+    struct query_item item; /* The answer for pasts_ask. */
+    uint64_t drops;         /* counts calls of pasts_drop */
     uint64_t reasons, reason_ms;
 };
 
@@ -279,7 +279,7 @@ static void take_past(void *arg, const struct client_answer *answer)
 {
     struct pasts *pasts = arg;
     struct bytes nodes = answer->records, rest = nodes;
-    for (struct told told; answer->code == ERR_OK && told_next(&rest, &told) && told.kind == TOLD_WAY;)
+    for (struct query_item item; answer->code == ERR_OK && query_next_item(&rest, &item) && item.kind == ITEM_WAY;)
         nodes = rest;
     const size_t way_len = answer->records.len - nodes.len;
     pasts->way = (struct bytes){mem_copy(answer->records.at, way_len), way_len};
@@ -291,7 +291,7 @@ static void take_present(void *arg, const struct client_answer *answer)
 {
     struct pasts *pasts = arg;
     struct bytes records = answer->records;
-    note_answer(pasts, answer->code == ERR_OK && !told_next(&records, &pasts->told) ? ERR_CORRUPT : answer->code);
+    note_answer(pasts, answer->code == ERR_OK && !query_next_item(&records, &pasts->item) ? ERR_CORRUPT : answer->code);
 }
 
 static void close_client(struct pasts *pasts)
@@ -324,12 +324,12 @@ static int ask_replica(struct pasts *pasts, const struct query *query, client_an
     return code != ERR_OK ? code : pasts->code;
 }
 
-int pasts_ask(struct pasts *pasts, const struct query *query, struct told *told)
+int pasts_ask(struct pasts *pasts, const struct query *query, struct query_item *item)
 {
     pthread_mutex_lock(&pasts->mutex);
     const int code = pasts->stopping ? ERR_UNREACHABLE : ask_replica(pasts, query, take_present);
     pthread_mutex_unlock(&pasts->mutex);
-    *told = pasts->told;
+    *item = pasts->item;
     return code;
 }
 

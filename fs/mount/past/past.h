@@ -28,7 +28,7 @@ fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
 struct past_look {
     struct pasts *pasts;
     uint64_t directory;           /* The id of the directory in the current tree. */
-    struct bytes way;             /* The TOLD_WAY records of the directories that were above it. */
+    struct bytes way;             /* The ITEM_WAY records of the directories that were above it. */
     const struct past_tree *tree; /* NULL if the directory did not exist at that moment. */
 };
 
@@ -60,7 +60,7 @@ void pasts_answer(struct pasts *pasts, const struct past_call *call);
 void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_call *call);
 /* Runs a query on the current tree and waits for it. Only past_call.check may call it. *told gets the answer's first
  * record, whose strings must not be read. Returns ERR_OK or the code of the answer. */
-int pasts_ask(struct pasts *pasts, const struct query *query, struct told *told);
+int pasts_ask(struct pasts *pasts, const struct query *query, struct query_item *item);
 /* Visits the moments of a directory that are kept. */
 void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg, const char *name, fuse_ino_t ino),
                 void *arg);

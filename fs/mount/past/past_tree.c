@@ -40,14 +40,14 @@ static uint32_t find_parent(const struct past_tree *tree, uint64_t id)
     return at;
 }
 
-static void add_told(struct past_tree *tree, const struct told *told, uint32_t record)
+static void add_told(struct past_tree *tree, const struct query_item *item, uint32_t record)
 {
-    const struct node_stat *stat = &told->node.stat;
+    const struct node_stat *stat = &item->node.stat;
     const uint32_t parent = tree->count == 0 ? NOWHERE : find_parent(tree, stat->parent);
     if (tree->count > 0 && (parent == NOWHERE || stat->unborn_of != 0)) /* An unborn file was not visible yet. */
         return;
     tree->names[tree->count] = (struct name){
-        .id = stat->id, .text = told->node.name.at, .record = record, .parent = parent, .node = tree->count};
+        .id = stat->id, .text = item->node.name.at, .record = record, .parent = parent, .node = tree->count};
     tree->sum = tree->sum * 31 + stat->id;
     tree->count++;
 }
@@ -93,9 +93,9 @@ static void sort_children(struct past_tree *tree)
 
 int past_tree_new(struct bytes records, struct past_tree **made)
 {
-    struct told told;
+    struct query_item item;
     size_t count = 0;
-    for (struct bytes left = records; told_next(&left, &told);)
+    for (struct bytes left = records; query_next_item(&left, &item);)
         count++;
     struct past_tree *tree = malloc(sizeof *tree + records.len);
     assert(tree && records.len < UINT32_MAX);
@@ -105,11 +105,11 @@ int past_tree_new(struct bytes records, struct past_tree **made)
     if (records.len)
         memcpy(tree->records, records.at, records.len);
     struct bytes left = {tree->records, tree->len};
-    for (uint32_t record = 0; told_next(&left, &told); record = (uint32_t)(tree->len - left.len))
-        add_told(tree, &told, record);
+    for (uint32_t record = 0; query_next_item(&left, &item); record = (uint32_t)(tree->len - left.len))
+        add_told(tree, &item, record);
     if (tree->count)
-        past_tree_get(tree, 0, &told);
-    if (!tree->count || told.node.stat.kind != KIND_DIRECTORY) {
+        past_tree_get(tree, 0, &item);
+    if (!tree->count || item.node.stat.kind != KIND_DIRECTORY) {
         past_tree_unref(tree);
         return ERR_NO_NODE;
     }
@@ -153,11 +153,11 @@ uint64_t past_tree_sum(const struct past_tree *tree)
     return tree->sum;
 }
 
-void past_tree_get(const struct past_tree *tree, uint32_t at, struct told *told)
+void past_tree_get(const struct past_tree *tree, uint32_t at, struct query_item *item)
 {
     const uint32_t record = tree->names[at].record;
     struct bytes left = {tree->records + record, tree->len - record};
-    bool whole = told_next(&left, told);
+    bool whole = query_next_item(&left, item);
     assert(whole);
 }
 

@@ -21,7 +21,7 @@ size_t past_tree_bytes(const struct past_tree *tree); /* the memory that it take
 uint64_t past_tree_sum(const struct past_tree *tree);
 
 /* Returns the replica's record of a name in *told, which borrows from the tree. */
-void past_tree_get(const struct past_tree *tree, uint32_t at, struct told *told);
+void past_tree_get(const struct past_tree *tree, uint32_t at, struct query_item *item);
 /* Returns the number of the file's first name, so that hard links share one node. */
 uint32_t past_tree_node(const struct past_tree *tree, uint32_t at);
 /* Returns the number of the file's next name, or 0 after the last. */

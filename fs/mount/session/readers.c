@@ -7,13 +7,13 @@
 #include "proto/base/limits.h"
 #include "replica/os/clock.h"
 
-/* A request that follows a reply at once earns 1 credit. A late one costs more, because a whole SOLO_POLL_US of polling
- * was wasted on it. The few requests of a ghost between those of a busy program must not end the polling. */
+/* A request that follows a reply at once earns 1 credit. A late one costs more, because a whole BUSY_POLL_POLL_US of
+ * polling was wasted on it. The few requests of a ghost between those of a busy program must not end the polling. */
 enum { CREDIT_TO_BEGIN = 32, CREDIT_MAX = 64, COST_OF_LATE = 8, COST_OF_OTHER = 4 };
 
-static const uint64_t poll_ns = SOLO_POLL_US * UINT64_C(1000);
-static const uint64_t watch_ns = SOLO_WATCH_MS * UINT64_C(1000000);
-static const uint64_t rest_ns = SOLO_REST_MS * UINT64_C(1000000);
+static const uint64_t poll_ns = BUSY_POLL_POLL_US * UINT64_C(1000);
+static const uint64_t watch_ns = BUSY_POLL_WATCH_MS * UINT64_C(1000000);
+static const uint64_t rest_ns = BUSY_POLL_REST_MS * UINT64_C(1000000);
 
 static _Thread_local bool is_reader; /* Its address also identifies the thread. */
 
@@ -25,7 +25,7 @@ void readers_init(struct readers *readers)
 
 /* Ends the busy polling, and suspends it for a while. The polling itself may be the cause, because it delays a program
  * that shares a processor with the polling thread. */
-static void end_solo(struct readers *readers)
+static void end_busy_poll(struct readers *readers)
 {
     atomic_store(&readers->credit, 0);
     if (!atomic_exchange(&readers->solo, NULL))
@@ -44,7 +44,7 @@ static void stand_by(struct readers *readers)
         const unsigned requests = atomic_load(&readers->requests);
         const struct timespec until = clock_at_ns(clock_ns() + watch_ns);
         if (sem_clockwait(&readers->called, CLOCK_MONOTONIC, &until) && atomic_load(&readers->requests) == requests)
-            end_solo(readers);
+            end_busy_poll(readers);
     }
     atomic_fetch_sub(&readers->standing, 1);
 }
@@ -83,7 +83,7 @@ static void charge(struct readers *readers, uint32_t caller, unsigned cost)
     }
     if (caller)
         atomic_store(&readers->caller, caller);
-    end_solo(readers);
+    end_busy_poll(readers);
 }
 
 static void reward(struct readers *readers, uint64_t now_ns)

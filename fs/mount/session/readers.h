@@ -7,7 +7,7 @@
  *
  * Requests that follow a reply at once earn the credit for a solo. Late requests, and those of other programs, use it
  * up. A pause ends a solo too. A handler that blocks looks like a pause, so it holds up other requests for at most
- * twice SOLO_WATCH_MS. */
+ * twice BUSY_POLL_WATCH_MS. */
 #ifndef PACT_READERS_H
 #define PACT_READERS_H
 

@@ -108,8 +108,8 @@ static void on_idle(void *arg)
         outage_look(&serving->outage, mount->client);
     if (!ghosts || !ghosts_caught_up(ghosts))
         return;
-    contents_let_go(mount);
-    unused_let_go(mount);
+    contents_drop(mount);
+    unused_unsubscribe(mount);
 }
 
 static void on_missed(void *arg, const struct changes *changes)

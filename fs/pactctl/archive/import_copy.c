@@ -82,13 +82,13 @@ static int copy_znode(struct import_copy *copy, struct where at, const struct no
     return copy_apply(copy, &attributes, NULL);
 }
 
-static void copy_attributes(struct import_copy *copy, struct where at, const struct told *told)
+static void copy_attributes(struct import_copy *copy, struct where at, const struct query_item *item)
 {
     struct op_xattr op = {.at = at};
-    for (struct bytes xattrs = told->node.xattrs; told_xattr(&xattrs, &op.name, &op.value);)
+    for (struct bytes xattrs = item->node.xattrs; item_next_xattr(&xattrs, &op.name, &op.value);)
         copy_apply(copy, &(struct request){.kind = OP_SET_XATTR, .xattr = op}, NULL);
-    if (told->node.policy.len > 0)
-        copy_apply(copy, &(struct request){.kind = OP_SET_POLICY, .set_policy = {at, told->node.policy}}, NULL);
+    if (item->node.policy.len > 0)
+        copy_apply(copy, &(struct request){.kind = OP_SET_POLICY, .set_policy = {at, item->node.policy}}, NULL);
 }
 
 static int copy_link(struct import_copy *copy, struct copied_id *file, struct where at)
@@ -98,18 +98,18 @@ static int copy_link(struct import_copy *copy, struct copied_id *file, struct wh
 }
 
 /* A name that moves while the query runs can appear twice in the result. Its first appearance is copied. */
-static void copy_told(struct import_copy *copy, const struct told *told)
+static void copy_told(struct import_copy *copy, const struct query_item *item)
 {
-    const struct node_stat *stat = &told->node.stat;
+    const struct node_stat *stat = &item->node.stat;
     const struct copied_id *parent = find_copied(copy, stat->parent);
     struct copied_id *known = find_copied(copy, stat->id);
     if (parent == NULL || (known != NULL && known->names_left == 0))
         return;
-    const struct where at = {parent->here, told->node.name};
-    if ((known != NULL ? copy_link(copy, known, at) : copy_znode(copy, at, stat, told->node.acl)) != ERR_OK)
+    const struct where at = {parent->here, item->node.name};
+    if ((known != NULL ? copy_link(copy, known, at) : copy_znode(copy, at, stat, item->node.acl)) != ERR_OK)
         return;
     if (known == NULL)
-        copy_attributes(copy, at, told);
+        copy_attributes(copy, at, item);
     copy->names = mem_reserve(copy->names, &copy->capacity, copy->count + 1, sizeof *copy->names);
     copy->names[copy->count++] = (struct copied_name){stat->parent, at.id, mem_copy(at.path.at, at.path.len), *stat};
 }
@@ -142,7 +142,7 @@ static void copy_quotas(struct import_copy *copy)
     }
 }
 
-int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct told *told)
+int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct query_item *item)
 {
     const char *name = place.path.at, *end = name + place.path.len;
     uint64_t directory = ROOT_ID;
@@ -155,9 +155,9 @@ int copy_begin(struct import_copy *copy, uint32_t state_version, struct where pl
         code = make_plain_directory(copy, (struct where){directory, {name, (size_t)(slash - name)}}, &directory);
     const struct where at = {directory, {name, (size_t)(end - name)}};
     if (code == ERR_OK)
-        code = copy_znode(copy, at, &told->node.stat, told->node.acl);
+        code = copy_znode(copy, at, &item->node.stat, item->node.acl);
     if (code == ERR_OK)
-        copy_attributes(copy, at, told);
+        copy_attributes(copy, at, item);
     return code;
 }
 
@@ -169,8 +169,8 @@ int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *
         const struct query query = {.kind = QUERY_NODES, .at = at, .depth = QUERY_ALL_BELOW, .detail = detail};
         struct reply reply = {0};
         const int code = ask(tool, &query, &reply);
-        for (struct told told; code == ERR_OK && reply_next(&reply, &told);)
-            copy_told(copy, &told);
+        for (struct query_item item; code == ERR_OK && reply_next(&reply, &item);)
+            copy_told(copy, &item);
         reply_free(&reply);
         if (code != ERR_OK && code != ERR_NO_NODE) /* A name can have gone meanwhile. */
             return code;
@@ -190,10 +190,10 @@ static int act_as(struct import_copy *copy, uint64_t principal)
     return copy_apply(copy, &(struct request){.kind = OP_CREATE_SESSION, .create_session = op}, &copy->session);
 }
 
-int copy_rights(struct import_copy *copy, const struct told *access)
+int copy_rights(struct import_copy *copy, const struct query_item *access)
 {
     static const uint8_t key[PRINCIPAL_KEY_BYTES] = "any key will do here";
-    const struct told_access *may = &access->access.may;
+    const struct item_access *may = &access->access.may;
     if (may->all)
         return ERR_OK;
     const struct op_grant grant = {.name = bytes_of_text("importer"),

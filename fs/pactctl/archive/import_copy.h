@@ -26,14 +26,14 @@ struct import_copy {
 
 /* Starts the copy with the znode in `told`, and plain directories above it. `place` is its path from the root. Returns
  * ERR_OK or an error code. */
-int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct told *told);
+int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct query_item *item);
 /* Adds these children of the first znode, each with its subtree. Data is replaced by filler of the same size.
  * Attributes, policies and ACLs are copied with TELL_CONTENT, but not with TELL_STAT. Returns ERR_OK or the error of a
  * query. */
 int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *names, enum query_detail detail);
 /* Restricts later requests to the permissions in `access`, the result of a QUERY_ACCESS. Returns ERR_OK or an error
  * code. */
-int copy_rights(struct import_copy *copy, const struct told *access);
+int copy_rights(struct import_copy *copy, const struct query_item *access);
 /* Applies a request to the copy and returns its code. Unless `id` is NULL, *id is set to the result's id. */
 int copy_apply(struct import_copy *copy, const struct request *request, uint64_t *id);
 void copy_free(struct import_copy *copy);

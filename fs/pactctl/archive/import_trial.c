@@ -13,7 +13,7 @@ struct trial {
     struct tool *tool;
     const struct trial_plan *plan;
     struct import_copy *copy;
-    struct told access;
+    struct query_item access;
     struct room room; /* The room left for the import's directory as a whole. */
     struct trial_use before, last;
     bool is_over_tree_limit;
@@ -152,14 +152,14 @@ static int copy_top(struct trial *trial)
 {
     const struct where place = where_of(trial->plan->path), at = trial->plan->has_top ? place : parent_of(place);
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     const uint32_t version = state_version(client_lock(trial->tool->client));
     client_unlock(trial->tool->client);
     int code = ask(trial->tool, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_CONTENT}, &reply);
-    if (code == ERR_OK && !reply_next(&reply, &told))
+    if (code == ERR_OK && !reply_next(&reply, &item))
         code = ERR_CORRUPT;
     if (code == ERR_OK)
-        code = told.node.stat.ephemeral_owner != 0 ? ERR_EPHEMERAL_PARENT : copy_begin(trial->copy, version, at, &told);
+        code = item.node.stat.ephemeral_owner != 0 ? ERR_EPHEMERAL_PARENT : copy_begin(trial->copy, version, at, &item);
     reply_free(&reply);
     return code;
 }

@@ -28,17 +28,17 @@ struct editing {
 static int read_node(struct editing *editing)
 {
     struct reply reply = {0};
-    struct told told;
+    struct query_item item;
     int code = tool_reach(editing->tool);
     if (code == EXIT_DONE)
-        code = ask_path(editing->tool, editing->path, 0, TELL_CONTENT, &reply, &told);
+        code = ask_path(editing->tool, editing->path, 0, TELL_CONTENT, &reply, &item);
     tool_close(editing->tool); /* The editor may stay open for days. */
     if (code == EXIT_DONE) {
-        editing->id = told.node.stat.id;
-        editing->version = told.node.stat.version;
-        editing->before.len = told.node.data.len;
-        editing->before.at = mem_copy(told.node.data.at, told.node.data.len);
-        if (told.node.stat.kind == KIND_SYMLINK)
+        editing->id = item.node.stat.id;
+        editing->version = item.node.stat.version;
+        editing->before.len = item.node.data.len;
+        editing->before.at = mem_copy(item.node.data.at, item.node.data.len);
+        if (item.node.stat.kind == KIND_SYMLINK)
             code = fail("%s is a symbolic link: edit what it leads to", editing->path);
     }
     reply_free(&reply);

@@ -12,7 +12,7 @@
 #include "replica/os/stderr_line.h"
 
 struct election {
-    struct hold hold;
+    struct locked_run locked;
     const char *data; /* The entry's content. NULL means the host's name. */
     char *const *command;
     uint64_t directory, entry; /* These are ids of znodes. */
@@ -29,21 +29,21 @@ static int parse_elect(struct election *election, int count, char **words)
     election->command = command_behind(&words[optind]);
     if (election->command == NULL)
         return usage("elect takes a path and a command");
-    election->hold.path = words[optind];
-    election->hold.until_ms = NO_LIMIT_MS;
-    return check_path(election->hold.path);
+    election->locked.path = words[optind];
+    election->locked.until_ms = NO_LIMIT_MS;
+    return check_path(election->locked.path);
 }
 
 /* Finds the election's directory, creates it if it is missing, and subscribes to its names. */
 static int open_directory(struct election *election)
 {
-    struct where at = where_of(election->hold.path);
+    struct where at = where_of(election->locked.path);
     struct node_stat stat = {0};
-    int code = make_lock_directories(election->hold.tool, at);
+    int code = make_lock_directories(election->locked.tool, at);
     if (code == ERR_OK)
-        code = ask_stat(election->hold.tool, at, &stat);
+        code = ask_stat(election->locked.tool, at, &stat);
     election->directory = stat.id;
-    return code == ERR_OK ? hold_watch(&election->hold, HOLD_NAMES, stat.id) : code;
+    return code == ERR_OK ? locked_run_watch(&election->locked, SUBSCRIBE_NAMES, stat.id) : code;
 }
 
 /* Creates our entry. It is named like 0000000007-HOST, so a listing shows the order of succession. */
@@ -61,7 +61,7 @@ static int stand(struct election *election)
                                         .lifetime = {.sequential = true, .ephemeral = true},
                                         .data = {data, strlen(data)}};
     struct result result;
-    client_call(election->hold.tool->client, &request, &result);
+    client_call(election->locked.tool->client, &request, &result);
     election->entry = result.id;
     memcpy(election->name, result.name, sizeof election->name);
     return result.code;
@@ -87,7 +87,7 @@ static const struct node *find_leader(const struct state *state, uint64_t direct
 static int look_at_election(void *arg)
 {
     struct election *election = arg;
-    struct client *client = election->hold.tool->client;
+    struct client *client = election->locked.tool->client;
     const struct state *state = client_lock(client);
     const struct node *own = state_node(state, election->entry), *leader = find_leader(state, election->directory);
     int code = own == NULL ? ERR_NO_NODE : own == leader ? ERR_OK : ERR_LOCK_WAITS;
@@ -98,7 +98,7 @@ static int look_at_election(void *arg)
 /* Names the current leader on a terminal, so that the user knows why the command has not started. */
 static void tell_leader(struct election *election)
 {
-    struct client *client = election->hold.tool->client;
+    struct client *client = election->locked.tool->client;
     if (!isatty(STDERR_FILENO) || look_at_election(election) != ERR_LOCK_WAITS)
         return;
     const struct node *leader = find_leader(client_lock(client), election->directory);
@@ -109,7 +109,7 @@ static void tell_leader(struct election *election)
 
 static void export_entry(const struct election *election)
 {
-    struct where at = where_of(election->hold.path);
+    struct where at = where_of(election->locked.path);
     char *path =
         mem_format("/%.*s%s%s", (int)at.path.len, (const char *)at.path.at, at.path.len > 0 ? "/" : "", election->name);
     setenv("PACTFS_ENTRY", path, 1);
@@ -126,7 +126,7 @@ static int win(struct election *election)
         return code;
     export_entry(election);
     tell_leader(election);
-    return hold_wait(&election->hold, look_at_election, election);
+    return locked_run_wait(&election->locked, look_at_election, election);
 }
 
 int command_elect(struct tool *tool, int count, char **words)
@@ -135,15 +135,15 @@ int command_elect(struct tool *tool, int count, char **words)
     int code = parse_elect(&election, count, words);
     if (code != EXIT_DONE)
         return code;
-    code = hold_open(&election.hold, tool);
+    code = locked_run_open(&election.locked, tool);
     if (code != EXIT_DONE)
-        return hold_close(&election.hold, code);
+        return locked_run_close(&election.locked, code);
     int refusal = win(&election);
     if (refusal == ERR_OK)
-        code = hold_run(&election.hold, election.command, look_at_election, &election);
-    else if (refusal == ERR_INTERRUPTED) /* hold_close ends the process with the same signal. */
+        code = locked_run_command(&election.locked, election.command, look_at_election, &election);
+    else if (refusal == ERR_INTERRUPTED) /* locked_run_close ends the process with the same signal. */
         code = EXIT_FAILED;
     else
-        code = fail("%s: %s", election.hold.path, error_text(refusal));
-    return hold_close(&election.hold, code);
+        code = fail("%s: %s", election.locked.path, error_text(refusal));
+    return locked_run_close(&election.locked, code);
 }

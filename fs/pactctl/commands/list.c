@@ -37,15 +37,15 @@ static void read_listing(struct listing *listing, struct reply *reply, uint64_t 
 {
     size_t above = 0; /* The index of the previous znode, or of a directory above it. */
     add_listed(listing, &(struct listed){.parent = SIZE_MAX, .id = top, .name = ""});
-    for (struct told told; reply_next(reply, &told);) {
-        const struct node_stat *stat = &told.node.stat;
+    for (struct query_item item; reply_next(reply, &item);) {
+        const struct node_stat *stat = &item.node.stat;
         while (above > 0 && listing->list[above].id != stat->parent)
             above = listing->list[above].parent;
         struct listed listed = {.at = listing->count,
                                 .parent = above,
                                 .id = stat->id,
                                 .size = stat->size,
-                                .name = told.node.name.at,
+                                .name = item.node.name.at,
                                 .version = stat->version,
                                 .kind = stat->kind};
         if (stat->unborn_of != 0)
@@ -149,7 +149,7 @@ static int list_path(struct tool *tool, const char *path, bool by_pattern)
 {
     struct listing listing = {.tool = tool, .deep = list_all};
     struct reply reply = {0};
-    struct told top;
+    struct query_item top;
     int code = ask_path(tool, path, list_all ? QUERY_ALL_BELOW : 1, TELL_LISTED, &reply, &top);
     if (code == EXIT_DONE) {
         const struct node_stat *stat = &top.node.stat;

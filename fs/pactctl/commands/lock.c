@@ -11,7 +11,7 @@
 #include "replica/os/stderr_line.h"
 
 struct lock_call {
-    struct hold hold;
+    struct locked_run locked;
     bool shared, at_once;
     int conflict_code; /* The exit code if the lock is not acquired in time. */
     char *const *command;
@@ -62,11 +62,11 @@ static int parse_lock(struct lock_call *call, int count, char **words)
     char *const *command = command_behind(&words[optind]);
     if (command == NULL)
         return usage("lock takes a path and a command");
-    call->hold.path = words[optind];
-    call->hold.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
+    call->locked.path = words[optind];
+    call->locked.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
     call->at_once |= wait_ms == 0;
     call->command = command;
-    return check_path(call->hold.path);
+    return check_path(call->locked.path);
 }
 
 /* --- the file --- */
@@ -100,8 +100,8 @@ static int find_lockable(struct tool *tool, struct where at, uint64_t *id)
 
 static int open_lock_file(struct lock_call *call)
 {
-    struct tool *tool = call->hold.tool;
-    struct where at = where_of(call->hold.path);
+    struct tool *tool = call->locked.tool;
+    struct where at = where_of(call->locked.path);
     int code = find_lockable(tool, at, &call->id);
     if (code != ERR_OK || call->id != 0)
         return code;
@@ -119,7 +119,7 @@ static int open_lock_file(struct lock_call *call)
 static int look_at_lock(void *arg)
 {
     struct lock_call *call = arg;
-    struct client *client = call->hold.tool->client;
+    struct client *client = call->locked.tool->client;
     struct lock_info info;
     bool there = state_lock_named(client_lock(client), call->id, call->lock, &info);
     client_unlock(client);
@@ -134,13 +134,13 @@ static void tell_holder(const struct lock_call *call)
     struct session_info session = {0};
     if (!isatty(STDERR_FILENO))
         return;
-    const struct state *state = client_lock(call->hold.tool->client);
+    const struct state *state = client_lock(call->locked.tool->client);
     if (state_lock_next(state, &walk, &info)) {
         state_session(state, info.session, &session);
-        stderr_line("pactctl", "waits for %s, which %s has locked (%s, pid %u)", call->hold.path, session.host,
+        stderr_line("pactctl", "waits for %s, which %s has locked (%s, pid %u)", call->locked.path, session.host,
                     info.command, info.pid);
     }
-    client_unlock(call->hold.tool->client);
+    client_unlock(call->locked.tool->client);
 }
 
 static int ask_for_lock(struct lock_call *call)
@@ -158,22 +158,22 @@ static int ask_for_lock(struct lock_call *call)
                                     .pid = (uint32_t)getpid(),
                                     .command = {name, strnlen(name, LIMIT_COMMAND_BYTES)}};
     struct result result;
-    int code = hold_watch(&call->hold, HOLD_NODE, call->id);
+    int code = locked_run_watch(&call->locked, SUBSCRIBE_NODE, call->id);
     if (code != ERR_OK)
         return code;
-    client_call(call->hold.tool->client, &request, &result);
+    client_call(call->locked.tool->client, &request, &result);
     call->lock = result.zxid;
     if (result.code != ERR_LOCK_WAITS)
         return result.code;
     tell_holder(call);
-    return hold_wait(&call->hold, look_at_lock, call);
+    return locked_run_wait(&call->locked, look_at_lock, call);
 }
 
 /* Returns whether the path still leads to the locked znode. The previous holder may have removed or replaced it. */
 static bool is_current(struct lock_call *call)
 {
     uint64_t id;
-    return find_lockable(call->hold.tool, where_of(call->hold.path), &id) == ERR_OK && id == call->id;
+    return find_lockable(call->locked.tool, where_of(call->locked.path), &id) == ERR_OK && id == call->id;
 }
 
 static void give_up_lock(struct lock_call *call)
@@ -181,7 +181,7 @@ static void give_up_lock(struct lock_call *call)
     struct request request = {.kind = OP_UNLOCK};
     struct result result;
     request.unlock = (struct op_unlock){.id = call->id, .scope = UNLOCK_OWNER, .space = LOCK_FLOCK, .owner = 1};
-    client_call(call->hold.tool->client, &request, &result);
+    client_call(call->locked.tool->client, &request, &result);
 }
 
 static int take_lock(struct lock_call *call)
@@ -200,18 +200,18 @@ static int tell_refusal(const struct lock_call *call, int code)
 {
     if (code == ERR_LOCKED)
         return call->conflict_code;
-    if (code == ERR_INTERRUPTED) /* hold_close ends the process with the same signal. */
+    if (code == ERR_INTERRUPTED) /* locked_run_close ends the process with the same signal. */
         return EXIT_FAILED;
     if (code == ERR_NOT_SUPPORTED)
-        return fail("%s is a symbolic link: lock what it leads to", call->hold.path);
-    return fail("%s: %s", call->hold.path, error_text(code));
+        return fail("%s is a symbolic link: lock what it leads to", call->locked.path);
+    return fail("%s: %s", call->locked.path, error_text(code));
 }
 
 /* Exports the fencing token. Other services can use it to reject the command once the lock has a later holder. */
 static void export_token(struct lock_call *call)
 {
     char text[24];
-    struct client *client = call->hold.tool->client;
+    struct client *client = call->locked.tool->client;
     snprintf(text, sizeof text, "%llu", (unsigned long long)state_lock_zxid(client_lock(client), call->id));
     client_unlock(client);
     setenv("PACTFS_LOCK_ZXID", text, 1);
@@ -223,12 +223,12 @@ int command_lock(struct tool *tool, int count, char **words)
     int code = parse_lock(&call, count, words);
     if (code != EXIT_DONE)
         return code;
-    code = hold_open(&call.hold, tool);
+    code = locked_run_open(&call.locked, tool);
     if (code != EXIT_DONE)
-        return hold_close(&call.hold, code);
+        return locked_run_close(&call.locked, code);
     int refusal = take_lock(&call);
     if (refusal != ERR_OK)
-        return hold_close(&call.hold, tell_refusal(&call, refusal));
+        return locked_run_close(&call.locked, tell_refusal(&call, refusal));
     export_token(&call);
-    return hold_close(&call.hold, hold_run(&call.hold, call.command, look_at_lock, &call));
+    return locked_run_close(&call.locked, locked_run_command(&call.locked, call.command, look_at_lock, &call));
 }

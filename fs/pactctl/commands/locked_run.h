@@ -8,7 +8,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/runner.h"
 
-struct hold {
+struct locked_run {
     struct tool *tool;
     struct runner runner;
     const char *path;
@@ -18,17 +18,17 @@ struct hold {
 };
 
 /* Opens the session. Returns EXIT_DONE, or prints a message and returns another exit code. */
-int hold_open(struct hold *hold, struct tool *tool);
-/* Subscribes to a znode and its locks, and with HOLD_NAMES to its children too. Their changes wake the runner from then
- * on. Returns ERR_OK or an error code. */
-int hold_watch(struct hold *hold, enum hold_kind kind, uint64_t id);
+int locked_run_open(struct locked_run *locked, struct tool *tool);
+/* Subscribes to a znode and its locks, and with SUBSCRIBE_NAMES to its children too. Their changes wake the runner from
+ * then on. Returns ERR_OK or an error code. */
+int locked_run_watch(struct locked_run *locked, enum subscription_kind kind, uint64_t id);
 /* Waits while `look` returns ERR_LOCK_WAITS, then returns the code of `look`. The wait also ends with ERR_LOCKED at the
  * deadline, ERR_INTERRUPTED after a signal, or ERR_SESSION_EXPIRED. */
-int hold_wait(struct hold *hold, int (*look)(void *arg), void *arg);
+int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg);
 /* Runs the command and returns the exit code. If `look` stops returning ERR_OK or the session is lost, prints a message
  * and terminates the command. */
-int hold_run(struct hold *hold, char *const *command, int (*look)(void *arg), void *arg);
+int locked_run_command(struct locked_run *locked, char *const *command, int (*look)(void *arg), void *arg);
 /* Closes the session, which releases the lock or the leadership. Call it last, because runner_end may not return. */
-int hold_close(struct hold *hold, int code);
+int locked_run_close(struct locked_run *locked, int code);
 
 #endif

@@ -36,17 +36,17 @@ int command_locks(struct tool *tool, int count, char **words)
     if (code == EXIT_DONE && !tool->json)
         printf("%-5s %-9s %-5s %-16s %8s %-24s %-12s %-18s %-16s %s\n", "KIND", "MODE", "STATE", "HOST", "PID", "SINCE",
                "RANGE", "ZXID", "COMMAND", "PATH");
-    for (struct told told; reply_next(&reply, &told);) {
+    for (struct query_item item; reply_next(&reply, &item);) {
         struct lock_words lock;
-        if (told.kind == TOLD_LOCKED) {
-            path = told.locked.path.len > 0 ? told.locked.path.at : NULL;
+        if (item.kind == ITEM_LOCKED) {
+            path = item.locked.path.len > 0 ? item.locked.path.at : NULL;
             continue;
         }
-        lock_describe(&told.lock.info, told.lock.host, &lock);
+        lock_describe(&item.lock.info, item.lock.host, &lock);
         if (tool->json)
-            print_json(&told.lock.info, told.lock.host, lock.kind, path);
+            print_json(&item.lock.info, item.lock.host, lock.kind, path);
         else
-            print_text(&told.lock.info, &lock, path);
+            print_text(&item.lock.info, &lock, path);
     }
     reply_free(&reply);
     return code;

@@ -213,11 +213,11 @@ static int look_at_list(struct tool *tool, const struct wish *wish, bool *is_nam
 {
     struct membership members;
     struct reply reply = {0};
-    struct told told;
+    struct query_item item;
     int code = ask_or_copy(tool, QUERY_MEMBERS, false, &reply);
     *is_named = true; /* No list is logged if our change left the founding members as they were. */
-    if (code == EXIT_DONE && reply_next(&reply, &told) && told.kind == TOLD_MEMBERS &&
-        membership_read(told.members, &members) == ERR_OK)
+    if (code == EXIT_DONE && reply_next(&reply, &item) && item.kind == ITEM_MEMBERS &&
+        membership_read(item.members, &members) == ERR_OK)
         code = check_listed(wish, membership_find(&members, wish->op.id), is_named);
     reply_free(&reply);
     return code;

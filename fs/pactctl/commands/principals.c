@@ -11,30 +11,30 @@
 /* --- listing principals --- */
 
 /* Takes the next record off the reply if it is a grant. */
-static bool next_grant(struct reply *reply, struct told *grant)
+static bool next_grant(struct reply *reply, struct query_item *grant)
 {
     struct bytes rest = reply->left;
-    if (!told_next(&rest, grant) || grant->kind != TOLD_GRANT)
+    if (!query_next_item(&rest, grant) || grant->kind != ITEM_GRANT)
         return false;
     reply->left = rest;
     return true;
 }
 
-static void print_grants_text(const struct told *principal, struct reply *reply)
+static void print_grants_text(const struct query_item *principal, struct reply *reply)
 {
-    const struct told_principal *is = &principal->principal.is;
+    const struct item_principal *is = &principal->principal.is;
     const char *name = principal->principal.name.at;
     const uint32_t keys = is->granted_keys + is->has_mount_key;
     char user[32] = "-";
-    struct told told;
+    struct query_item item;
     if (is->fixed)
         snprintf(user, sizeof user, "%u:%u", is->uid, is->gid);
-    bool has_grant = next_grant(reply, &told);
+    bool has_grant = next_grant(reply, &item);
     if (is->whole || !has_grant)
         printf("%-24s %4u %-12s %-4s %s\n", name, keys, user, is->whole ? "rw" : "-", is->whole ? "/" : "");
-    for (; has_grant; has_grant = next_grant(reply, &told)) {
-        printf("%-24s %4u %-12s %-4s ", name, keys, user, told.grant.write ? "rw" : "r");
-        print_path(told.grant.path.len > 0 ? told.grant.path.at : "(removed)", NULL);
+    for (; has_grant; has_grant = next_grant(reply, &item)) {
+        printf("%-24s %4u %-12s %-4s ", name, keys, user, item.grant.write ? "rw" : "r");
+        print_path(item.grant.path.len > 0 ? item.grant.path.at : "(removed)", NULL);
     }
 }
 
@@ -44,15 +44,15 @@ static json_t *grant_json(struct bytes path, bool write)
                      (int)write);
 }
 
-static void print_grants_json(const struct told *principal, struct reply *reply)
+static void print_grants_json(const struct query_item *principal, struct reply *reply)
 {
-    const struct told_principal *is = &principal->principal.is;
+    const struct item_principal *is = &principal->principal.is;
     const struct bytes name = principal->principal.name;
     json_t *grants = json_array();
     if (is->whole)
         json_array_append_new(grants, grant_json(bytes_of_text("/"), true));
-    for (struct told told; next_grant(reply, &told);)
-        json_array_append_new(grants, grant_json(told.grant.path, told.grant.write));
+    for (struct query_item item; next_grant(reply, &item);)
+        json_array_append_new(grants, grant_json(item.grant.path, item.grant.write));
     json_print(json_pack("{s:o,s:I,s:o,s:o,s:o}", "name", json_text(name.at, name.len), "keys",
                          (json_int_t)is->granted_keys + is->has_mount_key, "uid",
                          is->fixed ? json_integer(is->uid) : json_null(), "gid",
@@ -62,17 +62,17 @@ static void print_grants_json(const struct told *principal, struct reply *reply)
 int command_principals(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
-    struct told told;
+    struct query_item item;
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_PRINCIPALS, &reply);
     if (code == EXIT_DONE && !tool->json)
         printf("%-24s %4s %-12s %-4s %s\n", "NAME", "KEYS", "USER", "MAY", "PATH");
-    while (code == EXIT_DONE && reply_next(&reply, &told) && told.kind == TOLD_PRINCIPAL) {
+    while (code == EXIT_DONE && reply_next(&reply, &item) && item.kind == ITEM_PRINCIPAL) {
         if (tool->json)
-            print_grants_json(&told, &reply);
+            print_grants_json(&item, &reply);
         else
-            print_grants_text(&told, &reply);
+            print_grants_text(&item, &reply);
     }
     reply_free(&reply);
     return code;
@@ -80,21 +80,21 @@ int command_principals(struct tool *tool, int count, char **words)
 
 /* --- whoami --- */
 
-static void print_access_json(const struct told *told, const char *path)
+static void print_access_json(const struct query_item *item, const char *path)
 {
-    const struct told_access *may = &told->access.may;
-    struct bytes grant = told->access.grant;
+    const struct item_access *may = &item->access.may;
+    struct bytes grant = item->access.grant;
     json_print(json_pack(
-        "{s:o,s:o,s:b,s:b,s:o,s:o,s:o}", "name", json_text(told->access.name.at, told->access.name.len), "path",
+        "{s:o,s:o,s:b,s:b,s:o,s:o,s:o}", "name", json_text(item->access.name.at, item->access.name.len), "path",
         json_text(path, strlen(path)), "read", (int)may->read, "write", (int)may->write, "grant",
         grant.len > 0 ? json_text(grant.at, grant.len) : json_null(), "uid",
         may->fixed ? json_integer(may->uid) : json_null(), "gid", may->fixed ? json_integer(may->gid) : json_null()));
 }
 
-static void print_access_text(const struct told *told, const char *path)
+static void print_access_text(const struct query_item *item, const char *path)
 {
-    const struct told_access *may = &told->access.may;
-    printf("%s", (const char *)told->access.name.at);
+    const struct item_access *may = &item->access.may;
+    printf("%s", (const char *)item->access.name.at);
     if (may->fixed)
         printf(", acting as user %u:%u", may->uid, may->gid);
     printf(", may %s ", may->write  ? may->read ? "read and change" : "change"
@@ -103,9 +103,9 @@ static void print_access_text(const struct told *told, const char *path)
     print_escaped(path, escape_line);
     if (may->all) {
         printf(", and everything else");
-    } else if (told->access.grant.len > 0) {
+    } else if (item->access.grant.len > 0) {
         printf(", by the grant of ");
-        print_escaped(told->access.grant.at, escape_line);
+        print_escaped(item->access.grant.at, escape_line);
     }
     putchar('\n');
 }
@@ -113,7 +113,7 @@ static void print_access_text(const struct told *told, const char *path)
 int command_whoami(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     const char *path = count == 2 ? words[1] : "/";
     if (count > 2)
         return usage("whoami takes at most a path");
@@ -121,22 +121,22 @@ int command_whoami(struct tool *tool, int count, char **words)
         return EXIT_USAGE;
     int code = tool_reach(tool);
     if (code == EXIT_DONE)
-        code = ask_access(tool, path, &reply, &told);
+        code = ask_access(tool, path, &reply, &item);
     if (code == EXIT_DONE && tool->json)
-        print_access_json(&told, path);
+        print_access_json(&item, path);
     else if (code == EXIT_DONE)
-        print_access_text(&told, path);
+        print_access_text(&item, path);
     reply_free(&reply);
     return code;
 }
 
 /* --- changing principals --- */
 
-static bool find_principal(struct reply *reply, const char *name, struct told_principal *info)
+static bool find_principal(struct reply *reply, const char *name, struct item_principal *info)
 {
-    for (struct told told; reply_next(reply, &told);) {
-        if (told.kind == TOLD_PRINCIPAL && bytes_are(told.principal.name, name)) {
-            *info = told.principal.is;
+    for (struct query_item item; reply_next(reply, &item);) {
+        if (item.kind == ITEM_PRINCIPAL && bytes_are(item.principal.name, name)) {
+            *info = item.principal.is;
             return true;
         }
     }
@@ -144,7 +144,7 @@ static bool find_principal(struct reply *reply, const char *name, struct told_pr
 }
 
 /* Opens a session and looks up a principal. *known says whether the principal exists. */
-static int open_for(struct tool *tool, const char *name, bool *known, struct told_principal *info)
+static int open_for(struct tool *tool, const char *name, bool *known, struct item_principal *info)
 {
     struct reply reply = {0};
     int code = tool_write(tool, NULL);
@@ -227,7 +227,7 @@ static int check_directory(struct tool *tool, const char *path)
 static int run_grant(struct tool *tool, char **words, struct request *request, const char *key_path)
 {
     const char *name = words[0], *path = words[1];
-    struct told_principal info;
+    struct item_principal info;
     bool known;
     int code = open_for(tool, name, &known, &info);
     if (code == EXIT_DONE)
@@ -267,7 +267,7 @@ int command_grant(struct tool *tool, int count, char **words)
 
 int command_revoke(struct tool *tool, int count, char **words)
 {
-    struct told_principal info;
+    struct item_principal info;
     bool known;
     if (count != 2 && count != 3)
         return usage("revoke takes a name, and a directory if not all is to be taken away");
@@ -288,7 +288,7 @@ int command_rekey(struct tool *tool, int count, char **words)
 {
     static const struct option options[] = {
         {"key-out", required_argument, NULL, 'k'}, {"end-old", no_argument, NULL, 'e'}, {0}};
-    struct told_principal info;
+    struct item_principal info;
     const char *key_path = NULL;
     bool end = false, known;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {

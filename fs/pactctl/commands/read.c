@@ -59,12 +59,12 @@ static json_t *stat_json(const struct node_stat *s)
 static int stat_path(struct tool *tool, const char *path, bool by_pattern)
 {
     struct reply reply = {0};
-    struct told told;
-    int code = ask_path(tool, path, 0, TELL_STAT, &reply, &told);
+    struct query_item item;
+    int code = ask_path(tool, path, 0, TELL_STAT, &reply, &item);
     reply_free(&reply);
     if (code != EXIT_DONE)
         return code;
-    json_t *object = tool->json ? stat_json(&told.node.stat) : NULL;
+    json_t *object = tool->json ? stat_json(&item.node.stat) : NULL;
     if (by_pattern && tool->json)
         json_object_set_new(object, "path", json_text(path, strlen(path)));
     if (by_pattern && !tool->json) {
@@ -74,7 +74,7 @@ static int stat_path(struct tool *tool, const char *path, bool by_pattern)
     if (tool->json)
         json_print(object);
     else
-        print_stat(&told.node.stat);
+        print_stat(&item.node.stat);
     return EXIT_DONE;
 }
 
@@ -102,10 +102,10 @@ static void print_data(const struct tool *tool, struct bytes data, const char *p
 static int get_path(struct tool *tool, const char *path, bool by_pattern)
 {
     struct reply reply = {0};
-    struct told told;
-    int code = ask_path(tool, path, 0, TELL_CONTENT, &reply, &told);
+    struct query_item item;
+    int code = ask_path(tool, path, 0, TELL_CONTENT, &reply, &item);
     if (code == EXIT_DONE)
-        print_data(tool, told.node.data, by_pattern ? path : NULL);
+        print_data(tool, item.node.data, by_pattern ? path : NULL);
     reply_free(&reply);
     return code;
 }
@@ -124,18 +124,18 @@ int command_get(struct tool *tool, int count, char **words)
 int command_sync(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_STATE, &reply);
-    reply_next(&reply, &told);
+    reply_next(&reply, &item);
     reply_free(&reply);
     if (code != EXIT_DONE)
         return code;
     if (tool->json)
-        json_print(json_pack("{s:I}", "zxid", (json_int_t)told.state.zxid));
+        json_print(json_pack("{s:I}", "zxid", (json_int_t)item.state.zxid));
     else
-        printf("0x%llx\n", (unsigned long long)told.state.zxid);
+        printf("0x%llx\n", (unsigned long long)item.state.zxid);
     return EXIT_DONE;
 }
 
@@ -170,8 +170,8 @@ int command_sessions(struct tool *tool, int count, char **words)
     if (code == EXIT_DONE && !tool->json)
         printf("%-18s %-24s %8s %8s %-20s %12s %10s %8s\n", "SESSION", "HOST", "PID", "TIMEOUT", "OPENED", "REQUESTS",
                "EPHEMERALS", "LOCKS");
-    for (struct told told; reply_next(&reply, &told);)
-        print_session(tool, &told.session);
+    for (struct query_item item; reply_next(&reply, &item);)
+        print_session(tool, &item.session);
     reply_free(&reply);
     return code;
 }
@@ -179,19 +179,19 @@ int command_sessions(struct tool *tool, int count, char **words)
 int command_digest(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     char text[17];
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_STATE, &reply);
-    reply_next(&reply, &told);
+    reply_next(&reply, &item);
     reply_free(&reply);
     if (code != EXIT_DONE)
         return code;
-    snprintf(text, sizeof text, "%016llx", (unsigned long long)told.state.digest);
+    snprintf(text, sizeof text, "%016llx", (unsigned long long)item.state.digest);
     if (tool->json)
-        json_print(json_pack("{s:I,s:s}", "zxid", (json_int_t)told.state.zxid, "digest", text));
+        json_print(json_pack("{s:I,s:s}", "zxid", (json_int_t)item.state.zxid, "digest", text));
     else
-        printf("0x%llx %s\n", (unsigned long long)told.state.zxid, text);
+        printf("0x%llx %s\n", (unsigned long long)item.state.zxid, text);
     return EXIT_DONE;
 }

@@ -20,11 +20,11 @@ struct deletions {
     size_t count, capacity;
 };
 
-static void add_deletion(struct deletions *deletions, const struct told *told)
+static void add_deletion(struct deletions *deletions, const struct query_item *item)
 {
-    const struct node_stat *stat = &told->node.stat;
+    const struct node_stat *stat = &item->node.stat;
     deletions->list = mem_reserve(deletions->list, &deletions->capacity, deletions->count + 1, sizeof *deletions->list);
-    struct bytes name = stat->names > 1 ? told->node.name : (struct bytes){"", 0};
+    struct bytes name = stat->names > 1 ? item->node.name : (struct bytes){"", 0};
     deletions->list[deletions->count] = (struct deletion){deletions->count, stat->id, stat->parent, name};
     deletions->count++;
 }
@@ -87,12 +87,12 @@ int delete_tree(struct tool *tool, const char *path, uint64_t *zxid)
 {
     struct deletions deletions = {0};
     struct reply reply = {0};
-    struct told told;
-    int code = ask_path(tool, path, QUERY_ALL_BELOW, TELL_LISTED, &reply, &told);
+    struct query_item item;
+    int code = ask_path(tool, path, QUERY_ALL_BELOW, TELL_LISTED, &reply, &item);
     if (code == EXIT_DONE) {
         do
-            add_deletion(&deletions, &told);
-        while (reply_next(&reply, &told));
+            add_deletion(&deletions, &item);
+        while (reply_next(&reply, &item));
         forget_doubles(&deletions);
         /* The root itself cannot be deleted. */
         code = delete_all(tool, &deletions, where_of(path).path.len == 0 ? 1 : 0, path, zxid);

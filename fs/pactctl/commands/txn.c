@@ -158,12 +158,12 @@ static int learn_names(struct tool *tool, struct txn *txn, size_t beside, uint64
     const struct query query = {.kind = QUERY_NODES, .at = directory, .depth = 1, .detail = TELL_STAT};
     struct reply reply = {0};
     struct names names = {.count = 0};
-    struct told told;
+    struct query_item item;
     int code = ask(tool, &query, &reply);
-    reply_next(&reply, &told); /* the directory */
-    while (reply_next(&reply, &told))
-        if (told.node.stat.czxid == zxid)
-            add_name(&names, told.node.name);
+    reply_next(&reply, &item); /* the directory */
+    while (reply_next(&reply, &item))
+        if (item.node.stat.czxid == zxid)
+            add_name(&names, item.node.name);
     reply_free(&reply);
     add_removed(txn, &txn->ops[beside], &names);
     qsort(names.list, names.count, sizeof *names.list, by_number);

@@ -13,7 +13,7 @@
 
 #include "proto/base/memory.h"
 
-enum { IMPLIED_MODE = 0755, TOLD_PATH_BYTES = 512 };
+enum { IMPLIED_MODE = 0755, ITEM_PATH_BYTES = 512 };
 
 struct tar_place {
     const char *path; /* The znode owns the string. */
@@ -71,8 +71,8 @@ void tar_free(struct tar *tar)
 
 static bool refuse_member(const struct tar_reader *reader, const char *path, const char *wrong)
 {
-    const char *more = strlen(path) > TOLD_PATH_BYTES ? "..." : "";
-    snprintf(reader->text, reader->text_len, "%.*s%s: %s", TOLD_PATH_BYTES, *path == '\0' ? "./" : path, more, wrong);
+    const char *more = strlen(path) > ITEM_PATH_BYTES ? "..." : "";
+    snprintf(reader->text, reader->text_len, "%.*s%s: %s", ITEM_PATH_BYTES, *path == '\0' ? "./" : path, more, wrong);
     return false;
 }
 

@@ -6,9 +6,9 @@
 #include "proto/base/memory.h"
 #include "replica/state/principal.h"
 
-bool reply_next(struct reply *reply, struct told *told)
+bool reply_next(struct reply *reply, struct query_item *item)
 {
-    return told_next(&reply->left, told);
+    return query_next_item(&reply->left, item);
 }
 
 void reply_free(struct reply *reply)
@@ -59,14 +59,14 @@ static int ask_copy(struct tool *tool, const struct query *query, struct reply *
     bool last = false;
     /* A query registers itself as a reader in the state, but does not change the tree. */
     struct state *state = (struct state *)client_lock(tool->client);
-    struct telling *telling = tell_begin(state, PRINCIPAL_REPLICA, query, &code);
-    while (telling != NULL && !last && code == ERR_OK) {
+    struct query_cursor *cursor = query_begin(state, PRINCIPAL_REPLICA, query, &code);
+    while (cursor != NULL && !last && code == ERR_OK) {
         records = mem_grow(records, len + PART_BYTES);
-        code = tell_read(telling, records + len, PART_BYTES, &part, &last);
+        code = query_read(cursor, records + len, PART_BYTES, &part, &last);
         len += part;
     }
-    if (telling != NULL)
-        tell_end(telling);
+    if (cursor != NULL)
+        query_end(cursor);
     client_unlock(tool->client);
     *reply = (struct reply){.left = {records, len}, .records = records};
     return code;
@@ -112,10 +112,10 @@ int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct r
 int ask_stat(struct tool *tool, struct where at, struct node_stat *stat)
 {
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     int code = ask(tool, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_STAT}, &reply);
-    reply_next(&reply, &told);
-    *stat = told.node.stat;
+    reply_next(&reply, &item);
+    *stat = item.node.stat;
     reply_free(&reply);
     return code;
 }
@@ -134,32 +134,32 @@ int fail_to_ask(const struct tool *tool, const char *path, int code)
 }
 
 /* If the key may see only a znode's name, the answer lacks the data. */
-static bool is_withheld(const struct query *query, const struct told *told)
+static bool is_withheld(const struct query *query, const struct query_item *item)
 {
-    return query->kind == QUERY_NODES && query->detail == TELL_CONTENT && told->node.data.len < told->node.stat.size;
+    return query->kind == QUERY_NODES && query->detail == TELL_CONTENT && item->node.data.len < item->node.stat.size;
 }
 
 static int ask_first(struct tool *tool, const char *path, const struct query *query, struct reply *reply,
-                     struct told *told)
+                     struct query_item *item)
 {
     int code = ask(tool, query, reply);
-    if (code == ERR_OK && !reply_next(reply, told))
+    if (code == ERR_OK && !reply_next(reply, item))
         code = ERR_CORRUPT;
-    if (code == ERR_OK && is_withheld(query, told))
+    if (code == ERR_OK && is_withheld(query, item))
         code = ERR_ACCESS;
     return code == ERR_OK ? EXIT_DONE : fail_to_ask(tool, path, code);
 }
 
 int ask_path(struct tool *tool, const char *path, uint32_t depth, enum query_detail detail, struct reply *reply,
-             struct told *told)
+             struct query_item *item)
 {
     const struct query query = {.kind = QUERY_NODES, .at = where_of(path), .depth = depth, .detail = detail};
-    return check_path(path) == EXIT_DONE ? ask_first(tool, path, &query, reply, told) : EXIT_FAILED;
+    return check_path(path) == EXIT_DONE ? ask_first(tool, path, &query, reply, item) : EXIT_FAILED;
 }
 
-int ask_access(struct tool *tool, const char *path, struct reply *reply, struct told *told)
+int ask_access(struct tool *tool, const char *path, struct reply *reply, struct query_item *item)
 {
-    return ask_first(tool, path, &(struct query){.kind = QUERY_ACCESS, .at = where_of(path)}, reply, told);
+    return ask_first(tool, path, &(struct query){.kind = QUERY_ACCESS, .at = where_of(path)}, reply, item);
 }
 
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply)
@@ -181,7 +181,7 @@ int ask_past(struct tool *tool, const char *path, const struct moment *moment, s
         code = ask_replica(tool, &query, &reply);
     }
     if (code == ERR_OK)
-        code = told_view(reply.left, reply.zxid, state);
+        code = query_view(reply.left, reply.zxid, state);
     reply_free(&reply);
     if (code == ERR_OK || code == ERR_NOT_SUPPORTED)
         return EXIT_DONE;

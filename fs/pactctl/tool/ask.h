@@ -14,7 +14,7 @@ struct reply {
     uint8_t *records; /* The reply owns this buffer. The strings of its records point into it. */
     uint64_t zxid;    /* The zxid of the state that was queried, or 0 if the local copy answered. */
 };
-bool reply_next(struct reply *reply, struct told *told);
+bool reply_next(struct reply *reply, struct query_item *item);
 void reply_free(struct reply *reply);
 
 /* Calls tool_find, then connects to a replica that answers. Returns an exit code. */
@@ -28,12 +28,12 @@ int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct r
 int ask_stat(struct tool *tool, struct where at, struct node_stat *stat);
 /* Queries a path, and puts the record of its znode in *told. `depth` is as in struct query. Returns an exit code. */
 int ask_path(struct tool *tool, const char *path, uint32_t depth, enum query_detail detail, struct reply *reply,
-             struct told *told);
+             struct query_item *item);
 /* Puts the key's permissions for a path in *told. Returns an exit code. */
-int ask_access(struct tool *tool, const char *path, struct reply *reply, struct told *told);
+int ask_access(struct tool *tool, const char *path, struct reply *reply, struct query_item *item);
 /* Calls tool_reach, then runs a query that takes no path. Returns an exit code. */
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply);
-/* Fetches the subtree at a path as it was at `moment`, as a view (told_view) that the caller owns. Leaves *state
+/* Fetches the subtree at a path as it was at `moment`, as a view (query_view) that the caller owns. Leaves *state
  * unchanged if the replicas can show the past only for the whole tree. Returns an exit code. */
 int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state);
 /* Returns whether an error code is about the path rather than about the replicas. */

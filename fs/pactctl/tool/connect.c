@@ -97,12 +97,12 @@ int tool_open(struct tool *tool, bool observer)
 static int ask_reach(struct tool *tool, bool *root, bool *whole)
 {
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     int code = tool_reach(tool);
     if (code == EXIT_DONE)
-        code = ask_access(tool, "/", &reply, &told);
-    *root = told.access.may.read;
-    *whole = told.access.may.all;
+        code = ask_access(tool, "/", &reply, &item);
+    *root = item.access.may.read;
+    *whole = item.access.may.all;
     reply_free(&reply);
     return code;
 }
@@ -111,11 +111,11 @@ static int ask_reach(struct tool *tool, bool *root, bool *whole)
 static int find_reach(struct tool *tool, const char *path, bool *whole)
 {
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     bool root;
     int code = ask_reach(tool, &root, whole);
     if (code == EXIT_DONE && !*whole)
-        code = ask_path(tool, path, 0, TELL_LISTED, &reply, &told);
+        code = ask_path(tool, path, 0, TELL_LISTED, &reply, &item);
     reply_free(&reply);
     tool_close(tool);
     return code;
@@ -251,15 +251,15 @@ int tool_fetch_below(struct tool *tool, const char *path, struct state **state)
     if (where_of(path).path.len == 0)
         return fetch_root(tool, state);
     struct reply reply = {0};
-    struct told told = {0};
+    struct query_item item = {0};
     int code = tool_reach(tool);
     if (code == EXIT_DONE)
-        code = ask_path(tool, path, 0, TELL_STAT, &reply, &told);
+        code = ask_path(tool, path, 0, TELL_STAT, &reply, &item);
     reply_free(&reply);
     if (code != EXIT_DONE)
         return code;
     tool_close(tool);
-    return fetch_view(tool, path, told.node.stat.kind == KIND_DIRECTORY, state);
+    return fetch_view(tool, path, item.node.stat.kind == KIND_DIRECTORY, state);
 }
 
 int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)

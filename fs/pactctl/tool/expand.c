@@ -29,12 +29,12 @@ int list_names(struct tool *tool, const char *path, const char *pattern, struct 
 {
     const struct query query = {.kind = QUERY_NODES, .at = where_of(path), .depth = 1};
     struct reply reply = {0};
-    struct told told;
+    struct query_item item;
     int code = ask(tool, &query, &reply);
-    reply_next(&reply, &told); /* The first record is the directory itself. */
-    while (reply_next(&reply, &told))
-        if (pattern == NULL || (told.node.stat.unborn_of == 0 && fnmatch(pattern, told.node.name.at, FNM_PERIOD) == 0))
-            add_path(names, strdup(told.node.name.at));
+    reply_next(&reply, &item); /* The first record is the directory itself. */
+    while (reply_next(&reply, &item))
+        if (pattern == NULL || (item.node.stat.unborn_of == 0 && fnmatch(pattern, item.node.name.at, FNM_PERIOD) == 0))
+            add_path(names, strdup(item.node.name.at));
     reply_free(&reply);
     if (names->count > 0)
         qsort(names->list, names->count, sizeof *names->list, by_name);

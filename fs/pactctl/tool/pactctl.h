@@ -44,7 +44,8 @@ int tool_open(struct tool *tool, bool observer);
 /* The same for who observes what is at `path`: with a key that does not open the whole tree he gets what it opens, as a
  * view. */
 int tool_follow(struct tool *tool, const char *path, const struct client_events *events);
-/* As tool_open, for who changes the tree, and needs no more of it than what client_hold asks for. `events` may be NULL.
+/* As tool_open, for who changes the tree, and needs no more of it than what client_subscribe asks for. `events` may be
+ * NULL.
  */
 int tool_write(struct tool *tool, const struct client_events *events);
 void tool_close(struct tool *tool);

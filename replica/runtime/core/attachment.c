@@ -44,15 +44,15 @@ void attachment_wake(struct replica *replica, struct attachment *attachment)
 {
     if (!attachment->rests)
         return;
-    DL_DELETE(replica->resting, attachment);
-    DL_APPEND(replica->attachments, attachment);
+    DL_DELETE(replica->mounts.idle, attachment);
+    DL_APPEND(replica->mounts.attachments, attachment);
     attachment->rests = false;
 }
 
 void attachment_wake_all(struct replica *replica)
 {
-    while (replica->resting)
-        attachment_wake(replica, replica->resting);
+    while (replica->mounts.idle)
+        attachment_wake(replica, replica->mounts.idle);
 }
 
 bool attachment_applies_only(const struct attachment *attachment, uint32_t version)
@@ -65,9 +65,9 @@ size_t attach_count(const struct replica *replica)
 {
     const struct attachment *attachment;
     size_t count = 0;
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     count += attachment->state == ATTACHED;
-    DL_FOREACH(replica->resting, attachment)
+    DL_FOREACH(replica->mounts.idle, attachment)
     count++;
     return count;
 }
@@ -76,7 +76,7 @@ uint32_t attach_clients_version(const struct replica *replica)
 {
     const struct attachment *attachment;
     uint32_t version = replica->state_version_max;
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     if (attachment_applies_only(attachment, version))
         version = attachment->asked.state_version_max;
     return version < replica->state_version_max ? version : 0;

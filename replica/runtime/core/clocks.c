@@ -54,9 +54,9 @@ struct zab_clocks clocks_for_stamp(struct replica *replica)
     struct zab_clocks result = {.wall_ns = INT64_MIN, .running_ns = clock_ns()};
     if (!replica_leads(replica))
         return (struct zab_clocks){now.wall_ns, result.running_ns}; /* No entry gets this stamp. */
-    if (clocks->epoch != zab_epoch(replica->zab) || !has_time_base(replica)) {
-        timekeeper_lead(keeper, now, state_time_base(replica->state), zab_time(replica->zab, result));
-        clocks->epoch = has_time_base(replica) ? zab_epoch(replica->zab) : 0;
+    if (clocks->epoch != zab_epoch(replica->ensemble.zab) || !has_time_base(replica)) {
+        timekeeper_lead(keeper, now, state_time_base(replica->state), zab_time(replica->ensemble.zab, result));
+        clocks->epoch = has_time_base(replica) ? zab_epoch(replica->ensemble.zab) : 0;
         clocks->is_logged = false;
     }
     const int64_t offset_ns = keeper->base.offset_ns;
@@ -108,7 +108,7 @@ void clocks_tell(struct replica *replica, uint32_t id)
 
 void clocks_hear(struct replica *replica, uint32_t id, const struct peer_clock *message)
 {
-    const bool from_leader = replica->serving && id == zab_leader(replica->zab);
+    const bool from_leader = replica->serving && id == zab_leader(replica->ensemble.zab);
     timekeeper_hear(&replica->clocks.keeper, read_clocks(), id, from_leader, message);
 }
 
@@ -220,8 +220,8 @@ void clocks_look(struct replica *replica, uint64_t now_ms)
     struct difference list[LIMIT_ENSEMBLE + 1];
     if (look_at_host(clocks) || now_ms - clocks->sent_ms >= TELL_MS) {
         clocks->sent_ms = now_ms;
-        for (size_t i = 0; i < replica->member_count; i++)
-            clocks_tell(replica, replica->members[i]->id);
+        for (size_t i = 0; i < replica->ensemble.member_count; i++)
+            clocks_tell(replica, replica->ensemble.members[i]->id);
     }
     clocks->notice[0] = '\0';
     const size_t count = differences(replica, list);

@@ -5,16 +5,16 @@
 
 struct member *peers_find(struct replica *replica, uint32_t id)
 {
-    for (size_t i = 0; i < replica->member_count; i++)
-        if (replica->members[i]->id == id)
-            return replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->id == id)
+            return replica->ensemble.members[i];
     return NULL;
 }
 
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message)
 {
     if (member->up)
-        mesh_send(replica->mesh, member->id, message->at, message->len, clock_ms());
+        mesh_send(replica->ensemble.mesh, member->id, message->at, message->len, clock_ms());
 }
 
 /* Pings may overtake messages that wait for credit, so that a link full of entries is not mistaken for silence. */
@@ -31,22 +31,22 @@ void peers_send(struct replica *replica, uint32_t id, const struct peer_message 
     int code = encode_peer_message(message, &replica->encoded);
     assert(code == ERR_OK);
     if (is_urgent(message))
-        mesh_send_urgent(replica->mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
+        mesh_send_urgent(replica->ensemble.mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
     else if (message->kind == PEER_FORWARD)
-        mesh_send_more(replica->mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
+        mesh_send_more(replica->ensemble.mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
     else
         peers_send_encoded(replica, member, &replica->encoded);
 }
 
 void peers_flush(struct replica *replica)
 {
-    if (replica->mesh)
-        mesh_flush(replica->mesh, clock_ms());
+    if (replica->ensemble.mesh)
+        mesh_flush(replica->ensemble.mesh, clock_ms());
 }
 
 int peers_forward(struct replica *replica, const struct peer_forward *forward)
 {
-    const struct member *leader = peers_find(replica, zab_leader(replica->zab));
+    const struct member *leader = peers_find(replica, zab_leader(replica->ensemble.zab));
     if (!leader || !leader->greeted || !replica->serving)
         return ERR_NO_QUORUM;
     peers_send(replica, leader->id, &(struct peer_message){.kind = PEER_FORWARD, .forward = *forward});

@@ -52,7 +52,7 @@ void pipeline_sync(struct replica *replica)
         return;
     }
     replica->pending_bytes = 0;
-    if (store_durable_zxid(replica->store) > zab_durable(replica->zab)) /* a purge syncs as well */
+    if (store_durable_zxid(replica->store) > zab_durable(replica->ensemble.zab)) /* a purge syncs as well */
         replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_DURABLE, .zxid = store_durable_zxid(replica->store)});
 }
 
@@ -105,7 +105,7 @@ int pipeline_propose(struct replica *replica, const struct entry *place, struct 
         pipeline_sync(replica); /* It may fail, so it comes before a zxid is taken. */
     if (replica->failure != ERR_OK || replica->full)
         return replica->failure ? replica->failure : ERR_NO_SPACE;
-    int code = zab_propose(replica->zab, clocks_for_stamp(replica), &entry.zxid, &entry.stamp_ns);
+    int code = zab_propose(replica->ensemble.zab, clocks_for_stamp(replica), &entry.zxid, &entry.stamp_ns);
     if (code != ERR_OK)
         return code;
     clocks_add_base(replica, &entry);
@@ -122,7 +122,7 @@ int pipeline_propose_own(struct replica *replica, const struct request *request)
     int code = encode_request(request, &encoded);
     assert(code == ERR_OK);
     struct bytes bytes = {encoded.at, encoded.len};
-    if (zab_role(replica->zab) == ZAB_FOLLOWING)
+    if (zab_role(replica->ensemble.zab) == ZAB_FOLLOWING)
         code = peers_forward(replica, &(struct peer_forward){.request = bytes});
     else
         code = pipeline_propose(replica, &(struct entry){0}, bytes);
@@ -148,7 +148,7 @@ bool pipeline_cut(struct replica *replica, uint64_t zxid)
 uint64_t pipeline_applied(const struct replica *replica)
 {
     uint64_t applied = state_zxid(replica->state);
-    return applied < zab_committed(replica->zab) ? applied : zab_committed(replica->zab);
+    return applied < zab_committed(replica->ensemble.zab) ? applied : zab_committed(replica->ensemble.zab);
 }
 
 /* Records how long the apply and the write took. */
@@ -156,7 +156,7 @@ static void note_times(struct replica *replica, const struct entry *entry, uint6
 {
     histogram_add(&replica->applies, clock_ns() - from_ns);
     /* An earlier leader proposed the entry. */
-    if (!replica_leads(replica) || entry->zxid >> 32 != zab_epoch(replica->zab))
+    if (!replica_leads(replica) || entry->zxid >> 32 != zab_epoch(replica->ensemble.zab))
         return;
     const int64_t since_ns = time_minus(clocks_for_stamp(replica).wall_ns, entry->stamp_ns);
     histogram_add(&replica->writes, since_ns > 0 ? (uint64_t)since_ns : 0);
@@ -179,7 +179,7 @@ static bool apply(struct replica *replica, struct bytes bytes)
         return false;
     }
     const uint64_t from_ns = clock_ns();
-    state_watch(replica->state, holds_touches(replica->holds));
+    state_watch(replica->state, subscriptions_touches(replica->mounts.subscriptions));
     state_apply(replica->state, &entry, &result, &replica->changes);
     note_times(replica, &entry, from_ns);
     replica->applied(replica, &entry, &result);
@@ -194,7 +194,7 @@ void pipeline_allow_time(struct replica *replica)
 
 static bool has_time(const struct replica *replica)
 {
-    return clock_ms() < replica->apply_until_ms && !replica->zk_is_told;
+    return clock_ms() < replica->apply_until_ms && !replica->zookeeper.sends_events;
 }
 
 /* Applies entries from memory: at least one, and more while the turn has time. Returns false if none could be
@@ -234,7 +234,7 @@ static bool apply_log(struct replica *replica, uint64_t until)
 
 static uint64_t applicable(const struct replica *replica)
 {
-    uint64_t durable = store_durable_zxid(replica->store), committed = zab_committed(replica->zab);
+    uint64_t durable = store_durable_zxid(replica->store), committed = zab_committed(replica->ensemble.zab);
     return durable < committed ? durable : committed;
 }
 

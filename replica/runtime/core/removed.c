@@ -26,15 +26,15 @@ void removed_note(struct replica *replica, const struct changes *changes)
         const struct change *change = &changes->list[i];
         if (change->kind != CHANGE_DELETE || change->linked || !removed_counts(replica))
             continue;
-        if (!replica->removed)
-            replica->removed = mem_array(REMOVED_MAX, sizeof *replica->removed);
-        replica->removed[change->id % REMOVED_MAX] = (struct removed){change->id, change->parent};
+        if (!replica->mounts.removed)
+            replica->mounts.removed = mem_array(REMOVED_MAX, sizeof *replica->mounts.removed);
+        replica->mounts.removed[change->id % REMOVED_MAX] = (struct removed){change->id, change->parent};
     }
 }
 
 void removed_free(struct replica *replica)
 {
-    free(replica->removed);
+    free(replica->mounts.removed);
 }
 
 /* Returns the removed znode's directory, or its nearest ancestor that still exists. Returns NULL if that is not
@@ -42,8 +42,8 @@ void removed_free(struct replica *replica)
 static const struct node *find_former_place(const struct replica *replica, uint64_t id)
 {
     const struct node *node = NULL;
-    for (size_t i = 0; i < LIMIT_DEPTH && !node && replica->removed; i++) {
-        const struct removed *removed = &replica->removed[id % REMOVED_MAX];
+    for (size_t i = 0; i < LIMIT_DEPTH && !node && replica->mounts.removed; i++) {
+        const struct removed *removed = &replica->mounts.removed[id % REMOVED_MAX];
         if (removed->id != id)
             return NULL;
         id = removed->parent;

@@ -96,17 +96,17 @@ void replica_denied(struct replica *replica, const char *who, const char *what)
 
 bool replica_leads(const struct replica *replica)
 {
-    return replica->serving && zab_role(replica->zab) == ZAB_LEADING;
+    return replica->serving && zab_role(replica->ensemble.zab) == ZAB_LEADING;
 }
 
 bool replica_is_committed(const struct replica *replica)
 {
-    return state_zxid(replica->state) <= zab_committed(replica->zab);
+    return state_zxid(replica->state) <= zab_committed(replica->ensemble.zab);
 }
 
 bool replica_is_alone(const struct replica *replica, uint64_t now_ms)
 {
-    return !replica->serving && now_ms - replica->alone_ms > ALONE_MS;
+    return !replica->serving && now_ms - replica->ensemble.alone_ms > ALONE_MS;
 }
 
 bool replica_knows(const struct replica *replica, const struct entry *entry)
@@ -117,11 +117,11 @@ bool replica_knows(const struct replica *replica, const struct entry *entry)
 /* Of a peer's consecutive events of one kind only the last is kept, except for barriers. */
 void replica_tell_zab(struct replica *replica, const struct zab_event *event)
 {
-    size_t i = replica->event_count;
-    while (i > 0 && replica->events[i - 1].peer != event->peer)
+    size_t i = replica->ensemble.event_count;
+    while (i > 0 && replica->ensemble.events[i - 1].peer != event->peer)
         i--;
-    if (i == 0 || replica->events[i - 1].kind != event->kind || event->kind == ZAB_BARRIER)
-        i = ++replica->event_count;
+    if (i == 0 || replica->ensemble.events[i - 1].kind != event->kind || event->kind == ZAB_BARRIER)
+        i = ++replica->ensemble.event_count;
     assert(i <= ZAB_EVENTS);
-    replica->events[i - 1] = *event;
+    replica->ensemble.events[i - 1] = *event;
 }

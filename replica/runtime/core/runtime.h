@@ -72,12 +72,12 @@ struct attachment {
     uint64_t level_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
     uint64_t applied;    /* by the mount, as its last heartbeat said */
     struct stream stream;
-    struct holder *holder;     /* a view's subscriptions; NULL if `stream` sends the client everything */
-    uint64_t due_zxid;         /* the position that a view waits for */
-    bool rests;                /* It is idle, and in replica->resting. */
-    bool reads;                /* It is a read-only view, attached while there is no leader. */
-    struct past *past;         /* the earlier state that is being built for it, or sent to it */
-    struct inquiry *inquiries; /* a utlist: queries.h */
+    struct subscriber *subscriber; /* a view's subscriptions; NULL if `stream` sends the client everything */
+    uint64_t due_zxid;             /* the position that a view waits for */
+    bool rests;                    /* It is idle, and in replica->mounts.idle. */
+    bool reads;                    /* It is a read-only view, attached while there is no leader. */
+    struct past *past;             /* the earlier state that is being built for it, or sent to it */
+    struct pending_query *queries; /* a utlist: queries.h */
 };
 
 /* Records whether a member's state equals the leader's (compare.h). */
@@ -179,37 +179,49 @@ struct tree_room {
     bool outgrown;              /* It has been logged that the tree or its limit exceeds own_bytes. */
 };
 
-struct replica {
-    uint32_t id;
-    char *member_address;
-    char *ensemble;             /* all members, as on the command line, in order of id */
-    uint32_t state_version_max; /* the newest that this replica applies */
-    uint32_t silence_ms;        /* a member that has been silent this long is down */
-    void (*ready)(void *arg, uint16_t port);
-    void *ready_arg;
-
-    struct disk disk;
-    struct store *store;
-    struct state *state;
-    struct recent recent;
-    struct session_table session_table;
+/* The part of struct replica for replica/runtime/history: snapshots and earlier states. */
+struct history_part {
     struct checkpoint checkpoint;
-    struct clocks clocks;
-    struct tree_room tree_room;
-    struct port *port;
-    struct attachment *attachments; /* a utlist of those that may have something to be sent */
-    struct attachment *resting;     /* a utlist of idle views, which a turn skips */
-    struct zk *zk;                  /* ZooKeeper's clients; NULL: they are not served */
-    bool zk_is_told;         /* Watch events of the last entry are still being sent, so the next entry must wait. */
-    bool clients_resend;     /* A client's request number is missing, so clients must resend unanswered requests. */
-    struct holds *holds;     /* the subscriptions of all views */
-    struct changes changes;  /* of the current entry, for `holds` and `zk` */
-    struct removed *removed; /* the parents of removed znodes (removed.h); NULL: none are known */
-    size_t cursors;          /* snapshots being sent */
-    char *data_directory;    /* for the scratch file of past.h */
-    bool has_past;           /* an older state is built or sent (past.h) */
-    struct stream_cache mount_cache, follower_cache;
+    char *data_directory; /* for the scratch file of past.h */
+    bool has_past;        /* an older state is built or sent (past.h) */
+};
 
+/* The part of struct replica for replica/runtime/leader: what only a leader does, and the queries that wait for the
+ * leader. */
+struct leader_part {
+    struct tree_room tree_room;
+    uint64_t proposed_zxid;  /* the last list that this leader has logged */
+    uint64_t confirmed_zxid; /* the list that this leader has confirmed; 0: none */
+    uint64_t led_ms;         /* since when it has been leader */
+    uint32_t raising;        /* the state version proposed last, in this term; 0: none */
+    uint32_t agreed;         /* the state version that all members and clients know; 0: not known */
+    uint64_t agreed_ms;      /* since when `agreed` has had this value */
+    bool taking_over;        /* It leads, but has not applied the older entries of its log yet. */
+    bool turned_down;        /* Requests arrived too early and were dropped, so the mounts must resend them. */
+    struct leader_queries queries;
+    uint64_t due_ms; /* when the next scan for expired znodes is due */
+};
+
+/* The part of struct replica for replica/runtime/zookeeper: the clients of the ZooKeeper port. */
+struct zookeeper_part {
+    struct zk *server; /* ZooKeeper's clients; NULL: they are not served */
+    bool sends_events; /* Watch events of the last entry are still being sent, so the next entry must wait. */
+};
+
+/* The part of struct replica for replica/runtime/mounts: the links of mounts and of pactctl. */
+struct mounts_part {
+    struct port *port;
+    struct attachment *attachments;      /* a utlist of those that may have something to be sent */
+    struct attachment *idle;             /* a utlist of idle views, which a turn skips */
+    struct subscriptions *subscriptions; /* the subscriptions of all views */
+    struct removed *removed;             /* the parents of removed znodes (removed.h); NULL: none are known */
+    struct stream_cache cache;
+    uint64_t turned_away_ms; /* when a failed handshake was last reported */
+    bool principals_changed; /* a principal may have lost all its rights */
+};
+
+/* The part of struct replica for replica/runtime/ensemble: Zab, and the other members. */
+struct ensemble_part {
     struct zab *zab;
     struct zab_update update;
     struct zab_event events[ZAB_EVENTS]; /* the queue of events for Zab */
@@ -218,49 +230,66 @@ struct replica {
     struct member *members[MESH_PEERS_MAX]; /* owned */
     size_t member_count;                    /* of the others */
     char *peer_listen;                      /* the address at which the mesh listens */
-    struct link_keys keys;                  /* the keys of the links */
-    char *key_file;                         /* the file of `keys`; NULL if they are never reloaded */
     struct membership before;               /* the list before the last change that was found in the log */
     uint64_t followed_zxid;                 /* the zxid of the list that the links follow */
-    uint64_t proposed_zxid;                 /* the last list that this leader has logged */
-    uint64_t confirmed_zxid;                /* the list that this leader has confirmed; 0: none */
     bool mesh_failed;                       /* The failure to open the mesh was reported. */
     struct roster *roster;                  /* how it finds its ensemble (members.h); owned */
-    bool serving;                           /* leads or follows */
     int64_t lag;                            /* of this replica, as the leader last reported; -1: not known */
-    uint64_t back_until_ms;                 /* when its lowered priority ends at the latest; 0 if it is not lowered */
+    uint64_t low_priority_until_ms;         /* when its lowered priority ends at the latest; 0 if it is not lowered */
     uint64_t alone_ms;                      /* since when it has not been serving */
-    uint64_t led_ms;                        /* since when it has been leader */
     char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
     bool noticed;                           /* The check before that found the same reason. */
-    uint32_t raising;                       /* the state version proposed last, in this term; 0: none */
-    uint32_t agreed;                        /* the state version that all members and clients know; 0: not known */
-    uint64_t agreed_ms;                     /* since when `agreed` has had this value */
-    bool taking_over;                       /* It leads, but has not applied the older entries of its log yet. */
-    bool turned_down; /* Requests arrived too early and were dropped, so the mounts must resend them. */
-    struct leader_queries leader_queries;
     struct compare_marks marks;
     struct install install;
     const struct peer_entries *entries_in_hand; /* ZAB_APPEND takes from these */
+    struct stream_cache follower_cache;
+    bool reported_full;    /* The peers were told that the disk is full. */
+    bool reported_clients; /* The peers were told of clients that are older than this replica. */
+    uint32_t unlisted;     /* the non-member that was last reported; 0: none */
+};
+
+/* The fields that are in no part belong to the write path and to the loop (replica/runtime/core). */
+struct replica {
+    uint32_t id;
+    char *member_address;
+    char *given_members;        /* all members, as on the command line, in order of id */
+    uint32_t state_version_max; /* the newest that this replica applies */
+    uint32_t silence_ms;        /* a member that has been silent this long is down */
+    void (*ready)(void *arg, uint16_t port);
+    void *ready_arg;
+
+    struct history_part history;
+    struct leader_part leader;
+    struct zookeeper_part zookeeper;
+    struct mounts_part mounts;
+    struct ensemble_part ensemble;
+
+    struct disk disk;
+    struct store *store;
+    struct state *state;
+    struct recent recent;
+    struct session_table session_table;
+    struct clocks clocks;
+    bool clients_resend;    /* A client's request number is missing, so clients must resend unanswered requests. */
+    struct changes changes; /* of the current entry, for `subscriptions` and `zk` */
+    size_t cursors;         /* snapshots being sent */
+
+    struct link_keys keys; /* the keys of the links */
+    char *key_file;        /* the file of `keys`; NULL if they are never reloaded */
+    bool serving;          /* leads or follows */
 
     size_t pending_bytes;    /* appended and not synced */
     uint64_t apply_until_ms; /* the end of this turn's time for applying */
     bool full;               /* no space on disk: nothing is accepted */
-    bool told_full;          /* The peers were told that the disk is full. */
-    bool told_clients;       /* The peers were told of clients that are older than this replica. */
     uint64_t retry_ms;       /* full: when to try again */
     uint64_t started_ms;     /* for the uptime */
     uint64_t elections;      /* how often it has begun to serve */
     struct histogram writes, syncs, applies;
     struct slow slow_writes, slow_syncs;
-    struct http *http;       /* NULL: no port for monitoring */
-    uint64_t due_ms;         /* when the next scan for expired znodes is due */
-    uint64_t turned_away_ms; /* when a failed handshake was last reported */
-    uint64_t denied;         /* the number of requests and links that principals or ACL lists did not allow */
-    uint64_t denied_ms;      /* when a denial was last reported */
-    bool principals_changed; /* a principal may have lost all its rights */
-    uint32_t unlisted;       /* the non-member that was last reported; 0: none */
-    int failure;             /* what replica_run returns */
+    struct http *http;  /* NULL: no port for monitoring */
+    uint64_t denied;    /* the number of requests and links that principals or ACL lists did not allow */
+    uint64_t denied_ms; /* when a denial was last reported */
+    int failure;        /* what replica_run returns */
 
     struct arena *arena;         /* for the current message */
     struct arena *request_arena; /* for the current request or entry */
@@ -329,7 +358,7 @@ int start_load(struct replica *replica, char *text, size_t text_len);
 /* Does what start_load does in a replica that has no leader, after its disk or its list of voters was changed. */
 int start_again(struct replica *replica, char *text, size_t text_len);
 /* Ends everything that reads the state, which is about to be replaced. */
-void start_let_go(struct replica *replica);
+void start_release_state(struct replica *replica);
 /* Resets what depends on the state, after the state was replaced. */
 void start_over(struct replica *replica);
 /* Reloads the state from disk after applied entries were cut from the log. Ends the replica if that fails. */

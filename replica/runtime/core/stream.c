@@ -142,7 +142,7 @@ bool stream_stalled(const struct stream *stream)
  * must not go into a snapshot. Returns false if there is none; the receiver then waits until the tree is committed. */
 static bool begin_stored(struct replica *replica, struct stream *stream)
 {
-    if (snapshot_reader_open(replica->store, zab_committed(replica->zab) + 1, &stream->stored) != ERR_OK) {
+    if (snapshot_reader_open(replica->store, zab_committed(replica->ensemble.zab) + 1, &stream->stored) != ERR_OK) {
         stream->stored = NULL;
         return false;
     }

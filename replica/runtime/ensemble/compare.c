@@ -21,7 +21,7 @@ enum compare_verdict compare_judge(size_t members, size_t same, size_t other, si
 
 void compare_applied(struct replica *replica)
 {
-    struct compare_marks *marks = &replica->marks;
+    struct compare_marks *marks = &replica->ensemble.marks;
     size_t at = marks->next++ & (COMPARE_MARKS - 1);
     marks->ring[at].zxid = state_zxid(replica->state);
     marks->ring[at].digest = state_digest(replica->state);
@@ -47,7 +47,7 @@ void compare_tell(struct replica *replica)
     status_fill(replica, members, &message);
     int code = encode_message(&message, &encoded);
     assert(code == ERR_OK);
-    peers_send(replica, zab_leader(replica->zab),
+    peers_send(replica, zab_leader(replica->ensemble.zab),
                &(struct peer_message){.kind = PEER_STATUS, .chunk = {encoded.at, encoded.len}});
     buffer_free(&encoded);
 }
@@ -63,8 +63,8 @@ static void stop_member(struct replica *replica, const struct member *member, co
 
 static void carry_out_verdict(struct replica *replica, enum compare_verdict verdict)
 {
-    for (size_t i = 0; i < replica->member_count; i++) {
-        const struct member *member = replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
         if (verdict == COMPARE_ALL && member->greeted)
             stop_member(replica, member, "there is no majority for either, all stop");
         else if (verdict == COMPARE_OTHERS && member->greeted && member->compared == COMPARED_OTHER)
@@ -78,8 +78,8 @@ static void carry_out_verdict(struct replica *replica, enum compare_verdict verd
 static uint64_t first_difference(const struct replica *replica)
 {
     uint64_t first = UINT64_MAX;
-    for (size_t i = 0; i < replica->member_count; i++) {
-        const struct member *member = replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
         if (member->greeted && member->compared == COMPARED_OTHER && member->compared_zxid < first)
             first = member->compared_zxid;
     }
@@ -91,20 +91,20 @@ static enum compare_verdict judge(const struct replica *replica)
 {
     size_t same = 0, other = 0, unheard = 0;
     uint64_t first = first_difference(replica);
-    for (size_t i = 0; i < replica->member_count; i++) {
-        const struct member *member = replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
         bool heard = member->greeted && member->compared != COMPARED_NOT && member->compared_zxid >= first;
         same += heard && member->compared == COMPARED_SAME;
         other += heard && member->compared == COMPARED_OTHER;
         unheard += member->greeted && !heard;
     }
-    return compare_judge(1 + replica->member_count, same, other, unheard);
+    return compare_judge(1 + replica->ensemble.member_count, same, other, unheard);
 }
 
 void compare_told(struct replica *replica, struct member *member, const struct message_status *status)
 {
     uint64_t digest;
-    if (!digest_at(&replica->marks, status->zxid, &digest))
+    if (!digest_at(&replica->ensemble.marks, status->zxid, &digest))
         return;
     enum compared now = digest == status->digest ? COMPARED_SAME : COMPARED_OTHER;
     if (now == COMPARED_SAME || member->compared != COMPARED_OTHER)

@@ -57,8 +57,8 @@ static uint32_t lower_of(uint32_t version, uint32_t other)
 static uint32_t known_to_all(const struct replica *replica)
 {
     uint32_t version = lower_of(replica->state_version_max, attach_clients_version(replica));
-    for (size_t i = 0; i < replica->member_count; i++) {
-        const struct member *member = replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
         if (!member->greeted)
             return 0;
         version = lower_of(lower_of(version, member->state_version_max), member->clients_version);
@@ -72,31 +72,31 @@ static uint32_t known_to_all(const struct replica *replica)
 static void raise_version(struct replica *replica)
 {
     uint32_t version = known_to_all(replica);
-    if (version != replica->agreed) {
-        replica->agreed = version;
-        replica->agreed_ms = clock_ms();
+    if (version != replica->leader.agreed) {
+        replica->leader.agreed = version;
+        replica->leader.agreed_ms = clock_ms();
     }
-    if (version <= state_version(replica->state) || version == replica->raising)
+    if (version <= state_version(replica->state) || version == replica->leader.raising)
         return;
-    if (HASH_COUNT(replica->session_table.sessions) > 0 && clock_ms() - replica->agreed_ms < CLIENTS_COME_MS)
+    if (HASH_COUNT(replica->session_table.sessions) > 0 && clock_ms() - replica->leader.agreed_ms < CLIENTS_COME_MS)
         return;
     struct request request = {.kind = OP_SET_STATE_VERSION, .state_version = version};
     if (pipeline_propose_own(replica, &request) == ERR_OK)
-        replica->raising = version;
+        replica->leader.raising = version;
 }
 
 void ensemble_caught_up(struct replica *replica)
 {
-    if (replica->taking_over) {
-        replica->taking_over = false;
+    if (replica->leader.taking_over) {
+        replica->leader.taking_over = false;
         session_table_number(&replica->session_table, replica->state);
-        replica->principals_changed = true; /* the previous leader may not have handled it */
+        replica->mounts.principals_changed = true; /* the previous leader may not have handled it */
         name_cluster(replica);
-        replica->confirmed_zxid = replica->proposed_zxid = 0;
+        replica->leader.confirmed_zxid = replica->leader.proposed_zxid = 0;
         members_confirm(replica);
         raise_version(replica);
     }
-    if (replica->turned_down)
+    if (replica->leader.turned_down)
         peers_ask_again(replica);
 }
 
@@ -105,9 +105,9 @@ void ensemble_caught_up(struct replica *replica)
 static void begin_to_lead(struct replica *replica)
 {
     pipeline_sync(replica);
-    replica->raising = replica->agreed = 0;
-    replica->led_ms = clock_ms();
-    replica->taking_over = true;
+    replica->leader.raising = replica->leader.agreed = 0;
+    replica->leader.led_ms = clock_ms();
+    replica->leader.taking_over = true;
     const bool lags = pipeline_apply(replica);
     session_table_withdraw(&replica->session_table, replica->state);
     session_table_hear_all(&replica->session_table);
@@ -117,12 +117,12 @@ static void begin_to_lead(struct replica *replica)
 
 void ensemble_mind_others(struct replica *replica)
 {
-    if (zab_lacks(replica->zab) < MANY_ENTRIES)
+    if (zab_lacks(replica->ensemble.zab) < MANY_ENTRIES)
         return;
     uint64_t now_ms = clock_ms();
-    if (replica->back_until_ms == 0)
-        replica->back_until_ms = now_ms + STAND_BACK_MS;
-    if (now_ms < replica->back_until_ms)
+    if (replica->ensemble.low_priority_until_ms == 0)
+        replica->ensemble.low_priority_until_ms = now_ms + STAND_BACK_MS;
+    if (now_ms < replica->ensemble.low_priority_until_ms)
         priority_stand_back(BACK_FAR);
     else
         priority_come_forward();
@@ -132,14 +132,15 @@ static void on_role(struct replica *replica, const struct zab_action *action)
 {
     bool serves = action->role != ZAB_LOOKING;
     if (replica->serving && !serves)
-        replica->alone_ms = clock_ms();
+        replica->ensemble.alone_ms = clock_ms();
     replica->serving = serves;
     replica->elections += serves;
-    replica->taking_over = replica->turned_down = false; /* The next leader asks for all requests again. */
+    replica->leader.taking_over = replica->leader.turned_down =
+        false; /* The next leader asks for all requests again. */
     priority_come_forward();
-    replica->back_until_ms = 0;
+    replica->ensemble.low_priority_until_ms = 0;
     peers_untell(replica);
-    if (replica->member_count > 0)
+    if (replica->ensemble.member_count > 0)
         report(REPORT_INFO, "replica %u: %s, epoch %u", replica->id,
                action->role == ZAB_LEADING     ? "leads"
                : action->role == ZAB_FOLLOWING ? "follows"
@@ -159,7 +160,7 @@ static void on_role(struct replica *replica, const struct zab_action *action)
 
 static void append_received(struct replica *replica, uint32_t skip)
 {
-    const struct peer_entries *entries = replica->entries_in_hand;
+    const struct peer_entries *entries = replica->ensemble.entries_in_hand;
     assert(entries && skip <= entries->count);
     for (size_t i = skip; i < entries->count; i++) {
         struct entry entry;
@@ -169,7 +170,7 @@ static void append_received(struct replica *replica, uint32_t skip)
             replica_fail(replica, ERR_CORRUPT, "an entry from the leader");
             return;
         }
-        zab_stamped(replica->zab, entry.stamp_ns, clocks().running_ns);
+        zab_stamped(replica->ensemble.zab, entry.stamp_ns, clocks().running_ns);
         if (!pipeline_append(replica, entry.zxid, entries->list[i]))
             return;
         members_appended(replica, &entry);
@@ -197,10 +198,10 @@ static void reset(struct replica *replica, struct member *member, int code)
     report(REPORT_DEBUG, "the link to member %u is reset: %s", member->id, error_text(code));
     follower_unfeed(replica, member);
     leader_queries_forget_peer(replica, member->id);
-    if (member->id == replica->install.peer)
+    if (member->id == replica->ensemble.install.peer)
         install_abort(replica);
     member->up = member->greeted = false;
-    mesh_drop(replica->mesh, member->id, clock_ms());
+    mesh_drop(replica->ensemble.mesh, member->id, clock_ms());
 }
 
 static void on_peer_action(struct replica *replica, const struct zab_action *action)
@@ -262,22 +263,22 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
 
 static void carry_out_all(struct replica *replica)
 {
-    for (size_t i = 0; i < replica->update.count && replica->failure == ERR_OK; i++) {
-        struct zab_action action = replica->update.list[i]; /* the list may grow meanwhile */
+    for (size_t i = 0; i < replica->ensemble.update.count && replica->failure == ERR_OK; i++) {
+        struct zab_action action = replica->ensemble.update.list[i]; /* the list may grow meanwhile */
         carry_out(replica, &action);
     }
-    replica->update.count = 0;
+    replica->ensemble.update.count = 0;
 }
 
 void ensemble_run(struct replica *replica)
 {
-    while (replica->event_count > 0 && replica->failure == ERR_OK) {
-        struct zab_event event = replica->events[0];
-        memmove(replica->events, replica->events + 1, --replica->event_count * sizeof event);
+    while (replica->ensemble.event_count > 0 && replica->failure == ERR_OK) {
+        struct zab_event event = replica->ensemble.events[0];
+        memmove(replica->ensemble.events, replica->ensemble.events + 1, --replica->ensemble.event_count * sizeof event);
         if (event.kind == ZAB_WITHDRAWN)
             attach_withdrawn(replica);
         event.now_ms = clock_ms();
-        zab_step(replica->zab, &event, &replica->update);
+        zab_step(replica->ensemble.zab, &event, &replica->ensemble.update);
         carry_out_all(replica);
     }
 }
@@ -292,17 +293,17 @@ void ensemble_drop(struct replica *replica, struct member *member, int code)
 
 void ensemble_snapshot_begun(struct replica *replica, uint32_t peer, uint64_t zxid)
 {
-    assert(replica->update.count == 0); /* streams are pumped at the end of a turn */
-    zab_snapshot_begun(replica->zab, peer, zxid, &replica->update);
+    assert(replica->ensemble.update.count == 0); /* streams are pumped at the end of a turn */
+    zab_snapshot_begun(replica->ensemble.zab, peer, zxid, &replica->ensemble.update);
     carry_out_all(replica);
 }
 
 uint64_t ensemble_tick(struct replica *replica)
 {
-    if (zab_deadline(replica->zab) <= clock_ms())
+    if (zab_deadline(replica->ensemble.zab) <= clock_ms())
         replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_TICK});
     ensemble_run(replica);
-    return zab_deadline(replica->zab);
+    return zab_deadline(replica->ensemble.zab);
 }
 
 /* --- periodic work --- */
@@ -312,7 +313,7 @@ uint64_t ensemble_tick(struct replica *replica)
 static void name_learners(struct replica *replica)
 {
     struct zab_peer_status peers[MEMBERS_MAX];
-    size_t count = zab_peers(replica->zab, peers, MEMBERS_MAX);
+    size_t count = zab_peers(replica->ensemble.zab, peers, MEMBERS_MAX);
     for (size_t i = 0; i < count; i++) {
         const struct member *member = peers_find(replica, peers[i].id);
         if (member && peers[i].synchronised && !peers[i].voter)
@@ -324,7 +325,7 @@ static void name_learners(struct replica *replica)
  * do not count. */
 static void see_own_name(struct replica *replica)
 {
-    if (zab_voter(replica->zab) || !replica_is_committed(replica))
+    if (zab_voter(replica->ensemble.zab) || !replica_is_committed(replica))
         return;
     if (members_name_self(replica))
         replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_NAMED});
@@ -360,6 +361,6 @@ void ensemble_look(struct replica *replica, uint64_t now_ms)
         attach_send_away(replica);
     status_look(replica, replica_is_alone(replica, now_ms));
     peers_tell(replica);
-    if (replica->serving && zab_role(replica->zab) == ZAB_FOLLOWING)
+    if (replica->serving && zab_role(replica->ensemble.zab) == ZAB_FOLLOWING)
         compare_tell(replica);
 }

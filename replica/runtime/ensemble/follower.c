@@ -17,7 +17,7 @@ static size_t sink_queued(void *to)
 
 static uint64_t sink_limit(const struct replica *replica)
 {
-    return zab_last(replica->zab);
+    return zab_last(replica->ensemble.zab);
 }
 
 static void sink_snapshot_begin(struct replica *replica, void *to, uint64_t zxid, uint64_t nodes)
@@ -71,12 +71,12 @@ static void encode(struct zab_message zab, const struct bytes *list, struct buff
 /* The encoded message is cached, since all followers that are up to date need the same one. */
 static void sink_entries(struct replica *replica, void *to, const struct batch *batch)
 {
-    struct stream_cache *cache = &replica->follower_cache;
+    struct stream_cache *cache = &replica->ensemble.follower_cache;
     struct member *member = to;
-    bool cached = stream_cached(cache, batch, zab_committed(replica->zab));
+    bool cached = stream_cached(cache, batch, zab_committed(replica->ensemble.zab));
     if (batch->first >> 32 == batch->last >> 32) {
         if (!cached)
-            encode(zab_entries(replica->zab, batch->after, batch->first, (uint32_t)batch->count), batch->list,
+            encode(zab_entries(replica->ensemble.zab, batch->after, batch->first, (uint32_t)batch->count), batch->list,
                    &cache->message);
         peers_send_encoded(replica, member, &cache->message);
         return;
@@ -85,7 +85,8 @@ static void sink_entries(struct replica *replica, void *to, const struct batch *
     uint64_t previous = batch->after, first = batch->first;
     for (size_t i = 0, count; i < batch->count && member->greeted; i += count) {
         count = of_one_epoch(replica, batch, i);
-        encode(zab_entries(replica->zab, previous, first, (uint32_t)count), batch->list + i, &replica->encoded);
+        encode(zab_entries(replica->ensemble.zab, previous, first, (uint32_t)count), batch->list + i,
+               &replica->encoded);
         peers_send_encoded(replica, member, &replica->encoded);
         previous = first + count - 1;
         first = i + count < batch->count ? ((uint64_t)epoch_of(batch, i + count, replica->request_arena) << 32 | 1) : 0;
@@ -114,7 +115,7 @@ static const struct stream_sink follower_sink = {
 void follower_feed(struct replica *replica, struct member *member, uint64_t after, bool snapshot)
 {
     follower_unfeed(replica, member);
-    replica->follower_cache.last = 0; /* the cached message names the term, so a new term must not reuse it */
+    replica->ensemble.follower_cache.last = 0; /* the cached message names the term, so a new term must not reuse it */
     if (stream_start(replica, &member->stream, &follower_sink, member, after, snapshot) == ERR_OK &&
         member->stream.snapshot == snapshot)
         return;
@@ -131,7 +132,7 @@ void follower_unfeed(struct replica *replica, struct member *member)
 bool followers_pump(struct replica *replica)
 {
     bool more = false;
-    for (size_t i = 0; i < replica->member_count; i++)
-        more |= stream_pump(replica, &replica->members[i]->stream);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        more |= stream_pump(replica, &replica->ensemble.members[i]->stream);
     return more;
 }

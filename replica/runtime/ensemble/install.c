@@ -21,7 +21,7 @@ int install_feed(struct snapshot_loader *loader, const uint8_t *at, size_t len)
 
 void install_abort(struct replica *replica)
 {
-    struct install *install = &replica->install;
+    struct install *install = &replica->ensemble.install;
     if (install->writer)
         snapshot_writer_abort(install->writer);
     loader_free(install->loader);
@@ -31,15 +31,15 @@ void install_abort(struct replica *replica)
 void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid)
 {
     install_abort(replica);
-    replica->install.peer = peer;
-    replica->install.zxid = zxid;
+    replica->ensemble.install.peer = peer;
+    replica->ensemble.install.zxid = zxid;
 }
 
 /* A disk error stops the replica. Bad data from the leader, or a full disk, only resets the link. */
 static void failed(struct replica *replica, int code)
 {
     bool disk = code != ERR_CORRUPT && code != ERR_BAD_FORMAT;
-    struct member *from = peers_find(replica, replica->install.peer);
+    struct member *from = peers_find(replica, replica->ensemble.install.peer);
     report(REPORT_ERROR, "a snapshot from the leader: %s", error_text(code));
     install_abort(replica);
     if (disk && code != ERR_NO_SPACE)
@@ -50,8 +50,8 @@ static void failed(struct replica *replica, int code)
 
 static int begin(struct replica *replica)
 {
-    struct install *install = &replica->install;
-    start_let_go(replica);
+    struct install *install = &replica->ensemble.install;
+    start_release_state(replica);
     install->loader = loader_new();
     report(REPORT_INFO, "a snapshot at zxid %" PRIx64 " comes from the leader", install->zxid);
     return snapshot_writer_begin(replica->store, install->zxid, &install->writer);
@@ -59,7 +59,7 @@ static int begin(struct replica *replica)
 
 void install_chunk(struct replica *replica, struct bytes chunk)
 {
-    struct install *install = &replica->install;
+    struct install *install = &replica->ensemble.install;
     int code = ERR_OK;
     if (!install->loader)
         code = begin(replica);
@@ -74,7 +74,7 @@ void install_chunk(struct replica *replica, struct bytes chunk)
 /* Replaces the old state with the snapshot, first on disk and then in memory. */
 static int exchange(struct replica *replica, struct state *state)
 {
-    struct install *install = &replica->install;
+    struct install *install = &replica->ensemble.install;
     int code = store_truncate(replica->store, install->zxid); /* a tail of a higher epoch would seem to follow it */
     if (code == ERR_OK) {
         code = snapshot_writer_commit(install->writer);
@@ -94,7 +94,7 @@ static int exchange(struct replica *replica, struct state *state)
 
 void install_end(struct replica *replica)
 {
-    struct install *install = &replica->install;
+    struct install *install = &replica->ensemble.install;
     struct state *state = NULL;
     uint64_t zxid = install->zxid;
     if (!install->loader)

@@ -19,9 +19,9 @@ static void take_keys(struct replica *replica, const struct link_keys *keys)
     replica->keys = *keys;
     report(REPORT_INFO, "%s has changed: %s", replica->key_file,
            keys->has_older ? "its key counts, and still the one before" : "its key alone counts");
-    port_set_keys(replica->port, keys, clock_ms());
-    if (replica->mesh)
-        mesh_set_keys(replica->mesh, keys, clock_ms());
+    port_set_keys(replica->mounts.port, keys, clock_ms());
+    if (replica->ensemble.mesh)
+        mesh_set_keys(replica->ensemble.mesh, keys, clock_ms());
     replica_wake(replica, 0);
 }
 

@@ -7,16 +7,17 @@ enum { DONE_TICKS = 2000 / TICK_MS }; /* A leader has had the time to log what i
 /* A leader's first entry is the list, so a state that has an entry of this term has the list that counts. */
 static void end_override(struct replica *replica)
 {
-    if (state_zxid(replica->state) >> 32 != zab_epoch(replica->zab) || !zab_list_settled(replica->zab) ||
-        pipeline_lags(replica) || (replica_leads(replica) && !adopt_is_logged(replica)))
+    if (state_zxid(replica->state) >> 32 != zab_epoch(replica->ensemble.zab) ||
+        !zab_list_settled(replica->ensemble.zab) || pipeline_lags(replica) ||
+        (replica_leads(replica) && !adopt_is_logged(replica)))
         return;
-    replica->roster->overrides = false;
+    replica->ensemble.roster->overrides = false;
     members_loaded(replica);
 }
 
 static void warn_of_own_address(struct replica *replica)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     struct membership members;
     uint64_t zxid;
     if (members_logged(replica, &zxid).len == 0 || zxid == roster->warned_zxid || pipeline_lags(replica))
@@ -36,7 +37,7 @@ static void warn_of_own_address(struct replica *replica)
 
 void adopt_tick(struct replica *replica)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     if (!replica->serving)
         return;
     if (roster->overrides)

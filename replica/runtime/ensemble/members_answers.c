@@ -49,12 +49,12 @@ static struct caller *hear_caller(struct roster *roster, uint32_t id)
 
 void members_knocked(struct replica *replica, uint32_t id)
 {
-    hear_caller(replica->roster, id);
+    hear_caller(replica->ensemble.roster, id);
 }
 
 static void hear_list(struct replica *replica, const struct peer_hello *hello)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     struct membership members;
     if (hello->leader != 0 && is_own(replica, hello->cluster))
         roster->leader_ticks = FORGET_TICKS;
@@ -82,7 +82,7 @@ static bool is_outgrown(const struct replica *replica, const struct peer_hello *
     struct membership members;
     uint64_t zxid;
     if (store_member_ids(replica->store).members[1] != 0 || !store_epochs(replica->store).voter ||
-        state_membership(replica->state, &zxid).len > 0 || replica->proposed_zxid != 0)
+        state_membership(replica->state, &zxid).len > 0 || replica->leader.proposed_zxid != 0)
         return false;
     return (is_own(replica, hello->cluster) || hello->leader != 0) &&
            membership_read(hello->list, &members) == ERR_OK && membership_find(&members, replica->id);
@@ -91,10 +91,10 @@ static bool is_outgrown(const struct replica *replica, const struct peer_hello *
 /* Returns whether the peer is a listed member with the listed data directory, wherever it is now. */
 static bool is_listed(const struct replica *replica, const struct peer_hello *hello)
 {
-    struct membership members = replica->roster->told;
+    struct membership members = replica->ensemble.roster->told;
     uint64_t zxid;
     members_logged(replica, &zxid);
-    if (replica->roster->told_zxid <= zxid && !members_now(replica, &members, &zxid))
+    if (replica->ensemble.roster->told_zxid <= zxid && !members_now(replica, &members, &zxid))
         return false;
     const struct listed *listed = membership_find(&members, hello->id);
     return listed && members_names(listed, hello->identity);
@@ -109,7 +109,7 @@ void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len)
     if (decode_peer_message((struct bytes){bytes, len}, replica->arena, &message) != ERR_OK ||
         message.kind != PEER_HELLO || hello->id != id)
         return;
-    struct caller *caller = hear_caller(replica->roster, id);
+    struct caller *caller = hear_caller(replica->ensemble.roster, id);
     const bool other = is_other(replica, hello->cluster);
     caller->is_new = !is_named(hello->cluster);
     if (!other)
@@ -134,7 +134,7 @@ static bool is_successor(const struct replica *replica, const struct member *mem
 bool members_greeted(struct replica *replica, struct member *member, const struct peer_hello *hello)
 {
     if (is_successor(replica, member, hello) || is_outgrown(replica, hello)) {
-        replica->roster->successor = member->id;
+        replica->ensemble.roster->successor = member->id;
         members_decide(replica);
         return false;
     }
@@ -153,10 +153,10 @@ bool members_greeted(struct replica *replica, struct member *member, const struc
 void members_greeting(const struct replica *replica, struct peer_hello *hello)
 {
     hello->list = members_logged(replica, &hello->list_zxid);
-    hello->leader = replica->serving ? zab_leader(replica->zab) : 0;
+    hello->leader = replica->serving ? zab_leader(replica->ensemble.zab) : 0;
     hello->last_zxid = store_last_zxid(replica->store);
-    hello->adopts = replica->roster->adopts;
-    hello->recovers = (replica->roster->options & ASKS_RECOVER) != 0;
+    hello->adopts = replica->ensemble.roster->adopts;
+    hello->recovers = (replica->ensemble.roster->options & ASKS_RECOVER) != 0;
 }
 
 static void introduce(struct replica *replica, const struct member *member)
@@ -165,7 +165,7 @@ static void introduce(struct replica *replica, const struct member *member)
     peers_hello(replica, &message);
     const int code = encode_peer_message(&message, &replica->encoded);
     assert(code == ERR_OK);
-    introduction_send(replica->mesh, member->id, replica->encoded.at, replica->encoded.len);
+    introduction_send(replica->ensemble.mesh, member->id, replica->encoded.at, replica->encoded.len);
 }
 
 /* --- time --- */
@@ -174,9 +174,9 @@ static void introduce(struct replica *replica, const struct member *member)
  * own history has passed its entry. */
 static void age_told(struct replica *replica)
 {
-    struct roster *roster = replica->roster;
-    for (size_t i = 0; i < replica->member_count; i++)
-        if (replica->members[i]->greeted && replica->members[i]->said.list_zxid == roster->told_zxid)
+    struct roster *roster = replica->ensemble.roster;
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->greeted && replica->ensemble.members[i]->said.list_zxid == roster->told_zxid)
             roster->told_ticks = FORGET_TICKS;
     const bool passed = replica->serving && state_zxid(replica->state) >= roster->told_zxid;
     if (passed || roster->told_ticks == 0 || --roster->told_ticks == 0)
@@ -186,15 +186,15 @@ static void age_told(struct replica *replica)
 uint32_t answers_caller(const struct replica *replica)
 {
     for (size_t i = 0; i < LIMIT_ENSEMBLE; i++)
-        if (replica->roster->callers[i].id != 0 && !replica->roster->callers[i].is_new)
-            return replica->roster->callers[i].id;
+        if (replica->ensemble.roster->callers[i].id != 0 && !replica->ensemble.roster->callers[i].is_new)
+            return replica->ensemble.roster->callers[i].id;
     return 0;
 }
 
 static bool meets_data(const struct replica *replica)
 {
-    for (size_t i = 0; i < replica->member_count; i++)
-        if (replica->members[i]->greeted && is_named(replica->members[i]->said.cluster))
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->greeted && is_named(replica->ensemble.members[i]->said.cluster))
             return true;
     return false;
 }
@@ -206,18 +206,19 @@ static bool meets_ensemble(const struct replica *replica)
 
 void answers_tick(struct replica *replica)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     for (size_t i = 0; i < LIMIT_ENSEMBLE; i++)
         if (roster->callers[i].ticks > 0 && --roster->callers[i].ticks == 0)
             roster->callers[i].id = 0;
     roster->leader_ticks -= roster->leader_ticks > 0;
     age_told(replica);
-    if (zab_role(replica->zab) != ZAB_LOOKING || (!cluster_is_named(replica->state) && meets_ensemble(replica)))
+    if (zab_role(replica->ensemble.zab) != ZAB_LOOKING ||
+        (!cluster_is_named(replica->state) && meets_ensemble(replica)))
         roster->quiet_ticks = 0;
     else if (roster->quiet_ticks < UINT32_MAX / TICK_MS)
         roster->quiet_ticks++;
-    for (size_t i = 0; i < replica->member_count; i++) {
-        struct member *member = replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        struct member *member = replica->ensemble.members[i];
         if (!member->up)
             introduce(replica, member);
         else if (member->greeted && is_other(replica, member->said.cluster)) /* This replica was empty then. */
@@ -230,8 +231,8 @@ void answers_tick(struct replica *replica)
 uint32_t answers_ahead(const struct replica *replica)
 {
     const uint64_t own = store_last_zxid(replica->store);
-    for (size_t i = 0; i < replica->member_count; i++) {
-        const struct member *member = replica->members[i];
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
         if (!member->up || !is_own(replica, member->said.cluster))
             continue;
         if (member->said.last_zxid > own ||
@@ -243,7 +244,7 @@ uint32_t answers_ahead(const struct replica *replica)
 
 static enum rule_peers sum_for_empty_disk(struct replica *replica)
 {
-    const struct roster *roster = replica->roster;
+    const struct roster *roster = replica->ensemble.roster;
     const struct membership *given = &roster->given;
     if (meets_ensemble(replica))
         return PEERS_EXIST;
@@ -260,7 +261,7 @@ static enum rule_peers sum_for_empty_disk(struct replica *replica)
 
 enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk)
 {
-    const struct roster *roster = replica->roster;
+    const struct roster *roster = replica->ensemble.roster;
     uint32_t wait_ms = ANSWER_MS;
     if (roster->successor != 0)
         return PEERS_WENT_ON;

@@ -36,7 +36,7 @@ static struct membership *add_source(struct sources *sources, const struct membe
 
 static struct sources *collect(const struct replica *replica, uint64_t now_ms)
 {
-    const struct roster *roster = replica->roster;
+    const struct roster *roster = replica->ensemble.roster;
     struct sources *sources = mem_new(sizeof *sources);
     struct membership own, callers = {0};
     uint64_t zxid;
@@ -47,8 +47,8 @@ static struct sources *collect(const struct replica *replica, uint64_t now_ms)
     sources->newest = add_source(sources, told ? &roster->told : &own);
     if (told)
         add_source(sources, &own);
-    if (logged && !told && replica->before.count > 0 && !zab_list_settled(replica->zab))
-        sources->before = add_source(sources, &replica->before);
+    if (logged && !told && replica->ensemble.before.count > 0 && !zab_list_settled(replica->ensemble.zab))
+        sources->before = add_source(sources, &replica->ensemble.before);
     for (const struct caller *caller = roster->callers; caller < roster->callers + LIMIT_ENSEMBLE; caller++)
         if (caller->id != 0 && caller->wants_link)
             membership_put(&callers, &(struct listed){.id = caller->id, .place = caller->place});
@@ -76,13 +76,13 @@ static size_t places_of(struct sources *sources, uint32_t id, const struct membe
 
 static void remove_member(struct replica *replica, size_t index)
 {
-    struct member *member = replica->members[index];
+    struct member *member = replica->ensemble.members[index];
     peers_lose(replica, member);
-    mesh_remove(replica->mesh, member->id);
+    mesh_remove(replica->ensemble.mesh, member->id);
     free(member->address);
     free(member->peer_address);
     free(member);
-    replica->members[index] = replica->members[--replica->member_count];
+    replica->ensemble.members[index] = replica->ensemble.members[--replica->ensemble.member_count];
 }
 
 static void add_member(struct replica *replica, uint32_t id, const struct member_place *place, uint64_t now_ms)
@@ -92,9 +92,9 @@ static void add_member(struct replica *replica, uint32_t id, const struct member
     snprintf(peer_address, sizeof peer_address, "%s:%u", place->host, place->peer_port);
     struct member *member = peers_new(replica, id, address, peer_address);
     member->tried_ms = now_ms;
-    if (mesh_add(replica->mesh, &(struct mesh_peer){id, member->peer_address}, text, sizeof text) != ERR_OK) {
+    if (mesh_add(replica->ensemble.mesh, &(struct mesh_peer){id, member->peer_address}, text, sizeof text) != ERR_OK) {
         report(REPORT_ERROR, "member %u: %s", id, text);
-        remove_member(replica, replica->member_count - 1);
+        remove_member(replica, replica->ensemble.member_count - 1);
     } else if (*text) {
         report(REPORT_WARN, "%s", text);
     }
@@ -130,7 +130,7 @@ static void follow_address(struct member *member, const struct listed *listed)
 static void tend_member(struct replica *replica, size_t index, struct sources *sources, bool news, uint64_t now_ms)
 {
     const struct member_place *places[SOURCES];
-    struct member *member = replica->members[index];
+    struct member *member = replica->ensemble.members[index];
     const uint32_t id = member->id;
     const size_t count = places_of(sources, id, places);
     size_t at = 0;
@@ -163,7 +163,8 @@ static void add_members(struct replica *replica, struct sources *sources, uint64
     for (size_t i = 0; i < sources->count; i++)
         for (size_t k = 0; k < sources->lists[i].count; k++) {
             const struct listed *listed = &sources->lists[i].list[k];
-            if (listed->id != replica->id && !peers_find(replica, listed->id) && replica->member_count < MESH_PEERS_MAX)
+            if (listed->id != replica->id && !peers_find(replica, listed->id) &&
+                replica->ensemble.member_count < MESH_PEERS_MAX)
                 add_member(replica, listed->id, &listed->place, now_ms);
         }
 }
@@ -185,21 +186,21 @@ static void name_self(struct replica *replica, struct membership *members)
 static void tell_mounts(struct replica *replica)
 {
     struct attachment *attachment;
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     attach_tell_members(replica, attachment);
 }
 
 void members_follow(struct replica *replica, uint64_t now_ms)
 {
     uint64_t zxid;
-    if (!replica->mesh && (!members_have_port(replica) || !peers_begin(replica)))
+    if (!replica->ensemble.mesh && (!members_have_port(replica) || !peers_begin(replica)))
         return;
     struct sources *sources = collect(replica, now_ms);
     members_logged(replica, &zxid);
-    const bool news = zxid != replica->followed_zxid;
-    replica->followed_zxid = zxid;
+    const bool news = zxid != replica->ensemble.followed_zxid;
+    replica->ensemble.followed_zxid = zxid;
     name_self(replica, sources->newest);
-    for (size_t i = replica->member_count; i-- > 0;)
+    for (size_t i = replica->ensemble.member_count; i-- > 0;)
         tend_member(replica, i, sources, news, now_ms);
     add_members(replica, sources, now_ms);
     free(sources);

@@ -11,9 +11,9 @@ static void explain_silence(const struct replica *replica, char *to, size_t to_l
 {
     char mute[8 * MEMBERS_MAX] = "";
     size_t len = 0;
-    for (size_t i = 0; i < replica->member_count; i++)
-        if (mesh_is_mute(replica->mesh, replica->members[i]->id))
-            len += (size_t)snprintf(mute + len, sizeof mute - len, " %u", replica->members[i]->id);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (mesh_is_mute(replica->ensemble.mesh, replica->ensemble.members[i]->id))
+            len += (size_t)snprintf(mute + len, sizeof mute - len, " %u", replica->ensemble.members[i]->id);
     if (len > 0)
         snprintf(to, to_len,
                  "members that are reached and do not answer:%s. Is replica %u in their list of members, and can they "
@@ -24,9 +24,11 @@ static void explain_silence(const struct replica *replica, char *to, size_t to_l
 /* Fills `members` with the listed voters, this replica included, sorted by id. Returns their number. */
 static size_t voters_of(const struct replica *replica, struct zab_peer_status members[MEMBERS_MAX])
 {
-    size_t all = zab_peers(replica->zab, members, MEMBERS_MAX - 1), count = 0;
-    members[all++] = (struct zab_peer_status){
-        .id = replica->id, .current = true, .voter = zab_voter(replica->zab), .listed = zab_listed(replica->zab)};
+    size_t all = zab_peers(replica->ensemble.zab, members, MEMBERS_MAX - 1), count = 0;
+    members[all++] = (struct zab_peer_status){.id = replica->id,
+                                              .current = true,
+                                              .voter = zab_voter(replica->ensemble.zab),
+                                              .listed = zab_listed(replica->ensemble.zab)};
     for (size_t i = 0; i < all; i++) {
         const struct zab_peer_status member = members[i];
         size_t at = count;
@@ -43,7 +45,7 @@ static size_t voters_of(const struct replica *replica, struct zab_peer_status me
 /* Explains why an empty replica founds no ensemble, if the reason is another than that members are missing. */
 static bool explain_founding(const struct replica *replica, char *to, size_t to_len)
 {
-    const struct roster *roster = replica->roster;
+    const struct roster *roster = replica->ensemble.roster;
     const uint32_t caller = answers_caller(replica);
     if (roster->step == STEP_JOIN && caller != 0 && roster->told_zxid == 0)
         snprintf(to, to_len,
@@ -62,14 +64,14 @@ static bool explain_founding(const struct replica *replica, char *to, size_t to_
 /* Returns true if --adopt or --recover has yet to act, so that other advice would mislead. */
 static bool explain_option(const struct replica *replica, char *to, size_t to_len)
 {
-    const uint32_t left_out = replica->roster->options & ASKS_ADOPT ? adopt_left_out(replica) : 0;
+    const uint32_t left_out = replica->ensemble.roster->options & ASKS_ADOPT ? adopt_left_out(replica) : 0;
     if (left_out != 0)
         snprintf(
             to, to_len,
             "--adopt waits: member %u runs, and the --ensemble of replica %u lacks it or has it at another address. "
             "Bring that list up to date, or stop member %u",
             left_out, replica->id, left_out);
-    return replica->roster->options != 0;
+    return replica->ensemble.roster->options != 0;
 }
 
 /* Explains why there is no leader. Enough members may be present and still lack votes: one that lost its data has
@@ -110,12 +112,12 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
  * just connected has a vote. */
 void status_look(struct replica *replica, bool alone)
 {
-    char notice[sizeof replica->notice] = "";
+    char notice[sizeof replica->ensemble.notice] = "";
     if (alone)
         explain(replica, notice, sizeof notice);
-    bool same = strcmp(notice, replica->notice) == 0;
-    if (*notice && same && !replica->noticed)
+    bool same = strcmp(notice, replica->ensemble.notice) == 0;
+    if (*notice && same && !replica->ensemble.noticed)
         report(REPORT_WARN, "%s", notice);
-    replica->noticed = same;
-    memcpy(replica->notice, notice, sizeof notice);
+    replica->ensemble.noticed = same;
+    memcpy(replica->ensemble.notice, notice, sizeof notice);
 }

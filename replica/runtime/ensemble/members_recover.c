@@ -53,7 +53,7 @@ static void apply_next(struct state *state, const struct request *request)
 /* The state gets a list of members, so that --ensemble may stay as it is. */
 static void name_new_ensemble(struct replica *replica, uint64_t descent)
 {
-    struct membership members = {.count = 1, .list = {*membership_find(&replica->roster->given, replica->id)}};
+    struct membership members = {.count = 1, .list = {*membership_find(&replica->ensemble.roster->given, replica->id)}};
     struct request request = {.kind = OP_SET_CLUSTER};
     char text[LIMIT_ENSEMBLE_BYTES];
     randombytes_buf(request.set_cluster.id, sizeof request.set_cluster.id);

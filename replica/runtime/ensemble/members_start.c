@@ -13,18 +13,18 @@
 void members_new(struct replica *replica, const struct replica_options *options)
 {
     struct roster *roster = mem_new(sizeof *roster);
-    members_parse(bytes_of_text(replica->ensemble), &roster->given);
+    members_parse(bytes_of_text(replica->given_members), &roster->given);
     roster->ids.id = (uint8_t)options->id;
     for (size_t i = 0; i < options->member_count && i < LIMIT_REPLICAS; i++)
         roster->ids.members[i] = (uint8_t)options->members[i].id;
     roster->recover_stays = options->recover_stays;
-    replica->roster = roster;
+    replica->ensemble.roster = roster;
 }
 
 void members_free(struct replica *replica)
 {
-    restore_free(&replica->roster->restore);
-    free(replica->roster);
+    restore_free(&replica->ensemble.roster->restore);
+    free(replica->ensemble.roster);
 }
 
 /* --- the facts --- */
@@ -47,7 +47,7 @@ static enum rule_disk disk_fact(const struct replica *replica)
  * majority of the founders, so a replica can have missed one only if there were three founders at least. */
 static enum rule_list list_fact(const struct replica *replica)
 {
-    const struct member_ids kept = store_member_ids(replica->store), *given = &replica->roster->ids;
+    const struct member_ids kept = store_member_ids(replica->store), *given = &replica->ensemble.roster->ids;
     if (kept.id == 0 || !store_epochs(replica->store).voter ||
         memcmp(kept.members, given->members, sizeof kept.members) == 0)
         return LIST_SAME;
@@ -58,22 +58,22 @@ static enum rule_step next_step(struct replica *replica)
 {
     const enum rule_disk disk = disk_fact(replica);
     return members_rule(
-        (struct rule_facts){disk, list_fact(replica), replica->roster->options, answers_sum(replica, disk)});
+        (struct rule_facts){disk, list_fact(replica), replica->ensemble.roster->options, answers_sum(replica, disk)});
 }
 
 bool members_may_found(const struct replica *replica)
 {
-    return replica->roster->founds;
+    return replica->ensemble.roster->founds;
 }
 
 bool members_overridden(const struct replica *replica)
 {
-    return replica->roster->overrides;
+    return replica->ensemble.roster->overrides;
 }
 
 bool members_await_list(const struct replica *replica)
 {
-    return replica->roster->step == STEP_AWAIT;
+    return replica->ensemble.roster->step == STEP_AWAIT;
 }
 
 /* --- options that act once --- */
@@ -82,14 +82,14 @@ bool members_await_list(const struct replica *replica)
  * on the command line of a single replica, it must not now cut that replica off from the members added since. */
 static bool was_adopted_unnoted(const struct replica *replica, struct start_notes notes)
 {
-    const struct member_ids kept = store_member_ids(replica->store), *given = &replica->roster->ids;
+    const struct member_ids kept = store_member_ids(replica->store), *given = &replica->ensemble.roster->ids;
     return !notes.kept && given->members[1] == 0 && memcmp(&kept, given, sizeof kept) == 0;
 }
 
 /* Finds the options that have yet to act. A start without an option lets that option act again. */
 static int take_options(struct replica *replica, const struct replica_options *options)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     struct start_notes notes = store_start_notes(replica->store);
     if (!options->adopt)
         notes.adopted = 0;
@@ -111,14 +111,14 @@ static bool votes_alone(const struct replica *replica)
 {
     struct zab_list list;
     members_voters(replica, &list);
-    return list.count == 1 && zab_listed(replica->zab) && zab_list_settled(replica->zab) &&
+    return list.count == 1 && zab_listed(replica->ensemble.zab) && zab_list_settled(replica->ensemble.zab) &&
            store_epochs(replica->store).voter;
 }
 
 /* An option that has nothing to do now must not act at a later start, which nobody may be watching. */
 static int spend_idle_options(struct replica *replica)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     const enum rule_disk disk = disk_fact(replica);
     unsigned idle = 0;
     if ((roster->options & ASKS_RECOVER) && (disk == HAS_NOTHING || votes_alone(replica))) {
@@ -146,7 +146,7 @@ static void say_ids(char text[IDS_TEXT_BYTES], struct member_ids ids)
 
 static int refuse_disk(const struct replica *replica, char *text, size_t text_len)
 {
-    const struct member_ids kept = store_member_ids(replica->store), given = replica->roster->ids;
+    const struct member_ids kept = store_member_ids(replica->store), given = replica->ensemble.roster->ids;
     char here[IDS_TEXT_BYTES], there[IDS_TEXT_BYTES];
     if (disk_fact(replica) == IS_SUPERSEDED)
         return error_say(ERR_OTHER_CLUSTER, text, text_len,
@@ -165,7 +165,7 @@ static int take_over(struct replica *replica)
 {
     struct start_notes notes = store_start_notes(replica->store);
     char here[IDS_TEXT_BYTES], there[IDS_TEXT_BYTES];
-    say_ids(here, replica->roster->ids);
+    say_ids(here, replica->ensemble.roster->ids);
     say_ids(there, store_member_ids(replica->store));
     report(REPORT_WARN, "the data of %s is taken over by %s", there, here);
     notes.superseded = false;
@@ -173,7 +173,7 @@ static int take_over(struct replica *replica)
     if (code == ERR_OK)
         code = members_keep_notes(replica, notes);
     if (code == ERR_OK)
-        code = store_set_member_ids(replica->store, replica->roster->ids);
+        code = store_set_member_ids(replica->store, replica->ensemble.roster->ids);
     return code;
 }
 
@@ -183,21 +183,21 @@ static int keep_founders(struct replica *replica)
     const struct member_ids kept = store_member_ids(replica->store);
     if (disk_fact(replica) == HAS_LIST && kept.id != 0)
         return ERR_OK;
-    if (list_fact(replica) != LIST_SAME || memcmp(&kept, &replica->roster->ids, sizeof kept) == 0)
+    if (list_fact(replica) != LIST_SAME || memcmp(&kept, &replica->ensemble.roster->ids, sizeof kept) == 0)
         return ERR_OK;
-    return store_set_member_ids(replica->store, replica->roster->ids);
+    return store_set_member_ids(replica->store, replica->ensemble.roster->ids);
 }
 
 static int found(struct replica *replica, char *text, size_t text_len)
 {
-    const int code = restore_write(replica, &replica->roster->restore, text, text_len);
-    replica->roster->founds = code == ERR_OK;
+    const int code = restore_write(replica, &replica->ensemble.roster->restore, text, text_len);
+    replica->ensemble.roster->founds = code == ERR_OK;
     return code == ERR_OK ? start_again(replica, text, text_len) : code;
 }
 
 int members_open(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     int code = take_options(replica, options);
     const bool takes_over = code == ERR_OK && next_step(replica) == STEP_TAKE_OVER;
     if (takes_over)
@@ -235,20 +235,20 @@ int members_open(struct replica *replica, const struct replica_options *options,
 /* Makes the peers see this replica's new greeting. */
 static void reset_links(struct replica *replica)
 {
-    for (size_t i = 0; i < replica->member_count; i++)
-        ensemble_drop(replica, replica->members[i], ERR_OK);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        ensemble_drop(replica, replica->ensemble.members[i], ERR_OK);
 }
 
 static int recover(struct replica *replica, char *text, size_t text_len)
 {
     reset_links(replica);
-    start_let_go(replica);
+    start_release_state(replica);
     int code = recover_alone(replica);
     if (code == ERR_OK)
         code = members_spend(replica, ASKS_RECOVER);
     if (code != ERR_OK)
         return error_say(code, text, text_len, "--recover failed: %s", store_error(replica->store));
-    replica->roster->told_zxid = 0;
+    replica->ensemble.roster->told_zxid = 0;
     return start_again(replica, text, text_len);
 }
 
@@ -262,7 +262,7 @@ static int decline(struct replica *replica, char *text, size_t text_len)
     else
         snprintf(text, text_len, "--recover is refused: replica %u would lose less. Recover that one, or stop it",
                  ahead);
-    if (!replica->roster->recover_stays)
+    if (!replica->ensemble.roster->recover_stays)
         return ERR_EXISTS;
     report(REPORT_WARN, "%s", text);
     const int code = members_spend(replica, ASKS_RECOVER);
@@ -278,24 +278,24 @@ static int retire(struct replica *replica, char *text, size_t text_len)
     return error_say(ERR_OTHER_CLUSTER, text, text_len,
                      "the ensemble of replica %u has gone on without this data directory: move the directory away, "
                      "and start with an empty one",
-                     replica->roster->successor);
+                     replica->ensemble.roster->successor);
 }
 
 static int override(struct replica *replica, char *text, size_t text_len)
 {
-    report(REPORT_WARN, "--adopt: nobody leads, so the members are now %s", replica->ensemble);
+    report(REPORT_WARN, "--adopt: nobody leads, so the members are now %s", replica->given_members);
     const int code = adopt_keeps_ids(replica) ? ERR_OK : restore_skip_epochs(replica->store, replica->state);
     if (code != ERR_OK)
         return error_say(code, text, text_len, "--adopt failed: %s", store_error(replica->store));
-    replica->roster->options &= ~(unsigned)ASKS_ADOPT;
-    replica->roster->overrides = true;
+    replica->ensemble.roster->options &= ~(unsigned)ASKS_ADOPT;
+    replica->ensemble.roster->overrides = true;
     reset_links(replica);
     return start_again(replica, text, text_len);
 }
 
 static int take_step(struct replica *replica, enum rule_step step, char *text, size_t text_len)
 {
-    struct roster *roster = replica->roster;
+    struct roster *roster = replica->ensemble.roster;
     switch (step) {
     case STEP_FOUND:
         return roster->founds ? ERR_OK : found(replica, text, text_len);
@@ -325,10 +325,10 @@ void members_decide(struct replica *replica)
     char text[512] = "";
     if (replica->failure != ERR_OK)
         return;
-    replica->roster->step = next_step(replica);
-    if (replica->roster->step != STEP_JOIN && replica->roster->step != STEP_FOUND)
-        restore_drop(&replica->roster->restore);
-    const int code = take_step(replica, replica->roster->step, text, sizeof text);
+    replica->ensemble.roster->step = next_step(replica);
+    if (replica->ensemble.roster->step != STEP_JOIN && replica->ensemble.roster->step != STEP_FOUND)
+        restore_drop(&replica->ensemble.roster->restore);
+    const int code = take_step(replica, replica->ensemble.roster->step, text, sizeof text);
     if (code != ERR_OK)
         replica_give_up(replica, code, text);
 }

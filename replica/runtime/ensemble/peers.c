@@ -26,7 +26,7 @@ void peers_hello(const struct replica *replica, struct peer_message *message)
     struct peer_hello *hello = &message->hello;
     *message = (struct peer_message){.kind = PEER_HELLO};
     hello->id = replica->id;
-    hello->members = bytes_of_text(replica->ensemble);
+    hello->members = bytes_of_text(replica->given_members);
     hello->state_version_min = STATE_VERSION_MIN;
     hello->state_version_max = replica->state_version_max;
     hello->state_version = state_version(replica->state);
@@ -56,7 +56,7 @@ static bool lists_agree(const struct replica *replica, const struct peer_hello *
     uint64_t zxid;
     if (hello->list.len > 0 || members_logged(replica, &zxid).len > 0)
         return true;
-    return bytes_are(hello->members, replica->ensemble) && !members_await_list(replica);
+    return bytes_are(hello->members, replica->given_members) && !members_await_list(replica);
 }
 
 /* Checks that this replica and the peer can belong to one ensemble. On error, `text` describes both sides. */
@@ -68,11 +68,11 @@ static int judge(const struct replica *replica, const struct member *member, con
             ERR_INVALID, text, text_len,
             "the lists of members differ: the data of replica %u is of other members than %s, and replica %u "
             "knows of no change (--adopt takes the data as it is)",
-            replica->id, replica->ensemble, hello->id);
+            replica->id, replica->given_members, hello->id);
     if (hello->id != member->id || !lists_agree(replica, hello))
         return error_say(ERR_INVALID, text, text_len,
                          "the lists of members differ: replica %u has %s, replica %u has %.*s", replica->id,
-                         replica->ensemble, hello->id, (int)(hello->members.len < 300 ? hello->members.len : 300),
+                         replica->given_members, hello->id, (int)(hello->members.len < 300 ? hello->members.len : 300),
                          (const char *)hello->members.at);
     if (hello->state_version_min > replica->state_version_max ||
         hello->state_version_max < state_version(replica->state) || hello->state_version > replica->state_version_max) {
@@ -131,7 +131,7 @@ static void on_refused(struct replica *replica, struct member *member, const str
         report(REPORT_ERROR, "refused by member %u: %.*s", member->id, (int)refused->text.len,
                (const char *)refused->text.at);
     member->refused = refused->code;
-    if (refused->code == ERR_CORRUPT && member->greeted && member->id == zab_leader(replica->zab))
+    if (refused->code == ERR_CORRUPT && member->greeted && member->id == zab_leader(replica->ensemble.zab))
         replica_give_up(replica, ERR_CORRUPT, "this replica's state is not that of the others");
 }
 
@@ -139,7 +139,7 @@ static void on_refused(struct replica *replica, struct member *member, const str
 
 static void on_zab(struct replica *replica, const struct member *member, const struct zab_message *zab)
 {
-    if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != replica->install.peer)
+    if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != replica->ensemble.install.peer)
         install_announced(replica, member->id, zab->zxid);
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_RECEIVE, .peer = member->id, .message = zab});
     ensemble_run(replica); /* The event borrows the message, so Zab must run now. */
@@ -163,14 +163,14 @@ static void on_sync(struct replica *replica, const struct member *member, const 
 
 static void on_entries(struct replica *replica, const struct member *member, const struct peer_entries *entries)
 {
-    replica->entries_in_hand = entries;
+    replica->ensemble.entries_in_hand = entries;
     on_zab(replica, member, &entries->zab);
-    replica->entries_in_hand = NULL;
+    replica->ensemble.entries_in_hand = NULL;
 }
 
 static void on_snapshot(struct replica *replica, const struct member *member, const struct peer_message *message)
 {
-    if (member->id != replica->install.peer)
+    if (member->id != replica->ensemble.install.peer)
         return;
     replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_HEARD, .peer = member->id});
     if (message->kind == PEER_SNAPSHOT_CHUNK)
@@ -198,16 +198,16 @@ static void on_resend(struct replica *replica, const struct peer_heartbeats *ses
 static void ask_followers(struct replica *replica, const uint64_t *sessions, size_t count)
 {
     struct peer_message message = {.kind = PEER_RESEND, .heartbeats = {.sessions = sessions, .count = count}};
-    for (size_t i = 0; i < replica->member_count && count > 0; i++)
-        if (replica->members[i]->greeted)
-            peers_send(replica, replica->members[i]->id, &message);
+    for (size_t i = 0; i < replica->ensemble.member_count && count > 0; i++)
+        if (replica->ensemble.members[i]->greeted)
+            peers_send(replica, replica->ensemble.members[i]->id, &message);
 }
 
 void peers_ask_again(struct replica *replica)
 {
     uint64_t *sessions = mem_array(LIMIT_HEARTBEATS, sizeof *sessions);
     size_t count = 0;
-    replica->turned_down = false;
+    replica->leader.turned_down = false;
     attach_resend(replica);
     for (const struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         if (session->attachment)
@@ -228,11 +228,11 @@ void peers_tell(struct replica *replica)
     struct message message;
     struct buffer encoded = {0};
     const bool older = attach_clients_version(replica) != 0, changes = replica->full || older;
-    const bool tells =
-        replica_leads(replica) || !replica->serving || changes || replica->told_full || replica->told_clients;
-    replica->told_full = replica->full;
-    replica->told_clients = older;
-    if (!tells || replica->member_count == 0)
+    const bool tells = replica_leads(replica) || !replica->serving || changes || replica->ensemble.reported_full ||
+                       replica->ensemble.reported_clients;
+    replica->ensemble.reported_full = replica->full;
+    replica->ensemble.reported_clients = older;
+    if (!tells || replica->ensemble.member_count == 0)
         return;
     status_fill(replica, members, &message);
     if (!replica->serving) /* The tree may have uncommitted entries, so no leader may compare its digest. */
@@ -254,10 +254,10 @@ void peers_tell(struct replica *replica)
 
 void peers_untell(struct replica *replica)
 {
-    replica->lag = -1;
-    for (size_t i = 0; i < replica->member_count; i++) {
-        replica->members[i]->lag = -1;
-        *replica->members[i]->role = '\0';
+    replica->ensemble.lag = -1;
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        replica->ensemble.members[i]->lag = -1;
+        *replica->ensemble.members[i]->role = '\0';
     }
 }
 
@@ -285,13 +285,13 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
     hear_own(from, &message.status);
     if (replica_leads(replica))
         compare_told(replica, from, &message.status);
-    if (!replica->serving || from->id != zab_leader(replica->zab))
+    if (!replica->serving || from->id != zab_leader(replica->ensemble.zab))
         return;
     for (size_t i = 0; i < message.status.member_count; i++) {
         const struct message_member *told = &message.status.members[i];
         struct member *member = peers_find(replica, told->id);
         if (told->id == replica->id)
-            replica->lag = told->lag;
+            replica->ensemble.lag = told->lag;
         if (!member)
             continue;
         member->applied = told->zxid;
@@ -305,7 +305,8 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
 
 static void dispatch(struct replica *replica, struct member *member, const struct peer_message *message)
 {
-    bool leads = replica_leads(replica), from_leader = replica->serving && member->id == zab_leader(replica->zab);
+    bool leads = replica_leads(replica),
+         from_leader = replica->serving && member->id == zab_leader(replica->ensemble.zab);
     switch (message->kind) {
     case PEER_ZAB:
         if (message->zab.kind == ZAB_SYNC)
@@ -396,7 +397,7 @@ void peers_lose(struct replica *replica, struct member *member)
     member->report = (struct own_report){0};
     if (!known)
         return;
-    if (member->id == replica->install.peer)
+    if (member->id == replica->ensemble.install.peer)
         install_abort(replica);
     follower_unfeed(replica, member);
     leader_queries_forget_peer(replica, member->id);
@@ -421,10 +422,10 @@ static void on_turned_away(void *arg, uint32_t id, int code)
     struct member *member = peers_find(replica, id);
     if (code == ERR_NO_NODE)
         members_knocked(replica, id);
-    const bool known = member ? member->refused == code : code == ERR_NO_NODE && replica->unlisted == id;
-    if (now_ms < replica->turned_away_ms + TURNED_AWAY_MS || known)
+    const bool known = member ? member->refused == code : code == ERR_NO_NODE && replica->ensemble.unlisted == id;
+    if (now_ms < replica->mounts.turned_away_ms + TURNED_AWAY_MS || known)
         return;
-    replica->turned_away_ms = now_ms;
+    replica->mounts.turned_away_ms = now_ms;
     if (member)
         member->refused = code;
     if (member)
@@ -432,8 +433,8 @@ static void on_turned_away(void *arg, uint32_t id, int code)
                error_text(code));
     else if (code == ERR_NO_NODE)
         report(REPORT_ERROR, "the list of members here does not have replica %u, which wants to join: %s",
-               replica->unlisted = id,
-               members_logged(replica, &zxid).len > 0 ? "see pactctl status" : replica->ensemble);
+               replica->ensemble.unlisted = id,
+               members_logged(replica, &zxid).len > 0 ? "see pactctl status" : replica->given_members);
     else if (id == replica->id)
         report(REPORT_ERROR, "two members of the ensemble say that they are replica %u", id);
     else
@@ -445,13 +446,13 @@ static void on_turned_away(void *arg, uint32_t id, int code)
 struct member *peers_new(struct replica *replica, uint32_t id, const char *address, const char *peer_address)
 {
     struct member *member = mem_new(sizeof *member);
-    assert(replica->member_count < MESH_PEERS_MAX);
+    assert(replica->ensemble.member_count < MESH_PEERS_MAX);
     *member = (struct member){.id = id,
-                              .mesh = replica->mesh,
+                              .mesh = replica->ensemble.mesh,
                               .lag = -1,
                               .address = mem_text(address),
                               .peer_address = mem_text(peer_address)};
-    replica->members[replica->member_count++] = member;
+    replica->ensemble.members[replica->ensemble.member_count++] = member;
     return member;
 }
 
@@ -459,43 +460,44 @@ int peers_open(struct replica *replica, char *text, size_t text_len)
 {
     struct mesh_peer peers[MESH_PEERS_MAX];
     struct mesh_options mesh = {
-        .id = replica->id, .address = replica->peer_listen, .peers = peers, .keys = replica->keys};
+        .id = replica->id, .address = replica->ensemble.peer_listen, .peers = peers, .keys = replica->keys};
     struct mesh_events events = {
         .arg = replica, .up = on_up, .down = on_down, .message = on_message, .refused = on_turned_away};
-    for (size_t i = 0; i < replica->member_count; i++)
-        peers[mesh.peer_count++] = (struct mesh_peer){replica->members[i]->id, replica->members[i]->peer_address};
-    int code = mesh_open(&mesh, &events, &replica->mesh, text, text_len);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        peers[mesh.peer_count++] =
+            (struct mesh_peer){replica->ensemble.members[i]->id, replica->ensemble.members[i]->peer_address};
+    int code = mesh_open(&mesh, &events, &replica->ensemble.mesh, text, text_len);
     if (code == ERR_OK && *text)
         report(REPORT_WARN, "%s", text);
     if (code != ERR_OK)
         return code;
-    for (size_t i = 0; i < replica->member_count; i++)
-        replica->members[i]->mesh = replica->mesh;
-    introduction_listen(replica->mesh, members_introduced);
-    replica_watch(replica, &replica->mesh_poll, mesh_fd(replica->mesh), &replica->mesh_polling);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        replica->ensemble.members[i]->mesh = replica->ensemble.mesh;
+    introduction_listen(replica->ensemble.mesh, members_introduced);
+    replica_watch(replica, &replica->mesh_poll, mesh_fd(replica->ensemble.mesh), &replica->mesh_polling);
     return ERR_OK;
 }
 
 bool peers_begin(struct replica *replica)
 {
     char text[256] = "";
-    if (!replica->peer_listen || peers_open(replica, text, sizeof text) == ERR_OK)
-        return replica->mesh;
-    if (!replica->mesh_failed)
+    if (!replica->ensemble.peer_listen || peers_open(replica, text, sizeof text) == ERR_OK)
+        return replica->ensemble.mesh;
+    if (!replica->ensemble.mesh_failed)
         report(REPORT_ERROR, "no port for other replicas: %s", text);
-    replica->mesh_failed = true;
+    replica->ensemble.mesh_failed = true;
     return false;
 }
 
 void peers_close(struct replica *replica)
 {
-    for (size_t i = 0; i < replica->member_count; i++)
-        follower_unfeed(replica, replica->members[i]);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        follower_unfeed(replica, replica->ensemble.members[i]);
     install_abort(replica);
-    mesh_close(replica->mesh);
-    replica->mesh = NULL;
-    while (replica->member_count > 0) {
-        struct member *member = replica->members[--replica->member_count];
+    mesh_close(replica->ensemble.mesh);
+    replica->ensemble.mesh = NULL;
+    while (replica->ensemble.member_count > 0) {
+        struct member *member = replica->ensemble.members[--replica->ensemble.member_count];
         free(member->address);
         free(member->peer_address);
         free(member);

@@ -125,7 +125,7 @@ static void note_change(struct replica *replica, struct history *history, const 
     if (entry->request.kind != OP_SET_MEMBERS || entry->session != 0)
         return;
     members_voters(replica, &history->before);
-    members_now(replica, &replica->before, &history->before_zxid);
+    members_now(replica, &replica->ensemble.before, &history->before_zxid);
     history->changed = entry->zxid;
 }
 
@@ -142,9 +142,9 @@ static int replay_entry(struct replica *replica, struct history *history, uint64
     if (!replica_knows(replica, &entry))
         return ERR_BAD_FORMAT;
     note_change(replica, history, &entry);
-    state_watch(replica->state, holds_touches(replica->holds));
+    state_watch(replica->state, subscriptions_touches(replica->mounts.subscriptions));
     state_apply(replica->state, &entry, &result, &replica->changes);
-    holds_remember(replica->holds, &replica->changes);
+    subscriptions_remember(replica->mounts.subscriptions, &replica->changes);
     priority_give_way();
     return ERR_OK;
 }
@@ -226,8 +226,8 @@ void start_over(struct replica *replica)
     recent_start(&replica->recent, store_last_zxid(replica->store));
     session_table_free(&replica->session_table);
     session_table_load(&replica->session_table, replica->state);
-    if (replica->zab)
-        zab_stamped(replica->zab, state_stamp_ns(replica->state), clocks().running_ns);
+    if (replica->ensemble.zab)
+        zab_stamped(replica->ensemble.zab, state_stamp_ns(replica->state), clocks().running_ns);
 }
 
 /* Scales all of Zab's default timeouts in proportion to silence_ms. */
@@ -266,8 +266,8 @@ static void start_zab(struct replica *replica, const struct history *history)
     if (members_overridden(replica)) /* Members that lack --adopt follow a leader whose list is newer than theirs. */
         options.list_zxid = store_last_zxid(replica->store);
     randombytes_buf(&options.seed, sizeof options.seed);
-    replica->zab = zab_new(&options, clock_ms());
-    assert(replica->zab);
+    replica->ensemble.zab = zab_new(&options, clock_ms());
+    assert(replica->ensemble.zab);
 }
 
 int start_load(struct replica *replica, char *text, size_t text_len)
@@ -282,7 +282,7 @@ int start_load(struct replica *replica, char *text, size_t text_len)
     return code;
 }
 
-void start_let_go(struct replica *replica)
+void start_release_state(struct replica *replica)
 {
     checkpoint_stop(replica);
     views_end_reading(replica);
@@ -291,8 +291,8 @@ void start_let_go(struct replica *replica)
 
 int start_again(struct replica *replica, char *text, size_t text_len)
 {
-    struct zab *former = replica->zab;
-    start_let_go(replica);
+    struct zab *former = replica->ensemble.zab;
+    start_release_state(replica);
     state_free(replica->state);
     replica->state = NULL;
     const int code = start_load(replica, text, text_len);
@@ -301,10 +301,10 @@ int start_again(struct replica *replica, char *text, size_t text_len)
         return code;
     }
     zab_free(former);
-    replica->event_count = 0;
-    for (size_t i = 0; i < replica->member_count; i++)
-        if (replica->members[i]->greeted)
-            peers_tell_zab(replica, replica->members[i]);
+    replica->ensemble.event_count = 0;
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->greeted)
+            peers_tell_zab(replica, replica->ensemble.members[i]);
     return ERR_OK;
 }
 
@@ -312,7 +312,7 @@ void start_reload(struct replica *replica)
 {
     char text[256] = "";
     struct history history = {0};
-    start_let_go(replica);
+    start_release_state(replica);
     state_free(replica->state);
     replica->state = NULL;
     int code = load(replica, &history, text, sizeof text);

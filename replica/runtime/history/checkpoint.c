@@ -31,14 +31,14 @@ static void give_up(struct replica *replica, int code)
     const char *cause = store_writer_error(replica->store);
     report(REPORT_ERROR, "writing a snapshot failed: %s; it is tried again in %d s",
            cause && *cause ? cause : error_text(code), RETRY_MS / 1000);
-    replica->checkpoint.not_before_ms = clock_ms() + RETRY_MS;
-    end(&replica->checkpoint);
+    replica->history.checkpoint.not_before_ms = clock_ms() + RETRY_MS;
+    end(&replica->history.checkpoint);
 }
 
 /* Decides what the purge after the next snapshot keeps. */
 static void plan_history(struct replica *replica)
 {
-    struct retention *retention = replica->checkpoint.retention;
+    struct retention *retention = replica->history.checkpoint.retention;
     if (retention && retention_plan(retention, replica->store, state_stamp_ns(replica->state)))
         report(REPORT_WARN,
                "the past goes back less far than --history says: it would take more than --history-size, or than %u "
@@ -48,7 +48,7 @@ static void plan_history(struct replica *replica)
 
 static void finish(struct replica *replica)
 {
-    struct checkpoint *checkpoint = &replica->checkpoint;
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
     uint64_t zxid = snapshot_zxid(checkpoint->cursor), nodes = snapshot_nodes(checkpoint->cursor);
     plan_history(replica);
     int code = store_snapshot_done(replica->store, zxid);
@@ -75,11 +75,11 @@ static void work(uv_work_t *request)
 static void worked(uv_work_t *request, int status)
 {
     struct checkpoint *checkpoint = request->data;
-    struct replica *replica = (struct replica *)((char *)checkpoint - offsetof(struct replica, checkpoint));
+    struct replica *replica = (struct replica *)((char *)checkpoint - offsetof(struct replica, history.checkpoint));
     bool committed = checkpoint->slice_len == 0;
     assert(status == 0); /* it is never cancelled */
     checkpoint->working = false;
-    bool stopped = replica->checkpoint.stopping && !committed;
+    bool stopped = replica->history.checkpoint.stopping && !committed;
     if ((checkpoint->code != ERR_OK || stopped) && !committed)
         snapshot_writer_abort(checkpoint->writer);
     if (checkpoint->code != ERR_OK)
@@ -94,7 +94,7 @@ static void worked(uv_work_t *request, int status)
 
 static void next_slice(struct replica *replica)
 {
-    struct checkpoint *checkpoint = &replica->checkpoint;
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
     checkpoint->slice_len = snapshot_read(checkpoint->cursor, checkpoint->slice, SLICE_BYTES);
     checkpoint->work.data = checkpoint;
     checkpoint->working = uv_queue_work(&replica->loop, &checkpoint->work, work, worked) == 0;
@@ -118,8 +118,8 @@ static bool has_news(const struct replica *replica)
 
 static bool wanted(const struct replica *replica, uint64_t now_ms)
 {
-    const struct checkpoint *checkpoint = &replica->checkpoint;
-    return !checkpoint->cursor && has_news(replica) && !replica->install.writer &&
+    const struct checkpoint *checkpoint = &replica->history.checkpoint;
+    return !checkpoint->cursor && has_news(replica) && !replica->ensemble.install.writer &&
            now_ms >= checkpoint->not_before_ms &&
            (store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
             store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
@@ -127,7 +127,7 @@ static bool wanted(const struct replica *replica, uint64_t now_ms)
 
 void checkpoint_tick(struct replica *replica, uint64_t now_ms)
 {
-    struct checkpoint *checkpoint = &replica->checkpoint;
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
     if (!wanted(replica, now_ms))
         return;
     checkpoint->cursor = snapshot_begin(replica->state);
@@ -146,7 +146,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
 
 void checkpoint_stop(struct replica *replica)
 {
-    struct checkpoint *checkpoint = &replica->checkpoint;
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
     checkpoint->stopping = true;
     while (checkpoint->working)
         uv_run(&replica->loop, UV_RUN_ONCE);
@@ -188,7 +188,7 @@ out:
 void checkpoint_last(struct replica *replica)
 {
     const uint64_t begun_ms = clock_ms();
-    if (replica->checkpoint.none_at_end || !has_news(replica) || !worthwhile(replica))
+    if (replica->history.checkpoint.none_at_end || !has_news(replica) || !worthwhile(replica))
         return;
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */

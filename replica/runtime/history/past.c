@@ -235,7 +235,7 @@ static void after_freeing(uv_work_t *request, int status)
 {
     struct past *past = request->data;
     assert(status == 0); /* it is never cancelled */
-    past->replica->has_past = false;
+    past->replica->history.has_past = false;
     if (!uv_is_closing((const uv_handle_t *)&past->replica->more))
         replica_wake(past->replica, 0); /* Another client may be waiting for its turn. */
     free((void *)(uintptr_t)past->path.at);
@@ -298,7 +298,7 @@ static uint64_t memory_to_spare(void)
 int past_open(struct replica *replica, const struct query *query, struct past **opened)
 {
     const uint64_t applied = pipeline_applied(replica);
-    if (replica->has_past)
+    if (replica->history.has_past)
         return ERR_TOO_MANY;
     struct past *past = mem_new(sizeof *past);
     past->replica = replica;
@@ -311,7 +311,7 @@ int past_open(struct replica *replica, const struct query *query, struct past **
     past->slice = mem_alloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
     past->arena = arena_new();
     if (query->kind == QUERY_PAST) {
-        past->scratch = past_scratch_new(replica->data_directory, &past->closed);
+        past->scratch = past_scratch_new(replica->history.data_directory, &past->closed);
         past->excerpt = excerpt_new(&(struct excerpt_options){.path = query->at.path,
                                                               .depth = query->depth,
                                                               .max_answer = query->max_bytes,
@@ -320,7 +320,7 @@ int past_open(struct replica *replica, const struct query *query, struct past **
                                                               .sweep_bytes = PAST_SWEEP_BYTES,
                                                               .scratch = past->scratch});
     }
-    replica->has_past = true;
+    replica->history.has_past = true;
     *opened = past;
     past->code = past->max_memory == 0 ? ERR_TOO_BIG : begin_pass(past);
     go_on(past);

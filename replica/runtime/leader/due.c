@@ -47,15 +47,15 @@ static void propose_births(struct replica *replica)
 
 void due_run(struct replica *replica, uint64_t now_ms)
 {
-    if (now_ms < replica->due_ms)
+    if (now_ms < replica->leader.due_ms)
         return;
     if (clocks_need_entry(replica)) /* History lookups need the state's offset, even without writes. */
         pipeline_propose_own(replica, &(struct request){.kind = OP_NOOP});
-    propose_due(replica, zab_time(replica->zab, clocks_for_stamp(replica)));
+    propose_due(replica, zab_time(replica->ensemble.zab, clocks_for_stamp(replica)));
     if (state_has_unborn(replica->state)) /* That spares a visit to each of many idle sessions. */
         propose_births(replica);
     uint64_t pause_ms = (clock_ms() - now_ms) * DUE_SHARE;
-    replica->due_ms = now_ms + (pause_ms < DUE_MAX_MS ? pause_ms : DUE_MAX_MS);
+    replica->leader.due_ms = now_ms + (pause_ms < DUE_MAX_MS ? pause_ms : DUE_MAX_MS);
 }
 
 /* --- sessions --- */
@@ -105,7 +105,7 @@ void due_sweep(struct replica *replica)
 {
     struct session_table *table = &replica->session_table;
     struct sweep sweep = {replica, DUE_AT_ONCE};
-    if (!table->sweeps || !replica_leads(replica) || replica->taking_over || replica->full ||
+    if (!table->sweeps || !replica_leads(replica) || replica->leader.taking_over || replica->full ||
         state_zxid(replica->state) < table->sweep_zxid)
         return;
     struct live_session *session = table->sessions;

@@ -12,7 +12,7 @@ enum { QUESTIONS_MAX = 65536 };
 
 static struct leader_query *add(struct replica *replica, enum leader_query_kind kind, struct attachment *attachment)
 {
-    struct leader_queries *queries = &replica->leader_queries;
+    struct leader_queries *queries = &replica->leader.queries;
     if (queries->count >= QUESTIONS_MAX)
         return NULL;
     struct leader_query *query = mem_new(sizeof *query);
@@ -39,7 +39,7 @@ void leader_query_heartbeat(struct replica *replica, struct attachment *attachme
                             const struct message_heartbeat *heartbeat)
 {
     struct leader_query *query;
-    DL_FOREACH(replica->leader_queries.list, query)
+    DL_FOREACH(replica->leader.queries.list, query)
     {
         if (query->kind == LEADER_QUERY_HEARTBEAT && query->attachment == attachment && query->token == 0)
             break;
@@ -62,7 +62,7 @@ void leader_query_level(struct replica *replica, struct attachment *attachment, 
 
 uint64_t leader_query_shared_level(struct replica *replica, leader_query_answer *answer)
 {
-    struct leader_queries *queries = &replica->leader_queries;
+    struct leader_queries *queries = &replica->leader.queries;
     if (!queries->ticket_open) {
         const size_t before = queries->count;
         leader_query_level(replica, NULL, ++queries->last_ticket, answer);
@@ -100,7 +100,7 @@ static void ask_leader(struct replica *replica, uint64_t token)
     struct leader_query *query;
     size_t count = 0;
     bool beats = false, barrier = false;
-    DL_FOREACH(replica->leader_queries.list, query)
+    DL_FOREACH(replica->leader.queries.list, query)
     {
         if (query->token != token)
             continue;
@@ -110,7 +110,7 @@ static void ask_leader(struct replica *replica, uint64_t token)
             sessions[count++] = query->attachment->session;
         beats |= query->kind == LEADER_QUERY_HEARTBEAT;
     }
-    uint32_t leader = zab_leader(replica->zab);
+    uint32_t leader = zab_leader(replica->ensemble.zab);
     if (beats)
         peers_send(replica, leader,
                    &(struct peer_message){.kind = PEER_HEARTBEATS,
@@ -122,7 +122,7 @@ static void ask_leader(struct replica *replica, uint64_t token)
 
 void leader_queries_ask(struct replica *replica)
 {
-    struct leader_queries *queries = &replica->leader_queries;
+    struct leader_queries *queries = &replica->leader.queries;
     struct leader_query *query;
     if (!queries->fresh || !replica->serving)
         return;
@@ -133,7 +133,7 @@ void leader_queries_ask(struct replica *replica)
         if (query->token == 0)
             query->token = token;
     }
-    if (zab_role(replica->zab) == ZAB_LEADING)
+    if (zab_role(replica->ensemble.zab) == ZAB_LEADING)
         replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_BARRIER, .token = token});
     else
         ask_leader(replica, token);
@@ -142,13 +142,13 @@ void leader_queries_ask(struct replica *replica)
 void leader_queries_ask_anew(struct replica *replica)
 {
     struct leader_query *query, *next;
-    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    DL_FOREACH_SAFE(replica->leader.queries.list, query, next)
     {
         query->token = 0;
         if (!query->attachment && query->kind != LEADER_QUERY_LEVEL)
-            forget(&replica->leader_queries, query);
+            forget(&replica->leader.queries, query);
     }
-    replica->leader_queries.fresh = replica->leader_queries.count > 0;
+    replica->leader.queries.fresh = replica->leader.queries.count > 0;
 }
 
 /* --- answering --- */
@@ -231,7 +231,7 @@ void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid)
 {
     for (int heartbeat = 0; heartbeat < 2; heartbeat++) {
         struct leader_query *query;
-        while ((query = take(&replica->leader_queries, token, heartbeat))) {
+        while ((query = take(&replica->leader.queries, token, heartbeat))) {
             answer(replica, query, zxid);
             end(query);
         }
@@ -251,7 +251,7 @@ void leader_queries_acknowledged(struct replica *replica, const struct peer_hear
     struct leader_query *query;
     if (acks->tag == 0)
         return;
-    while ((query = take(&replica->leader_queries, acks->tag, true))) {
+    while ((query = take(&replica->leader.queries, acks->tag, true))) {
         uint64_t session = query->attachment->session;
         if (!session || among(acks, session))
             acknowledge(replica, query, acks->refusing);
@@ -264,7 +264,7 @@ void leader_queries_answered(struct replica *replica, const struct peer_barrier 
     struct leader_query *query;
     if (barrier->tag == 0)
         return;
-    while ((query = take(&replica->leader_queries, barrier->tag, false))) {
+    while ((query = take(&replica->leader.queries, barrier->tag, false))) {
         answer(replica, query, barrier->zxid);
         end(query);
     }
@@ -275,26 +275,26 @@ void leader_queries_answered(struct replica *replica, const struct peer_barrier 
 void leader_queries_forget(struct replica *replica, const struct attachment *attachment)
 {
     struct leader_query *query, *next;
-    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    DL_FOREACH_SAFE(replica->leader.queries.list, query, next)
     {
         if (query->attachment == attachment)
-            forget(&replica->leader_queries, query);
+            forget(&replica->leader.queries, query);
     }
 }
 
 void leader_queries_forget_peer(struct replica *replica, uint32_t peer)
 {
     struct leader_query *query, *next;
-    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
+    DL_FOREACH_SAFE(replica->leader.queries.list, query, next)
     {
         if (!query->attachment && query->peer == peer)
-            forget(&replica->leader_queries, query);
+            forget(&replica->leader.queries, query);
     }
 }
 
 void leader_queries_free(struct replica *replica)
 {
     struct leader_query *query, *next;
-    DL_FOREACH_SAFE(replica->leader_queries.list, query, next)
-    forget(&replica->leader_queries, query);
+    DL_FOREACH_SAFE(replica->leader.queries.list, query, next)
+    forget(&replica->leader.queries, query);
 }

@@ -43,7 +43,7 @@ void members_parse(struct bytes given, struct membership *members)
 
 bool members_have_port(const struct replica *replica)
 {
-    const struct listed *self = membership_find(&replica->roster->given, replica->id);
+    const struct listed *self = membership_find(&replica->ensemble.roster->given, replica->id);
     return self && self->place.peer_port != 0;
 }
 
@@ -55,7 +55,7 @@ bool members_names(const struct listed *listed, const uint8_t *identity)
 struct bytes members_logged(const struct replica *replica, uint64_t *zxid)
 {
     *zxid = 0;
-    return replica->roster->overrides ? (struct bytes){0} : state_membership(replica->state, zxid);
+    return replica->ensemble.roster->overrides ? (struct bytes){0} : state_membership(replica->state, zxid);
 }
 
 bool members_now(const struct replica *replica, struct membership *members, uint64_t *zxid)
@@ -66,10 +66,10 @@ bool members_now(const struct replica *replica, struct membership *members, uint
         assert(code == ERR_OK); /* The state accepts only valid lists. */
         return true;
     }
-    if (replica->roster->overrides)
+    if (replica->ensemble.roster->overrides)
         adopt_overriding_list(replica, members);
     else
-        *members = replica->roster->given;
+        *members = replica->ensemble.roster->given;
     return false;
 }
 
@@ -91,12 +91,12 @@ void members_voters(const struct replica *replica, struct zab_list *list)
     struct member_ids founders = store_member_ids(replica->store);
     struct membership members;
     uint64_t zxid;
-    if (members_now(replica, &members, &zxid) || replica->roster->overrides) {
+    if (members_now(replica, &members, &zxid) || replica->ensemble.roster->overrides) {
         voters_of(&members, list);
         return;
     }
     if (founders.id == 0)
-        founders = replica->roster->ids;
+        founders = replica->ensemble.roster->ids;
     for (list->count = 0; list->count < LIMIT_REPLICAS && founders.members[list->count] != 0; list->count++)
         list->voters[list->count] = (struct zab_voter){.id = founders.members[list->count]};
 }
@@ -108,10 +108,10 @@ void members_appended(struct replica *replica, const struct entry *entry)
     struct zab_list list;
     if (entry->request.kind != OP_SET_MEMBERS || entry->session != 0 || membership_read(op->list, &members) != ERR_OK)
         return;
-    if (replica->roster->overrides && entry->zxid >> 32 < zab_epoch(replica->zab))
+    if (replica->ensemble.roster->overrides && entry->zxid >> 32 < zab_epoch(replica->ensemble.zab))
         return; /* That list is among those which are overridden. */
     voters_of(&members, &list);
-    zab_set_list(replica->zab, entry->zxid, &list);
+    zab_set_list(replica->ensemble.zab, entry->zxid, &list);
 }
 
 void members_loaded(struct replica *replica)
@@ -120,7 +120,7 @@ void members_loaded(struct replica *replica)
     uint64_t zxid;
     members_logged(replica, &zxid);
     members_voters(replica, &list);
-    zab_set_list(replica->zab, zxid, &list);
+    zab_set_list(replica->ensemble.zab, zxid, &list);
 }
 
 bool members_name_self(const struct replica *replica)
@@ -139,7 +139,7 @@ bool members_left(const struct replica *replica)
 {
     struct membership members;
     uint64_t zxid;
-    if (!zab_voter(replica->zab) || !members_now(replica, &members, &zxid))
+    if (!zab_voter(replica->ensemble.zab) || !members_now(replica, &members, &zxid))
         return false;
     const struct listed *self = membership_find(&members, replica->id);
     return !self || (!self->any && !members_name_self(replica));
@@ -150,8 +150,8 @@ bool members_left(const struct replica *replica)
 /* Returns whether the state has the newest member list, with no change under way. */
 static bool is_settled(const struct replica *replica)
 {
-    return zab_list_settled(replica->zab) && !pipeline_lags(replica) &&
-           state_zxid(replica->state) >= replica->proposed_zxid;
+    return zab_list_settled(replica->ensemble.zab) && !pipeline_lags(replica) &&
+           state_zxid(replica->state) >= replica->leader.proposed_zxid;
 }
 
 static int log_list(struct replica *replica, const struct membership *members)
@@ -165,15 +165,15 @@ static int log_list(struct replica *replica, const struct membership *members)
     if (code != ERR_OK)
         return code;
     voters_of(members, &list);
-    replica->proposed_zxid = zab_last(replica->zab);
-    zab_set_list(replica->zab, replica->proposed_zxid, &list);
+    replica->leader.proposed_zxid = zab_last(replica->ensemble.zab);
+    zab_set_list(replica->ensemble.zab, replica->leader.proposed_zxid, &list);
     return ERR_OK;
 }
 
 static bool find_status(const struct replica *replica, uint32_t id, struct zab_peer_status *status)
 {
     struct zab_peer_status peers[MEMBERS_MAX];
-    size_t count = zab_peers(replica->zab, peers, MEMBERS_MAX);
+    size_t count = zab_peers(replica->ensemble.zab, peers, MEMBERS_MAX);
     for (size_t i = 0; i < count; i++)
         if (peers[i].id == id) {
             *status = peers[i];
@@ -213,9 +213,9 @@ void members_name_all(const struct replica *replica, struct membership *members)
 {
     for (size_t i = 0; i < members->count; i++) {
         struct listed *listed = &members->list[i];
-        for (size_t k = 0; k < replica->member_count; k++)
-            if (replica->members[k]->id == listed->id && replica->members[k]->greeted)
-                take_identity(listed, replica->members[k]->identity);
+        for (size_t k = 0; k < replica->ensemble.member_count; k++)
+            if (replica->ensemble.members[k]->id == listed->id && replica->ensemble.members[k]->greeted)
+                take_identity(listed, replica->ensemble.members[k]->identity);
         if (listed->id == replica->id)
             take_identity(listed, store_identity(replica->store));
     }
@@ -357,7 +357,7 @@ static bool promote(struct replica *replica, struct listed *listed)
         take_identity(listed, member->identity);
         return true;
     }
-    int64_t lacks = zab_behind(replica->zab, peer.durable);
+    int64_t lacks = zab_behind(replica->ensemble.zab, peer.durable);
     if (listed->vote != MEMBER_JOINS || !peer.voter || lacks < 0 || lacks > LEVEL_ENTRIES)
         return false;
     listed->vote = MEMBER_VOTES;
@@ -378,10 +378,10 @@ void members_confirm(struct replica *replica)
     struct membership members;
     uint64_t zxid;
     if (!replica_leads(replica) || !is_settled(replica) || adopt_lead(replica) ||
-        !members_now(replica, &members, &zxid) || zxid == replica->confirmed_zxid)
+        !members_now(replica, &members, &zxid) || zxid == replica->leader.confirmed_zxid)
         return;
     if (log_list(replica, &members) == ERR_OK)
-        replica->confirmed_zxid = zxid;
+        replica->leader.confirmed_zxid = zxid;
 }
 
 void members_promote(struct replica *replica)

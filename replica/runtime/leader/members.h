@@ -10,7 +10,7 @@
 
 /* --- the start --- */
 
-/* Makes replica->roster, once replica->ensemble is set. */
+/* Makes replica->ensemble.roster, once replica->given_members is set. */
 void members_new(struct replica *replica, const struct replica_options *options);
 void members_free(struct replica *replica);
 /* Applies the rule to the loaded state. Returns ERR_OK, or the error that keeps the replica from starting. */

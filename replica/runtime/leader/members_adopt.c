@@ -14,7 +14,7 @@ static bool read_logged(const struct replica *replica, struct membership *member
 
 bool adopt_is_logged(const struct replica *replica)
 {
-    const struct membership *given = &replica->roster->given;
+    const struct membership *given = &replica->ensemble.roster->given;
     struct membership logged;
     if (!adopt_keeps_ids(replica) || !read_logged(replica, &logged))
         return false;
@@ -30,7 +30,7 @@ void adopt_overriding_list(const struct replica *replica, struct membership *mem
     struct membership logged = {0};
     size_t votes = 0;
     read_logged(replica, &logged);
-    *members = replica->roster->given;
+    *members = replica->ensemble.roster->given;
     for (size_t i = 0; i < members->count; i++) {
         const struct listed *known = membership_find(&logged, members->list[i].id);
         if ((known && known->vote == MEMBER_OBSERVES) || votes == LIMIT_REPLICAS)
@@ -46,9 +46,9 @@ uint32_t adopt_left_out(const struct replica *replica)
 {
     struct membership logged = {0};
     read_logged(replica, &logged);
-    for (size_t i = 0; i < replica->member_count; i++) {
-        const struct member *member = replica->members[i];
-        const struct listed *given = membership_find(&replica->roster->given, member->id);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
+        const struct listed *given = membership_find(&replica->ensemble.roster->given, member->id);
         if (member->greeted && member->leaving_ms == 0 && membership_find(&logged, member->id) &&
             (!given || !member_is_same_place(&given->place, &member->said.place)))
             return member->id;
@@ -58,7 +58,7 @@ uint32_t adopt_left_out(const struct replica *replica)
 
 bool adopt_keeps_ids(const struct replica *replica)
 {
-    const struct membership *given = &replica->roster->given;
+    const struct membership *given = &replica->ensemble.roster->given;
     struct membership logged;
     bool same = read_logged(replica, &logged) && logged.count == given->count;
     for (size_t i = 0; same && i < given->count; i++)
@@ -71,7 +71,7 @@ bool adopt_keeps_ids(const struct replica *replica)
 /* Members that stay keep their vote and their data directory. New ones join as by `pactctl member add`. */
 static bool log_given(struct replica *replica, struct membership *logged)
 {
-    struct membership members = replica->roster->given;
+    struct membership members = replica->ensemble.roster->given;
     size_t voters = 0;
     for (size_t i = 0; i < members.count; i++) {
         struct listed *listed = &members.list[i];
@@ -88,8 +88,8 @@ static bool log_given(struct replica *replica, struct membership *logged)
 static const struct member_place *asked_place(struct replica *replica, const struct listed *listed, bool alone)
 {
     if (listed->id == replica->id) {
-        const struct listed *self = membership_find(&replica->roster->given, replica->id);
-        return self && (replica->roster->adopts || alone) ? &self->place : NULL;
+        const struct listed *self = membership_find(&replica->ensemble.roster->given, replica->id);
+        return self && (replica->ensemble.roster->adopts || alone) ? &self->place : NULL;
     }
     const struct member *member = peers_find(replica, listed->id);
     const bool asks = member && member->greeted && member->said.adopts && members_names(listed, member->identity);
@@ -118,12 +118,12 @@ bool adopt_lead(struct replica *replica)
     struct membership members;
     if (!read_logged(replica, &members))
         return false;
-    if (replica->roster->overrides) {
+    if (replica->ensemble.roster->overrides) {
         adopt_overriding_list(replica, &members);
         members_name_all(replica, &members);
-        return replica->proposed_zxid == 0 && members_log(replica, &members) == ERR_OK;
+        return replica->leader.proposed_zxid == 0 && members_log(replica, &members) == ERR_OK;
     }
-    if (replica->roster->adopts && !adopt_is_logged(replica) && adopt_left_out(replica) == 0 &&
+    if (replica->ensemble.roster->adopts && !adopt_is_logged(replica) && adopt_left_out(replica) == 0 &&
         log_given(replica, &members))
         return true;
     return log_moves(replica, &members);
@@ -133,10 +133,10 @@ bool adopt_lead(struct replica *replica)
 
 void members_changed_by_request(struct replica *replica)
 {
-    if (replica->roster->adopts && replica->serving && !replica->roster->overrides) {
+    if (replica->ensemble.roster->adopts && replica->serving && !replica->ensemble.roster->overrides) {
         members_adopt_done(replica);
-        replica->roster->adopts = false;
+        replica->ensemble.roster->adopts = false;
     }
-    for (size_t i = 0; i < replica->member_count && replica_leads(replica); i++)
-        replica->members[i]->said.adopts = false;
+    for (size_t i = 0; i < replica->ensemble.member_count && replica_leads(replica); i++)
+        replica->ensemble.members[i]->said.adopts = false;
 }

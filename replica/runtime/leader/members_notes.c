@@ -4,7 +4,7 @@
 
 uint32_t members_adoption_of(const struct replica *replica)
 {
-    return (uint32_t)hash_bytes(replica->ensemble, strlen(replica->ensemble), replica->id) | 1;
+    return (uint32_t)hash_bytes(replica->given_members, strlen(replica->given_members), replica->id) | 1;
 }
 
 int members_keep_notes(struct replica *replica, struct start_notes notes)
@@ -21,7 +21,7 @@ int members_spend(struct replica *replica, unsigned options)
     if (options & ASKS_ADOPT)
         notes.adopted = members_adoption_of(replica);
     notes.recovered |= (options & ASKS_RECOVER) != 0;
-    replica->roster->options &= ~options;
+    replica->ensemble.roster->options &= ~options;
     return members_keep_notes(replica, notes);
 }
 

@@ -34,9 +34,9 @@ static struct bytes own_role(const struct replica *replica)
         return bytes_of_text("full");
     if (!replica->serving)
         return bytes_of_text("looking");
-    if (zab_role(replica->zab) == ZAB_LEADING)
+    if (zab_role(replica->ensemble.zab) == ZAB_LEADING)
         return bytes_of_text("leader");
-    return role_in_step(replica, replica->id, zab_listed(replica->zab) && zab_voter(replica->zab));
+    return role_in_step(replica, replica->id, zab_listed(replica->ensemble.zab) && zab_voter(replica->ensemble.zab));
 }
 
 /* Returns a member's role as the leader sees it. */
@@ -55,7 +55,7 @@ static struct bytes role_of(const struct replica *replica, const struct zab_peer
 static void see(const struct replica *replica, const struct member *member, struct message_member *to)
 {
     struct zab_peer_status peers[MEMBERS_MAX];
-    size_t count = zab_peers(replica->zab, peers, MEMBERS_MAX);
+    size_t count = zab_peers(replica->ensemble.zab, peers, MEMBERS_MAX);
     for (size_t i = 0; i < count; i++) {
         if (peers[i].id != member->id)
             continue;
@@ -65,7 +65,7 @@ static void see(const struct replica *replica, const struct member *member, stru
         if (!peers[i].following)
             continue;
         to->zxid = peers[i].durable;
-        to->lag = zab_behind(replica->zab, peers[i].durable);
+        to->lag = zab_behind(replica->ensemble.zab, peers[i].durable);
     }
 }
 
@@ -83,7 +83,7 @@ static void quote(const struct replica *replica, const struct member *member, st
 /* A follower repeats what its leader reported. */
 static void repeat(const struct replica *replica, const struct member *member, struct message_member *to)
 {
-    if (member->id == zab_leader(replica->zab))
+    if (member->id == zab_leader(replica->ensemble.zab))
         to->role = bytes_of_text("leader");
     else if (*member->role)
         to->role = bytes_of_text(member->role);
@@ -133,17 +133,17 @@ static void mark_votes(const struct replica *replica, struct message_member *mem
 static size_t members_of(const struct replica *replica, struct message_member *members)
 {
     size_t count = 0;
-    for (size_t i = 0; i < replica->member_count; i++)
-        if (replica->members[i]->leaving_ms == 0)
-            fill_member(replica, replica->members[i], &members[count++]);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->leaving_ms == 0)
+            fill_member(replica, replica->ensemble.members[i], &members[count++]);
     members[count++] = (struct message_member){.id = replica->id,
                                                .role = own_role(replica),
                                                .address = bytes_of_text(replica->member_address),
                                                .zxid = own_zxid(replica),
-                                               .lag = replica_leads(replica) ? 0 : replica->lag,
+                                               .lag = replica_leads(replica) ? 0 : replica->ensemble.lag,
                                                .reachable = true,
                                                .state_version_max = replica->state_version_max,
-                                               .tree_room_bytes = replica->tree_room.own_bytes,
+                                               .tree_room_bytes = replica->leader.tree_room.own_bytes,
                                                .clients_version = attach_clients_version(replica)};
     for (size_t i = count - 1; i > 0 && members[i].id < members[i - 1].id; i--) {
         struct message_member other = members[i - 1];
@@ -162,8 +162,8 @@ void status_fill(const struct replica *replica, struct message_member *members, 
     *message = (struct message){.kind = MESSAGE_STATUS_REPLY};
     message->status = (struct message_status){
         .replica = replica->id,
-        .leader = replica->full || !replica->serving ? 0 : zab_leader(replica->zab),
-        .epoch = zab_epoch(replica->zab),
+        .leader = replica->full || !replica->serving ? 0 : zab_leader(replica->ensemble.zab),
+        .epoch = zab_epoch(replica->ensemble.zab),
         .zxid = pipeline_applied(replica),
         .digest = state_digest(state),
         .nodes = state_nodes(state),
@@ -179,7 +179,7 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .snapshot_zxid = store_snapshot_zxid(replica->store),
         .uptime_ms = clock_ms() - replica->started_ms,
         .version = bytes_of_text(PACT_VERSION),
-        .notice = bytes_of_text(*replica->notice ? replica->notice : replica->clocks.notice),
+        .notice = bytes_of_text(*replica->ensemble.notice ? replica->ensemble.notice : replica->clocks.notice),
         .queries = QUERY_LAST,
         .members = members,
         .member_count = members_of(replica, members),

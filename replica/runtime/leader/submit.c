@@ -93,8 +93,8 @@ static bool opens_root(const struct request *request)
 static int submit_take(struct replica *replica, const struct request *request, struct bytes encoded)
 {
     struct live_session *session = session_table_find(&replica->session_table, request->take_session.session);
-    if (replica->taking_over || (!session && pipeline_lags(replica))) {
-        replica->turned_down = true;
+    if (replica->leader.taking_over || (!session && pipeline_lags(replica))) {
+        replica->leader.turned_down = true;
         return ERR_OK;
     }
     if (!session || session->closing || request_check(request) != ERR_OK || !state_knows(replica->state, request))
@@ -142,7 +142,7 @@ static int submit_own(struct replica *replica, const struct peer_forward *from, 
  */
 static bool is_too_early(const struct replica *replica, const struct live_session *session)
 {
-    return replica->taking_over || (!session && pipeline_lags(replica));
+    return replica->leader.taking_over || (!session && pipeline_lags(replica));
 }
 
 int submit_request(struct replica *replica, const struct peer_forward *from, struct attachment *attachment,
@@ -167,7 +167,7 @@ int submit_request(struct replica *replica, const struct peer_forward *from, str
     }
     struct live_session *session = session_table_find(&replica->session_table, from->session);
     if (is_too_early(replica, session)) {
-        replica->turned_down = true;
+        replica->leader.turned_down = true;
         return ERR_OK;
     }
     if (!session || session->closing)

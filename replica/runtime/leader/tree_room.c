@@ -16,7 +16,7 @@ enum {
 
 static void follow_memory(struct replica *replica, bool reports)
 {
-    struct tree_room *room = &replica->tree_room;
+    struct tree_room *room = &replica->leader.tree_room;
     char memory_text[SIZE_TEXT_BYTES], room_text[SIZE_TEXT_BYTES];
     const struct process_memory memory = memory_watch_limit(room->watch);
     const uint64_t own_bytes = process_memory_tree_room(&memory);
@@ -33,14 +33,14 @@ static void follow_memory(struct replica *replica, bool reports)
 
 void tree_room_open(struct replica *replica)
 {
-    replica->tree_room.watch = memory_watch_start();
+    replica->leader.tree_room.watch = memory_watch_start();
     follow_memory(replica, false); /* A start that is refused prints only its reason. */
 }
 
 void tree_room_close(struct replica *replica)
 {
-    memory_watch_stop(replica->tree_room.watch);
-    replica->tree_room.watch = NULL;
+    memory_watch_stop(replica->leader.tree_room.watch);
+    replica->leader.tree_room.watch = NULL;
 }
 
 /* --- the default --- */
@@ -50,9 +50,9 @@ static uint64_t wanted_default(const struct replica *replica)
 {
     const uint64_t current = state_tree_limit(replica->state).default_bytes;
     uint64_t least = UINT64_MAX;
-    for (size_t i = 0; i <= replica->member_count; i++) {
-        const struct member *member = i < replica->member_count ? replica->members[i] : NULL;
-        const uint64_t told = member ? member->tree_room_bytes : replica->tree_room.own_bytes;
+    for (size_t i = 0; i <= replica->ensemble.member_count; i++) {
+        const struct member *member = i < replica->ensemble.member_count ? replica->ensemble.members[i] : NULL;
+        const uint64_t told = member ? member->tree_room_bytes : replica->leader.tree_room.own_bytes;
         const uint64_t bytes = told != 0 ? told : current;
         if (bytes != 0 && (!member || member->leaving_ms == 0))
             least = number_min(least, number_min(bytes, LIMIT_TREE_BYTES));
@@ -64,8 +64,10 @@ static uint64_t wanted_default(const struct replica *replica)
 static void propose_default(struct replica *replica)
 {
     const struct tree_limit limit = state_tree_limit(replica->state);
-    if (!replica_leads(replica) || replica->taking_over || state_version(replica->state) < STATE_VERSION_LIMITS ||
-        state_zxid(replica->state) < number_min(replica->tree_room.proposed_zxid, store_last_zxid(replica->store)))
+    if (!replica_leads(replica) || replica->leader.taking_over ||
+        state_version(replica->state) < STATE_VERSION_LIMITS ||
+        state_zxid(replica->state) <
+            number_min(replica->leader.tree_room.proposed_zxid, store_last_zxid(replica->store)))
         return;
     const uint64_t wanted = wanted_default(replica);
     const struct request request = {.kind = OP_SET_LIMITS,
@@ -75,14 +77,14 @@ static void propose_default(struct replica *replica)
     if (wanted == 0 || (wanted == limit.default_bytes && !fits_again))
         return;
     if (pipeline_propose_own(replica, &request) == ERR_OK)
-        replica->tree_room.proposed_zxid = store_last_zxid(replica->store);
+        replica->leader.tree_room.proposed_zxid = store_last_zxid(replica->store);
 }
 
 /* --- the log --- */
 
 static void report_use(struct replica *replica)
 {
-    struct tree_room *room = &replica->tree_room;
+    struct tree_room *room = &replica->leader.tree_room;
     char used_text[SIZE_TEXT_BYTES], limit_text[SIZE_TEXT_BYTES];
     const uint64_t used = state_tree_bytes(replica->state), limit = state_tree_limit(replica->state).bytes;
     const bool nearly_full =
@@ -101,7 +103,7 @@ static void report_use(struct replica *replica)
  * ensemble is of an older state version. */
 static void report_outgrown(struct replica *replica)
 {
-    struct tree_room *room = &replica->tree_room;
+    struct tree_room *room = &replica->leader.tree_room;
     char size[SIZE_TEXT_BYTES], room_text[SIZE_TEXT_BYTES];
     const struct tree_limit limit = state_tree_limit(replica->state);
     const uint64_t used = state_tree_bytes(replica->state), reach = number_max(used, limit.set_bytes);
@@ -128,7 +130,7 @@ static void report_limit(const struct replica *replica)
 
 static void report_refusal(struct replica *replica, uint64_t session)
 {
-    struct tree_room *room = &replica->tree_room;
+    struct tree_room *room = &replica->leader.tree_room;
     struct session_info info = {0};
     char text[SIZE_TEXT_BYTES];
     room->refusals++;
@@ -150,7 +152,7 @@ void tree_room_begin(struct replica *replica)
 
 void tree_room_look(struct replica *replica)
 {
-    if (replica->tree_room.watch)
+    if (replica->leader.tree_room.watch)
         follow_memory(replica, true);
     propose_default(replica);
     report_use(replica);
@@ -168,7 +170,7 @@ void tree_room_applied(struct replica *replica, const struct entry *entry, const
 
 void tree_room_metrics(const struct replica *replica, FILE *to)
 {
-    const struct tree_room *room = &replica->tree_room;
+    const struct tree_room *room = &replica->leader.tree_room;
     const uint64_t used = state_tree_bytes(replica->state), limit = state_tree_limit(replica->state).bytes;
     figures_gauge(to, "tree_bytes", "The memory that the tree counts for.", (double)used);
     figures_gauge(to, "tree_limit_bytes", "The memory limit of the tree; 0 if there is none yet.", (double)limit);

@@ -257,7 +257,7 @@ static void session_created(struct replica *replica, const struct entry *entry, 
     }
     const uint8_t *nonce = entry->request.create_session.nonce;
     struct attachment *attachment, *next;
-    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     {
         if (attachment->state != CREATING || memcmp(attachment->asked.nonce, nonce, SESSION_NONCE_BYTES) != 0)
             continue;
@@ -305,8 +305,8 @@ void attach_applied(struct replica *replica, const struct entry *entry, const st
 
 static void rest(struct replica *replica, struct attachment *attachment)
 {
-    DL_DELETE(replica->attachments, attachment);
-    DL_APPEND(replica->resting, attachment);
+    DL_DELETE(replica->mounts.attachments, attachment);
+    DL_APPEND(replica->mounts.idle, attachment);
     attachment->rests = true;
 }
 
@@ -316,7 +316,7 @@ void attach_withdrawn(struct replica *replica)
 {
     struct attachment *attachment;
     attachment_wake_all(replica);
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     {
         if (attachment->state == CREATING || attachment->state == DETACHING)
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
@@ -328,7 +328,7 @@ void attach_resend(struct replica *replica)
     struct attachment *attachment;
     attachment_wake_all(replica);
     zk_resend(replica);
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     {
         if (attachment->state == ATTACHED && attachment->session != 0)
             attachment_send(replica, attachment, &(struct message){.kind = MESSAGE_RESEND});
@@ -341,7 +341,7 @@ void attach_new_leader(struct replica *replica)
     if (!replica->serving)
         return;
     views_end_reading(replica);
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     {
         if (attachment->state == CREATING)
             create_session(replica, attachment);
@@ -355,7 +355,7 @@ void attach_new_version(struct replica *replica)
 {
     struct attachment *attachment;
     attachment_wake_all(replica);
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     {
         if (attachment_applies_only(attachment, state_version(replica->state)))
             attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the ensemble has gone on to a newer state version");
@@ -367,9 +367,9 @@ void attach_send_away(struct replica *replica)
     struct attachment *attachment;
     attachment_wake_all(replica);
     zk_send_away(replica);
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     {
-        inquiries_send_away(replica, attachment);
+        pending_queries_send_away(replica, attachment);
         if (attachment->state != FRESH && attachment->state != CLOSING && !attachment->reads)
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
     }
@@ -382,24 +382,24 @@ void attach_left(struct replica *replica, struct attachment *attachment)
     stream_end(replica, &attachment->stream);
     views_end(replica, attachment);
     leader_queries_forget(replica, attachment);
-    inquiries_forget(attachment);
+    pending_queries_forget(attachment);
 }
 
 static void remove_attachment(struct replica *replica, struct attachment *attachment)
 {
     attach_left(replica, attachment);
     past_close(attachment->past);
-    DL_DELETE(replica->attachments, attachment);
+    DL_DELETE(replica->mounts.attachments, attachment);
     free(attachment);
 }
 
 /* Rotates the list so that the next turn begins with `next`. */
 static void go_on_with(struct replica *replica, const struct attachment *next)
 {
-    while (replica->attachments != next) {
-        struct attachment *served = replica->attachments;
-        DL_DELETE(replica->attachments, served);
-        DL_APPEND(replica->attachments, served);
+    while (replica->mounts.attachments != next) {
+        struct attachment *served = replica->mounts.attachments;
+        DL_DELETE(replica->mounts.attachments, served);
+        DL_APPEND(replica->mounts.attachments, served);
     }
 }
 
@@ -408,12 +408,12 @@ bool attach_pump(struct replica *replica, uint64_t *due_ms)
     const uint64_t until_ms = clock_ms() + APPLY_BUDGET_MS;
     bool more = false;
     struct attachment *attachment, *next;
-    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     {
         if (attachment->state == ASKING && attachment->level_zxid)
             answer_level(replica, attachment, 0, attachment->level_zxid);
         attach_send_past(replica, attachment);
-        more |= inquiries_pump(replica, attachment);
+        more |= pending_queries_pump(replica, attachment);
         /* A client without a session takes a snapshot for a backup or an export, which can wait. */
         if (attachment->session || !stream_rests(replica, &attachment->stream, due_ms))
             more |= stream_pump(replica, &attachment->stream) || views_pump(replica, attachment);
@@ -421,7 +421,7 @@ bool attach_pump(struct replica *replica, uint64_t *due_ms)
             attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount does not take its snapshot");
         if (!attachment->peer)
             remove_attachment(replica, attachment);
-        else if (attachment->state == ATTACHED && !attachment->inquiries && views_may_rest(attachment))
+        else if (attachment->state == ATTACHED && !attachment->queries && views_may_rest(attachment))
             rest(replica, attachment);
         if (next && clock_ms() >= until_ms) {
             go_on_with(replica, next);
@@ -435,6 +435,6 @@ void attach_free(struct replica *replica)
 {
     struct attachment *attachment, *next;
     attachment_wake_all(replica);
-    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     remove_attachment(replica, attachment);
 }

@@ -40,7 +40,7 @@ static void sink_snapshot_end(struct replica *replica, void *to)
 /* The encoded message is cached, since all mounts that are up to date need the same one. */
 static void sink_entries(struct replica *replica, void *to, const struct batch *batch)
 {
-    struct stream_cache *cache = &replica->mount_cache;
+    struct stream_cache *cache = &replica->mounts.cache;
     struct attachment *attachment = to;
     uint64_t commit = pipeline_applied(replica);
     if (!stream_cached(cache, batch, commit)) {
@@ -85,7 +85,7 @@ void attach_tell_attached(struct replica *replica, struct attachment *attachment
         .reads = attachment->reads,
         .knows_content = true,
         .replica = replica->id,
-        .leader = replica->full ? 0 : zab_leader(replica->zab),
+        .leader = replica->full ? 0 : zab_leader(replica->ensemble.zab),
         .judged = attachment->judged,
     };
     memcpy(message.attached.cluster, state_cluster(replica->state), CLUSTER_ID_BYTES);

@@ -24,7 +24,7 @@ static int check_copy(const struct replica *replica, const struct attachment *at
     if (attach->state_version_max < state_version(replica->state))
         return ERR_BAD_FORMAT;
     *why = "the replica has not received the ensemble's tree yet";
-    if (!status_was_up_to_date(replica) || replica->install.peer != 0)
+    if (!status_was_up_to_date(replica) || replica->ensemble.install.peer != 0)
         return ERR_NO_QUORUM;
     *why = "the replica sends as many copies as it can";
     return replica->cursors < STREAM_CURSORS ? ERR_OK : ERR_TOO_MANY;

@@ -24,8 +24,8 @@ static void on_submit(struct replica *replica, struct attachment *attachment, co
     struct peer_forward request = {attachment->session, submit->number, submit->awaited,
                                    removed_judge(replica, attachment, submit->request, &instead)};
     /* The latest submitter is served first: it waits for its result, while the others only wait for updates. */
-    DL_DELETE(replica->attachments, attachment);
-    DL_PREPEND(replica->attachments, attachment);
+    DL_DELETE(replica->mounts.attachments, attachment);
+    DL_PREPEND(replica->mounts.attachments, attachment);
     if (submit_request(replica, &request, attachment, 0) != ERR_OK)
         attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "a request that is not understood");
     buffer_free(&instead);
@@ -87,14 +87,14 @@ static void dispatch(struct replica *replica, struct attachment *attachment, con
     case MESSAGE_STATUS:
         attach_tell_status(replica, attachment);
         break;
-    case MESSAGE_HOLD:
-        views_hold(replica, attachment, &message->hold);
+    case MESSAGE_SUBSCRIBE:
+        views_subscribe(replica, attachment, &message->subscribe);
         break;
-    case MESSAGE_LET_GO:
-        views_let_go(replica, attachment, &message->let_go);
+    case MESSAGE_UNSUBSCRIBE:
+        views_unsubscribe(replica, attachment, &message->unsubscribe);
         break;
     case MESSAGE_QUERY:
-        inquiries_add(replica, attachment, &message->query);
+        pending_queries_add(replica, attachment, &message->query);
         break;
     case MESSAGE_DETACH:
         attach_detach(replica, attachment);
@@ -129,7 +129,7 @@ static void on_up(void *arg, struct peer *peer)
     attachment->peer = peer;
     principals_welcome(replica, attachment);
     peer_set_data(peer, attachment);
-    DL_APPEND(replica->attachments, attachment);
+    DL_APPEND(replica->mounts.attachments, attachment);
     report(REPORT_DEBUG, "a link came up");
 }
 
@@ -150,9 +150,9 @@ static void on_turned_away(void *arg, int code)
 {
     struct replica *replica = arg;
     uint64_t now_ms = clock_ms();
-    if (now_ms < replica->turned_away_ms + TURNED_AWAY_MS)
+    if (now_ms < replica->mounts.turned_away_ms + TURNED_AWAY_MS)
         return; /* A refused client must not flood the log. */
-    replica->turned_away_ms = now_ms;
+    replica->mounts.turned_away_ms = now_ms;
     report(REPORT_WARN, "a client was turned away: %s", error_text(code));
 }
 

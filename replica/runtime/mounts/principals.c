@@ -58,7 +58,7 @@ static void record_end_of_mount_key(struct replica *replica)
         request.rekey.ended_under[1] = principal_key_name(older.public_key);
     sodium_memzero(&older, sizeof older);
     if (pipeline_propose_own(replica, &request) != ERR_OK)
-        replica->principals_changed = true; /* The disk is full: retry when there is space. */
+        replica->mounts.principals_changed = true; /* The disk is full: retry when there is space. */
 }
 
 /* --- links --- */
@@ -97,7 +97,7 @@ static void look_at_links(struct replica *replica, struct bytes name)
 {
     struct attachment *attachment, *next;
     attachment_wake_all(replica);
-    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     {
         uint64_t principal;
         if (attachment->state == CLOSING)
@@ -126,7 +126,7 @@ static void end_session(struct replica *replica, struct live_session *session)
 {
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
     if (pipeline_propose_own(replica, &close) != ERR_OK) {
-        replica->principals_changed = true; /* The disk is full: retry when there is space. */
+        replica->mounts.principals_changed = true; /* The disk is full: retry when there is space. */
         return;
     }
     session->closing = true;
@@ -135,9 +135,9 @@ static void end_session(struct replica *replica, struct live_session *session)
 
 void principals_settle(struct replica *replica)
 {
-    if (!replica->principals_changed || !replica_leads(replica) || replica->full || pipeline_lags(replica))
+    if (!replica->mounts.principals_changed || !replica_leads(replica) || replica->full || pipeline_lags(replica))
         return;
-    replica->principals_changed = false;
+    replica->mounts.principals_changed = false;
     record_end_of_mount_key(replica);
     for (struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         struct session_info info;
@@ -171,10 +171,10 @@ void principals_applied(struct replica *replica, const struct entry *entry, cons
     if (result->code == ERR_ACCESS && entry->session != 0)
         note_denied(replica, entry->session);
     if (kind == OP_SET_STATE_VERSION) /* mount.key may have ended under an older version. */
-        replica->principals_changed = true;
+        replica->mounts.principals_changed = true;
     if (result->code != ERR_OK || entry->session == 0 || (kind != OP_GRANT && kind != OP_REVOKE && kind != OP_REKEY))
         return;
-    replica->principals_changed = true;
+    replica->mounts.principals_changed = true;
     look_at_links(replica, kind == OP_GRANT    ? entry->request.grant.name
                            : kind == OP_REVOKE ? entry->request.revoke.name
                                                : entry->request.rekey.name);

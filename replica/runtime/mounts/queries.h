@@ -17,12 +17,12 @@
 struct attachment;
 struct replica;
 
-void inquiries_add(struct replica *replica, struct attachment *attachment, const struct message_query *asked);
+void pending_queries_add(struct replica *replica, struct attachment *attachment, const struct message_query *asked);
 /* Sends the next part, if there is one and the client can take it. Returns true if more may be left for another
  * turn. */
-bool inquiries_pump(struct replica *replica, struct attachment *attachment);
+bool pending_queries_pump(struct replica *replica, struct attachment *attachment);
 /* Answers all queries with ERR_NO_QUORUM, so that the client asks another replica. */
-void inquiries_send_away(struct replica *replica, struct attachment *attachment);
-void inquiries_forget(struct attachment *attachment);
+void pending_queries_send_away(struct replica *replica, struct attachment *attachment);
+void pending_queries_forget(struct attachment *attachment);
 
 #endif

@@ -40,14 +40,14 @@ bool room_for_link(struct replica *replica, uint64_t key)
     if (key != KEY_OF_MOUNT && key != KEY_OF_REPLICA &&
         !state_principal_key(replica->state, key, &principal, public_key))
         principal = UINT64_MAX; /* The key was revoked, or the replica has no keys. */
-    count_links(replica->attachments, principal, &count);
-    count_links(replica->resting, principal, &count);
+    count_links(replica->mounts.attachments, principal, &count);
+    count_links(replica->mounts.idle, principal, &count);
     const enum share_rank rank = share_rank_of(replica->state, principal);
     if (share_allows(rank, count.own, count.all, limit_for(rank)))
         return true;
-    if (clock_ms() < replica->turned_away_ms + TURNED_AWAY_MS)
+    if (clock_ms() < replica->mounts.turned_away_ms + TURNED_AWAY_MS)
         return false;
-    replica->turned_away_ms = clock_ms();
+    replica->mounts.turned_away_ms = clock_ms();
     report(REPORT_ERROR,
            "a client was turned away: %" PRIu64 " are connected, and no more can be for %s, which has %" PRIu64
            " of them",

@@ -22,15 +22,16 @@ static bool is_limited(const struct replica *replica, const struct attachment *a
 
 void views_begin(struct replica *replica, struct attachment *attachment, uint64_t session)
 {
-    attachment->holder =
-        holder_new(replica->holds, replica->state, session, attachment->asked.state_version_max, wake_owed, attachment);
-    holder_set_principal(attachment->holder, attachment->principal);
+    attachment->subscriber = subscriber_new(replica->mounts.subscriptions, replica->state, session,
+                                            attachment->asked.state_version_max, wake_owed, attachment);
+    subscriber_set_principal(attachment->subscriber, attachment->principal);
     if (is_limited(replica, attachment))
-        holder_limit(attachment->holder, attachment->principal, attachment->asked.knows_withheld);
+        subscriber_limit(attachment->subscriber, attachment->principal, attachment->asked.knows_withheld);
     if (attachment->asked.knows_content)
-        holder_allow_absent(attachment->holder);
+        subscriber_allow_absent(attachment->subscriber);
     if (attachment->asked.knows_principal)
-        holder_tell_principal(replica->holds, attachment->holder, replica->state, attachment->principal);
+        subscriber_send_principal(replica->mounts.subscriptions, attachment->subscriber, replica->state,
+                                  attachment->principal);
 }
 
 void views_begin_reading(struct replica *replica, struct attachment *attachment, const struct message_attach *attach,
@@ -60,7 +61,7 @@ void views_end_reading(struct replica *replica)
 {
     struct attachment *attachment;
     attachment_wake_all(replica);
-    DL_FOREACH(replica->attachments, attachment)
+    DL_FOREACH(replica->mounts.attachments, attachment)
     {
         if (attachment->reads && attachment->state == ATTACHED)
             attachment_refuse(replica, attachment, ERR_NO_QUORUM, "there is a leader again");
@@ -69,14 +70,15 @@ void views_end_reading(struct replica *replica)
 
 void views_end(struct replica *replica, struct attachment *attachment)
 {
-    if (attachment->holder)
-        holder_free(replica->holds, attachment->holder);
-    attachment->holder = NULL;
+    if (attachment->subscriber)
+        subscriber_free(replica->mounts.subscriptions, attachment->subscriber);
+    attachment->subscriber = NULL;
 }
 
 /* Checks a request by path, as for a mount's own directory. A principal that may not read the directory learns only
- * that it is refused. HOLD_CONTENT needs no check, since it is ignored for a file that the view does not have. */
-static bool may_name(const struct replica *replica, const struct attachment *attachment, const struct hold_ask *ask)
+ * that it is refused. SUBSCRIBE_CONTENT needs no check, since it is ignored for a file that the view does not have. */
+static bool may_name(const struct replica *replica, const struct attachment *attachment,
+                     const struct subscribe_item *ask)
 {
     struct where at = {ask->id, ask->path};
     uint32_t index = 0;
@@ -88,7 +90,7 @@ static bool may_name(const struct replica *replica, const struct attachment *att
                     principal_next_grant(replica->state, attachment->principal, node, &index));
 }
 
-static uint64_t find_id(const struct replica *replica, const struct hold_ask *ask)
+static uint64_t find_id(const struct replica *replica, const struct subscribe_item *ask)
 {
     struct node_stat stat;
     int code;
@@ -101,36 +103,37 @@ static uint64_t find_id(const struct replica *replica, const struct hold_ask *as
     return stat.id;
 }
 
-void views_hold(struct replica *replica, struct attachment *attachment, const struct message_hold *hold)
+void views_subscribe(struct replica *replica, struct attachment *attachment, const struct message_subscribe *hold)
 {
-    for (size_t i = 0; i < hold->count && attachment->holder; i++) {
-        const struct hold_ask *ask = &hold->list[i];
-        if (ask->kind != HOLD_CONTENT && !may_name(replica, attachment, ask)) {
+    for (size_t i = 0; i < hold->count && attachment->subscriber; i++) {
+        const struct subscribe_item *ask = &hold->list[i];
+        if (ask->kind != SUBSCRIBE_CONTENT && !may_name(replica, attachment, ask)) {
             attachment_refuse(replica, attachment, ERR_ACCESS, "a mount of a directory that its key does not open");
             return;
         }
-        const int code = ask->kind == HOLD_MISSED
-                             ? holder_ask_missed(attachment->holder, ask->id, hold->list, i, ask->number)
-                             : holder_ask(attachment->holder, ask->kind, find_id(replica, ask), ask->number);
+        const int code = ask->kind == SUBSCRIBE_MISSED
+                             ? subscriber_ask_missed(attachment->subscriber, ask->id, hold->list, i, ask->number)
+                             : subscriber_ask(attachment->subscriber, ask->kind, find_id(replica, ask), ask->number);
         if (code != ERR_OK)
             attachment_refuse(replica, attachment, ERR_TOO_MANY, "a mount holds more than a replica can tell it of");
     }
 }
 
-void views_let_go(struct replica *replica, struct attachment *attachment, const struct message_let_go *let_go)
+void views_unsubscribe(struct replica *replica, struct attachment *attachment, const struct message_unsubscribe *let_go)
 {
-    for (size_t i = 0; i < let_go->count && attachment->holder; i++) {
+    for (size_t i = 0; i < let_go->count && attachment->subscriber; i++) {
         if (let_go->content_at)
-            holder_let_go_content(replica->holds, attachment->holder, replica->state, let_go->ids[i],
-                                  let_go->content_at);
+            subscriber_unsubscribe_content(replica->mounts.subscriptions, attachment->subscriber, replica->state,
+                                           let_go->ids[i], let_go->content_at);
         else
-            holder_let_go(replica->holds, attachment->holder, replica->state, let_go->ids[i]);
+            subscriber_unsubscribe(replica->mounts.subscriptions, attachment->subscriber, replica->state,
+                                   let_go->ids[i]);
     }
 }
 
 void views_await(struct replica *replica, struct attachment *attachment, uint64_t zxid)
 {
-    if (!attachment->holder || zxid <= attachment->due_zxid)
+    if (!attachment->subscriber || zxid <= attachment->due_zxid)
         return;
     attachment->due_zxid = zxid;
     attachment_wake(replica, attachment);
@@ -138,32 +141,32 @@ void views_await(struct replica *replica, struct attachment *attachment, uint64_
 
 static void send_owed(struct replica *replica, struct attachment *attachment)
 {
-    struct bytes owed = holder_owed(attachment->holder);
+    struct bytes owed = subscriber_owed(attachment->subscriber);
     struct message message = {.kind = MESSAGE_RECORDS,
                               .chunk = {owed.at, owed.len < STREAM_CHUNK_BYTES ? owed.len : STREAM_CHUNK_BYTES}};
     attachment_send(replica, attachment, &message);
-    if (attachment->holder)
-        holder_sent(replica->holds, attachment->holder, message.chunk.len);
+    if (attachment->subscriber)
+        subscriber_sent(replica->mounts.subscriptions, attachment->subscriber, message.chunk.len);
 }
 
 bool views_pump(struct replica *replica, struct attachment *attachment)
 {
-    if (!attachment->holder || !replica_is_committed(replica))
+    if (!attachment->subscriber || !replica_is_committed(replica))
         return false;
-    bool more = holder_work(replica->holds, attachment->holder, replica->state);
+    bool more = subscriber_work(replica->mounts.subscriptions, attachment->subscriber, replica->state);
     if (attachment->due_zxid && pipeline_applied(replica) >= attachment->due_zxid) {
-        holder_tell_position(replica->holds, attachment->holder, replica->state);
+        subscriber_send_position(replica->mounts.subscriptions, attachment->subscriber, replica->state);
         attachment->due_zxid = 0;
     }
-    while (attachment->holder && attachment->peer && holder_owed(attachment->holder).len) {
+    while (attachment->subscriber && attachment->peer && subscriber_owed(attachment->subscriber).len) {
         if (peer_queued_bytes(attachment->peer) >= STREAM_AHEAD_BYTES) {
-            if (holder_lags(replica->holds, attachment->holder))
+            if (subscriber_lags(replica->mounts.subscriptions, attachment->subscriber))
                 attachment_refuse(replica, attachment, ERR_UNREACHABLE, "a mount does not take what it is told");
             return false;
         }
         send_owed(replica, attachment);
     }
-    if (attachment->holder && holder_must_restart(attachment->holder))
+    if (attachment->subscriber && subscriber_must_restart(attachment->subscriber))
         attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the way to what its key opens has changed");
     return more;
 }
@@ -171,8 +174,9 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
 /* A view becomes idle only once its link's queue is empty, so that a stalled link is still detected. */
 bool views_may_rest(const struct attachment *attachment)
 {
-    const struct holder *holder = attachment->holder;
-    return holder && !attachment->due_zxid && holder_rests(holder) && !peer_queued_bytes(attachment->peer);
+    const struct subscriber *subscriber = attachment->subscriber;
+    return subscriber && !attachment->due_zxid && subscriber_is_idle(subscriber) &&
+           !peer_queued_bytes(attachment->peer);
 }
 
 void views_take_leave(struct replica *replica)
@@ -181,9 +185,9 @@ void views_take_leave(struct replica *replica)
     if (replica->failure != ERR_OK)
         return;
     attachment_wake_all(replica);
-    DL_FOREACH_SAFE(replica->attachments, attachment, next)
+    DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     {
-        if (!attachment->holder)
+        if (!attachment->subscriber)
             continue;
         views_await(replica, attachment, pipeline_applied(replica));
         views_pump(replica, attachment);
@@ -193,5 +197,5 @@ void views_take_leave(struct replica *replica)
 void views_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     removed_note(replica, &replica->changes);
-    holds_applied(replica->holds, replica->state, entry, result, &replica->changes);
+    subscriptions_applied(replica->mounts.subscriptions, replica->state, entry, result, &replica->changes);
 }

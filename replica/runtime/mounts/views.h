@@ -12,8 +12,9 @@ void views_begin_reading(struct replica *replica, struct attachment *attachment,
 /* Disconnects the read-only views, so that they attach again when there is a leader. */
 void views_end_reading(struct replica *replica);
 void views_end(struct replica *replica, struct attachment *attachment); /* It need not be a view. */
-void views_hold(struct replica *replica, struct attachment *attachment, const struct message_hold *hold);
-void views_let_go(struct replica *replica, struct attachment *attachment, const struct message_let_go *let_go);
+void views_subscribe(struct replica *replica, struct attachment *attachment, const struct message_subscribe *hold);
+void views_unsubscribe(struct replica *replica, struct attachment *attachment,
+                       const struct message_unsubscribe *let_go);
 /* Schedules sending the position to the view once it reaches `zxid`, after all records that the position covers. */
 void views_await(struct replica *replica, struct attachment *attachment, uint64_t zxid);
 bool views_may_rest(const struct attachment *attachment); /* It has nothing left to send. */

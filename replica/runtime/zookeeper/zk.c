@@ -38,7 +38,7 @@ static bool reach_levels(struct zk *zk)
 static void note_level(struct replica *replica, struct attachment *none, uint64_t ticket, uint64_t zxid)
 {
     (void)none;
-    struct zk *zk = replica->zk;
+    struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return;
     if (zk->level_count == LEVELS)
@@ -102,7 +102,7 @@ static void tell_members(struct zk *zk, const struct entry *entry)
 
 void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
-    struct zk *zk = replica->zk;
+    struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return;
     warn_of_quota(zk);
@@ -111,7 +111,7 @@ void zk_applied(struct replica *replica, const struct entry *entry, const struct
         answer_entry(zk, entry, result);
         return;
     }
-    zk->replica->zk_is_told = true;
+    zk->replica->zookeeper.sends_events = true;
     zk->told = *entry;
     zk->result = *result;
 }
@@ -153,7 +153,7 @@ static void on_heard(void *arg, const uint64_t *sessions, size_t count)
     if (!replica->serving)
         return;
     if (!replica_leads(replica)) {
-        peers_send(replica, zab_leader(replica->zab),
+        peers_send(replica, zab_leader(replica->ensemble.zab),
                    &(struct peer_message){.kind = PEER_HEARTBEATS, .heartbeats = heartbeats});
         return;
     }
@@ -182,7 +182,7 @@ static void on_wake(void *arg)
 /* Requests for sessions are repeated in the next turn, because this call may come in the middle of other work. */
 void zk_resend(struct replica *replica)
 {
-    struct zk *zk = replica->zk;
+    struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return;
     replica->clients_resend = false;
@@ -196,29 +196,29 @@ void zk_resend(struct replica *replica)
 
 void zk_send_away(struct replica *replica)
 {
-    if (!replica->zk)
+    if (!replica->zookeeper.server)
         return;
-    replica->zk_is_told = false;
-    zk_port_send_away(replica->zk->port);
+    replica->zookeeper.sends_events = false;
+    zk_port_send_away(replica->zookeeper.server->port);
 }
 
 /* --- the port --- */
 
 void zk_tell(struct replica *replica)
 {
-    struct zk *zk = replica->zk;
-    if (!replica->zk_is_told || !zk_port_tell(zk->port))
+    struct zk *zk = replica->zookeeper.server;
+    if (!replica->zookeeper.sends_events || !zk_port_tell(zk->port))
         return;
-    replica->zk_is_told = false;
+    replica->zookeeper.sends_events = false;
     answer_entry(zk, &zk->told, &zk->result);
 }
 
 bool zk_run(struct replica *replica)
 {
-    struct zk *zk = replica->zk;
+    struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return false;
-    if (replica->zk_is_told)
+    if (replica->zookeeper.sends_events)
         return true;
     if (replica->clients_resend)
         zk_resend(replica);
@@ -275,7 +275,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .status = zk_status_fill,
                                 .tell = on_news,
                                 .wake = on_wake};
-    replica->zk = zk;
+    replica->zookeeper.server = zk;
     zk->port = zk_port_new(&replica->loop, &zk->host);
     const int code = listen_for_clients(zk, options->address, NULL, text, text_len);
     return code == ERR_OK ? listen_for_clients(zk, options->tls_address, options->tls, text, text_len) : code;
@@ -283,19 +283,19 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
 
 void zk_close(struct replica *replica)
 {
-    if (!replica->zk)
+    if (!replica->zookeeper.server)
         return;
-    zk_port_close(replica->zk->port);
-    replica->zk->port = NULL;
+    zk_port_close(replica->zookeeper.server->port);
+    replica->zookeeper.server->port = NULL;
 }
 
 void zk_free(struct replica *replica)
 {
-    struct zk *zk = replica->zk;
+    struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return;
     buffer_free(&zk->request);
     free(zk->super);
     free(zk);
-    replica->zk = NULL;
+    replica->zookeeper.server = NULL;
 }

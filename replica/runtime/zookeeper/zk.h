@@ -9,7 +9,7 @@
 
 #include "replica/runtime/core/runtime.h"
 
-/* replica->zk may be NULL in all these functions; there are no clients then. */
+/* replica->zookeeper.server may be NULL in all these functions; there are no clients then. */
 struct replica_zookeeper;
 struct zk;
 struct words_figures;

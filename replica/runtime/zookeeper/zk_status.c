@@ -47,17 +47,17 @@ static void fill_figures(const struct replica *replica, struct words_figures *fi
     const bool leads = replica_leads(replica);
     *figures = (struct words_figures){
         .is_serving = replica->serving && !replica->full,
-        .mode = replica->member_count == 0 ? "standalone"
-                : leads                    ? "leader"
-                                           : "follower",
+        .mode = replica->ensemble.member_count == 0 ? "standalone"
+                : leads                             ? "leader"
+                                                    : "follower",
         .zxid = status.status.zxid,
         .uptime_ms = status.status.uptime_ms,
         .znodes = status.status.nodes,
         .ephemerals = count_ephemerals(replica->state),
         .data_bytes = status.status.data_bytes,
         .sessions = status.status.sessions,
-        .quorum_size = replica->member_count ? count_voters(replica) : 0,
-        .leader_uptime_ms = leads ? clock_ms() - replica->led_ms : 0,
+        .quorum_size = replica->ensemble.member_count ? count_voters(replica) : 0,
+        .leader_uptime_ms = leads ? clock_ms() - replica->leader.led_ms : 0,
         .data_directory = "",
         .data_directory_bytes = status.status.log_bytes,
         .id = replica->id,
@@ -81,8 +81,8 @@ void zk_status_fill(void *arg, struct words_figures *figures)
 void zk_figures(const struct replica *replica, struct words_figures *figures)
 {
     fill_figures(replica, figures);
-    if (replica->zk)
-        zk_port_count(replica->zk->port, figures);
+    if (replica->zookeeper.server)
+        zk_port_count(replica->zookeeper.server->port, figures);
 }
 
 /* Writes the members in ZooKeeper's format, server.ID=HOST:PORT:PORT:participant, or nothing for a single server. The

@@ -116,14 +116,14 @@ struct actor access_actor(const struct state *state, const struct session *sessi
                           .name_rights = state->version >= STATE_VERSION_NAME_RIGHTS};
 }
 
-bool access_judge(const struct actor *actor, const struct node *node, unsigned perms)
+bool access_authorize(const struct actor *actor, const struct node *node, unsigned perms)
 {
     if (actor->limits != NULL && !grant_allows(actor->limits, node, perms))
         return false;
     return !is_plain_client(actor) || client_may(actor, node, perms);
 }
 
-bool access_judge_name(const struct actor *actor, const struct node *name)
+bool access_authorize_name(const struct actor *actor, const struct node *name)
 {
     if (actor->limits != NULL && !grant_reaches_name(actor->limits, name))
         return false;
@@ -140,7 +140,7 @@ static struct actor actor_of(const struct state *state, uint64_t id)
 bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms)
 {
     const struct actor actor = actor_of(state, session);
-    return access_judge(&actor, name, perms) && access_judge_name(&actor, name);
+    return access_authorize(&actor, name, perms) && access_authorize_name(&actor, name);
 }
 
 bool access_allows_in(const struct state *state, const struct node *node, const struct node *directory,
@@ -167,7 +167,7 @@ bool access_reaches(const struct state *state, const struct node *node, uint64_t
 bool principal_may(const struct state *state, uint64_t principal, const struct node *node, unsigned perms)
 {
     const struct actor actor = access_actor(state, NULL, principal);
-    return access_judge(&actor, node, perms);
+    return access_authorize(&actor, node, perms);
 }
 
 bool principal_may_read(const struct state *state, uint64_t principal, const struct node *node)

@@ -71,7 +71,7 @@ static bool is_in_reach(const struct apply *apply, const struct node *node, stru
 {
     const struct actor *actor = &apply->actor;
     if (actor->name_rights && at.path.len > 0)
-        return access_judge_name(actor, node);
+        return access_authorize_name(actor, node);
     return actor->limits == NULL || grant_reaches(actor->limits, node, false);
 }
 

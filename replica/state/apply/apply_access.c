@@ -3,7 +3,7 @@
 
 int apply_may(const struct apply *apply, const struct node *node, unsigned perms)
 {
-    return access_judge(&apply->actor, node, perms) ? ERR_OK : ERR_ACCESS;
+    return access_authorize(&apply->actor, node, perms) ? ERR_OK : ERR_ACCESS;
 }
 
 int apply_may_take(const struct apply *apply, const struct node *name)

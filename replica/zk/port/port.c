@@ -125,7 +125,7 @@ static void send_event(void *arg, struct watcher *watcher, const struct watch_ev
     const struct state *state = arg;
     struct zk_client *client = watcher->owner;
     struct zk_queue *queue = &client->queue;
-    if (queue->ended || !sight_of_event(state, queue->session, event))
+    if (queue->ended || !may_see_event(state, queue->session, event))
         return;
     zk_queue_event(queue, event->type, event->path, event->zxid);
     zk_client_attend(client);

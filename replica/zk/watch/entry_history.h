@@ -10,37 +10,38 @@
 
 #include "replica/state/state.h"
 
-struct past_move;
+struct history_move;
 
-struct past {
+struct entry_history {
     const struct state *state;
     const struct changes *changes;
     size_t count;
-    struct past_move *by_place, *by_id; /* the same moves in two sort orders */
+    struct history_move *by_place, *by_id; /* the same moves in two sort orders */
 };
 
-/* `state` and `changes` are borrowed until past_free. */
-void past_init(struct past *past, const struct state *state, const struct changes *changes);
-void past_free(struct past *past);
+/* `state` and `changes` are borrowed until history_free. */
+void entry_history_init(struct entry_history *history, const struct state *state, const struct changes *changes);
+void entry_history_free(struct entry_history *history);
 
 /*
  * Appends a directory's path, as clients write it, to `path`, which has room for LIMIT_PATH_BYTES. The root's path is
  * empty. Returns false if the path does not fit.
  */
-bool past_path(const struct past *past, size_t moment, uint64_t id, char *path, size_t *len);
+bool entry_history_path(const struct entry_history *history, size_t moment, uint64_t id, char *path, size_t *len);
 /* Returns the id of the child that had this name at that moment, or 0 if there was none. */
-uint64_t past_child(const struct past *past, size_t moment, uint64_t parent, struct bytes name);
-/* Lists the children of a directory: call past_next_child until it returns false. Names are borrowed. */
-struct past_children {
+uint64_t entry_history_child(const struct entry_history *history, size_t moment, uint64_t parent, struct bytes name);
+/* Lists the children of a directory: call history_next_child until it returns false. Names are borrowed. */
+struct history_children {
     size_t moment;
     uint64_t parent;
     size_t move;              /* the next index in `by_place` */
     const char *last;         /* the name of the last move that was used */
     const struct node *child; /* the next child in the current tree */
 };
-struct past_children past_children(const struct past *past, size_t moment, uint64_t parent);
-bool past_next_child(const struct past *past, struct past_children *children, uint64_t *id, struct bytes *name);
+struct history_children entry_history_children(const struct entry_history *history, size_t moment, uint64_t parent);
+bool entry_history_next_child(const struct entry_history *history, struct history_children *children, uint64_t *id,
+                              struct bytes *name);
 /* Returns the change of this entry that deleted a znode which no longer exists, or NULL if there is none. */
-const struct change *past_deletion(const struct past *past, uint64_t id);
+const struct change *entry_history_deletion(const struct entry_history *history, uint64_t id);
 
 #endif

@@ -36,8 +36,8 @@ struct task {
     enum zk_event_type type; /* for TASK_EVENT */
     /* For TASK_EVENT, after.id is the znode. For TASK_NAMES, before.moment is the index of the change. */
     struct view before, after;
-    struct past_children children; /* for TASK_OLD and TASK_NEW */
-    const struct node *name;       /* for TASK_NAMES: the next name */
+    struct history_children children; /* for TASK_OLD and TASK_NEW */
+    const struct node *name;          /* for TASK_NAMES: the next name */
     size_t len;
     char path[]; /* as in struct path, NUL-terminated */
 };
@@ -46,7 +46,7 @@ struct firing {
     struct watches *watches;
     const struct state *state;
     const struct changes *changes;
-    struct past past;
+    struct entry_history history;
     events_tell tell;
     void *arg;
     size_t at;                  /* the index of the next change */
@@ -76,7 +76,7 @@ static bool path_push(struct path *path, struct bytes name)
 static bool path_of(const struct firing *firing, size_t moment, uint64_t parent, const char *name, struct path *path)
 {
     path->len = 0;
-    return past_path(&firing->past, moment, parent, path->text, &path->len) &&
+    return entry_history_path(&firing->history, moment, parent, path->text, &path->len) &&
            path_push(path, (struct bytes){name, strlen(name)});
 }
 
@@ -122,7 +122,7 @@ static const struct node *node_now(const struct firing *firing, uint64_t id, con
 {
     const struct node *node = state_node(firing->state, id);
     *deleted = NULL;
-    while (node == NULL && (*deleted = past_deletion(&firing->past, id)) != NULL && (*deleted)->reshaped) {
+    while (node == NULL && (*deleted = entry_history_deletion(&firing->history, id)) != NULL && (*deleted)->reshaped) {
         id = (*deleted)[1].id;
         node = state_node(firing->state, id);
     }
@@ -152,7 +152,7 @@ static void find_watchers(struct firing *firing, struct task *task)
 static void tell_children(struct firing *firing, size_t moment, uint64_t parent)
 {
     struct path path = {.len = 0};
-    if (past_path(&firing->past, moment, parent, path.text, &path.len))
+    if (entry_history_path(&firing->history, moment, parent, path.text, &path.len))
         tell(firing, &path, ZK_EVENT_CHILDREN_CHANGED, parent);
 }
 
@@ -160,15 +160,16 @@ static void tell_children(struct firing *firing, size_t moment, uint64_t parent)
 
 static bool view_has_children(const struct firing *firing, struct view view)
 {
-    struct past_children children = past_children(&firing->past, view.moment, view.id);
+    struct history_children children = entry_history_children(&firing->history, view.moment, view.id);
     struct bytes name;
     uint64_t id;
-    return past_next_child(&firing->past, &children, &id, &name);
+    return entry_history_next_child(&firing->history, &children, &id, &name);
 }
 
 static struct view view_child(const struct firing *firing, struct view view, struct bytes name)
 {
-    return (struct view){view.id == 0 ? 0 : past_child(&firing->past, view.moment, view.id, name), view.moment};
+    return (struct view){view.id == 0 ? 0 : entry_history_child(&firing->history, view.moment, view.id, name),
+                         view.moment};
 }
 
 /* Finds a child by the escaped name that clients see. */
@@ -207,10 +208,10 @@ static void tell_tree(struct firing *firing, struct path *path, struct view befo
         add_task(firing, TASK_WATCHED, path, before, after);
     if (is_recursive && view_has_children(firing, before))
         add_task(firing, TASK_OLD, path, before, after)->children =
-            past_children(&firing->past, before.moment, before.id);
+            entry_history_children(&firing->history, before.moment, before.id);
     if (is_recursive && view_has_children(firing, after))
         add_task(firing, TASK_NEW, path, before, after)->children =
-            past_children(&firing->past, after.moment, after.id);
+            entry_history_children(&firing->history, after.moment, after.id);
     if (after.id == 0)
         tell_place(firing, path, before, after);
 }
@@ -246,7 +247,7 @@ static bool next_child(struct firing *firing, struct task *task)
     struct path path;
     struct bytes name;
     uint64_t id;
-    if (!past_next_child(&firing->past, &task->children, &id, &name))
+    if (!entry_history_next_child(&firing->history, &task->children, &id, &name))
         return false;
     memcpy(path.text, task->path, task->len);
     path.len = task->len;
@@ -335,7 +336,7 @@ static bool next_name(struct firing *firing, struct task *task)
     const uint64_t parent = node_parent_id(name);
     struct path path;
     if (parent != 0 && node_name_id(name) != change->name_id &&
-        past_child(&firing->past, at, parent, node_name(name)) == change->id &&
+        entry_history_child(&firing->history, at, parent, node_name(name)) == change->id &&
         path_of(firing, at, parent, node_name(name).at, &path))
         tell(firing, &path, ZK_EVENT_DATA_CHANGED, change->id);
     task->name = node_next_name(name);
@@ -386,7 +387,7 @@ struct firing *events_begin(struct watches *watches, const struct state *state, 
 {
     struct firing *firing = mem_new(sizeof *firing);
     *firing = (struct firing){.watches = watches, .state = state, .changes = changes, .tell = tell_one, .arg = arg};
-    past_init(&firing->past, state, changes);
+    entry_history_init(&firing->history, state, changes);
     return firing;
 }
 
@@ -435,7 +436,7 @@ void events_end(struct firing *firing)
         next = task->next;
         free(task);
     }
-    past_free(&firing->past);
+    entry_history_free(&firing->history);
     free(firing->listing);
     free(firing->telling);
     free((void *)firing->watchers);

@@ -26,17 +26,17 @@ static const struct node *find_above(const struct state *state, struct jute_byte
     return above;
 }
 
-bool sight_of_missing(const struct state *state, uint64_t session, struct jute_bytes path)
+bool may_see_missing(const struct state *state, uint64_t session, struct jute_bytes path)
 {
     size_t steps;
     const struct node *above = find_above(state, path, &steps);
     return !above || access_reaches(state, above, session);
 }
 
-bool sight_of_path(const struct state *state, uint64_t session, struct jute_bytes path)
+bool may_see_path(const struct state *state, uint64_t session, struct jute_bytes path)
 {
     const struct node *name = convert_find(state, path);
-    return name ? access_allows(state, name, session, ACL_READ) : sight_of_missing(state, session, path);
+    return name ? access_allows(state, name, session, ACL_READ) : may_see_missing(state, session, path);
 }
 
 /* --- events --- */
@@ -87,7 +87,7 @@ static bool sees_deleted(const struct state *state, uint64_t session, const stru
     return change_allows(state, &deleted, session, ACL_READ) && access_enters(state, above, session);
 }
 
-bool sight_of_event(const struct state *state, uint64_t session, const struct watch_event *event)
+bool may_see_event(const struct state *state, uint64_t session, const struct watch_event *event)
 {
     if (!event->node)
         return !event->deleted || sees_deleted(state, session, event);

@@ -9,10 +9,10 @@
 #include "replica/zk/watch/events.h"
 
 /* Returns whether a session may learn that a path does not exist. */
-bool sight_of_missing(const struct state *state, uint64_t session, struct jute_bytes path);
+bool may_see_missing(const struct state *state, uint64_t session, struct jute_bytes path);
 /* Returns whether a session may read the znode at a path, or may learn that there is none. */
-bool sight_of_path(const struct state *state, uint64_t session, struct jute_bytes path);
+bool may_see_path(const struct state *state, uint64_t session, struct jute_bytes path);
 /* Returns whether a session may be told of an event. `state` is that after the event's entry. */
-bool sight_of_event(const struct state *state, uint64_t session, const struct watch_event *event);
+bool may_see_event(const struct state *state, uint64_t session, const struct watch_event *event);
 
 #endif

@@ -214,7 +214,7 @@ static void follow_path(struct first_commit *first)
         if (code != ERR_OK)
             break;
         if (directory.partial) {
-            call_hold(new_step(first, finish_hold), HOLD_NAMES, directory.id);
+            call_hold(new_step(first, finish_hold), SUBSCRIBE_NAMES, directory.id);
             return;
         }
         const bool there = mount_child(mount, directory.id, name, &found);

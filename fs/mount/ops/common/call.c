@@ -138,10 +138,10 @@ void call_submit(struct call *call, const struct request *request)
     unref(call);
 }
 
-void call_hold(struct call *call, enum hold_kind kind, uint64_t id)
+void call_hold(struct call *call, enum subscription_kind kind, uint64_t id)
 {
     call->interruptible = false;
-    client_hold(call->mount->client, kind, id, done, call);
+    client_subscribe(call->mount->client, kind, id, done, call);
 }
 
 /* A sync only reads, so it times out without a majority. EROFS is for changes, such as an open for writing. */

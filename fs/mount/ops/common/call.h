@@ -65,7 +65,8 @@ void call_free(struct call *call); /* Frees a call that was not submitted. */
  * refused (SESSION_EXPIRED). A request that was checked before the session was lost is never sent under the next
  * session. */
 void call_submit(struct call *call, const struct request *request);
-void call_hold(struct call *call, enum hold_kind kind, uint64_t id); /* finish runs once client_hold is done */
+void call_hold(struct call *call, enum subscription_kind kind,
+               uint64_t id);       /* finish runs once client_subscribe is done */
 void call_sync(struct call *call); /* Runs `finish` once this mount shows all that was committed before. */
 
 /* Serves as a `finish` that replies with the result code only. */

@@ -26,9 +26,9 @@ bool past_access_is_needed(fuse_req_t req)
 
 static int check_way_of_then(fuse_req_t req, struct bytes way)
 {
-    for (struct told told; told_next(&way, &told);) {
+    for (struct query_item item; query_next_item(&way, &item);) {
         const struct node_stat stat = {
-            .kind = KIND_DIRECTORY, .mode = told.way.mode, .uid = told.way.uid, .gid = told.way.gid};
+            .kind = KIND_DIRECTORY, .mode = item.way.mode, .uid = item.way.uid, .gid = item.way.gid};
         if (access_allowed(req, &stat, X_OK) != ERR_OK)
             return ERR_ACCESS;
     }
@@ -39,22 +39,22 @@ static int check_way_of_then(fuse_req_t req, struct bytes way)
  * query. */
 static int stat_now(const struct check *check, struct where at, struct node_stat *stat)
 {
-    struct told told = {0};
+    struct query_item item = {0};
     const int code =
-        pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_STAT}, &told);
-    *stat = told.node.stat;
+        pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_STAT}, &item);
+    *stat = item.node.stat;
     return code == ERR_NOT_DIR ? ERR_NO_NODE : code;
 }
 
 /* Checks the current permissions of a znode itself, for the caller and for the key. */
 static int check_living(const struct check *check, const struct node_stat *stat)
 {
-    struct told told;
+    struct query_item item;
     int code = access_allowed(check->req, stat, check->mask);
     if (code != ERR_OK || !check->judges_key)
         return code;
-    code = pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_ACCESS, .at = {.id = stat->id}}, &told);
-    return code == ERR_OK && !told.access.may.read ? ERR_ACCESS : code;
+    code = pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_ACCESS, .at = {.id = stat->id}}, &item);
+    return code == ERR_OK && !item.access.may.read ? ERR_ACCESS : code;
 }
 
 /* Checks that the caller can search a current directory and those above it. The directories above a grant are
@@ -122,11 +122,11 @@ static int check_now(const struct check *check, uint32_t first)
 
 int past_access_check(const struct past_call *call, const struct past_look *look)
 {
-    struct told told;
+    struct query_item item;
     const uint32_t at = past_at(call->ino);
     const int code = check_way_of_then(call->req, look->way);
     if (code != ERR_OK || call->needs == 0 || !look->tree || at >= past_tree_names(look->tree))
         return code;
-    past_tree_get(look->tree, at, &told);
-    return check_now(&(struct check){call->req, look, call->needs, key_is_limited(call->req), told.node.stat}, at);
+    past_tree_get(look->tree, at, &item);
+    return check_now(&(struct check){call->req, look, call->needs, key_is_limited(call->req), item.node.stat}, at);
 }

@@ -1,6 +1,6 @@
 #include "fs/mount/ops/common/subscribe.h"
 
-bool hold_lacks(struct mount *mount, uint64_t id, enum need need)
+bool view_lacks(struct mount *mount, uint64_t id, enum need need)
 {
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_is_view(state) ? state_node(state, id) : NULL;
@@ -19,14 +19,14 @@ static void finish_hold(struct call *call, const struct result *result)
         call->again(call);
 }
 
-struct call *hold_call(fuse_req_t req, void (*again)(struct call *call))
+struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call))
 {
     struct call *call = call_new(req, finish_hold);
     call->again = again;
     return call;
 }
 
-void hold_submit(struct call *call, uint64_t id, enum need need)
+void subscribe_submit(struct call *call, uint64_t id, enum need need)
 {
-    call_hold(call, need == NEED_NAMES ? HOLD_NAMES : HOLD_SUMS, id);
+    call_hold(call, need == NEED_NAMES ? SUBSCRIBE_NAMES : SUBSCRIBE_SUMS, id);
 }

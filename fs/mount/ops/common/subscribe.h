@@ -14,10 +14,11 @@ enum need {
 };
 
 /* Returns true if this mount has to fetch what `need` names for the znode. */
-bool hold_lacks(struct mount *mount, uint64_t id, enum need need);
+bool view_lacks(struct mount *mount, uint64_t id, enum need need);
 /* Returns a call that continues with `again`, in the client thread, once the missing part has arrived. The caller fills
- * in what `again` needs, then calls hold_submit, or call_sync if what is missing is other hosts' latest changes. */
-struct call *hold_call(fuse_req_t req, void (*again)(struct call *call));
-void hold_submit(struct call *call, uint64_t id, enum need need);
+ * in what `again` needs, then calls subscribe_submit, or call_sync if what is missing is other hosts' latest changes.
+ */
+struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call));
+void subscribe_submit(struct call *call, uint64_t id, enum need need);
 
 #endif

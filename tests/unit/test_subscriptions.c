@@ -21,7 +21,7 @@
 enum { SEEDS = TIMES(12), ENTRIES = 3000, MOUNTS = 5, SPOILED = TIMES(1500) };
 
 struct mount {
-    struct holder *holder;
+    struct subscriber *subscriber;
     struct state *view;
     struct view_step step;
     uint64_t asked, answered;
@@ -31,7 +31,7 @@ struct mount {
 struct run {
     struct workload workload;
     struct state *state;
-    struct holds *holds;
+    struct subscriptions *subscriptions;
     struct mount mounts[MOUNTS];
     struct changes changed; /* by the last entry */
     uint64_t steps, bytes, nodes, whole, changes, absent;
@@ -95,9 +95,9 @@ static void apply_next(struct run *run)
 {
     struct result result;
     struct work *work = workload_next(&run->workload, run->state);
-    state_watch(run->state, holds_touches(run->holds));
+    state_watch(run->state, subscriptions_touches(run->subscriptions));
     state_apply(run->state, &work->entry, &result, &run->changed);
-    holds_applied(run->holds, run->state, &work->entry, &result, &run->changed);
+    subscriptions_applied(run->subscriptions, run->state, &work->entry, &result, &run->changed);
     free(work);
 }
 
@@ -128,14 +128,14 @@ static void take_step(struct run *run, struct mount *mount, struct bytes step)
 
 static void take_owed(struct run *run, struct mount *mount)
 {
-    struct bytes owed = holder_owed(mount->holder);
+    struct bytes owed = subscriber_owed(mount->subscriber);
     size_t len;
     for (; owed.len > 0; owed = (struct bytes){(const uint8_t *)owed.at + len, owed.len - len}) {
         assert_int_equal(view_step_len(owed, &len), ERR_OK);
         assert_true(len > 0);
         take_step(run, mount, (struct bytes){owed.at, len});
     }
-    holder_sent(run->holds, mount->holder, holder_owed(mount->holder).len);
+    subscriber_sent(run->subscriptions, mount->subscriber, subscriber_owed(mount->subscriber).len);
 }
 
 static void deliver(struct run *run, struct mount *mount)
@@ -143,7 +143,7 @@ static void deliver(struct run *run, struct mount *mount)
     bool more;
     int entries = 100; /* Each directory that moves during a listing is listed anew, which could go on for ever. */
     do {
-        more = holder_work(run->holds, mount->holder, run->state);
+        more = subscriber_work(run->subscriptions, mount->subscriber, run->state);
         take_owed(run, mount);
         if (more && entries-- > 0) /* a listing goes on while the tree changes */
             apply_next(run);
@@ -160,9 +160,9 @@ static uint64_t random_node(struct run *run)
     return id;
 }
 
-static void ask(struct run *run, struct mount *mount, enum hold_kind kind)
+static void ask(struct run *run, struct mount *mount, enum subscription_kind kind)
 {
-    assert_int_equal(holder_ask(mount->holder, kind, random_node(run), ++mount->asked), ERR_OK);
+    assert_int_equal(subscriber_ask(mount->subscriber, kind, random_node(run), ++mount->asked), ERR_OK);
 }
 
 /* Records may be on their way to the mount meanwhile. */
@@ -170,13 +170,13 @@ static void drop_content(struct run *run, struct mount *mount)
 {
     const uint64_t id = random_content(run, mount->view);
     view_drop_content(mount->view, id);
-    holder_let_go_content(run->holds, mount->holder, run->state, id, mount->installed);
+    subscriber_unsubscribe_content(run->subscriptions, mount->subscriber, run->state, id, mount->installed);
 }
 
 static void fetch_content(struct run *run, struct mount *mount)
 {
     const uint64_t id = random_node(run);
-    assert_int_equal(holder_ask(mount->holder, HOLD_CONTENT, id, ++mount->asked), ERR_OK);
+    assert_int_equal(subscriber_ask(mount->subscriber, SUBSCRIBE_CONTENT, id, ++mount->asked), ERR_OK);
     const bool had_file = state_node(mount->view, id) != NULL;
     deliver(run, mount);
     assert_false(had_file && state_node(mount->view, id) && data_is_absent(node_data(state_node(mount->view, id))));
@@ -194,15 +194,15 @@ static void play(struct run *run, struct mount *mount, size_t index)
     if (index == 0)
         return;
     if (dice < 4)
-        ask(run, mount, HOLD_NAMES);
+        ask(run, mount, SUBSCRIBE_NAMES);
     else if (dice < 6)
-        ask(run, mount, HOLD_NODE);
+        ask(run, mount, SUBSCRIBE_NODE);
     else if (dice == 6 && index == 1)
-        ask(run, mount, workload_random(&run->workload, 2) == 0 ? HOLD_ALL : HOLD_KEEP);
+        ask(run, mount, workload_random(&run->workload, 2) == 0 ? SUBSCRIBE_ALL : SUBSCRIBE_KEEP);
     else if (dice < 10)
-        holder_let_go(run->holds, mount->holder, run->state, random_node(run));
+        subscriber_unsubscribe(run->subscriptions, mount->subscriber, run->state, random_node(run));
     else if (dice < 20 && index == 1)
-        ask(run, mount, HOLD_UNKEEP);
+        ask(run, mount, SUBSCRIBE_UNKEEP);
     else if (dice > 90 && takes_content_at_open(index))
         fetch_content(run, mount);
     else if (dice > 50 && takes_content_at_open(index))
@@ -213,15 +213,17 @@ static void open_mount(struct run *run, size_t index)
 {
     struct mount *mount = &run->mounts[index];
     *mount = (struct mount){.view = view_new()};
-    mount->holder = holder_new(run->holds, run->state, index == 2 ? 1 : 0, STATE_VERSION, NULL, NULL);
+    mount->subscriber = subscriber_new(run->subscriptions, run->state, index == 2 ? 1 : 0, STATE_VERSION, NULL, NULL);
     if (takes_content_at_open(index))
-        holder_allow_absent(mount->holder);
-    assert_int_equal(holder_ask(mount->holder, index == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID, ++mount->asked), ERR_OK);
+        subscriber_allow_absent(mount->subscriber);
+    assert_int_equal(
+        subscriber_ask(mount->subscriber, index == 0 ? SUBSCRIBE_ALL : SUBSCRIBE_NAMES, ROOT_ID, ++mount->asked),
+        ERR_OK);
 }
 
 static void close_mount(struct run *run, struct mount *mount)
 {
-    holder_free(run->holds, mount->holder);
+    subscriber_free(run->subscriptions, mount->subscriber);
     view_step_free(&mount->step);
     state_free(mount->view);
 }
@@ -260,14 +262,14 @@ static void test_views_are_what_there_is(void **unused)
         run.workload = (struct workload){.random = (uint64_t)seed, .clients = seed % 2 == 0};
         run.workload.ahead = seed % 3 == 0 ? state_new() : NULL;
         run.state = state_new();
-        run.holds = holds_new();
+        run.subscriptions = subscriptions_new();
         play_seed(&run);
         if (run.workload.ahead != NULL) {
             assert_int_equal(state_nodes(run.workload.ahead), state_nodes(run.state));
             state_free(run.workload.ahead);
         }
-        assert_int_equal(holds_count(run.holds), 0);
-        holds_free(run.holds);
+        assert_int_equal(subscriptions_count(run.subscriptions), 0);
+        subscriptions_free(run.subscriptions);
         state_free(run.state);
     }
     print_message("%d seeds, %d entries each, %d mounts: %d steps, %d KiB, %d changes; %d znodes looked at, %d whole "
@@ -281,34 +283,36 @@ static void test_views_are_what_there_is(void **unused)
 /* --- cases that few seeds come upon --- */
 
 /* One mount, of the story's session, which asks for a directory. */
-static struct mount *begin_story(struct run *run, const struct story *story, enum hold_kind kind, const char *path)
+static struct mount *begin_story(struct run *run, const struct story *story, enum subscription_kind kind,
+                                 const char *path)
 {
     struct mount *mount = &run->mounts[0];
-    *run = (struct run){.state = story->state, .holds = holds_new()};
-    *mount = (struct mount){.view = view_new(),
-                            .holder = holder_new(run->holds, run->state, story->session, STATE_VERSION, NULL, NULL)};
-    assert_int_equal(holder_ask(mount->holder, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
+    *run = (struct run){.state = story->state, .subscriptions = subscriptions_new()};
+    *mount = (struct mount){
+        .view = view_new(),
+        .subscriber = subscriber_new(run->subscriptions, run->state, story->session, STATE_VERSION, NULL, NULL)};
+    assert_int_equal(subscriber_ask(mount->subscriber, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
     return mount;
 }
 
 static void apply_told(struct run *run, struct story *story, struct request request)
 {
-    state_watch(run->state, holds_touches(run->holds));
+    state_watch(run->state, subscriptions_touches(run->subscriptions));
     assert_int_equal(story_apply(story, request), ERR_OK);
-    holds_applied(run->holds, run->state, &(struct entry){.session = story->session, .number = 1}, &story->result,
-                  &story->changes);
+    subscriptions_applied(run->subscriptions, run->state, &(struct entry){.session = story->session, .number = 1},
+                          &story->result, &story->changes);
 }
 
 /* The mount takes all that it is owed, and has this znode then. */
 static void end_story(struct run *run, struct story *story, const char *path)
 {
     struct mount *mount = &run->mounts[0];
-    while (holder_work(run->holds, mount->holder, run->state))
+    while (subscriber_work(run->subscriptions, mount->subscriber, run->state))
         take_owed(run, mount);
     deliver(run, mount);
     assert_non_null(state_node(mount->view, story_stat(story, path).id));
     close_mount(run, mount);
-    holds_free(run->holds);
+    subscriptions_free(run->subscriptions);
     story_free(story);
 }
 
@@ -325,7 +329,7 @@ static void test_a_directory_changes_as_it_leaves(void **unused)
     story_make(story, "kept", KIND_DIRECTORY);
     story_make(story, "kept/d", KIND_DIRECTORY);
     story_make(story, "kept/d/old", KIND_FILE);
-    deliver(&run, begin_story(&run, story, HOLD_ALL, "kept"));
+    deliver(&run, begin_story(&run, story, SUBSCRIBE_ALL, "kept"));
     const struct request ops[] = {
         rename_of("kept/d", "d"),
         {.kind = OP_DELETE, .delete = {.at = story_at("d/old"), .version = NO_VERSION_CHECK}},
@@ -340,7 +344,7 @@ static void test_a_directory_is_made_with_a_name_in_it(void **unused)
     struct story *story = story_new();
     (void)unused;
     story_session(story, 1);
-    deliver(&run, begin_story(&run, story, HOLD_NAMES, ""));
+    deliver(&run, begin_story(&run, story, SUBSCRIBE_NAMES, ""));
     const struct request ops[] = {
         {.kind = OP_CREATE, .create = {.at = story_at("d"), .kind = KIND_DIRECTORY, .mode = 0755}},
         {.kind = OP_CREATE, .create = {.at = story_at("d/f"), .kind = KIND_FILE, .mode = 0644}}};
@@ -356,7 +360,7 @@ static void test_a_directory_is_emptied_and_removed_at_once(void **unused)
     story_make(story, "d", KIND_DIRECTORY);
     story_make(story, "d/f", KIND_FILE);
     story_write(story, "d/f", "text");
-    deliver(&run, begin_story(&run, story, HOLD_ALL, ""));
+    deliver(&run, begin_story(&run, story, SUBSCRIBE_ALL, ""));
     const struct request ops[] = {rename_of("d/f", "f"),
                                   {.kind = OP_DELETE, .delete = {.at = story_at("d"), .version = NO_VERSION_CHECK}}};
     apply_told(&run, story, (struct request){.kind = OP_MULTI, .multi = {ops, 2}});
@@ -381,8 +385,8 @@ static void move_during_listing(const char *from, const char *to, const char *pa
     story_make(story, "file", KIND_FILE);
     assert_int_equal(story_link(story, "file", "name"), ERR_OK);
     assert_int_equal(story_link(story, "d/later/inner/file", "d/later/name"), ERR_OK);
-    struct mount *mount = begin_story(&run, story, HOLD_ALL, "");
-    assert_true(holder_work(run.holds, mount->holder, run.state));
+    struct mount *mount = begin_story(&run, story, SUBSCRIBE_ALL, "");
+    assert_true(subscriber_work(run.subscriptions, mount->subscriber, run.state));
     apply_told(&run, story, rename_of(from, to));
     end_story(&run, story, path);
     free(large);
@@ -430,7 +434,7 @@ static void test_spoiled_records_are_no_harm(void **unused)
 #endif
 
 #ifdef PACT_PLANT
-enum holds_bug holds_planted;
+enum view_bug view_planted;
 
 /* With the number of a bug: the test has to fail. */
 int main(int argc, char **argv)
@@ -438,7 +442,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest planted[] = {
         cmocka_unit_test(test_views_are_what_there_is),
     };
-    holds_planted = argc > 1 ? (enum holds_bug)atoi(argv[1]) : HOLDS_BUG_NONE;
+    view_planted = argc > 1 ? (enum view_bug)atoi(argv[1]) : VIEW_BUG_NONE;
     return cmocka_run_group_tests(planted, NULL, NULL);
 }
 #else

@@ -21,8 +21,8 @@ enum { SEEDS = TIMES(36), ENTRIES = 2000, IDS = 8192 };
 struct run {
     struct workload workload;
     struct state *state, *view;
-    struct holds *holds;
-    struct holder *holder;
+    struct subscriptions *subscriptions;
+    struct subscriber *subscriber;
     struct view_step step;
     struct changes changes; /* of the last entry */
     uint64_t principal;     /* 0: not made yet */
@@ -118,9 +118,9 @@ static void deliver(struct run *run)
     const struct node *node;
     bool more;
     do {
-        more = holder_work(run->holds, run->holder, run->state);
-        take_steps(run, holder_owed(run->holder));
-        holder_sent(run->holds, run->holder, holder_owed(run->holder).len);
+        more = subscriber_work(run->subscriptions, run->subscriber, run->state);
+        take_steps(run, subscriber_owed(run->subscriber));
+        subscriber_sent(run->subscriptions, run->subscriber, subscriber_owed(run->subscriber).len);
     } while (more);
     for (uint64_t cursor = 0; (node = state_each_name(run->view, &cursor)) != NULL;)
         assert_may_have(run, node);
@@ -128,28 +128,28 @@ static void deliver(struct run *run)
         assert_has_all(run, node);
     /* The replica sends no record of what it takes the view to have. */
     for (uint64_t cursor = 0; (node = state_each_node(run->state, &cursor)) != NULL;)
-        if (holder_has_file(run->holder, node->id) || hold_find(run->holder, node->id))
+        if (subscriber_has_file(run->subscriber, node->id) || subscription_find(run->subscriber, node->id))
             assert_non_null(state_node(run->view, node->id));
 }
 
 /* --- its life --- */
 
-static void ask(struct run *run, enum hold_kind kind, uint64_t id)
+static void ask(struct run *run, enum subscription_kind kind, uint64_t id)
 {
-    assert_int_equal(holder_ask(run->holder, kind, id, ++run->number), ERR_OK);
+    assert_int_equal(subscriber_ask(run->subscriber, kind, id, ++run->number), ERR_OK);
 }
 
 static void begin(struct run *run)
 {
     run->view = view_new();
-    run->holder = holder_new(run->holds, run->state, 0, STATE_VERSION, NULL, NULL);
-    holder_limit(run->holder, run->principal, true);
-    ask(run, run->begun++ % 2 == 0 ? HOLD_ALL : HOLD_NAMES, ROOT_ID);
+    run->subscriber = subscriber_new(run->subscriptions, run->state, 0, STATE_VERSION, NULL, NULL);
+    subscriber_limit(run->subscriber, run->principal, true);
+    ask(run, run->begun++ % 2 == 0 ? SUBSCRIBE_ALL : SUBSCRIBE_NAMES, ROOT_ID);
 }
 
 static void end(struct run *run)
 {
-    holder_free(run->holds, run->holder);
+    subscriber_free(run->subscriptions, run->subscriber);
     view_step_free(&run->step);
     run->step = (struct view_step){0};
     state_free(run->view);
@@ -166,9 +166,9 @@ static uint64_t random_node(struct run *run, bool directory)
 static struct result apply(struct run *run, const struct entry *entry)
 {
     struct result result;
-    state_watch(run->state, holds_touches(run->holds));
+    state_watch(run->state, subscriptions_touches(run->subscriptions));
     state_apply(run->state, entry, &result, &run->changes);
-    holds_applied(run->holds, run->state, entry, &result, &run->changes);
+    subscriptions_applied(run->subscriptions, run->state, entry, &result, &run->changes);
     if (run->principal != 0)
         note_reach(run);
     return result;
@@ -216,7 +216,7 @@ static void go_on(struct run *run)
         struct work *work = workload_next(&run->workload, run->state);
         apply(run, &work->entry);
         free(work);
-        anew = holder_must_restart(run->holder);
+        anew = subscriber_must_restart(run->subscriber);
     }
     if (!anew)
         return;
@@ -242,9 +242,10 @@ static void play_seed(struct run *run)
     for (int i = 0; i < ENTRIES / weight; i++) {
         go_on(run);
         if (workload_random(&run->workload, 20) == 0)
-            ask(run, workload_random(&run->workload, 2) == 0 ? HOLD_NAMES : HOLD_NODE, random_node(run, false));
+            ask(run, workload_random(&run->workload, 2) == 0 ? SUBSCRIBE_NAMES : SUBSCRIBE_NODE,
+                random_node(run, false));
         if (workload_random(&run->workload, 20) == 0)
-            holder_let_go(run->holds, run->holder, run->state, random_node(run, true));
+            subscriber_unsubscribe(run->subscriptions, run->subscriber, run->state, random_node(run, true));
         if (workload_random(&run->workload, 3) == 0)
             deliver(run);
     }
@@ -262,12 +263,12 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
         run.principal = 0;
         run.fixed = seed % 2 == 0;
         run.state = state_new();
-        run.holds = holds_new();
+        run.subscriptions = subscriptions_new();
         run.workload.ahead = seed % 3 == 0 ? state_new() : NULL;
         play_seed(&run);
         if (run.workload.ahead != NULL)
             state_free(run.workload.ahead);
-        holds_free(run.holds);
+        subscriptions_free(run.subscriptions);
         state_free(run.state);
     }
     print_message("%d seeds, %d entries each: %d times a znode that may be read, %d on the way, %d withheld, %d in the "

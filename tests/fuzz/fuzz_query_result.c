@@ -19,22 +19,22 @@ static void read_all(struct bytes bytes)
 static void read_attributes(struct bytes xattrs)
 {
     struct bytes name, value;
-    while (told_xattr(&xattrs, &name, &value)) {
+    while (item_next_xattr(&xattrs, &name, &value)) {
         read_all(name);
         read_all(value);
     }
 }
 
-static void read_told(const struct told *told)
+static void read_told(const struct query_item *item)
 {
-    if (told->kind == TOLD_LOCKED) {
-        read_all((struct bytes){told->locked.path.at, strlen(told->locked.path.at)});
-    } else if (told->kind == TOLD_NODE) {
-        read_all((struct bytes){told->node.name.at, strlen(told->node.name.at)});
-        read_all(told->node.policy);
-        read_all(told->node.acl);
-        read_all(told->node.data);
-        read_attributes(told->node.xattrs);
+    if (item->kind == ITEM_LOCKED) {
+        read_all((struct bytes){item->locked.path.at, strlen(item->locked.path.at)});
+    } else if (item->kind == ITEM_NODE) {
+        read_all((struct bytes){item->node.name.at, strlen(item->node.name.at)});
+        read_all(item->node.policy);
+        read_all(item->node.acl);
+        read_all(item->node.data);
+        read_attributes(item->node.xattrs);
     }
 }
 
@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct bytes left = {data + 1, size - 1};
     size_t attributes = data[0] < left.len ? data[0] : left.len;
     read_attributes((struct bytes){left.at, attributes});
-    for (struct told told; told_next(&left, &told);)
-        read_told(&told);
+    for (struct query_item item; query_next_item(&left, &item);)
+        read_told(&item);
     return 0;
 }

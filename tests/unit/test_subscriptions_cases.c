@@ -13,8 +13,8 @@ enum { LARGE_BYTES = 16 * LIMIT_BLOCK_BYTES };
 
 struct rig {
     struct story *story;
-    struct holds *holds;
-    struct holder *holder;
+    struct subscriptions *subscriptions;
+    struct subscriber *subscriber;
     struct state *view;
     uint64_t installed;   /* bytes of records */
     size_t missed_writes; /* among the changes that were sent as missed */
@@ -30,20 +30,20 @@ static int set_up(void **state)
     for (size_t i = 0; i < sizeof directories / sizeof *directories; i++)
         assert_int_equal(story_make(rig->story, directories[i], KIND_DIRECTORY), ERR_OK);
     assert_int_equal(story_make(rig->story, "out/way/team/a/file", KIND_FILE), ERR_OK);
-    rig->holds = holds_new();
+    rig->subscriptions = subscriptions_new();
     rig->view = view_new();
-    rig->holder = holder_new(rig->holds, rig->story->state, 0, STATE_VERSION, NULL, NULL);
-    holder_allow_absent(rig->holder);
+    rig->subscriber = subscriber_new(rig->subscriptions, rig->story->state, 0, STATE_VERSION, NULL, NULL);
+    subscriber_allow_absent(rig->subscriber);
     return 0;
 }
 
 static int tear_down(void **state)
 {
     struct rig *rig = *state;
-    holder_free(rig->holds, rig->holder);
+    subscriber_free(rig->subscriptions, rig->subscriber);
     state_free(rig->view);
     story_free(rig->story);
-    holds_free(rig->holds);
+    subscriptions_free(rig->subscriptions);
     free(rig);
     return 0;
 }
@@ -53,9 +53,9 @@ static int tear_down(void **state)
 static void apply(struct rig *rig, struct request request)
 {
     struct story *story = rig->story;
-    state_watch(story->state, holds_touches(rig->holds));
+    state_watch(story->state, subscriptions_touches(rig->subscriptions));
     assert_int_equal(story_apply(story, request), ERR_OK);
-    holds_applied(rig->holds, story->state, &(struct entry){0}, &story->result, &story->changes);
+    subscriptions_applied(rig->subscriptions, story->state, &(struct entry){0}, &story->result, &story->changes);
 }
 
 static void move(struct rig *rig, const char *from, const char *to)
@@ -83,7 +83,7 @@ static void limit_to(struct rig *rig, const char *path)
     static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
     const struct op_grant grant = {.name = {"team", 4}, .at = story_at(path), .key = {key, sizeof key}};
     apply(rig, (struct request){.kind = OP_GRANT, .grant = grant});
-    holder_limit(rig->holder, state_zxid(rig->story->state), true);
+    subscriber_limit(rig->subscriber, state_zxid(rig->story->state), true);
 }
 
 /* --- the mount --- */
@@ -106,24 +106,24 @@ static void count_missed(struct rig *rig, const struct view_step *step)
 static void deliver(struct rig *rig)
 {
     struct view_step step = {0};
-    while (!holder_rests(rig->holder)) {
+    while (!subscriber_is_idle(rig->subscriber)) {
         size_t len;
-        holder_work(rig->holds, rig->holder, rig->story->state);
-        const struct bytes owed = holder_owed(rig->holder);
+        subscriber_work(rig->subscriptions, rig->subscriber, rig->story->state);
+        const struct bytes owed = subscriber_owed(rig->subscriber);
         if (owed.len == 0)
             continue;
         assert_int_equal(view_step_len(owed, &len), ERR_OK);
         assert_int_equal(view_install(rig->view, (struct bytes){owed.at, len}, &step), ERR_OK);
         count_missed(rig, &step);
-        holder_sent(rig->holds, rig->holder, len);
+        subscriber_sent(rig->subscriptions, rig->subscriber, len);
         rig->installed += len;
     }
     view_step_free(&step);
 }
 
-static void hold(struct rig *rig, enum hold_kind kind, const char *path)
+static void hold(struct rig *rig, enum subscription_kind kind, const char *path)
 {
-    assert_int_equal(holder_ask(rig->holder, kind, id_of(rig, path), 0), ERR_OK);
+    assert_int_equal(subscriber_ask(rig->subscriber, kind, id_of(rig, path), 0), ERR_OK);
     deliver(rig);
 }
 
@@ -140,8 +140,8 @@ static uint64_t hold_and_drop_large_file(struct rig *rig)
 {
     const uint64_t id = id_of(rig, "out/way/team/a/file");
     write_start(rig, "out/way/team/a/file", LARGE_BYTES);
-    hold(rig, HOLD_NAMES, "out/way/team/a");
-    hold(rig, HOLD_KEEP, "out/way/team/b");
+    hold(rig, SUBSCRIBE_NAMES, "out/way/team/a");
+    hold(rig, SUBSCRIBE_KEEP, "out/way/team/b");
     assert_true(has_content(rig, id));
     view_drop_content(rig->view, id);
     return id;
@@ -152,7 +152,7 @@ static void a_patch_on_its_way_brings_no_content(void **state)
     struct rig *rig = *state;
     const uint64_t id = hold_and_drop_large_file(rig);
     write_start(rig, "out/way/team/a/file", 1);
-    holder_let_go_content(rig->holds, rig->holder, rig->story->state, id, rig->installed);
+    subscriber_unsubscribe_content(rig->subscriptions, rig->subscriber, rig->story->state, id, rig->installed);
     move(rig, "out/way/team/a/file", "out/way/team/b/file");
     deliver(rig);
     assert_true(has_content(rig, id));
@@ -163,7 +163,7 @@ static void content_comes_back_if_the_file_is_kept_by_now(void **state)
     struct rig *rig = *state;
     const uint64_t id = hold_and_drop_large_file(rig);
     move(rig, "out/way/team/a/file", "out/way/team/b/file");
-    holder_let_go_content(rig->holds, rig->holder, rig->story->state, id, rig->installed);
+    subscriber_unsubscribe_content(rig->subscriptions, rig->subscriber, rig->story->state, id, rig->installed);
     deliver(rig);
     assert_true(has_content(rig, id));
 }
@@ -176,7 +176,7 @@ static void a_file_that_stays_readable_outlasts_its_directory(void **state)
     const uint64_t id = id_of(rig, "out/way/team/a/file");
     assert_int_equal(story_link(rig->story, "out/way/team/a/file", "out/way/team/b/link"), ERR_OK);
     limit_to(rig, "out/way/team");
-    hold(rig, HOLD_NAMES, "out/way/team/a");
+    hold(rig, SUBSCRIBE_NAMES, "out/way/team/a");
     move(rig, "out/way/team/a", "out/a");
     deliver(rig);
     assert_null(state_node(rig->view, id_of(rig, "out/a")));
@@ -187,10 +187,10 @@ static void a_directory_above_a_grant_is_not_known_beyond_the_grant(void **state
 {
     struct rig *rig = *state;
     limit_to(rig, "out/way/team/b");
-    hold(rig, HOLD_NODE, "out/way");
-    assert_false(holder_must_restart(rig->holder));
+    hold(rig, SUBSCRIBE_NODE, "out/way");
+    assert_false(subscriber_must_restart(rig->subscriber));
     remove_name(rig, "out/way/team/b");
-    assert_true(holder_must_restart(rig->holder));
+    assert_true(subscriber_must_restart(rig->subscriber));
 }
 
 /* --- reconnects --- */
@@ -198,14 +198,14 @@ static void a_directory_above_a_grant_is_not_known_beyond_the_grant(void **state
 /* While the mount is away, a file is written by a name that is not held. Then one of its two names goes. */
 static void miss_write_by_other_name(struct rig *rig, const char *removed)
 {
-    const struct hold_ask ask = {.kind = HOLD_NAMES, .id = id_of(rig, "out/way/team/a")};
+    const struct subscribe_item ask = {.kind = SUBSCRIBE_NAMES, .id = id_of(rig, "out/way/team/a")};
     move(rig, "out/way/team/a/file", "out/first");
     assert_int_equal(story_link(rig->story, "out/first", "out/way/team/a/file"), ERR_OK);
     const uint64_t since = state_zxid(rig->story->state);
     write_start(rig, "out/first", 1);
     remove_name(rig, removed);
-    assert_int_equal(holder_ask(rig->holder, ask.kind, ask.id, 0), ERR_OK);
-    assert_int_equal(holder_ask_missed(rig->holder, since, &ask, 1, 1), ERR_OK);
+    assert_int_equal(subscriber_ask(rig->subscriber, ask.kind, ask.id, 0), ERR_OK);
+    assert_int_equal(subscriber_ask_missed(rig->subscriber, since, &ask, 1, 1), ERR_OK);
     deliver(rig);
     assert_int_equal(rig->missed_writes, 1);
 }

@@ -44,14 +44,14 @@ static struct bytes answer_to(uint64_t principal, struct state *state, struct qu
     int code;
     size_t len = 0, part;
     bool last = false;
-    struct telling *telling = tell_begin(state, principal, &query, &code);
-    assert_non_null(telling);
+    struct query_cursor *cursor = query_begin(state, principal, &query, &code);
+    assert_non_null(cursor);
     while (!last) {
-        assert_int_equal(tell_read(telling, room + len, step, &part, &last), ERR_OK);
+        assert_int_equal(query_read(cursor, room + len, step, &part, &last), ERR_OK);
         len += part;
         assert_true(len + step <= ROOM);
     }
-    tell_end(telling);
+    query_end(cursor);
     return (struct bytes){room, len};
 }
 
@@ -86,29 +86,29 @@ static void assert_same_stat(const struct node_stat *a, const struct node_stat *
     SAME(subtree_nodes), SAME(max_bytes), SAME(max_nodes), SAME(unborn_children), SAME(any_kind), SAME(no_data);
 }
 
-static void assert_told(const struct state *state, const struct told *told)
+static void assert_told(const struct state *state, const struct query_item *item)
 {
     struct node_stat stat;
-    const struct node *parent = state_node(state, told->node.stat.parent);
+    const struct node *parent = state_node(state, item->node.stat.parent);
     const struct node *node = parent == NULL ? state_node(state, ROOT_ID)
-                                             : node_child(state, parent, told->node.name.at, told->node.name.len);
+                                             : node_child(state, parent, item->node.name.at, item->node.name.len);
     assert_non_null(node);
     node_stat(node, &stat);
-    assert_same_stat(&stat, &told->node.stat);
-    assert_int_equal(told->node.data.len, stat.size);
+    assert_same_stat(&stat, &item->node.stat);
+    assert_int_equal(item->node.data.len, stat.size);
     uint8_t *data = malloc(stat.size + 1);
     data_read(node_data(node), 0, data, stat.size);
-    assert_memory_equal(data, told->node.data.at, stat.size);
+    assert_memory_equal(data, item->node.data.at, stat.size);
     free(data);
-    struct bytes xattrs = told->node.xattrs, name, value, known;
+    struct bytes xattrs = item->node.xattrs, name, value, known;
     size_t count = 0;
-    for (; told_xattr(&xattrs, &name, &value); count++) {
+    for (; item_next_xattr(&xattrs, &name, &value); count++) {
         assert_true(node_xattr(node, name, &known));
         assert_int_equal(known.len, value.len);
         assert_memory_equal(known.at, value.at, value.len);
     }
     assert_false(node_xattr_at(node, count, &name, &value));
-    assert_int_equal(node_policy(node).len, told->node.policy.len);
+    assert_int_equal(node_policy(node).len, item->node.policy.len);
 }
 
 /* Each name of a random tree once, with all that there is of it. */
@@ -120,8 +120,8 @@ static void a_tree_is_told_as_it_is(void **unused)
         struct state *state = random_state(seed, &workload);
         struct bytes left = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), 1000 * seed);
         uint64_t count = 0;
-        for (struct told told; told_next(&left, &told); count++)
-            assert_told(state, &told);
+        for (struct query_item item; query_next_item(&left, &item); count++)
+            assert_told(state, &item);
         assert_int_equal(left.len, 0);
         assert_int_equal(count, state_nodes(state));
         state_free(state);
@@ -132,7 +132,7 @@ static void depth_and_detail_are_kept_to(void **unused)
 {
     (void)unused;
     struct story *story = story_new();
-    struct told told;
+    struct query_item item;
     story_session(story, 1);
     story_make(story, "d", KIND_DIRECTORY);
     story_make(story, "d/e", KIND_DIRECTORY);
@@ -142,17 +142,17 @@ static void depth_and_detail_are_kept_to(void **unused)
     static const char *const names[] = {"d", "e", "g"};
     struct bytes left = answer(story->state, below("d", 1, TELL_LISTED), 7);
     for (size_t i = 0; i < 3; i++) {
-        assert_true(told_next(&left, &told));
-        assert_string_equal(told.node.name.at, names[i]);
-        assert_int_equal(told.node.stat.mode, 0);
-        assert_int_equal(told.node.data.len, 0);
+        assert_true(query_next_item(&left, &item));
+        assert_string_equal(item.node.name.at, names[i]);
+        assert_int_equal(item.node.stat.mode, 0);
+        assert_int_equal(item.node.data.len, 0);
     }
-    assert_int_equal(told.node.stat.size, 4);
-    assert_false(told_next(&left, &told));
+    assert_int_equal(item.node.stat.size, 4);
+    assert_false(query_next_item(&left, &item));
     left = answer(story->state, below("d/e", 0, TELL_STAT), 1000);
-    assert_true(told_next(&left, &told));
-    assert_int_equal(told.node.stat.children, 1);
-    assert_false(told_next(&left, &told));
+    assert_true(query_next_item(&left, &item));
+    assert_int_equal(item.node.stat.children, 1);
+    assert_false(query_next_item(&left, &item));
     story_free(story);
 }
 
@@ -169,7 +169,7 @@ static void what_is_not_there_is_refused(void **unused)
     } cases[] = {{"g", ERR_NO_NODE}, {"f/g", ERR_NOT_DIR}, {"a//b", ERR_INVALID}, {"..", ERR_INVALID}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct query query = below(cases[i].path, 1, TELL_STAT);
-        assert_null(tell_begin(story->state, PRINCIPAL_MOUNT, &query, &code));
+        assert_null(query_begin(story->state, PRINCIPAL_MOUNT, &query, &code));
         assert_int_equal(code, cases[i].code);
     }
     story_free(story);
@@ -180,33 +180,33 @@ static void sessions_locks_and_digest_are_told(void **unused)
     (void)unused;
     struct workload workload;
     struct state *state = random_state(7, &workload);
-    struct told told;
+    struct query_item item;
     struct session_info info;
     uint64_t id = 0;
     struct bytes left = answer(state, (struct query){.kind = QUERY_SESSIONS}, 100);
     while (state_next_session(state, &id, &info)) {
-        assert_true(told_next(&left, &told));
-        assert_true(told.session.id == info.id && told.session.locks == info.locks && told.session.pid == info.pid);
-        assert_true(told.session.ephemerals == info.ephemerals && told.session.last_number == info.last_number);
-        assert_string_equal(told.session.host, info.host);
+        assert_true(query_next_item(&left, &item));
+        assert_true(item.session.id == info.id && item.session.locks == info.locks && item.session.pid == info.pid);
+        assert_true(item.session.ephemerals == info.ephemerals && item.session.last_number == info.last_number);
+        assert_string_equal(item.session.host, info.host);
     }
     assert_int_equal(left.len, 0);
     left = answer(state, (struct query){.kind = QUERY_LOCKS}, 100);
     for (id = 0; state_next_locked(state, &id);) {
         struct lock_info lock;
-        assert_true(told_next(&left, &told) && told.kind == TOLD_LOCKED && told.locked.id == id);
-        assert_int_equal(told.locked.path.len == 0, state_node(state, id) == NULL);
+        assert_true(query_next_item(&left, &item) && item.kind == ITEM_LOCKED && item.locked.id == id);
+        assert_int_equal(item.locked.path.len == 0, state_node(state, id) == NULL);
         for (struct lock_walk walk = {.id = id}; state_lock_next(state, &walk, &lock);) {
-            assert_true(told_next(&left, &told) && told.kind == TOLD_LOCK);
-            assert_true(told.lock.info.lock == lock.lock && told.lock.info.end == lock.end);
-            assert_string_equal(told.lock.info.command, lock.command);
+            assert_true(query_next_item(&left, &item) && item.kind == ITEM_LOCK);
+            assert_true(item.lock.info.lock == lock.lock && item.lock.info.end == lock.end);
+            assert_string_equal(item.lock.info.command, lock.command);
         }
     }
     assert_int_equal(left.len, 0);
     left = answer(state, (struct query){.kind = QUERY_STATE}, 100);
-    assert_true(told_next(&left, &told) && told.kind == TOLD_STATE);
-    assert_int_equal(told.state.digest, state_digest(state));
-    assert_int_equal(told.state.zxid, state_zxid(state));
+    assert_true(query_next_item(&left, &item) && item.kind == ITEM_STATE);
+    assert_int_equal(item.state.digest, state_digest(state));
+    assert_int_equal(item.state.zxid, state_zxid(state));
     state_free(state);
 }
 
@@ -226,7 +226,7 @@ static void nobody_is_told_more_than_he_may_see(void **unused)
 {
     (void)unused;
     struct story *story = story_new();
-    struct told told;
+    struct query_item item;
     int code;
     story_version(story, STATE_VERSION);
     story_session(story, 1);
@@ -237,16 +237,16 @@ static void nobody_is_told_more_than_he_may_see(void **unused)
     static const char *const hidden[] = {"", "other", "missing", "missing/too"};
     for (size_t i = 0; i < sizeof hidden / sizeof hidden[0]; i++) {
         struct query query = below(hidden[i], 1, TELL_STAT);
-        assert_null(tell_begin(story->state, reader, &query, &code));
+        assert_null(query_begin(story->state, reader, &query, &code));
         assert_int_equal(code, ERR_ACCESS);
     }
-    assert_null(tell_begin(story->state, reader, &(struct query){.kind = QUERY_SESSIONS}, &code));
+    assert_null(query_begin(story->state, reader, &(struct query){.kind = QUERY_SESSIONS}, &code));
     struct query query = below("team/missing", 1, TELL_STAT);
-    assert_null(tell_begin(story->state, reader, &query, &code));
+    assert_null(query_begin(story->state, reader, &query, &code));
     assert_int_equal(code, ERR_NO_NODE);
     struct bytes left = answer_to(reader, story->state, below("team", 1, TELL_CONTENT), 100);
-    assert_true(told_next(&left, &told) && told_next(&left, &told));
-    assert_string_equal(told.node.name.at, "f");
+    assert_true(query_next_item(&left, &item) && query_next_item(&left, &item));
+    assert_string_equal(item.node.name.at, "f");
     assert_int_equal(left.len, 0);
     story_free(story);
 }
@@ -286,18 +286,18 @@ static const char *names_of(struct story *then, struct story *now, uint64_t prin
     query.kind = QUERY_PAST;
     query.max_bytes = max_bytes;
     *names = '\0';
-    struct telling *telling = tell_begin_past(then->state, now->state, principal, &query, &code);
-    if (telling == NULL)
+    struct query_cursor *cursor = query_begin_past(then->state, now->state, principal, &query, &code);
+    if (cursor == NULL)
         return error_name(code);
-    code = tell_read(telling, room, ROOM, &len, &last);
-    tell_end(telling);
+    code = query_read(cursor, room, ROOM, &len, &last);
+    query_end(cursor);
     if (code != ERR_OK)
         return error_name(code);
     struct bytes left = {room, len};
     size_t used = 0;
-    for (struct told told; told_next(&left, &told);)
-        used += (size_t)snprintf(names + used, sizeof names - used, "%s%s ", told.node.has_content ? "" : "-",
-                                 (const char *)told.node.name.at);
+    for (struct query_item item; query_next_item(&left, &item);)
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s%s ", item.node.has_content ? "" : "-",
+                                 (const char *)item.node.name.at);
     return names;
 }
 
@@ -380,8 +380,8 @@ static void what_was_told_is_a_view(void **unused)
         struct state *state = random_state(seed, &workload), *view;
         const struct node *name;
         uint64_t count = 0;
-        struct bytes told = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), 100000);
-        assert_int_equal(told_view(told, 7, &view), ERR_OK);
+        struct bytes item = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), 100000);
+        assert_int_equal(query_view(item, 7, &view), ERR_OK);
         assert_int_equal(state_zxid(view), 7);
         for (uint64_t cursor = 0; (name = state_each_name(view, &cursor)) != NULL; count++) {
             struct node_stat seen, stat;
@@ -410,7 +410,7 @@ static void what_was_told_is_a_view(void **unused)
 
 struct places {
     uint64_t parent[IDS]; /* of each name by its id; 0: there is none */
-    unsigned told[IDS];
+    unsigned item[IDS];
     bool moved[IDS]; /* since the walk began, it or a directory above it */
 };
 
@@ -458,9 +458,9 @@ static void what_stays_is_told(void **unused)
         int code;
         memset(places, 0, sizeof *places);
         note_places(state, places->parent);
-        struct telling *telling = tell_begin(state, PRINCIPAL_MOUNT, &query, &code);
+        struct query_cursor *cursor = query_begin(state, PRINCIPAL_MOUNT, &query, &code);
         while (!last) {
-            assert_int_equal(tell_read(telling, room + len, 64, &part, &last), ERR_OK);
+            assert_int_equal(query_read(cursor, room + len, 64, &part, &last), ERR_OK);
             len += part;
             struct work *work = workload_next(&workload, state);
             struct result result;
@@ -468,16 +468,16 @@ static void what_stays_is_told(void **unused)
             free(work);
             note_moves(state, places);
         }
-        tell_end(telling);
+        query_end(cursor);
         struct bytes left = {room, len};
-        for (struct told told; told_next(&left, &told);)
-            places->told[told.node.stat.id]++;
+        for (struct query_item item; query_next_item(&left, &item);)
+            places->item[item.node.stat.id]++;
         assert_int_equal(left.len, 0);
         for (uint64_t id = 1; id < IDS; id++) {
             const struct node *node = state_node(state, id);
             if (node == NULL || places->parent[id] == 0 || !is_unmoved(places, id))
                 continue;
-            assert_true(places->told[id] > 0);
+            assert_true(places->item[id] > 0);
             unmoved++;
         }
         state_free(state);
@@ -496,11 +496,11 @@ static void a_top_that_goes_ends_the_answer(void **unused)
     int code;
     story_session(story, 1);
     story_make(story, "d", KIND_DIRECTORY);
-    struct telling *telling = tell_begin(story->state, PRINCIPAL_MOUNT, &query, &code);
-    assert_int_equal(tell_read(telling, room, 10, &len, &last), ERR_OK);
+    struct query_cursor *cursor = query_begin(story->state, PRINCIPAL_MOUNT, &query, &code);
+    assert_int_equal(query_read(cursor, room, 10, &len, &last), ERR_OK);
     assert_int_equal(story_delete(story, "d"), ERR_OK);
-    assert_int_equal(tell_read(telling, room, 1000, &len, &last), ERR_BUSY);
-    tell_end(telling);
+    assert_int_equal(query_read(cursor, room, 1000, &len, &last), ERR_BUSY);
+    query_end(cursor);
     story_free(story);
 }
 
@@ -526,9 +526,9 @@ static void damaged_answers_do_no_harm(void **unused)
                 (uint8_t)workload_random(&workload, 256);
         left.at = copy;
         struct state *view;
-        if (told_view(left, 1, &view) == ERR_OK)
+        if (query_view(left, 1, &view) == ERR_OK)
             state_free(view);
-        for (struct told told; told_next(&left, &told);)
+        for (struct query_item item; query_next_item(&left, &item);)
             continue;
         refused += left.len > 0;
         free(copy);

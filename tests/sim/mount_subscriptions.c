@@ -40,15 +40,15 @@ static void meet_listing(struct mount *mount, uint64_t id)
         event_add(mount->cluster, event, pick(mount->cluster, 20 * MS));
 }
 
-static void hold(struct mount *mount, enum hold_kind kind, uint64_t id, bool probe)
+static void hold(struct mount *mount, enum subscription_kind kind, uint64_t id, bool probe)
 {
     struct view_ask *ask = view_asks(mount->view, kind, id, probe);
     if (!ask)
         return;
     struct process *before = process_enter(&mount->process);
-    client_hold(mount->client, kind, id, view_answered, ask);
+    client_subscribe(mount->client, kind, id, view_answered, ask);
     process_leave(before);
-    if (kind == HOLD_NAMES && chance(mount->cluster, 300))
+    if (kind == SUBSCRIBE_NAMES && chance(mount->cluster, 300))
         meet_listing(mount, id);
 }
 
@@ -59,15 +59,15 @@ static void look(struct mount *mount)
     struct cluster *cluster = mount->cluster;
     const uint64_t kind = pick(cluster, 100);
     if (kind < 15) {
-        hold(mount, HOLD_CONTENT, znode_of(any_name(mount, false)), false);
+        hold(mount, SUBSCRIBE_CONTENT, znode_of(any_name(mount, false)), false);
     } else if (kind < 45) {
-        hold(mount, HOLD_NAMES, znode_of(any_name(mount, true)), false);
+        hold(mount, SUBSCRIBE_NAMES, znode_of(any_name(mount, true)), false);
     } else if (kind < 58) {
-        hold(mount, HOLD_NAMES, tree_any_id(cluster, true), false);
+        hold(mount, SUBSCRIBE_NAMES, tree_any_id(cluster, true), false);
     } else if (kind < 66) {
-        hold(mount, HOLD_NODE, tree_any_id(cluster, false), false);
+        hold(mount, SUBSCRIBE_NODE, tree_any_id(cluster, false), false);
     } else if (kind < 70) {
-        hold(mount, HOLD_SUMS, znode_of(any_name(mount, true)), false);
+        hold(mount, SUBSCRIBE_SUMS, znode_of(any_name(mount, true)), false);
     } else {
         mount->lets_go = true;
         process_wake(&mount->process, 0);
@@ -84,7 +84,7 @@ static void run_look(struct cluster *cluster, struct event *event)
 
 static void run_probe(struct cluster *cluster, struct event *event)
 {
-    hold(cluster->mounts[event->end - SERVERS_MAX], HOLD_NODE, ROOT_ID, true);
+    hold(cluster->mounts[event->end - SERVERS_MAX], SUBSCRIBE_NODE, ROOT_ID, true);
     event_add(cluster, *event, PROBE_US);
 }
 
@@ -120,9 +120,9 @@ static void let_go(struct mount *mount)
         count += ids[count] != ROOT_ID;
     }
     if (!content)
-        client_let_go(mount->client, ids, count, is_unused, mount->view);
+        client_unsubscribe(mount->client, ids, count, is_unused, mount->view);
     else if (mount->content_at_open)
-        client_let_go_content(mount->client, ids, count, is_closed, mount->view);
+        client_unsubscribe_content(mount->client, ids, count, is_closed, mount->view);
 }
 
 void holds_idle(struct mount *mount)
@@ -132,5 +132,5 @@ void holds_idle(struct mount *mount)
         let_go(mount);
     mount->lets_go = false;
     if (view_needs_round(mount->view))
-        hold(mount, HOLD_NODE, ROOT_ID, false);
+        hold(mount, SUBSCRIBE_NODE, ROOT_ID, false);
 }

@@ -43,7 +43,7 @@ static void an_answer_has_all_that_was_done_before(void **state)
     struct host *host = *state;
     struct probe writer = {0}, reader = {0};
     char path[32];
-    struct told told;
+    struct query_item item;
     start_writer(host, &writer);
     probe_open(&reader, host->address, NULL);
     assert_int_equal(probe_status(&reader).queries, QUERY_LAST);
@@ -57,8 +57,8 @@ static void an_answer_has_all_that_was_done_before(void **state)
         assert_true(answer->id == i && answer->last && answer->code == ERR_OK);
         assert_true(answer->zxid >= writer.results[writer.number].zxid);
         struct bytes left = answer->records;
-        assert_true(told_next(&left, &told));
-        assert_string_equal(told.node.name.at, path);
+        assert_true(query_next_item(&left, &item));
+        assert_string_equal(item.node.name.at, path);
     }
     assert_int_equal(reader.count[MESSAGE_SNAPSHOT_BEGIN] + reader.count[MESSAGE_ENTRIES], 0);
     probe_free(&writer);
@@ -106,8 +106,8 @@ static const char *ask_then(struct probe *reader, uint64_t id, struct moment mom
     struct bytes left = answer->records;
     size_t len = 0;
     *names = '\0';
-    for (struct told told; told_next(&left, &told);)
-        len += (size_t)snprintf(names + len, sizeof names - len, "%s", (const char *)told.node.name.at);
+    for (struct query_item item; query_next_item(&left, &item);)
+        len += (size_t)snprintf(names + len, sizeof names - len, "%s", (const char *)item.node.name.at);
     assert_true(answer->code != ERR_OK || answer->zxid <= moment.zxid);
     return answer->code != ERR_OK ? error_name(answer->code) : names;
 }
@@ -181,11 +181,11 @@ static void count_versions(void *arg, const struct client_answer *answer)
     struct reading *reading = arg;
     struct bytes left = answer->records;
     assert_int_equal(answer->code, ERR_OK);
-    for (struct told told; told_next(&left, &told);) {
-        const char *data = told.node.data.at;
-        bool whole = told.node.data.len == BYTES && memcmp(data, data + 1, BYTES - 1) == 0;
+    for (struct query_item item; query_next_item(&left, &item);) {
+        const char *data = item.node.data.at;
+        bool whole = item.node.data.len == BYTES && memcmp(data, data + 1, BYTES - 1) == 0;
         reading->whole += whole;
-        reading->mixed += !whole && told.node.stat.id != ROOT_ID;
+        reading->mixed += !whole && item.node.stat.id != ROOT_ID;
     }
     sem_post(&reading->done);
 }
