@@ -92,8 +92,8 @@ static bool item_send(struct zk_queue *queue, struct zk_item *item)
     struct jute_reader body;
     enum zk_error error = read_item(item, &body, &request);
     if (item->ids_new > 0)
-        conversion.request = (struct request){.kind = OP_ADD_ID,
-                                              .add_id = {{queue->ids + item->ids_len - item->ids_new, item->ids_new}}};
+        conversion.request = (struct request){
+            .kind = OP_ADD_ID, .add_id = {.ids = {queue->ids + item->ids_len - item->ids_new, item->ids_new}}};
     else if (error == ZK_OK)
         error = convert_request(host->state(host->arg), &request, body, (struct bytes){queue->ids, item->ids_len},
                                 &conversion);

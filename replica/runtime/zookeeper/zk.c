@@ -134,7 +134,8 @@ static void propose(void *arg, uint64_t session, uint64_t number, const struct r
     if (code != ERR_OK)
         code = encode_request(&refused_request, &zk->request);
     assert(code == ERR_OK);
-    const struct peer_forward forward = {session, number, number, {zk->request.at, zk->request.len}};
+    const struct peer_forward forward = {
+        .session = session, .number = number, .awaited = number, .request = {zk->request.at, zk->request.len}};
     submit_request(zk->replica, &forward, NULL, 0);
 }
 
