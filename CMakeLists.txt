@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(pactfs VERSION 0.1.0 LANGUAGES C)
+project(pactfs VERSION 1.0.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS OFF)
@@ -21,6 +21,10 @@ set(PACT_SANITIZE "" CACHE STRING "sanitizers: address,undefined or thread")
 set(PACT_FUZZ_SECONDS 5 CACHE STRING "how long ctest runs each fuzzer")
 
 add_compile_definitions(_GNU_SOURCE PACT_VERSION="${PROJECT_VERSION}")
+# libfuse requires 64-bit offsets. The size of time_t must remain that of the system's libraries.
+if(CMAKE_SIZEOF_VOID_P EQUAL 4)
+  add_compile_definitions(_FILE_OFFSET_BITS=64)
+endif()
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wpedantic -fno-omit-frame-pointer)
 if(PACT_WERROR)
   add_compile_options(-Werror)
@@ -202,14 +206,16 @@ install(FILES fs/man/pactfs-semantics.7 replica/man/pactfs-operations.7 replica/
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
 install(FILES fs/man/pactfs.8 replica/man/pactd.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES README.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
-file(GLOB recipes CONFIGURE_DEPENDS examples/*)
-list(FILTER recipes EXCLUDE REGEX "(packages|quickstart.*|container|[.]service|[.]md)$") # the first three need the sources
+file(GLOB recipes LIST_DIRECTORIES false CONFIGURE_DEPENDS examples/*)
+list(FILTER recipes EXCLUDE REGEX "(packages|quickstart.*|[.]service|[.]md)$") # The first two need the sources
 install(PROGRAMS ${recipes} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES examples/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples OPTIONAL)
 # systemd looks into lib/systemd/system below /usr and /usr/local. The prefix is known when it is installed. The unit for
 # any directory, pactfs@.service, is that for /mnt/pact with the directory's name left open.
 install(CODE "set(bin [[${CMAKE_INSTALL_BINDIR}]])\nset(units [[${CMAKE_CURRENT_BINARY_DIR}/units]])
-set(sources [[${PROJECT_SOURCE_DIR}/examples/pactfs.service]] [[${PROJECT_SOURCE_DIR}/.package/pactd.service]])")
+set(sources [[${PROJECT_SOURCE_DIR}/examples/pactfs.service]] [[${PROJECT_SOURCE_DIR}/.package/pactd.service]]
+    [[${PROJECT_SOURCE_DIR}/.package/pactfs-placeholder@.service]])")
 install(CODE [[
 cmake_path(ABSOLUTE_PATH bin BASE_DIRECTORY ${CMAKE_INSTALL_PREFIX})
 foreach(source ${sources})
@@ -220,6 +226,7 @@ foreach(source ${sources})
 endforeach()
 file(READ ${units}/pactfs.service text)
 string(REPLACE "/mnt/pact" "%f" text "${text}")
+string(REPLACE "@mnt-pact" "@%i" text "${text}")
 string(REGEX REPLACE "^.*\n\\[Unit\\]" "# A mount at any directory, as pactfs.service has it at /mnt/pact.\n[Unit]" text "${text}")
 file(WRITE ${units}/pactfs@.service "${text}")]])
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/units/ DESTINATION lib/systemd/system)

@@ -4,7 +4,7 @@ set(here ${CMAKE_CURRENT_LIST_DIR})
 set(root ${CPACK_TEMPORARY_INSTALL_DIRECTORY})
 set(ENV{DESTDIR}) # file(INSTALL) would add it
 set(doc ${root}/usr/share/doc/pactfs)
-file(INSTALL ${here}/pactd.conf DESTINATION ${root}/etc/pactfs)
+file(INSTALL ${here}/pactd.conf DESTINATION ${root}/usr/share/pactfs)
 file(INSTALL ${here}/copyright DESTINATION ${doc})
 # The license is one that Debian has already, and pages of the manual are compressed there.
 file(REMOVE ${doc}/LICENSE)

@@ -89,13 +89,13 @@ static enum sp_event take_message(struct sp *sp, struct route *route, const uint
         return lose(sp, connection, route);
     if (connection->state != CONNECTION_UP || left < SP_LENGTH_BYTES || left - SP_LENGTH_BYTES < length)
         return keep_rest(sp) ? SP_NOTHING : lose(sp, connection, route);
-    sp->at += SP_LENGTH_BYTES + length;
-    const size_t header = header_bytes(at + SP_LENGTH_BYTES, length);
+    sp->at += SP_LENGTH_BYTES + (size_t)length;
+    const size_t header = header_bytes(at + SP_LENGTH_BYTES, (size_t)length);
     name_connection(connection, route);
     memcpy(route->at + route->len, at + SP_LENGTH_BYTES, header);
     route->len += header;
     *frame = at + SP_LENGTH_BYTES + header;
-    *len = length - header;
+    *len = (size_t)length - header;
     return SP_FRAME; /* A frame without a header is harmless, because no peer has such a route. */
 }
 

@@ -5,13 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <syslog.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "proto/base/text.h"
 #include "replica/os/clock.h"
+#include "replica/os/service.h"
 
 static const char *const names[] = {"error", "warn", "info", "debug"};
+static const int syslog_levels[] = {LOG_ERR, LOG_WARNING, LOG_INFO, LOG_DEBUG};
 static atomic_int shown = REPORT_INFO;
 
 bool report_parse_level(const char *name, enum report_level *level)
@@ -46,7 +49,8 @@ void report(enum report_level level, const char *format, ...)
         return;
     char now[REPORT_TIME_BYTES], text[1024], line[TEXT_ESCAPED_BYTES * sizeof text];
     report_time(clock_wall_ns(), now);
-    size_t len = (size_t)snprintf(line, sizeof line, "%s %s ", now, names[level]);
+    size_t len =
+        (size_t)snprintf(line, sizeof line, "%s%s %s ", service_log_prefix(syslog_levels[level]), now, names[level]);
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);

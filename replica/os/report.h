@@ -1,4 +1,5 @@
-/* report.h - one line an event on stderr: `2026-11-22T10:11:12.345Z level text`. Any thread. */
+/* report.h - a replica's log. Each event is one line on standard error: `2026-11-22T10:11:12.345Z level text`. The
+ * journal gets the level as a priority too. Any thread. */
 #ifndef PACT_REPORT_H
 #define PACT_REPORT_H
 

@@ -1,9 +1,13 @@
 #include "replica/os/stderr_line.h"
 
+#include <syslog.h>
+
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
+#include "replica/os/service.h"
 
-void stderr_vline(const char *prefix, const char *format, va_list arguments)
+__attribute__((format(printf, 3, 0))) static void write_line(int level, const char *prefix, const char *format,
+                                                             va_list arguments)
 {
     char *text;
     /* clang-tidy 14 confuses this va_list with that of another call. */
@@ -13,10 +17,23 @@ void stderr_vline(const char *prefix, const char *format, va_list arguments)
     const size_t cap = TEXT_ESCAPED_BYTES * strlen(line) + 1;
     char *escaped = mem_alloc(cap);
     text_escape(line, "", escaped, cap);
-    fprintf(stderr, "%s\n", escaped);
+    fprintf(stderr, "%s%s\n", service_log_prefix(level), escaped);
     free(escaped);
     free(line);
     free(text);
+}
+
+void stderr_vline(const char *prefix, const char *format, va_list arguments)
+{
+    write_line(LOG_ERR, prefix, format, arguments);
+}
+
+void stderr_log(int level, const char *prefix, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    write_line(level, prefix, format, arguments);
+    va_end(arguments);
 }
 
 void stderr_line(const char *prefix, const char *format, ...)

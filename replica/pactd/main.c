@@ -7,6 +7,7 @@
 #include "replica/os/descriptors.h"
 #include "replica/os/privileges.h"
 #include "replica/os/report.h"
+#include "replica/os/service.h"
 #include "replica/os/signals.h"
 #include "replica/os/stderr_line.h"
 #include "replica/pactd/listen.h"
@@ -41,6 +42,8 @@ static void handle_signals(void)
 static int serve(struct replica *replica)
 {
     serving = replica;
+    /* Readiness cannot depend on a leader, or the first member's start would wait for the other hosts. */
+    service_notify("READY=1");
     int code = replica_run(replica);
     signals_mask_end(SIG_BLOCK); /* a second signal has nothing left to stop */
     serving = NULL;
@@ -78,6 +81,13 @@ static int serve_again(const struct replica_options *options)
     return code;
 }
 
+static int confirm(const struct options *options)
+{
+    printf("the configuration is valid: replica %u, in an ensemble of %zu\n", options->id, options->member_count);
+    port_tls_close(options->tls);
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     struct options options;
@@ -92,6 +102,8 @@ int main(int argc, char **argv)
     privileges_shed();
     privileges_forbid();
     options_check(&options);
+    if (options.check)
+        return confirm(&options);
     handle_signals();
     listen_choose(&options, note, sizeof note);
     const char *const addresses[] = {options.listen};

@@ -1,265 +1,17 @@
 #include "replica/pactd/options.h"
 
 #include <errno.h>
-#include <getopt.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "proto/base/memory.h"
 #include "proto/base/quantity.h"
-#include "proto/base/text.h"
 #include "replica/net/port.h"
 #include "replica/os/report.h"
-#include "replica/os/stderr_line.h"
-#include "replica/pactd/config.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/options_internal.h"
 #include "replica/state/state.h"
-
-static const char help[] =
-    "Usage: pactd --id N --data DIR --ensemble ID=HOST:PEERPORT:CLIENTPORT[,...]\n"
-    "             [--key FILE] [--config FILE] [--log-level LEVEL] [--state-version N]\n"
-    "             [--silence MS] [--snapshot-every N] [--listen HOST] [--adopt] [--recover]\n"
-    "             [--restore FILE]\n"
-    "\n"
-    "A replica of pactfs: keeps the namespace, its log and snapshots, and serves mounts.\n"
-    "It stays in the foreground, logs to stderr and ends cleanly on SIGTERM, SIGINT or SIGHUP.\n"
-    "\n"
-    "  --id N             which member of the ensemble this replica is (1 to 255)\n"
-    "  --data DIR         where log and snapshots are kept; made if missing\n"
-    "  --ensemble LIST    all members; IPv6 addresses in brackets: 1=[::1]:7281:7181\n"
-    "  --key FILE         replica.key of `pactctl keygen`; needed unless every address is loopback\n"
-    "  --listen HOST      listens at this address of the host instead of the one in LIST, which may be\n"
-    "                     translated (NAT, a container); 0.0.0.0: all of IPv4, :: of IPv6, too\n"
-    "  --state-version N  do not go beyond this version of the semantics, though the program could: for\n"
-    "                     an upgrade that can still be undone\n"
-    "  --silence MS       a member that has been silent this long counts as down (150; 50 to 30000): for\n"
-    "                     networks with longer delays; all the ensemble's other waits follow it\n"
-    "  --snapshot-every N\n"
-    "                     makes a snapshot after so many entries of the log, from which the next start\n"
-    "                     begins (100000; 100 to 10000000)\n"
-    "  --history TIME     keeps the past for .pact/at and `pactctl export --at` at least this far back, as 36h\n"
-    "  --history-size SIZE\n"
-    "                     but in no more of the disk than this (1G)\n"
-    "  --zookeeper [HOST:]PORT\n"
-    "                     serves ZooKeeper's own clients there; HOST is where this replica listens\n"
-    "  --zookeeper-timeouts MIN-MAX\n"
-    "                     moves the timeouts that they ask for into these limits (1000-300000 ms)\n"
-    "  --zookeeper-plain  allows them an address that other hosts reach: their connections are not encrypted\n"
-    "  --zookeeper-tls [HOST:]PORT\n"
-    "                     serves those of them that speak TLS there, on any address\n"
-    "  --zookeeper-cert FILE, --zookeeper-cert-key FILE\n"
-    "                     the certificate for that, with those between it and its authority, and its key: PEM\n"
-    "  --zookeeper-ca FILE\n"
-    "                     clients need a certificate that one of these authorities has signed\n"
-    "  --zookeeper-super FILE\n"
-    "                     holds the digest, USER:HASH, of a client that may do everything\n"
-    "  --zookeeper-as NAME\n"
-    "                     they may do what this principal of `pactctl grant` may, if the lists allow it, too; who\n"
-    "                     shows a certificate with the name (CN) of another acts for that one\n"
-    "  --http [HOST:]PORT metrics for Prometheus at /metrics, also /health, /ready and a page at /; HOST is\n"
-    "                     127.0.0.1\n"
-    "  --http-locks       the page shows who holds which locks, too: names of files, hosts and commands\n"
-    "  --first-epoch N    a new ensemble begins with this epoch: one more than that of the ZooKeeper that it\n"
-    "                     replaces, so that its clients see zxids grow (pactctl import tells the number)\n"
-    "  --restore FILE     a new ensemble begins with what this backup of `pactctl backup` has; later starts, with\n"
-    "                     data there, pass it over\n"
-    "  --adopt            takes over a data directory of another replica, or of an ensemble of other\n"
-    "                     members or addresses: what lost members acknowledged may be lost. Acts once\n"
-    "  --recover          goes on as an ensemble of one, with this replica's data, when the majority is lost\n"
-    "                     for good: what only the others acknowledged is lost. Acts once\n"
-    "  --config FILE      lines of `name = value` with the names above; the command line wins\n"
-    "  --log-level LEVEL  error, warn, info (the default) or debug\n"
-    "  --help, --version\n"
-    "\n"
-    "Exit status: 0 after SIGTERM, SIGINT or SIGHUP, 1 if it cannot go on, 2 for a bad option or value.\n";
-
-static const struct setting {
-    const char *name;
-    size_t at; /* of its field in struct raw */
-} settings[] = {{"id", offsetof(struct raw, id)},
-                {"data", offsetof(struct raw, data)},
-                {"ensemble", offsetof(struct raw, ensemble)},
-                {"key", offsetof(struct raw, key)},
-                {"config", offsetof(struct raw, config)},
-                {"log-level", offsetof(struct raw, log_level)},
-                {"state-version", offsetof(struct raw, state_version)},
-                {"silence", offsetof(struct raw, silence)},
-                {"snapshot-every", offsetof(struct raw, snapshot_every)},
-                {"history", offsetof(struct raw, history)},
-                {"history-size", offsetof(struct raw, history_size)},
-                {"listen", offsetof(struct raw, listen)},
-                {"zookeeper", offsetof(struct raw, zookeeper)},
-                {"zookeeper-timeouts", offsetof(struct raw, zookeeper_timeouts)},
-                {"zookeeper-plain", offsetof(struct raw, zookeeper_plain)},
-                {"zookeeper-super", offsetof(struct raw, zookeeper_super)},
-                {"zookeeper-as", offsetof(struct raw, zookeeper_as)},
-                {"zookeeper-tls", offsetof(struct raw, zookeeper_tls)},
-                {"zookeeper-cert", offsetof(struct raw, zookeeper_cert)},
-                {"zookeeper-cert-key", offsetof(struct raw, zookeeper_cert_key)},
-                {"zookeeper-ca", offsetof(struct raw, zookeeper_ca)},
-                {"http", offsetof(struct raw, http)},
-                {"http-locks", offsetof(struct raw, http_locks)},
-                {"first-epoch", offsetof(struct raw, first_epoch)},
-                {"adopt", offsetof(struct raw, adopt)},
-                {"recover", offsetof(struct raw, recover)},
-                {"restore", offsetof(struct raw, restore)}};
-enum { SETTINGS = sizeof settings / sizeof *settings };
-
-__attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    stderr_vline("pactd", format, args);
-    va_end(args);
-    exit(2);
-}
-
-/* The line of the configuration file that each effective setting comes from, for error messages. */
-static struct {
-    const char *path;
-    unsigned lines[SETTINGS]; /* from 1; 0: not from the file */
-} configured;
-
-static unsigned line_of(const char *name)
-{
-    for (size_t i = 0; i < SETTINGS; i++)
-        if (strcmp(name, settings[i].name) == 0)
-            return configured.lines[i];
-    return 0;
-}
-
-void value_error(const char *name, const char *format, ...)
-{
-    va_list args;
-    const unsigned line = line_of(name);
-    char *prefix =
-        line > 0 ? mem_format("pactd: %s, line %u: %s", configured.path, line, name) : mem_format("pactd: --%s", name);
-    va_start(args, format);
-    stderr_vline(prefix, format, args);
-    free(prefix);
-    va_end(args);
-    exit(2);
-}
-
-static char **field_of(struct raw *raw, const struct setting *setting)
-{
-    return (char **)(void *)((char *)raw + setting->at);
-}
-
-/* A flag takes no value on the command line, where it means "yes". */
-static bool is_flag(const struct setting *setting)
-{
-    return setting->at == offsetof(struct raw, zookeeper_plain) || setting->at == offsetof(struct raw, http_locks) ||
-           setting->at == offsetof(struct raw, adopt) || setting->at == offsetof(struct raw, recover);
-}
-
-static char **raw_field(struct raw *raw, const char *name)
-{
-    for (size_t i = 0; i < SETTINGS; i++)
-        if (strcmp(name, settings[i].name) == 0)
-            return field_of(raw, &settings[i]);
-    return NULL;
-}
-
-/* --- the two sources --- */
-
-static void read_command_line(int argc, char **argv, struct raw *raw)
-{
-    struct option options[SETTINGS + 3] = {{"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}};
-    for (size_t i = 0; i < SETTINGS; i++)
-        options[2 + i] =
-            (struct option){settings[i].name, is_flag(&settings[i]) ? no_argument : required_argument, NULL, 0};
-    static char name[] = "pactd", yes[] = "yes";
-    int index = 0;
-    argv[0] = name; /* getopt uses this name in its messages. */
-    for (int option; (option = getopt_long(argc, argv, "", options, &index)) != -1;) {
-        if (option == 'h' || option == 'V') {
-            fputs(option == 'h' ? help : "pactd " PACT_VERSION "\n", stdout);
-            exit(0);
-        }
-        if (option == 0)
-            *raw_field(raw, options[index].name) = optarg ? optarg : yes;
-        else
-            exit(2); /* getopt has printed the error. */
-    }
-    if (optind < argc)
-        usage_error("not an option: %s (see --help)", argv[optind]);
-}
-
-/* A directory needs no check here, because reading it fails later. */
-static FILE *open_config(const char *path)
-{
-    struct stat stat;
-    FILE *file = fopen(path, "r");
-    if (!file || fstat(fileno(file), &stat) != 0)
-        usage_error("--config: %s: %s", path, strerror(errno));
-    if (S_ISCHR(stat.st_mode) || S_ISBLK(stat.st_mode) || stat.st_size > LIMIT_CONFIG_BYTES)
-        usage_error("--config: %s: a device, or larger than %u bytes", path, LIMIT_CONFIG_BYTES);
-    return file;
-}
-
-/* Returns the whole file. The text is never freed, because the settings point into it. */
-static char *read_text(const char *path)
-{
-    FILE *file = open_config(path);
-    char *text = malloc(LIMIT_CONFIG_BYTES + 2);
-    size_t len = text ? fread(text, 1, LIMIT_CONFIG_BYTES + 1, file) : 0;
-    if (!text || ferror(file))
-        usage_error("--config: %s: %s", path, strerror(errno));
-    fclose(file);
-    if (len > LIMIT_CONFIG_BYTES)
-        usage_error("--config: %s: larger than %u bytes", path, LIMIT_CONFIG_BYTES);
-    const char *wrong = text_clean(text, &len);
-    if (!wrong && strlen(text) < len)
-        wrong = "it has a NUL byte and is no text";
-    if (wrong)
-        usage_error("--config: %s: %s", path, wrong);
-    return text;
-}
-
-/*
- * Applies one line, unless the command line has given that setting. Returns an error message or NULL. Sets *name to the
- * line's setting if it could be parsed.
- */
-static const char *take_line(struct raw *raw, char *line, unsigned number, char **name)
-{
-    static bool seen[SETTINGS];
-    char *value;
-    size_t i = 0;
-    const char *wrong = config_cut(line, name, &value);
-    if (wrong || !*name)
-        return wrong;
-    while (i < SETTINGS && strcmp(*name, settings[i].name) != 0)
-        i++;
-    if (i == SETTINGS || strcmp(*name, "config") == 0)
-        return "there is no such setting";
-    if (seen[i])
-        return "it was there before";
-    seen[i] = true;
-    char **field = field_of(raw, &settings[i]);
-    if (!*field) {
-        *field = value;
-        configured.lines[i] = number;
-    }
-    return NULL;
-}
-
-static void read_config(struct raw *raw)
-{
-    char *rest = read_text(raw->config), *name;
-    configured.path = raw->config;
-    for (unsigned number = 1; rest; number++) {
-        const char *wrong = take_line(raw, strsep(&rest, "\n"), number, &name);
-        if (wrong)
-            usage_error("%s, line %u: %s%s%s", raw->config, number, name ? name : "", name ? ": " : "", wrong);
-    }
-}
-
-/* --- the values --- */
 
 static int by_id(const void *a, const void *b)
 {
@@ -275,6 +27,8 @@ static void take_ensemble(const struct raw *raw, struct options *options)
     if (ensemble_parse(raw->ensemble, options->members, &options->member_count, text, sizeof text) != ERR_OK)
         value_error("ensemble", "%s", text);
     qsort(options->members, options->member_count, sizeof *options->members, by_id);
+    if (!raw->id)
+        options->id = identity_by_name(options);
     for (size_t i = 0; i < options->member_count; i++) {
         const struct member *member = &options->members[i];
         if (member->id == options->id)
@@ -348,33 +102,40 @@ static void take_recovery(const struct raw *raw, struct options *options)
 {
     options->adopt = take_flag("adopt", raw->adopt);
     options->recover = take_flag("recover", raw->recover);
-    options->recover_stays = line_of("recover") > 0;
+    options->recover_stays = setting_persists("recover");
     options->restore = raw->restore;
     if (options->recover && options->state_version_max != 0 && options->state_version_max < STATE_VERSION_MEMBERSHIP)
         value_error("recover", "it needs state version %d, which --state-version rules out", STATE_VERSION_MEMBERSHIP);
 }
 
-/* Owns the file's values for the process's life. */
+/* Owns the values for the process's life. */
 static struct raw gathered;
 
 const char *options_gather(int argc, char **argv, bool *repairs)
 {
-    read_command_line(argc, argv, &gathered);
-    if (gathered.config)
-        read_config(&gathered);
+    settings_read(argc, argv, &gathered);
     *repairs = gathered.adopt || gathered.recover || gathered.restore;
-    return gathered.data;
+    return gathered.check ? NULL : gathered.data;
+}
+
+/* A start finds these mistakes when it opens the directory, which --check must not do. */
+static void check_data_path(const char *path)
+{
+    struct stat status;
+    const bool found = stat(path, &status) == 0;
+    if (found ? !S_ISDIR(status.st_mode) : errno != ENOENT)
+        value_error("data", "%s: %s", path, strerror(found ? ENOTDIR : errno));
 }
 
 void options_check(struct options *options)
 {
     const struct raw raw = gathered;
     enum report_level level;
-    *options = (struct options){0};
-    if (!raw.id)
+    *options = (struct options){.check = raw.check};
+    if (!raw.id && !raw.ensemble)
         usage_error("--id is missing");
-    if (!number_parse(raw.id, 1, 255, &options->id))
-        value_error("id", "not a number from 1 to 255: %s", raw.id);
+    if (raw.id)
+        options->id = identity_given(raw.id);
     if (!raw.data || !*raw.data)
         usage_error("--data is missing");
     if (raw.log_level && !report_parse_level(raw.log_level, &level))
@@ -393,7 +154,9 @@ void options_check(struct options *options)
     if (raw.first_epoch && !number_parse(raw.first_epoch, 1, EPOCH_MAX, &options->first_epoch))
         value_error("first-epoch", "not a number from 1 to %d: %s", EPOCH_MAX, raw.first_epoch);
     if (strncmp(raw.data, "~/", 2) == 0)
-        value_error("data", "only a shell knows what ~ is: write the whole path, not %s", raw.data);
+        value_error("data", "only a shell knows what ~ means: write the full path instead of %s", raw.data);
+    if (raw.check)
+        check_data_path(raw.data);
     options->data = raw.data;
     options->log_level = raw.log_level;
     take_recovery(&raw, options);

@@ -1,4 +1,4 @@
-/* options.h - pactd's command line and configuration file. */
+/* options.h - pactd's options, after their values have been checked. */
 #ifndef PACT_OPTIONS_H
 #define PACT_OPTIONS_H
 
@@ -16,6 +16,7 @@ struct member {
 };
 
 struct options {
+    bool check; /* --check was given. */
     uint32_t id;
     const char *data, *log_level, *restore; /* restore: a backup, or NULL */
     struct member members[ENSEMBLE_MAX];
@@ -33,6 +34,7 @@ struct options {
     char zookeeper_tls[HOST_PORT_BYTES];                        /* HOST:PORT for TLS clients; empty: none */
     bool zookeeper_tls_follows;
     struct port_tls *tls;                        /* its certificates, for the process's life; NULL: none */
+    struct zk_policy *zookeeper_policy;          /* NULL: the defaults */
     const char *zookeeper_as;                    /* a principal; NULL: none */
     char zookeeper_super[256];                   /* the superuser's digest, or empty */
     uint32_t zookeeper_min_ms, zookeeper_max_ms; /* limits on clients' session timeouts; 0: the defaults */
@@ -41,7 +43,7 @@ struct options {
     uint32_t first_epoch;                        /* 0 if not given */
     bool listen_told;                            /* --listen was given. */
     bool adopt, recover;
-    bool recover_stays; /* `recover` is in the configuration file */
+    bool recover_stays; /* `recover` is not on the command line */
     struct replica_history history;
     struct link_keys keys;
     const char *key_file; /* NULL: none */
@@ -49,8 +51,8 @@ struct options {
 
 /* Both end the process: with 0 after --help and --version, with 2 and one line on stderr if something is wrong.
  *
- * options_gather reads the command line and the configuration file, and starts no thread. It returns the data directory
- * or NULL, and sets *repairs if --adopt, --recover or --restore is given. options_check then checks the values. */
+ * options_gather reads the settings, and starts no thread. It returns the data directory that will be opened,
+ * or NULL. It sets *repairs if --adopt, --recover or --restore is given. options_check then checks the values. */
 const char *options_gather(int argc, char **argv, bool *repairs);
 void options_check(struct options *options);
 

@@ -1,6 +1,5 @@
 /*
- * options_internal.h - shared by options.c, which reads all settings, and options_zookeeper.c, which checks those for
- * ZooKeeper clients.
+ * options_internal.h - shared by settings.c, which reads the settings, and the files that check their values.
  */
 #ifndef PACT_OPTIONS_INTERNAL_H
 #define PACT_OPTIONS_INTERNAL_H
@@ -13,13 +12,28 @@ struct raw {
     char *zookeeper, *zookeeper_timeouts, *zookeeper_plain, *zookeeper_super, *zookeeper_as, *zookeeper_tls;
     char *zookeeper_cert, *zookeeper_cert_key, *zookeeper_ca, *first_epoch, *http, *http_locks, *restore;
     char *history, *history_size, *adopt, *recover;
+    char *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble, *zookeeper_sasl, *zookeeper_keytab;
+    char *zookeeper_sasl_remove, *zookeeper_sasl_super, *zookeeper_require_auth;
+    bool check;
 };
 
-/* Reports an invalid value and exits with status 2. The message names the line of the file, or the option. */
+/* Fills in `raw`, whose values then last as long as the process. Handles --help and --version. */
+void settings_read(int argc, char **argv, struct raw *raw);
+/* Returns whether a setting is in the file or in the environment, where the next start will find it again. */
+bool setting_persists(const char *name);
+
+/* Reports an error that is not about a single value, and exits with status 2. */
+__attribute__((format(printf, 1, 2), noreturn)) void usage_error(const char *format, ...);
+/* Reports an invalid value and exits with status 2. The message names the option, the variable or the line. */
 __attribute__((format(printf, 2, 3), noreturn)) void value_error(const char *name, const char *format, ...);
 
 /* Parses a setting that is "yes" or "no", where NULL means "no". Any other value ends the process. */
 bool take_flag(const char *name, const char *value);
+
+/* Returns the id that the setting `id` gives: a number, or "ordinal". Any other value ends the process. */
+uint32_t identity_given(const char *setting);
+/* Returns the id of the only member that has this host's name, or ends the process. */
+uint32_t identity_by_name(const struct options *options);
 
 /* Checks all settings that begin with "zookeeper". options->listen must already be set. */
 void options_take_zookeeper(const struct raw *raw, struct options *options);

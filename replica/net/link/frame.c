@@ -62,7 +62,7 @@ bool batch_read(const uint8_t *body, size_t body_len, size_t *offset, const uint
     const size_t left = body_len - *offset;
     if (left < BATCH_LENGTH_BYTES)
         return false;
-    *len = le_get(body + *offset, BATCH_LENGTH_BYTES);
+    *len = (size_t)le_get(body + *offset, BATCH_LENGTH_BYTES);
     if (*len > left - BATCH_LENGTH_BYTES)
         return false;
     *message = body + *offset + BATCH_LENGTH_BYTES;

@@ -218,7 +218,14 @@ int keys_make(const char *path, const struct link_keys *known, uint8_t public_ke
 
 /* --- reading --- */
 
-/* The file's content as a string. */
+/* A key that root owns may be readable by its group, as in PostgreSQL, because Kubernetes mounts a Secret that way. */
+static bool is_private(const struct stat *stat)
+{
+    const mode_t allowed = stat->st_uid == 0 ? S_IRGRP : 0;
+    return (stat->st_mode & (S_IRWXG | S_IRWXO) & ~allowed) == 0;
+}
+
+/* Reads the file's content as a string. */
 static int read_file(const char *path, char content[FILE_BYTES], char *text, size_t text_len)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -231,8 +238,9 @@ static int read_file(const char *path, char content[FILE_BYTES], char *text, siz
         err = fail_errno(path, text, text_len);
     else if (!S_ISREG(stat.st_mode))
         err = fail_key(ERR_BAD_FORMAT, path, "not a key file", text, text_len);
-    else if ((stat.st_mode & 077) != 0)
-        err = fail_key(ERR_ACCESS, path, "others can read this key: chmod 600 it", text, text_len);
+    else if (!is_private(&stat))
+        err = fail_key(ERR_ACCESS, path, "others can read this key: chmod 600 it (640 is allowed if root owns it)",
+                       text, text_len);
     else if ((len = read(fd, content, FILE_BYTES - 1)) < 0)
         err = fail_errno(path, text, text_len);
     close(fd);
@@ -303,13 +311,23 @@ static bool parse_key(const char *content, struct link_keys *keys)
     return take_text(&at, mount_title) && take_key(&at, keys->psk) && take_key(&at, keys->public_key) && *at == '\0';
 }
 
+int keys_parse(const char *content, struct link_keys *keys)
+{
+    if (sodium_init() < 0)
+        return ERR_IO;
+    if (parse_key(content, keys))
+        return ERR_OK;
+    sodium_memzero(keys, sizeof *keys);
+    return ERR_BAD_FORMAT;
+}
+
 int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len)
 {
     char content[FILE_BYTES];
     if (sodium_init() < 0)
         return fail_key(ERR_IO, path, "no random numbers", text, text_len);
     int err = read_file(path, content, text, text_len);
-    if (err == ERR_OK && !parse_key(content, keys))
+    if (err == ERR_OK && keys_parse(content, keys) != ERR_OK)
         err = fail_key(ERR_BAD_FORMAT, path, "not a key file of pactfs, or damaged", text, text_len);
     sodium_memzero(content, sizeof content);
     if (err != ERR_OK)

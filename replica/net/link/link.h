@@ -43,8 +43,10 @@ struct link_keys {
 int keys_generate(const char *directory, char *text, size_t text_len);
 /* The same for replicas that have a key: in the new replica.key that of the file `before` stays valid. */
 int keys_generate_after(const char *before, const char *directory, char *text, size_t text_len);
-/* Reads either file. ERR_ACCESS if others can read it (or we can't), ERR_BAD_FORMAT, ERR_NO_NODE …; text says what
- * and where. */
+/* Parses the content of any key file. Returns ERR_OK, ERR_BAD_FORMAT, or ERR_IO if libsodium does not start. */
+int keys_parse(const char *content, struct link_keys *keys);
+/* Reads any key file. Returns ERR_ACCESS if the file is unreadable or if other users have access to it; the group may
+ * read a file that root owns. Other errors are ERR_BAD_FORMAT and ERR_NO_NODE. `text` gets the path and the reason. */
 int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len);
 
 bool keys_equal(const struct link_keys *one, const struct link_keys *other);

@@ -1,4 +1,4 @@
-#include "replica/pactd/config.h"
+#include "replica/os/config.h"
 
 #include <stdbool.h>
 #include <string.h>
