@@ -197,11 +197,16 @@ void jute_write_flag(struct jute_writer *writer, bool flag)
     write_number(writer, flag, 1);
 }
 
+void jute_write_encoded(struct jute_writer *writer, struct jute_bytes bytes)
+{
+    if (bytes.len > 0)
+        writer_put(writer, bytes.at, (size_t)bytes.len);
+}
+
 void jute_write_bytes(struct jute_writer *writer, struct jute_bytes bytes)
 {
     jute_write_int(writer, bytes.len);
-    if (bytes.len > 0)
-        writer_put(writer, bytes.at, (size_t)bytes.len);
+    jute_write_encoded(writer, bytes);
 }
 
 void jute_write_id(struct jute_writer *writer, const struct zk_id *id)

@@ -17,6 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "proto/jute/jute_opcodes.h"
+
 /* Text or data. ZooKeeper distinguishes null from empty, and preserves the difference. */
 struct jute_bytes {
     const void *at;
@@ -55,35 +57,9 @@ struct zk_stat {
 
 enum zk_op {
     ZK_OP_ERROR = -1, /* only in a multi's results */
-    ZK_OP_CREATE = 1,
-    ZK_OP_DELETE = 2,
-    ZK_OP_EXISTS = 3,
-    ZK_OP_GET_DATA = 4,
-    ZK_OP_SET_DATA = 5,
-    ZK_OP_GET_ACL = 6,
-    ZK_OP_SET_ACL = 7,
-    ZK_OP_GET_CHILDREN = 8,
-    ZK_OP_SYNC = 9,
-    ZK_OP_PING = 11,
-    ZK_OP_GET_CHILDREN2 = 12,
-    ZK_OP_CHECK = 13,
-    ZK_OP_MULTI = 14,
-    ZK_OP_CREATE2 = 15,
-    ZK_OP_RECONFIG = 16,
-    ZK_OP_CHECK_WATCHES = 17,
-    ZK_OP_REMOVE_WATCHES = 18,
-    ZK_OP_CREATE_CONTAINER = 19,
-    ZK_OP_CREATE_TTL = 21,
-    ZK_OP_MULTI_READ = 22,
-    ZK_OP_AUTH = 100,
-    ZK_OP_SET_WATCHES = 101,
-    ZK_OP_SASL = 102,
-    ZK_OP_GET_EPHEMERALS = 103,
-    ZK_OP_GET_ALL_CHILDREN_NUMBER = 104,
-    ZK_OP_SET_WATCHES2 = 105,
-    ZK_OP_ADD_WATCH = 106,
-    ZK_OP_WHO_AM_I = 107,
-    ZK_OP_CLOSE_SESSION = -11,
+#define X(name, number, ...) ZK_OP_##name = number,
+    ZK_OPCODE_TABLE(X)
+#undef X
 };
 
 /* X(name, number): KeeperException.Code. */
@@ -236,15 +212,16 @@ struct zk_request {
  * The fields of all replies. delete, ping, closeSession, auth, setWatches*, checkWatches and removeWatches have none.
  */
 struct zk_reply {
-    int32_t op;             /* of the request */
-    struct jute_bytes path; /* create*, sync */
-    struct jute_bytes data; /* getData, reconfig, sasl */
-    struct jute_list texts; /* getChildren, getChildren2: names; getEphemerals: paths */
-    struct jute_list acl;   /* getACL */
-    struct jute_list ids;   /* whoAmI */
-    struct zk_stat stat;    /* create2, createContainer, createTTL, exists, getData, setData, getACL, setACL,
-                               getChildren2, check, reconfig */
-    int32_t number;         /* getAllChildrenNumber; addWatch: 0 */
+    int32_t op;                /* of the request */
+    struct jute_bytes path;    /* create*, sync */
+    struct jute_bytes data;    /* getData, reconfig, sasl */
+    struct jute_list texts;    /* getChildren, getChildren2: names; getEphemerals: paths */
+    struct jute_list acl;      /* getACL */
+    struct jute_list ids;      /* whoAmI */
+    struct zk_stat stat;       /* create2, createContainer, createTTL, exists, getData, setData, getACL, setACL,
+                                  getChildren2, check, reconfig */
+    int32_t number;            /* getAllChildrenNumber; addWatch: 0 */
+    struct jute_bytes results; /* multiRead: the encoded results, for writing only. jute_next_result reads them. */
 };
 
 /* --- reading --- */
@@ -279,9 +256,8 @@ enum zk_error jute_read_request(struct jute_reader *reader, int32_t op, struct z
 enum zk_error jute_read_reply(struct jute_reader *reader, int32_t op, struct zk_reply *reply);
 
 /*
- * Reads the next operation. `multi` is ZK_OP_MULTI or ZK_OP_MULTI_READ. A multi may contain create*, delete, setData
- * and check, and a multiRead may contain getData and getChildren. Returns false at the end. For a malformed or
- * forbidden operation, it returns false and sets `reader->bad`.
+ * Reads the next operation. `multi` is ZK_OP_MULTI or ZK_OP_MULTI_READ, and jute_opcodes.h says what each may contain.
+ * Returns false at the end. For a malformed or forbidden operation, it returns false and sets `reader->bad`.
  */
 bool jute_next_op(struct jute_reader *reader, int32_t multi, struct zk_request *request);
 /*
@@ -346,6 +322,7 @@ void jute_write_int(struct jute_writer *writer, int32_t number);
 void jute_write_long(struct jute_writer *writer, int64_t number);
 void jute_write_flag(struct jute_writer *writer, bool flag);
 void jute_write_bytes(struct jute_writer *writer, struct jute_bytes bytes);
+void jute_write_encoded(struct jute_writer *writer, struct jute_bytes bytes); /* without a length */
 void jute_write_list(struct jute_writer *writer, const struct jute_list *list);
 void jute_write_stat(struct jute_writer *writer, const struct zk_stat *stat);
 

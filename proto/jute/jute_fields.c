@@ -59,82 +59,49 @@ const struct jute_field jute_multi_head_fields[] = {
     {FIELD_END, 0},
 };
 
-#define PATH    IN(BYTES, zk_request, path)
-#define DATA    IN(BYTES, zk_request, data)
-#define ACL     IN(ACLS, zk_request, acl)
-#define FLAGS   IN(INT, zk_request, flags)
-#define VERSION IN(INT, zk_request, version)
-#define WATCH   IN(FLAG, zk_request, watch)
-#define KIND    IN(INT, zk_request, kind)
-#define SEEN    IN(LONG, zk_request, seen_zxid)
-#define LIST(n) IN(TEXTS, zk_request, watches[n])
+#define LISTED(...) __VA_ARGS__
+#define NONE                                                                                                           \
+    {                                                                                                                  \
+        FIELD_END, 0                                                                                                   \
+    }
 
-static const struct shape requests[] = {
-    {ZK_OP_CREATE, {PATH, DATA, ACL, FLAGS}},
-    {ZK_OP_CREATE2, {PATH, DATA, ACL, FLAGS}},
-    {ZK_OP_CREATE_CONTAINER, {PATH, DATA, ACL, FLAGS}},
-    {ZK_OP_CREATE_TTL, {PATH, DATA, ACL, FLAGS, IN(LONG, zk_request, ttl_ms)}},
-    {ZK_OP_DELETE, {PATH, VERSION}},
-    {ZK_OP_EXISTS, {PATH, WATCH}},
-    {ZK_OP_GET_DATA, {PATH, WATCH}},
-    {ZK_OP_SET_DATA, {PATH, DATA, VERSION}},
-    {ZK_OP_GET_ACL, {PATH}},
-    {ZK_OP_SET_ACL, {PATH, ACL, VERSION}},
-    {ZK_OP_GET_CHILDREN, {PATH, WATCH}},
-    {ZK_OP_GET_CHILDREN2, {PATH, WATCH}},
-    {ZK_OP_SYNC, {PATH}},
-    {ZK_OP_PING, {{FIELD_END, 0}}},
-    {ZK_OP_CHECK, {PATH, VERSION}},
-    {ZK_OP_MULTI, {{FIELD_END, 0}}},
-    {ZK_OP_MULTI_READ, {{FIELD_END, 0}}},
-    {ZK_OP_RECONFIG,
-     {IN(BYTES, zk_request, joining), IN(BYTES, zk_request, leaving), IN(BYTES, zk_request, members),
-      IN(LONG, zk_request, config)}},
-    {ZK_OP_CHECK_WATCHES, {PATH, KIND}},
-    {ZK_OP_REMOVE_WATCHES, {PATH, KIND}},
-    {ZK_OP_AUTH, {KIND, IN(BYTES, zk_request, scheme), DATA}},
-    {ZK_OP_SET_WATCHES, {SEEN, LIST(ZK_LIST_DATA), LIST(ZK_LIST_EXIST), LIST(ZK_LIST_CHILD)}},
-    {ZK_OP_SET_WATCHES2,
-     {SEEN, LIST(ZK_LIST_DATA), LIST(ZK_LIST_EXIST), LIST(ZK_LIST_CHILD), LIST(ZK_LIST_PERSISTENT),
-      LIST(ZK_LIST_PERSISTENT_RECURSIVE)}},
-    {ZK_OP_SASL, {DATA}},
-    {ZK_OP_GET_EPHEMERALS, {PATH}},
-    {ZK_OP_GET_ALL_CHILDREN_NUMBER, {PATH}},
-    {ZK_OP_ADD_WATCH, {PATH, KIND}},
-    {ZK_OP_WHO_AM_I, {{FIELD_END, 0}}},
-    {ZK_OP_CLOSE_SESSION, {{FIELD_END, 0}}},
-};
+#define PATH       IN(BYTES, zk_request, path)
+#define DATA       IN(BYTES, zk_request, data)
+#define ACL        IN(ACLS, zk_request, acl)
+#define FLAGS      IN(INT, zk_request, flags)
+#define TTL        IN(LONG, zk_request, ttl_ms)
+#define VERSION    IN(INT, zk_request, version)
+#define WATCH      IN(FLAG, zk_request, watch)
+#define KIND       IN(INT, zk_request, kind)
+#define SCHEME     IN(BYTES, zk_request, scheme)
+#define JOINING    IN(BYTES, zk_request, joining)
+#define LEAVING    IN(BYTES, zk_request, leaving)
+#define MEMBERS    IN(BYTES, zk_request, members)
+#define CONFIG     IN(LONG, zk_request, config)
+#define SEEN       IN(LONG, zk_request, seen_zxid)
+#define LIST(n)    IN(TEXTS, zk_request, watches[n])
+#define ONE_TIME   LIST(ZK_LIST_DATA), LIST(ZK_LIST_EXIST), LIST(ZK_LIST_CHILD)
+#define PERSISTENT LIST(ZK_LIST_PERSISTENT), LIST(ZK_LIST_PERSISTENT_RECURSIVE)
+
+#define X(name, number, abbreviation, kind, multi, handler, request, reply) {number, {LISTED request}},
+static const struct shape requests[] = {ZK_OPCODE_TABLE(X)};
+#undef X
 
 #undef PATH
 #undef DATA
 #undef ACL
-#define PATH  IN(BYTES, zk_reply, path)
-#define DATA  IN(BYTES, zk_reply, data)
-#define TEXTS IN(TEXTS, zk_reply, texts)
-#define STAT  IN(STAT, zk_reply, stat)
+#define PATH    IN(BYTES, zk_reply, path)
+#define DATA    IN(BYTES, zk_reply, data)
+#define ACL     IN(ACLS, zk_reply, acl)
+#define TEXTS   IN(TEXTS, zk_reply, texts)
+#define IDS     IN(IDS, zk_reply, ids)
+#define STAT    IN(STAT, zk_reply, stat)
+#define NUMBER  IN(INT, zk_reply, number)
+#define RESULTS IN(RESULTS, zk_reply, results)
 
-/* The reply of an operation that is not listed has no fields. */
-static const struct shape replies[] = {
-    {ZK_OP_CREATE, {PATH}},
-    {ZK_OP_CREATE2, {PATH, STAT}},
-    {ZK_OP_CREATE_CONTAINER, {PATH, STAT}},
-    {ZK_OP_CREATE_TTL, {PATH, STAT}},
-    {ZK_OP_EXISTS, {STAT}},
-    {ZK_OP_GET_DATA, {DATA, STAT}},
-    {ZK_OP_SET_DATA, {STAT}},
-    {ZK_OP_GET_ACL, {IN(ACLS, zk_reply, acl), STAT}},
-    {ZK_OP_SET_ACL, {STAT}},
-    {ZK_OP_GET_CHILDREN, {TEXTS}},
-    {ZK_OP_GET_CHILDREN2, {TEXTS, STAT}},
-    {ZK_OP_SYNC, {PATH}},
-    {ZK_OP_CHECK, {STAT}},
-    {ZK_OP_RECONFIG, {DATA, STAT}},
-    {ZK_OP_SASL, {DATA}},
-    {ZK_OP_GET_EPHEMERALS, {TEXTS}},
-    {ZK_OP_GET_ALL_CHILDREN_NUMBER, {IN(INT, zk_reply, number)}},
-    {ZK_OP_ADD_WATCH, {IN(INT, zk_reply, number)}},
-    {ZK_OP_WHO_AM_I, {IN(IDS, zk_reply, ids)}},
-};
+#define X(name, number, abbreviation, kind, multi, handler, request, reply) {number, {LISTED reply}},
+static const struct shape replies[] = {ZK_OPCODE_TABLE(X)};
+#undef X
 
 static const struct jute_field no_fields[] = {{FIELD_END, 0}};
 
@@ -154,11 +121,22 @@ const struct jute_field *jute_request_fields(int32_t op)
 
 const struct jute_field *jute_reply_fields(int32_t op)
 {
-    const struct jute_field *fields = shape_fields(replies, sizeof replies / sizeof *replies, op);
-    return fields == NULL && jute_request_fields(op) != NULL ? no_fields : fields;
+    return shape_fields(replies, sizeof replies / sizeof *replies, op);
 }
 
 const struct jute_field *jute_result_fields(int32_t op)
 {
     return op == ZK_OP_CHECK ? no_fields : jute_reply_fields(op);
+}
+
+bool jute_multi_has(int32_t multi, int32_t op)
+{
+    enum { IN_ALONE = 0, IN_MULTI = ZK_OP_MULTI, IN_MULTI_READ = ZK_OP_MULTI_READ };
+#define X(name, number, abbreviation, kind, within, ...) {number, IN_##within},
+    static const int32_t rows[][2] = {ZK_OPCODE_TABLE(X)};
+#undef X
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        if (rows[i][0] == op)
+            return rows[i][1] == multi;
+    return false;
 }

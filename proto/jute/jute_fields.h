@@ -15,6 +15,7 @@ enum jute_field_type {
     FIELD_ACLS,
     FIELD_IDS,
     FIELD_STAT,
+    FIELD_RESULTS,
 };
 
 struct jute_field {
@@ -45,5 +46,7 @@ extern const struct jute_field jute_multi_head_fields[];
 const struct jute_field *jute_request_fields(int32_t op);
 const struct jute_field *jute_reply_fields(int32_t op);
 const struct jute_field *jute_result_fields(int32_t op);
+/* Returns whether `multi`, which is ZK_OP_MULTI or ZK_OP_MULTI_READ, may contain the operation. */
+bool jute_multi_has(int32_t multi, int32_t op);
 
 #endif

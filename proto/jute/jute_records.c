@@ -40,6 +40,7 @@ static void read_field(struct jute_reader *reader, enum jute_field_type type, vo
     case FIELD_STAT:
         *(struct zk_stat *)to = jute_read_stat(reader);
         break;
+    case FIELD_RESULTS:
     case FIELD_END:
         break;
     }
@@ -127,25 +128,6 @@ enum zk_error jute_read_reply(struct jute_reader *reader, int32_t op, struct zk_
 
 /* --- a multi --- */
 
-static bool multi_has(int32_t multi, int32_t op)
-{
-    switch (op) {
-    case ZK_OP_CREATE:
-    case ZK_OP_CREATE2:
-    case ZK_OP_CREATE_CONTAINER:
-    case ZK_OP_CREATE_TTL:
-    case ZK_OP_DELETE:
-    case ZK_OP_SET_DATA:
-    case ZK_OP_CHECK:
-        return multi == ZK_OP_MULTI;
-    case ZK_OP_GET_DATA:
-    case ZK_OP_GET_CHILDREN:
-        return multi == ZK_OP_MULTI_READ;
-    default:
-        return false;
-    }
-}
-
 /* Reads the header of the next operation or result. Returns false at the end or if the header is incomplete. */
 static bool read_multi_head(struct jute_reader *reader, struct jute_multi_head *head)
 {
@@ -163,7 +145,7 @@ bool jute_next_op(struct jute_reader *reader, int32_t multi, struct zk_request *
     struct jute_multi_head head = {0};
     if (!read_multi_head(reader, &head))
         return false;
-    if (!multi_has(multi, head.op))
+    if (!jute_multi_has(multi, head.op))
         return reader_fail(reader);
     return jute_read_request(reader, head.op, request) == ZK_OK;
 }
@@ -178,7 +160,7 @@ bool jute_next_result(struct jute_reader *reader, struct zk_reply *reply, int32_
     reply->op = head.op;
     if (head.op == ZK_OP_ERROR)
         *error = jute_read_int(reader);
-    else if (multi_has(ZK_OP_MULTI, head.op) || multi_has(ZK_OP_MULTI_READ, head.op))
+    else if (jute_multi_has(ZK_OP_MULTI, head.op) || jute_multi_has(ZK_OP_MULTI_READ, head.op))
         read_fields(reader, jute_result_fields(head.op), reply);
     else
         reader_fail(reader);
@@ -216,6 +198,9 @@ static void write_field(struct jute_writer *writer, enum jute_field_type type, c
         break;
     case FIELD_STAT:
         jute_write_stat(writer, from);
+        break;
+    case FIELD_RESULTS:
+        jute_write_encoded(writer, *(const struct jute_bytes *)from);
         break;
     case FIELD_END:
         break;

@@ -10,12 +10,6 @@
 
 /* --- reads --- */
 
-/* Returns the permissions of which the client needs at least one. */
-static unsigned needed(int32_t op)
-{
-    return op == ZK_OP_GET_ACL ? ACL_READ | ACL_ADMIN : ACL_READ;
-}
-
 static void fill_data(const struct node *node, const struct node_stat *stat, struct output *scratch,
                       struct zk_reply *reply)
 {
@@ -79,16 +73,17 @@ static void fill_acl(const struct asking *asking, const struct node *node, const
     reply->acl.len = scratch->len;
 }
 
-bool answer_can_read(int32_t op)
-{
-    return op == ZK_OP_EXISTS || op == ZK_OP_GET_DATA || op == ZK_OP_GET_ACL || op == ZK_OP_GET_CHILDREN ||
-           op == ZK_OP_GET_CHILDREN2 || op == ZK_OP_GET_ALL_CHILDREN_NUMBER;
-}
-
-enum zk_error answer_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
-                          struct zk_reply *reply)
-{
+/* A stored znode that a client may read. */
+struct found {
+    const struct node *node; /* NULL after an error, and for a synthetic znode, whose reply is complete */
     struct node_stat stat;
+};
+
+/* Finds the znode of a read and fills in its stat. The client needs at least one of `perms`. */
+static enum zk_error begin_read(const struct asking *asking, const struct zk_request *request, unsigned perms,
+                                struct output *scratch, struct zk_reply *reply, struct found *found)
+{
+    found->node = NULL;
     if (quota_answers(request) && convert_path_is_valid(request->path, false))
         return quota_read(asking, request, scratch, reply);
     if (builtin_has(request->path))
@@ -96,23 +91,63 @@ enum zk_error answer_read(const struct asking *asking, const struct zk_request *
     const struct node *node = convert_find(asking->state, request->path);
     if (!node)
         return may_see_missing(asking->state, asking->session, request->path) ? ZK_NONODE : ZK_NOAUTH;
-    if (!access_allows(asking->state, node, asking->session, needed(request->op)))
+    if (!access_allows(asking->state, node, asking->session, perms))
         return ZK_NOAUTH;
-    node_stat(node, &stat);
+    found->node = node;
+    node_stat(node, &found->stat);
     *reply = (struct zk_reply){.op = request->op};
-    convert_stat(&stat, &reply->stat);
+    convert_stat(&found->stat, &reply->stat);
     reply->stat.children -=
-        stat.id == ROOT_ID && node_child(asking->state, node, BUILTIN_NAME, sizeof BUILTIN_NAME - 1);
+        found->stat.id == ROOT_ID && node_child(asking->state, node, BUILTIN_NAME, sizeof BUILTIN_NAME - 1);
     scratch->len = 0;
-    if (request->op == ZK_OP_GET_DATA)
-        fill_data(node, &stat, scratch, reply);
-    else if (request->op == ZK_OP_GET_ACL)
-        fill_acl(asking, node, &stat, scratch, reply);
-    else if (request->op == ZK_OP_GET_CHILDREN || request->op == ZK_OP_GET_CHILDREN2)
-        fill_children(node, &stat, scratch, reply);
-    else if (request->op == ZK_OP_GET_ALL_CHILDREN_NUMBER && stat.kind == KIND_DIRECTORY)
-        reply->number = (int32_t)stat.subtree_nodes - 1 + (stat.id == ROOT_ID ? BUILTIN_ZNODES : 0);
     return ZK_OK;
+}
+
+enum zk_error answer_stat(const struct asking *asking, const struct zk_request *request, struct output *scratch,
+                          struct zk_reply *reply)
+{
+    struct found found;
+    return begin_read(asking, request, ACL_READ, scratch, reply, &found);
+}
+
+enum zk_error answer_data(const struct asking *asking, const struct zk_request *request, struct output *scratch,
+                          struct zk_reply *reply)
+{
+    struct found found;
+    const enum zk_error error = begin_read(asking, request, ACL_READ, scratch, reply, &found);
+    if (found.node)
+        fill_data(found.node, &found.stat, scratch, reply);
+    return error;
+}
+
+enum zk_error answer_acl(const struct asking *asking, const struct zk_request *request, struct output *scratch,
+                         struct zk_reply *reply)
+{
+    struct found found;
+    const enum zk_error error = begin_read(asking, request, ACL_READ | ACL_ADMIN, scratch, reply, &found);
+    if (found.node)
+        fill_acl(asking, found.node, &found.stat, scratch, reply);
+    return error;
+}
+
+enum zk_error answer_children(const struct asking *asking, const struct zk_request *request, struct output *scratch,
+                              struct zk_reply *reply)
+{
+    struct found found;
+    const enum zk_error error = begin_read(asking, request, ACL_READ, scratch, reply, &found);
+    if (found.node)
+        fill_children(found.node, &found.stat, scratch, reply);
+    return error;
+}
+
+enum zk_error answer_descendants(const struct asking *asking, const struct zk_request *request, struct output *scratch,
+                                 struct zk_reply *reply)
+{
+    struct found found;
+    const enum zk_error error = begin_read(asking, request, ACL_READ, scratch, reply, &found);
+    if (found.node && found.stat.kind == KIND_DIRECTORY)
+        reply->number = (int32_t)found.stat.subtree_nodes - 1 + (found.stat.id == ROOT_ID ? BUILTIN_ZNODES : 0);
+    return error;
 }
 
 /* --- the client itself --- */

@@ -12,14 +12,13 @@ struct asking {
     const char *config; /* the text of /zookeeper/config */
 };
 
-/* Returns whether `op` is exists, getData, getACL, getChildren, getChildren2 or getAllChildrenNumber. */
-bool answer_can_read(int32_t op);
 /*
- * Answers one of those operations. The reply borrows from `asking` and from `scratch`, which is overwritten. Returns
- * ZK_OK or the error for the client.
+ * Answers a read of one znode. The reply borrows from `asking` and from `scratch`, which is overwritten. Returns ZK_OK
+ * or the error for the client.
  */
-enum zk_error answer_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
-                          struct zk_reply *reply);
+typedef enum zk_error answer_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
+                                  struct zk_reply *reply);
+answer_read answer_stat, answer_data, answer_acl, answer_children, answer_descendants;
 
 /* Answers getEphemerals with the paths of the session's ephemeral znodes that begin with the request's path. */
 void answer_ephemerals(const struct asking *asking, const struct zk_request *request, struct output *scratch,

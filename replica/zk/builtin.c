@@ -66,18 +66,9 @@ enum zk_error builtin_read(const struct zk_request *request, const char *config,
     return ZK_OK;
 }
 
-enum zk_error builtin_refusal(const struct zk_request *request)
+enum zk_error builtin_refusal(struct jute_bytes path, enum op_kind kind)
 {
-    const bool is_there = builtin_find(request->path) != NULL;
-    switch (request->op) {
-    case ZK_OP_CREATE:
-    case ZK_OP_CREATE2:
-    case ZK_OP_CREATE_CONTAINER:
-    case ZK_OP_CREATE_TTL:
-        return is_there ? ZK_NODEEXISTS : ZK_NOAUTH;
-    case ZK_OP_DELETE:
-        return is_there ? ZK_BADARGUMENTS : ZK_NONODE;
-    default:
-        return is_there ? ZK_NOAUTH : ZK_NONODE;
-    }
+    if (!builtin_find(path))
+        return kind == OP_CREATE ? ZK_NOAUTH : ZK_NONODE;
+    return kind == OP_CREATE ? ZK_NODEEXISTS : kind == OP_DELETE ? ZK_BADARGUMENTS : ZK_NOAUTH;
 }

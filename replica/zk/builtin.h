@@ -8,6 +8,7 @@
 #define PACT_ZK_BUILTIN_H
 
 #include "proto/jute/jute.h"
+#include "proto/request.h"
 #include "replica/zk/convert/output.h"
 
 #define BUILTIN_NAME "zookeeper" /* in the root */
@@ -19,6 +20,6 @@ bool builtin_has(struct jute_bytes path);
 enum zk_error builtin_read(const struct zk_request *request, const char *config, struct output *scratch,
                            struct zk_reply *reply);
 /* Returns the error for a write to /zookeeper or below it. */
-enum zk_error builtin_refusal(const struct zk_request *request);
+enum zk_error builtin_refusal(struct jute_bytes path, enum op_kind kind);
 
 #endif

@@ -4,20 +4,31 @@
 
 #include "replica/zk/convert/convert.h"
 
+/* The caller sets the first three fields and zeroes the others, and calls conversion_free at the end. */
 struct conversion {
-    struct request request; /* borrows from the client's request and from `blocks` */
-    struct conversion_block *blocks;
     const struct state *state;
-    int32_t failed; /* the index of the operation for which a multi was refused */
+    struct bytes ids;        /* of the client */
+    struct jute_reader body; /* the operations of a multi */
+    struct request request;  /* borrows from the client's request and from `blocks` */
+    int32_t failed;          /* the index of the operation for which a multi was refused; 0 if the whole multi was */
+    struct conversion_block *blocks;
+    /* The last ACL list and its packed form are kept, because the operations of a multi mostly have the same list. */
+    struct jute_list last_list;
+    struct bytes last_acl;
 };
 
+/* The handler of a write. It sets to->kind even if it fails. */
+typedef enum zk_error convert_handler(struct conversion *conversion, const struct zk_request *from, struct request *to);
+convert_handler convert_create, convert_delete, convert_set_data, convert_set_acl, convert_check;
+
 /*
- * Converts create*, delete, setData, setACL, check or multi. `body` has the operations of a multi, and `ids` are the
- * client's packed ids. Returns ZK_OK, or the error for a request that could not succeed in any state. Call
- * conversion_free in either case.
+ * Converts a write, or one operation of a multi, with its handler. Returns ZK_OK, or the error for a request that could
+ * not succeed in any state.
  */
-enum zk_error convert_request(const struct state *state, const struct zk_request *from, struct jute_reader body,
-                              struct bytes ids, struct conversion *to);
+enum zk_error convert_operation(struct conversion *conversion, convert_handler *handler, const struct zk_request *from,
+                                struct request *to);
+/* Returns zeroed memory that lasts until conversion_free. */
+void *conversion_take(struct conversion *conversion, size_t count, size_t size);
 void conversion_free(struct conversion *conversion);
 
 #endif

@@ -6,66 +6,50 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/zk/convert/identity.h"
-#include "replica/zk/convert_request.h"
+#include "replica/zk/opcodes.h"
 #include "replica/zk/plant_zk.h"
 #include "replica/zk/reply.h"
-
-enum item_kind { ITEM_READ, ITEM_WRITE, ITEM_SYNC, ITEM_CLOSE };
 
 /* A request that waits. */
 struct zk_item {
     struct zk_item *prev, *next;
-    enum item_kind kind;
-    uint64_t number; /* for a write; 0 until it is sent */
-    uint64_t ticket; /* for a sync; 0 until the leader is asked */
+    const struct opcode *opcode;
+    enum opcode_kind kind; /* OPCODE_WRITE while it needs a log entry, and OPCODE_READ if only the reply is left */
+    uint64_t number;       /* for a write; 0 until it is sent */
+    uint64_t ticket;       /* for a sync; 0 until the leader is asked */
     uint64_t since_ms;
-    size_t ids_len; /* the length of the queue's ids as of this request */
-    size_t ids_new; /* how many of those bytes this request added */
-    bool refused;   /* for addAuth: the credentials are invalid */
-    int32_t xid, op;
+    size_t ids_len;      /* the length of the queue's ids as of this request */
+    size_t ids_new;      /* how many of those bytes this request added */
+    enum zk_error error; /* If it is not ZK_OK, the request is answered with this error. */
+    bool is_last;        /* The connection ends after the reply. */
+    int32_t failed;      /* for a multi with an error: the index of the operation that gets the error */
+    int32_t xid;
     size_t len;
     uint8_t frame[]; /* with its header */
 };
 
 /* --- requests --- */
 
-static enum item_kind kind_of(int32_t op)
+/* Decodes an item's frame. An unknown opcode is no error here, because its handler refuses it. */
+static enum zk_error begin_call(struct zk_queue *queue, const struct zk_item *item, struct call *call)
 {
-    switch (op) {
-    case ZK_OP_CREATE:
-    case ZK_OP_CREATE2:
-    case ZK_OP_CREATE_CONTAINER:
-    case ZK_OP_CREATE_TTL:
-    case ZK_OP_DELETE:
-    case ZK_OP_SET_DATA:
-    case ZK_OP_SET_ACL:
-    case ZK_OP_CHECK:
-    case ZK_OP_MULTI:
-        return ITEM_WRITE;
-    case ZK_OP_SYNC:
-        return ITEM_SYNC;
-    case ZK_OP_CLOSE_SESSION:
-        return ITEM_CLOSE;
-    default:
-        return ITEM_READ;
-    }
-}
-
-/* Decodes an item's frame. `body` is left at the bytes that follow, which are the operations of a multi. */
-static enum zk_error read_item(const struct zk_item *item, struct jute_reader *body, struct zk_request *request)
-{
+    const struct zk_host *host = queue->common->host;
     struct zk_request_header header;
-    *body = (struct jute_reader){.at = item->frame, .left = item->len};
-    jute_read_request_header(body, &header);
-    return jute_read_request(body, header.op, request);
+    *call = (struct call){.queue = queue,
+                          .asking = {host->state(host->arg), queue->session, host->config},
+                          .body = {.at = item->frame, .left = item->len},
+                          .scratch = &queue->common->scratch,
+                          .reply = {.op = item->opcode->op}};
+    jute_read_request_header(&call->body, &header);
+    const enum zk_error error = jute_read_request(&call->body, header.op, &call->request);
+    return error == ZK_UNIMPLEMENTED ? ZK_OK : error;
 }
 
 static void item_remove(struct zk_queue *queue, struct zk_item *item)
 {
     if (queue->unsent == item)
         queue->unsent = item->next;
-    else if (item->kind == ITEM_READ)
+    else if (item->kind == OPCODE_READ)
         queue->reads_between--;
     if (item->number)
         queue->writes--;
@@ -87,16 +71,16 @@ static bool is_backed_up(const struct zk_queue *queue)
 static bool item_send(struct zk_queue *queue, struct zk_item *item)
 {
     const struct zk_host *host = queue->common->host;
-    struct conversion conversion = {0};
-    struct zk_request request;
-    struct jute_reader body;
-    enum zk_error error = read_item(item, &body, &request);
-    if (item->ids_new > 0)
+    struct call call;
+    enum zk_error error = begin_call(queue, item, &call);
+    struct conversion conversion = {.state = call.asking.state, .ids = {queue->ids, item->ids_len}, .body = call.body};
+    if (item->opcode->kind == OPCODE_AUTH)
         conversion.request = (struct request){
             .kind = OP_ADD_ID, .add_id = {.ids = {queue->ids + item->ids_len - item->ids_new, item->ids_new}}};
     else if (error == ZK_OK)
-        error = convert_request(host->state(host->arg), &request, body, (struct bytes){queue->ids, item->ids_len},
-                                &conversion);
+        error = convert_operation(&conversion, item->opcode->convert, &call.request, &conversion.request);
+    item->error = error;
+    item->failed = conversion.failed;
     if (error == ZK_OK && item->number == 0) {
         item->number = ++queue->number;
         queue->writes++;
@@ -113,9 +97,9 @@ static bool item_send(struct zk_queue *queue, struct zk_item *item)
  */
 static bool may_send(const struct zk_queue *queue, const struct zk_item *item)
 {
-    if (item->kind == ITEM_SYNC || item->kind == ITEM_CLOSE || item->refused)
+    if (item->kind == OPCODE_SYNC || item->kind == OPCODE_CLOSE || item->is_last)
         return false;
-    return item->kind == ITEM_READ || queue->reads_between == 0 ||
+    return item->kind == OPCODE_READ || queue->reads_between == 0 ||
            (queue->reads_between < LIMIT_READS_BETWEEN && !is_backed_up(queue));
 }
 
@@ -126,10 +110,10 @@ static bool send_writes(struct zk_queue *queue)
     while (queue->unsent && !queue->ended && queue->writes < LIMIT_IN_FLIGHT && may_send(queue, queue->unsent)) {
         struct zk_item *item = queue->unsent;
         queue->unsent = item->next;
-        if (item->kind == ITEM_WRITE && item_send(queue, item))
+        if (item->kind == OPCODE_WRITE && item_send(queue, item))
             continue;
-        refused |= item->kind == ITEM_WRITE;
-        item->kind = ITEM_READ;
+        refused |= item->kind == OPCODE_WRITE;
+        item->kind = OPCODE_READ;
         queue->reads_between++;
     }
     return refused;
@@ -154,7 +138,7 @@ static void send_again(struct zk_queue *queue)
 {
     uint64_t last = 0;
     queue->resend = false;
-    if (queue->items && queue->items->kind == ITEM_CLOSE)
+    if (queue->items && queue->items->kind == OPCODE_CLOSE)
         queue->items->ticket = 0;
     for (struct zk_item *item; !queue->ended && (item = sent_after(queue, last));) {
         last = item->number;
@@ -164,42 +148,28 @@ static void send_again(struct zk_queue *queue)
 
 /* --- answering --- */
 
-static void answer_refused(struct zk_queue *queue, const struct zk_item *item, const struct zk_request *request,
-                           struct jute_reader body)
-{
-    struct conversion conversion;
-    const struct zk_host *host = queue->common->host;
-    enum zk_error error =
-        convert_request(host->state(host->arg), request, body, (struct bytes){queue->ids, item->ids_len}, &conversion);
-    if (request->op == ZK_OP_MULTI && error != ZK_MARSHALLINGERROR)
-        reply_multi_refused(queue, item->xid, body, conversion.failed, error);
-    else
-        reply_header(queue, item->xid, error);
-    conversion_free(&conversion);
-}
-
 static void answer_item(struct zk_queue *queue, const struct zk_item *item)
 {
-    struct zk_request request;
-    struct jute_reader body;
-    enum zk_error error = read_item(item, &body, &request);
-    if (error != ZK_OK)
-        reply_header(queue, item->xid, error);
-    else if (request.op == ZK_OP_AUTH)
-        reply_header(queue, item->xid, item->refused ? ZK_AUTHFAILED : ZK_OK);
-    else if (kind_of(request.op) == ITEM_WRITE)
-        answer_refused(queue, item, &request, body);
+    struct call call;
+    const enum zk_error decoded = begin_call(queue, item, &call);
+    enum zk_error error = item->error != ZK_OK ? item->error : decoded;
+    if (error == ZK_OK && item->opcode->kind != OPCODE_AUTH)
+        error = item->opcode->handle(&call);
+    if (error == ZK_OK)
+        reply_fields(queue, item->xid, &call.reply);
+    else if (item->opcode->op == ZK_OP_MULTI && error != ZK_MARSHALLINGERROR)
+        reply_multi_refused(queue, item->xid, call.body, item->failed, error);
     else
-        reply_read(queue, item->xid, &request, body);
-    queue->ended |= error == ZK_UNIMPLEMENTED || item->refused;
+        reply_header(queue, item->xid, error);
+    queue->ended |= item->is_last;
 }
 
 static bool is_ready(const struct zk_queue *queue, const struct zk_item *item)
 {
     const struct zk_host *host = queue->common->host;
-    if (item->kind == ITEM_READ)
+    if (item->kind == OPCODE_READ)
         return queue->writes > 0 || !is_backed_up(queue);
-    return item->kind == ITEM_SYNC && item->ticket != 0 && host->is_level(host->arg, item->ticket);
+    return item->kind == OPCODE_SYNC && item->ticket != 0 && host->is_level(host->arg, item->ticket);
 }
 
 static void counts_add(struct zk_counts *counts, uint64_t took_ms)
@@ -220,7 +190,7 @@ static void item_done(struct zk_queue *queue)
     const uint64_t took_ms = common->now_ms > item->since_ms ? common->now_ms - item->since_ms : 0;
     counts_add(&queue->counts, took_ms);
     counts_add(&common->counts, took_ms);
-    queue->last_op = item->op;
+    queue->last_op = item->opcode->op;
     queue->last_xid = item->xid;
     queue->last_ms = common->now_ms;
     queue->last_zxid = state_zxid(common->host->state(common->host->arg));
@@ -242,9 +212,9 @@ static void ask_for_first(struct zk_queue *queue)
     struct zk_item *item = queue->items;
     if (!item || queue->ended || item->ticket != 0)
         return;
-    if (item->kind == ITEM_SYNC)
+    if (item->kind == OPCODE_SYNC)
         item->ticket = host->ask_level(host->arg);
-    if (item->kind == ITEM_CLOSE) {
+    if (item->kind == OPCODE_CLOSE) {
         item->ticket = 1;
         host->close_session(host->arg, queue->session);
     }
@@ -262,33 +232,16 @@ void zk_queue_go_on(struct zk_queue *queue)
 
 /* --- incoming requests --- */
 
-static void add_ids(struct zk_queue *queue, const uint8_t *added, size_t len)
-{
-    queue->ids = mem_grow(queue->ids, queue->ids_len + len);
-    memcpy(queue->ids + queue->ids_len, added, len);
-    queue->ids_len += len;
-}
-
-/*
- * Handles addAuth. The new ids apply to the client's next requests at once, although they are not in the state yet. An
- * id that the session already has needs no log entry.
- */
+/* The new ids apply to the client's next requests at once, although they are not in the state yet. */
 static void take_credentials(struct zk_queue *queue, struct zk_item *item)
 {
-    uint8_t added[LIMIT_IDS_BYTES];
-    struct zk_request request;
-    struct jute_reader body;
-    size_t len = 0;
-    if (read_item(item, &body, &request) != ZK_OK ||
-        identity_is_shown((struct bytes){queue->ids, queue->ids_len}, request.scheme))
-        return;
-    item->refused = !identity_add(request.scheme, request.data, queue->common->host->super, added, &len) ||
-                    queue->ids_len + len > LIMIT_IDS_BYTES;
-    if (item->refused || identity_has((struct bytes){queue->ids, queue->ids_len}, (struct bytes){added, len}))
-        return;
-    add_ids(queue, added, len);
-    item->kind = ITEM_WRITE;
-    item->ids_new = len;
+    const size_t before = queue->ids_len;
+    struct call call;
+    if (begin_call(queue, item, &call) == ZK_OK)
+        item->error = item->opcode->handle(&call);
+    item->is_last = item->error != ZK_OK;
+    item->ids_new = queue->ids_len - before;
+    item->kind = item->ids_new > 0 ? OPCODE_WRITE : OPCODE_READ;
 }
 
 void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
@@ -301,23 +254,19 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
     }
     queue->counts.received++;
     queue->common->counts.received++;
-    if (header.op == ZK_OP_PING) {
-        reply_header(queue, header.xid, ZK_OK);
-        queue->counts.sent++;
-        queue->common->counts.sent++;
-        return;
-    }
     struct zk_item *item = mem_new(sizeof *item + len);
-    item->kind = kind_of(header.op);
+    item->opcode = opcode_find(header.op);
+    item->kind = item->opcode->kind;
     item->xid = header.xid;
-    item->op = header.op;
     item->since_ms = queue->common->now_ms;
     item->len = len;
     memcpy(item->frame, at, len);
-    if (header.op == ZK_OP_AUTH)
+    if (item->kind == OPCODE_AUTH)
         take_credentials(queue, item);
-    if (ZK_BUG(READ_AHEAD) && item->kind == ITEM_READ) {
+    if (item->kind == OPCODE_PING || (ZK_BUG(READ_AHEAD) && item->kind == OPCODE_READ)) {
         answer_item(queue, item);
+        queue->counts.sent++;
+        queue->common->counts.sent++;
         free(item);
         return;
     }
@@ -342,7 +291,7 @@ bool zk_queue_is_ready(const struct zk_queue *queue)
 
 bool zk_queue_syncs(const struct zk_queue *queue)
 {
-    return queue->items && !queue->ended && queue->items->kind == ITEM_SYNC;
+    return queue->items && !queue->ended && queue->items->kind == OPCODE_SYNC;
 }
 
 /* --- calls from the replica --- */
@@ -351,21 +300,25 @@ void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct resu
                       const struct changes *changes)
 {
     struct zk_item *item = queue->items;
-    struct zk_request request;
-    struct jute_reader body;
+    struct call call;
     if (queue->ended || !item || item->number != number)
         return;
-    enum zk_error error = read_item(item, &body, &request);
+    enum zk_error error = begin_call(queue, item, &call);
     assert(error == ZK_OK); /* The same frame was decoded when it was sent. */
-    reply_change(queue, item->xid, &request, body, result, changes);
+    if (item->opcode->kind == OPCODE_WRITE) {
+        reply_change(queue, item->xid, &call.request, call.body, result, changes);
+    } else {
+        item->error = convert_error(result->code);
+        answer_item(queue, item);
+    }
     item_done(queue);
     answer_all(queue);
 }
 
 void zk_queue_closed(struct zk_queue *queue)
 {
-    if (!queue->ended && queue->items && queue->items->kind == ITEM_CLOSE)
-        reply_header(queue, queue->items->xid, ZK_OK);
+    if (!queue->ended && queue->items && queue->items->kind == OPCODE_CLOSE)
+        answer_item(queue, queue->items);
     queue->ended = true;
 }
 
@@ -392,7 +345,8 @@ void zk_queue_start(struct zk_queue *queue, uint64_t session, uint64_t number, s
 {
     queue->session = session;
     queue->number = number;
-    add_ids(queue, ids.at, ids.len);
+    queue->ids = mem_copy(ids.at, ids.len);
+    queue->ids_len = ids.len;
 }
 
 void zk_queue_free(struct zk_queue *queue)

@@ -81,7 +81,4 @@ void zk_queue_resend(struct zk_queue *queue);
 /* Works like zk_queue_resend, but numbers the writes from `number` + 1. Call it after the session was taken again. */
 void zk_queue_renumber(struct zk_queue *queue, uint64_t number);
 
-/* Appends a watch event to the output. `type` is an enum zk_event_type. */
-void zk_queue_event(struct zk_queue *queue, int32_t type, struct bytes path, uint64_t zxid);
-
 #endif

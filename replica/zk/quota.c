@@ -244,14 +244,14 @@ static void set_hard(struct quota_change *change, struct jute_bytes of, const st
 
 /* Stores the client's text unchanged. Only its soft limits are read back, since the hard ones come from the quota. */
 static enum zk_error set_limits(struct quota_change *change, const struct state *state, const struct zk_request *from,
-                                struct jute_bytes of, const struct node_stat *stat)
+                                bool creates, struct jute_bytes of, const struct node_stat *stat)
 {
     char text[QUOTA_TEXT_BYTES] = "";
     if (from->data.len <= 0 || from->data.len >= (int32_t)sizeof text)
         return ZK_BADARGUMENTS;
     memcpy(text, from->data.at, (size_t)from->data.len);
     const struct limits hard = {read_limit(text, "countHardLimit="), read_limit(text, "byteHardLimit=")};
-    const bool creates = from->op != ZK_OP_SET_DATA, is_there = convert_find(state, from->path) != NULL;
+    const bool is_there = convert_find(state, from->path) != NULL;
     const bool by_mount = !is_there && (stat->max_nodes > 0 || stat->max_bytes > 0);
     /* pactfs would store these as 0, which means no limit. */
     if (hard.count == 0 || hard.count == 1 || hard.bytes == 0)
@@ -280,18 +280,18 @@ static void delete_limits(struct quota_change *change, const struct state *state
         add_delete(change, from->path);
 }
 
-enum zk_error quota_change(const struct state *state, const struct zk_request *from, struct quota_change *to)
+enum zk_error quota_change(const struct state *state, const struct zk_request *from, enum op_kind kind,
+                           struct quota_change *to)
 {
     struct jute_bytes of;
     struct node_stat stat = {.kind = KIND_DIRECTORY};
     const enum quota_part part = quota_split(from->path, &of);
     const struct node *node = convert_find(state, of);
-    const bool deletes = from->op == ZK_OP_DELETE,
-               creates = !deletes && from->op != ZK_OP_SET_DATA && from->op != ZK_OP_SET_ACL && from->op != ZK_OP_CHECK;
+    const bool deletes = kind == OP_DELETE, creates = kind == OP_CREATE;
     if (node)
         node_stat(node, &stat);
-    if (part == QUOTA_LIMITS && (creates || from->op == ZK_OP_SET_DATA))
-        return set_limits(to, state, from, of, &stat);
+    if (part == QUOTA_LIMITS && (creates || kind == OP_WRITE))
+        return set_limits(to, state, from, creates, of, &stat);
     if (part == QUOTA_LIMITS && deletes)
         delete_limits(to, state, from, of, &stat);
     else if (part == QUOTA_DIRECTORY && creates)

@@ -29,10 +29,11 @@ struct quota_change {
 };
 size_t quota_ops_max(struct jute_bytes path);
 /*
- * Expands a write. `state` only determines which operations are needed. Whether they succeed is decided when the entry
- * is applied.
+ * Expands a write of this kind. `state` only determines which operations are needed. Whether they succeed is decided
+ * when the entry is applied.
  */
-enum zk_error quota_change(const struct state *state, const struct zk_request *from, struct quota_change *to);
+enum zk_error quota_change(const struct state *state, const struct zk_request *from, enum op_kind kind,
+                           struct quota_change *to);
 
 enum { QUOTA_TEXT_BYTES = 256 };
 /* Returns whether a creation or write in `changes` exceeds a soft limit. If so, `text` has the warning. */

@@ -5,7 +5,6 @@
 
 #include "replica/zk/answer.h"
 #include "replica/zk/plant_zk.h"
-#include "replica/zk/reply_watches.h"
 
 static const struct state *state_of(const struct zk_queue *queue)
 {
@@ -30,7 +29,7 @@ void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error)
     } while (!output_end(&queue->output, &writer));
 }
 
-static void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_reply *reply)
+void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_reply *reply)
 {
     const struct zk_reply_header header = header_of(queue, xid, ZK_OK);
     struct jute_writer writer;
@@ -44,7 +43,7 @@ static void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_re
     plant_give_event(queue);
 }
 
-void zk_queue_event(struct zk_queue *queue, int32_t type, struct bytes path, uint64_t zxid)
+void reply_event(struct zk_queue *queue, int32_t type, struct bytes path, uint64_t zxid)
 {
     const struct zk_reply_header header = {.xid = ZK_XID_EVENT, .zxid = (int64_t)zxid};
     const struct zk_event event = {type, ZK_STATE_CONNECTED, convert_bytes(path)};
@@ -60,101 +59,6 @@ void zk_queue_event(struct zk_queue *queue, int32_t type, struct bytes path, uin
         jute_end_frame(&writer, frame);
     } while (!output_end(&queue->output, &writer));
     plant_hold_event(queue, from);
-}
-
-/* --- reading --- */
-
-static struct asking asking_of(const struct zk_queue *queue)
-{
-    return (struct asking){state_of(queue), queue->session, queue->common->host->config};
-}
-
-/* Sets the requested watch after a successful read. `exists` also sets it on a missing znode. */
-static void leave_watch(struct zk_queue *queue, const struct zk_request *request, enum zk_error error)
-{
-    const bool lists = request->op == ZK_OP_GET_CHILDREN || request->op == ZK_OP_GET_CHILDREN2;
-    if (request->watch && (error == ZK_OK || (error == ZK_NONODE && request->op == ZK_OP_EXISTS)))
-        reply_add_watch(queue, request->path, lists ? WATCH_CHILD : WATCH_DATA);
-}
-
-static bool is_sound(struct jute_reader body, int32_t multi)
-{
-    struct zk_request one;
-    while (jute_next_op(&body, multi, &one))
-        continue;
-    return !body.bad;
-}
-
-/* An operation that fails does not affect the others. */
-static void reply_multi_read(struct zk_queue *queue, int32_t xid, struct jute_reader body)
-{
-    const struct zk_reply_header header = header_of(queue, xid, ZK_OK);
-    const struct asking asking = asking_of(queue);
-    struct jute_writer writer;
-    do {
-        struct jute_reader ops = body;
-        struct zk_request one;
-        struct zk_reply reply;
-        writer = output_begin(&queue->output);
-        const size_t frame = jute_begin_frame(&writer);
-        jute_write_reply_header(&writer, &header);
-        while (jute_next_op(&ops, ZK_OP_MULTI_READ, &one)) {
-            enum zk_error error = answer_read(&asking, &one, &queue->common->scratch, &reply);
-            if (error == ZK_OK)
-                jute_write_result(&writer, &reply);
-            else
-                jute_write_failure(&writer, error);
-        }
-        jute_write_multi_end(&writer);
-        jute_end_frame(&writer, frame);
-    } while (!output_end(&queue->output, &writer));
-}
-
-void reply_read(struct zk_queue *queue, int32_t xid, const struct zk_request *request, struct jute_reader body)
-{
-    const struct asking asking = asking_of(queue);
-    struct zk_reply reply = {.op = request->op};
-    enum zk_error error = ZK_OK;
-    switch (request->op) {
-    case ZK_OP_SYNC:
-        reply.path = request->path;
-        break;
-    case ZK_OP_SET_WATCHES:
-    case ZK_OP_SET_WATCHES2:
-    case ZK_OP_ADD_WATCH:
-    case ZK_OP_CHECK_WATCHES:
-    case ZK_OP_REMOVE_WATCHES:
-        error = reply_watches(queue, request);
-        break;
-    case ZK_OP_MULTI_READ:
-        if (is_sound(body, ZK_OP_MULTI_READ)) {
-            reply_multi_read(queue, xid, body);
-            return;
-        }
-        error = ZK_MARSHALLINGERROR;
-        break;
-    case ZK_OP_GET_EPHEMERALS:
-        answer_ephemerals(&asking, request, &queue->common->scratch, &reply);
-        break;
-    case ZK_OP_WHO_AM_I:
-        answer_identity(&asking, &queue->common->scratch, &reply);
-        break;
-    case ZK_OP_RECONFIG:
-        error = ZK_RECONFIGDISABLED;
-        break;
-    default:
-        if (answer_can_read(request->op)) {
-            error = answer_read(&asking, request, &queue->common->scratch, &reply);
-            leave_watch(queue, request, error);
-        } else {
-            error = ZK_UNIMPLEMENTED;
-            queue->ended = true;
-        }
-    }
-    if (error == ZK_OK)
-        reply_fields(queue, xid, &reply);
-    else
-        reply_header(queue, xid, error);
 }
 
 /* --- changes --- */
@@ -217,10 +121,6 @@ void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *
     }
     if (result->code != ERR_OK) {
         reply_header(queue, xid, convert_error(result->code));
-        return;
-    }
-    if (request->op == ZK_OP_AUTH) {
-        reply_header(queue, xid, ZK_OK);
         return;
     }
     assert(changes->outcome_count > 0); /* A quota change may have several outcomes (quota.h). */

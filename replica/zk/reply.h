@@ -6,8 +6,10 @@
 
 /* Writes a reply with only a header, for an error or for an operation that returns no fields. */
 void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error);
-/* Answers a request that needs no log entry. `body` has the operations of a multiRead. */
-void reply_read(struct zk_queue *queue, int32_t xid, const struct zk_request *request, struct jute_reader body);
+/* Writes the reply to a request that has succeeded. */
+void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_reply *reply);
+/* Writes a watch event. `type` is an enum zk_event_type. */
+void reply_event(struct zk_queue *queue, int32_t type, struct bytes path, uint64_t zxid);
 /* Answers a write whose entry has just been applied. `body` has the operations of a multi. */
 void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *request, struct jute_reader body,
                   const struct result *result, const struct changes *changes);

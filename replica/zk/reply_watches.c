@@ -1,6 +1,7 @@
 #include "replica/zk/reply_watches.h"
 
 #include "replica/zk/convert/convert.h"
+#include "replica/zk/reply.h"
 #include "replica/zk/watch/visibility.h"
 #include "replica/zk/watch/watches.h"
 
@@ -48,11 +49,13 @@ static int32_t missed(const struct state *state, struct jute_bytes path, enum zk
  * Restores the watches of a client that has reconnected. A one-time watch whose event was missed fires at once and is
  * not set again, as if it had been on this replica all along.
  */
-static void set_watches(struct zk_queue *queue, const struct zk_request *request)
+enum zk_error watch_restore(struct call *call)
 {
+    struct zk_queue *queue = call->queue;
+    const struct zk_request *request = &call->request;
     static const unsigned kinds[ZK_WATCH_LISTS] = {WATCH_DATA, WATCH_DATA, WATCH_CHILD, WATCH_PERSISTENT,
                                                    WATCH_RECURSIVE};
-    const struct state *state = queue->common->host->state(queue->common->host->arg);
+    const struct state *state = call->asking.state;
     for (unsigned list = 0; list < ZK_WATCH_LISTS && !queue->ended; list++) {
         struct jute_list paths = request->watches[list];
         struct jute_bytes path;
@@ -60,47 +63,42 @@ static void set_watches(struct zk_queue *queue, const struct zk_request *request
             const int32_t event =
                 list < ZK_LIST_PERSISTENT ? missed(state, path, list, (uint64_t)request->seen_zxid) : 0;
             if (event && may_see_path(state, queue->session, path))
-                zk_queue_event(queue, event, convert_jute(path), state_zxid(state));
+                reply_event(queue, event, convert_jute(path), state_zxid(state));
             else
                 reply_add_watch(queue, path, kinds[list]);
         }
     }
+    return ZK_OK;
 }
 
 /* --- the others --- */
 
-static enum zk_error add_watch(struct zk_queue *queue, const struct zk_request *request)
+enum zk_error watch_persistently(struct call *call)
 {
+    const struct zk_request *request = &call->request;
     const bool recursive = request->kind == ZK_ADD_PERSISTENT_RECURSIVE;
     if (!convert_path_is_valid(request->path, false) || (!recursive && request->kind != ZK_ADD_PERSISTENT))
         return ZK_BADARGUMENTS;
-    reply_add_watch(queue, request->path, recursive ? WATCH_RECURSIVE : WATCH_PERSISTENT);
+    reply_add_watch(call->queue, request->path, recursive ? WATCH_RECURSIVE : WATCH_PERSISTENT);
     return ZK_OK;
 }
 
-static enum zk_error find_watch(struct zk_queue *queue, const struct zk_request *request)
+enum zk_error watch_check(struct call *call)
 {
-    struct watches *watches = queue->common->watches;
-    const unsigned kinds = watches_kinds_of(request->kind);
-    if (!kinds || !convert_path_is_valid(request->path, false))
+    const struct zk_queue *queue = call->queue;
+    const unsigned kinds = watches_kinds_of(call->request.kind);
+    if (!kinds || !convert_path_is_valid(call->request.path, false))
         return ZK_BADARGUMENTS;
-    const struct bytes path = convert_jute(request->path);
-    const bool found = request->op == ZK_OP_REMOVE_WATCHES
-                           ? watches_remove(watches, &queue->watcher, path, kinds)
-                           : (watches_kinds(watches, &queue->watcher, path) & kinds) != 0;
-    return found ? ZK_OK : ZK_NOWATCHER;
+    const unsigned found = watches_kinds(queue->common->watches, &queue->watcher, convert_jute(call->request.path));
+    return found & kinds ? ZK_OK : ZK_NOWATCHER;
 }
 
-enum zk_error reply_watches(struct zk_queue *queue, const struct zk_request *request)
+enum zk_error watch_cancel(struct call *call)
 {
-    switch (request->op) {
-    case ZK_OP_SET_WATCHES:
-    case ZK_OP_SET_WATCHES2:
-        set_watches(queue, request);
-        return ZK_OK;
-    case ZK_OP_ADD_WATCH:
-        return add_watch(queue, request);
-    default:
-        return find_watch(queue, request);
-    }
+    struct zk_queue *queue = call->queue;
+    const enum zk_error error = watch_check(call);
+    if (error == ZK_OK)
+        watches_remove(queue->common->watches, &queue->watcher, convert_jute(call->request.path),
+                       watches_kinds_of(call->request.kind));
+    return error;
 }

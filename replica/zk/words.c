@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/jute/jute.h"
+#include "replica/zk/opcodes.h"
 
 /*
  * Clients parse the numbers before the '-' as the supported ZooKeeper version. The Go client treats a server as down
@@ -43,35 +43,14 @@ static void say_fraction(const struct answer *answer, double value)
 
 /* --- clients --- */
 
-static const char *op_name(int32_t op)
-{
-    static const struct {
-        int32_t op;
-        char name[8];
-    } names[] = {
-        {ZK_OP_PING, "PING"},          {ZK_OP_CREATE, "CREA"},           {ZK_OP_CREATE2, "CREA"},
-        {ZK_OP_CREATE_TTL, "CREA"},    {ZK_OP_CREATE_CONTAINER, "CREA"}, {ZK_OP_DELETE, "DELE"},
-        {ZK_OP_EXISTS, "EXIS"},        {ZK_OP_GET_DATA, "GETD"},         {ZK_OP_SET_DATA, "SETD"},
-        {ZK_OP_GET_ACL, "GETA"},       {ZK_OP_SET_ACL, "SETA"},          {ZK_OP_GET_CHILDREN, "GETC"},
-        {ZK_OP_SYNC, "SYNC"},          {ZK_OP_GET_CHILDREN2, "GETC"},    {ZK_OP_CHECK, "CHEC"},
-        {ZK_OP_MULTI, "MULT"},         {ZK_OP_MULTI_READ, "MLTR"},       {ZK_OP_SET_WATCHES, "SETW"},
-        {ZK_OP_ADD_WATCH, "ADDW"},     {ZK_OP_SET_WATCHES2, "STW2"},     {ZK_OP_CHECK_WATCHES, "CHKW"},
-        {ZK_OP_CLOSE_SESSION, "CLOS"}, {ZK_OP_REMOVE_WATCHES, "REMW"},   {ZK_OP_GET_EPHEMERALS, "GETE"},
-    };
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (names[i].op == op)
-            return names[i].name;
-    return "NA";
-}
-
 static void say_client(const struct answer *answer, const struct words_client *client, bool brief)
 {
     const char *open = strchr(client->address, ':') == NULL ? "" : "[", *close = *open == '\0' ? "" : "]";
     say(answer, " /%s%s%s:%u[1](queued=%" PRIu64 ",recved=%" PRIu64 ",sent=%" PRIu64, open, client->address, close,
         client->port, client->queued, client->received, client->sent);
     if (!brief && client->session != 0) {
-        say(answer, ",sid=0x%" PRIx64 ",lop=%s,est=%" PRId64 ",to=%" PRIu32, client->session, op_name(client->last_op),
-            client->connected_ms, client->timeout_ms);
+        say(answer, ",sid=0x%" PRIx64 ",lop=%s,est=%" PRId64 ",to=%" PRIu32, client->session,
+            opcode_find(client->last_op)->abbreviation, client->connected_ms, client->timeout_ms);
         if (client->last_xid >= 0)
             say(answer, ",lcxid=0x%" PRIx32, (uint32_t)client->last_xid);
         say(answer,
@@ -115,7 +94,7 @@ static void answer_envi(const struct answer *answer)
     say(answer, "Environment:\nzookeeper.version=" VERSION "\n");
 }
 
-static void answer_stat(const struct answer *answer)
+static void answer_word_stat(const struct answer *answer)
 {
     say(answer, "Zookeeper version: " VERSION "\nClients:\n");
     say_clients(answer, true);
@@ -204,12 +183,14 @@ struct word {
 };
 
 static const struct word words[] = {
-    {"srvr", true, answer_srvr},  {"stat", false, answer_stat}, {"cons", false, answer_cons},
-    {"mntr", false, answer_mntr}, {"conf", false, answer_conf}, {"wchs", false, answer_wchs},
-    {"crst", false, NULL},        {"dirs", false, NULL},        {"dump", false, NULL},
-    {"envi", true, answer_envi},  {"gtmk", false, NULL},        {"hash", false, NULL},
-    {"srst", false, NULL},        {"stmk", false, NULL},        {"wchc", false, NULL},
-    {"wchp", false, NULL},
+    {"srvr", true, answer_srvr},  {"stat", false, answer_word_stat},
+    {"cons", false, answer_cons}, {"mntr", false, answer_mntr},
+    {"conf", false, answer_conf}, {"wchs", false, answer_wchs},
+    {"crst", false, NULL},        {"dirs", false, NULL},
+    {"dump", false, NULL},        {"envi", true, answer_envi},
+    {"gtmk", false, NULL},        {"hash", false, NULL},
+    {"srst", false, NULL},        {"stmk", false, NULL},
+    {"wchc", false, NULL},        {"wchp", false, NULL},
 };
 
 static const struct word *word_find(const void *four)

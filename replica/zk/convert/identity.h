@@ -24,4 +24,7 @@ bool identity_is_shown(struct bytes ids, struct jute_bytes scheme);
 /* Returns whether `ids` contains all ids of `wanted`. */
 bool identity_has(struct bytes ids, struct bytes wanted);
 
+/* Copies the ids without anything secret, in the same packed form. A digest keeps only its user's name. */
+struct bytes identity_without_secrets(struct bytes ids, uint8_t room[LIMIT_IDS_BYTES]);
+
 #endif

@@ -11,6 +11,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/port/port_internal.h"
+#include "replica/zk/reply.h"
 #include "replica/zk/watch/events.h"
 #include "replica/zk/watch/visibility.h"
 
@@ -127,7 +128,7 @@ static void send_event(void *arg, struct watcher *watcher, const struct watch_ev
     struct zk_queue *queue = &client->queue;
     if (queue->ended || !may_see_event(state, queue->session, event))
         return;
-    zk_queue_event(queue, event->type, event->path, event->zxid);
+    reply_event(queue, event->type, event->path, event->zxid);
     zk_client_attend(client);
 }
 

@@ -1,0 +1,36 @@
+#include "replica/zk/auth.h"
+
+#include "proto/base/memory.h"
+#include "replica/zk/convert/identity.h"
+
+/* Ids that the client has already are not added, so they need no log entry. Returns false if the ids do not fit. */
+static bool grant_ids(struct zk_queue *queue, struct bytes added)
+{
+    if (identity_has((struct bytes){queue->ids, queue->ids_len}, added))
+        return true;
+    if (queue->ids_len + added.len > LIMIT_IDS_BYTES)
+        return false;
+    queue->ids = mem_grow(queue->ids, queue->ids_len + added.len);
+    memcpy(queue->ids + queue->ids_len, added.at, added.len);
+    queue->ids_len += added.len;
+    return true;
+}
+
+enum zk_error auth_add(struct call *call)
+{
+    struct zk_queue *queue = call->queue;
+    const struct zk_request *request = &call->request;
+    uint8_t added[LIMIT_IDS_BYTES];
+    size_t len = 0;
+    if (identity_is_shown((struct bytes){queue->ids, queue->ids_len}, request->scheme))
+        return ZK_OK;
+    if (!identity_add(request->scheme, request->data, queue->common->host->super, added, &len))
+        return ZK_AUTHFAILED;
+    return grant_ids(queue, (struct bytes){added, len}) ? ZK_OK : ZK_AUTHFAILED;
+}
+
+enum zk_error auth_sasl(struct call *call)
+{
+    (void)call;
+    return ZK_AUTHFAILED;
+}
