@@ -23,7 +23,7 @@
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
-    STATE_VERSION = 12,
+    STATE_VERSION = 13,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -45,6 +45,11 @@ enum {
     STATE_VERSION_LIMITS = 12,      /* OP_SET_LIMITS and op_create.for_lock: tree_limit.h */
     STATE_VERSION_NEXT_MOUNT_KEY = 12,
     STATE_VERSION_NAME_RIGHTS = 12,
+    STATE_VERSION_AUTHORS = 13,         /* the leader writes the author into each entry */
+    STATE_VERSION_CLIENT_SEQUENCE = 13, /* a ZooKeeper client's sequential names count all created children */
+    STATE_VERSION_CLIENT_SESSIONS = 13, /* such a client may have a long timeout, and may change its principal */
+    STATE_VERSION_INHERITED_TTL = 13,   /* an inherited TTL runs from the entry's stamp */
+    STATE_VERSION_MULTI_LIMIT = 13,     /* only ZooKeeper's clients may exceed LIMIT_MULTI_OPS */
 };
 
 struct state;
@@ -271,6 +276,9 @@ struct bytes node_acl(const struct node *node); /* borrowed until the next apply
  *
  * A file's rights are those of all its names together, but the session must reach the given name itself. */
 bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms);
+/* Works like access_allows for a ZooKeeper client that has no session in the state. The ids have passed ids_check. */
+bool access_allows_guest(const struct state *state, const struct node *name, uint64_t principal, struct bytes ids,
+                         unsigned perms);
 /* Works like access_allows, as if the znode had one name, which a mount had made in `directory`. */
 bool access_allows_in(const struct state *state, const struct node *node, const struct node *directory,
                       uint64_t session, unsigned perms);
@@ -370,9 +378,9 @@ bool state_leave_ensemble(struct state *state);
 /* An empty container stays this long after its last change. ZooKeeper looks for them once a minute, and its clients
  * delete the last child and then the container, which must still be there. */
 #define CONTAINER_REST_NS INT64_C(1000000000)
-/* The next znode whose TTL has run out at the stamp `now_ns`, or an empty container that once had children, after the
- * given id in id order (0: from the start). False if there is none. Fills an op_delete with expect_id and expect_zxid;
- * `at` needs no path and borrows nothing. */
+/* Finds a znode whose TTL has run out at the stamp `now_ns`, or an empty container that once had children. Returns
+ * false if there is none. `after_id` is the znode that the previous call found; if that is 0 or has been deleted, the
+ * search begins anew. Fills an op_delete with expect_id and expect_zxid; `at` needs no path and borrows nothing. */
 bool state_next_due(const struct state *state, int64_t now_ns, uint64_t after_id, struct op_delete *del);
 bool state_has_unborn(const struct state *state); /* files, of any session */
 /* Shows the unborn files of a session, until one visit returns false. The tree must not change meanwhile. For the

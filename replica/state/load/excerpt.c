@@ -158,10 +158,10 @@ static uint64_t growth_of(const struct request *request)
  * A sweep visits every node that stays in memory, so sweeps become rarer as that memory grows. Memory that was paged in
  * counts only half. Otherwise each entry at the end of the deepest path would page that whole path in and out.
  */
-int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len)
+int excerpt_replay(struct excerpt *excerpt, const struct entry *entry, size_t len, struct result *result,
+                   struct changes *changes)
 {
-    struct result result;
-    state_apply(excerpt->state, entry, &result, NULL);
+    state_apply(excerpt->state, entry, result, changes);
     excerpt->grown += len + growth_of(&entry->request);
     const uint64_t growth = excerpt->grown + (pager_memory(excerpt->pager) - excerpt->swept) / 2;
     if (growth >= excerpt->options.sweep_bytes && (excerpt->options.sweep_bytes == 0 || growth >= excerpt->swept / 4)) {
@@ -169,6 +169,22 @@ int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len
         excerpt->swept = pager_memory(excerpt->pager);
         excerpt->grown = 0;
     }
+    return pager_error(excerpt->pager);
+}
+
+int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len)
+{
+    struct result result;
+    return excerpt_replay(excerpt, entry, len, &result, NULL);
+}
+
+const struct state *excerpt_state(const struct excerpt *excerpt)
+{
+    return excerpt->state;
+}
+
+int excerpt_error(const struct excerpt *excerpt)
+{
     return pager_error(excerpt->pager);
 }
 

@@ -40,6 +40,16 @@ int excerpt_load(struct excerpt *excerpt, struct bytes part);
 uint64_t excerpt_zxid(const struct excerpt *excerpt); /* of the loaded snapshot, or of the last entry applied */
 /* Applies the next entry, whose encoding has `len` bytes. */
 int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len);
+/* Works like excerpt_apply, and fills `result` and `changes` as state_apply does. */
+int excerpt_replay(struct excerpt *excerpt, const struct entry *entry, size_t len, struct result *result,
+                   struct changes *changes);
+/*
+ * Returns the state between two entries. Lookups by id or by name page znodes in, but lists of children are incomplete
+ * and content may be zeros. The next entry may free any znode. A lookup that fails to page in finds nothing, and
+ * excerpt_error then returns the reason.
+ */
+const struct state *excerpt_state(const struct excerpt *excerpt);
+int excerpt_error(const struct excerpt *excerpt);
 /*
  * Ends a pass. Sets *state to NULL if a second pass is needed. Otherwise the caller owns *state, which contains the
  * path as far as it exists, everything below the path, and all names of those files. Other directories lack children,
