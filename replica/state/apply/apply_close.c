@@ -92,7 +92,7 @@ static bool note_id(void *arg, const struct node *node)
  */
 static void delete_owned(struct apply *apply, struct session *session)
 {
-    uint64_t *ids = mem_new((session->info.ephemerals + 1) * sizeof *ids), *end = ids;
+    uint64_t *ids = mem_new(((size_t)session->info.ephemerals + 1) * sizeof *ids), *end = ids;
     each_owned(session, note_id, (void *)&end);
     const size_t count = (size_t)(end - ids);
     qsort(ids, count, sizeof *ids, number_compare);

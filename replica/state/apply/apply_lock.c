@@ -346,7 +346,7 @@ static size_t drop_list(struct state *state, struct hook *list, uint64_t *ids)
 
 void apply_drop_locks(struct apply *apply, struct session *session)
 {
-    uint64_t *ids = mem_new((session->info.locks + 1) * sizeof *ids);
+    uint64_t *ids = mem_new(((size_t)session->info.locks + 1) * sizeof *ids);
     size_t count = drop_list(apply->state, &session->held, ids);
     count += drop_list(apply->state, &session->waits, ids + count);
     qsort(ids, count, sizeof *ids, number_compare);

@@ -216,7 +216,7 @@ static int put(struct draft *draft, uint64_t offset, struct bytes bytes)
     if (offset > LIMIT_DATA_BYTES || bytes.len > LIMIT_DATA_BYTES - offset)
         return ERR_TOO_BIG;
     for (size_t done = 0; done < bytes.len;) {
-        uint64_t at = offset + done;
+        const size_t at = (size_t)offset + done;
         size_t part = min_size(BLOCK - at % BLOCK, bytes.len - done);
         memcpy(fresh_block(draft, at / BLOCK)->bytes + at % BLOCK, (const uint8_t *)bytes.at + done, part);
         done += part;

@@ -28,7 +28,7 @@ void table_free(struct table *table)
 
 static size_t bucket_of(const struct table *table, uint64_t hash)
 {
-    size_t bucket = hash & (table->mask << 1 | 1);
+    size_t bucket = (size_t)hash & (table->mask << 1 | 1);
     return bucket < table->buckets ? bucket : bucket & table->mask;
 }
 

@@ -19,7 +19,7 @@ void text_set_init(struct text_set *set, const void *list, size_t count)
 /* Returns the slot that has the text, or the free slot where it belongs. */
 static size_t slot_of(const struct text_set *set, struct bytes text)
 {
-    size_t slot = hash_bytes(text.at, text.len, 0) & set->mask;
+    size_t slot = (size_t)hash_bytes(text.at, text.len, 0) & set->mask;
     while (set->slots[slot].len != 0 &&
            !bytes_equal(text, (struct bytes){set->list + set->slots[slot].at, set->slots[slot].len}))
         slot = (slot + 1) & set->mask;

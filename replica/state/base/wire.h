@@ -53,16 +53,16 @@ struct reader {
     bool bad;    /* more was asked for than there is: everything read since is zero */
 };
 
-static inline struct bytes get_bytes(struct reader *reader, size_t len)
+static inline struct bytes get_bytes(struct reader *reader, uint64_t len)
 {
     if (len > reader->left) {
         reader->bad = true;
         reader->left = 0;
         return (struct bytes){"", 0};
     }
-    struct bytes bytes = {reader->at, len};
-    reader->at += len;
-    reader->left -= len;
+    struct bytes bytes = {reader->at, (size_t)len};
+    reader->at += bytes.len;
+    reader->left -= bytes.len;
     return bytes;
 }
 
