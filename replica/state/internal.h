@@ -134,7 +134,6 @@ struct kept_result {
 struct account {
     struct branch by_key;
     uint64_t sessions, locks;
-    struct acl_verdicts verdicts;
 };
 
 struct session {
@@ -453,6 +452,7 @@ bool access_authorize_name(const struct actor *actor, const struct node *name);
 bool access_may_take(const struct actor *actor, const struct node *name);
 /* What change_allows needs of a znode that goes. */
 struct lost_access *access_lose(const struct node *node);
+void access_lost_free(struct lost_access *access); /* NULL is allowed */
 
 /* --- touched.c --- */
 

@@ -1,4 +1,5 @@
 /* node_acl.c - stores the ACL list of a znode. */
+#include "replica/state/base/acl_index.h"
 #include "replica/state/internal.h"
 
 /* The length includes the NUL. */
@@ -41,6 +42,6 @@ void access_set(struct node *node, struct bytes acl, const struct node *like)
     }
     if (open || acl.len == 0)
         return;
-    node_need_more(node)->attr.acl = blob_new(acl.at, acl.len);
+    node_need_more(node)->attr.acl = acl_blob_new(acl);
     access_share(node, like);
 }

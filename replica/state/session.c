@@ -129,10 +129,8 @@ void session_free(struct session *session)
     for (uint32_t i = 0; i < session->kept; i++)
         blob_unref(session_kept(session, i)->name);
     blob_unref(session->ids);
-    if (--session->account->sessions == 0) {
-        acl_verdicts_free(&session->account->verdicts);
+    if (--session->account->sessions == 0)
         free(session->account);
-    }
     free(session->results);
     free(session);
 }

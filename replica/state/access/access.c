@@ -2,35 +2,22 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/base/acl_index.h"
 #include "replica/state/internal.h"
 
 /* The mode and ACL list of a deleted znode, kept to decide which clients may learn of the deletion. */
 struct lost_access {
     uint32_t mode;
-    uint32_t len;
-    uint8_t acl[];
+    bool open;        /* as NODE_OPEN */
+    struct blob *acl; /* counted; may be NULL */
 };
 
 enum { OTHERS_READ = 04, OTHERS_WRITE = 02, OTHERS_SEARCH = 01, MODE_STICKY = 01000 };
 
-static bool any_is_super(struct bytes ids)
-{
-    struct bytes id;
-    while (ids_next(&ids, &id))
-        if (bytes_begin_with(id, "super:"))
-            return true;
-    return false;
-}
-
-static bool list_allows(struct bytes acl, const struct session *client, unsigned perms)
-{
-    return acl_allows(&client->account->verdicts, acl, blob_bytes(client->ids), perms);
-}
-
 /* Returns whether the actor is a ZooKeeper client without the `super` id, so that ACL lists and modes restrict it. */
 static bool is_plain_client(const struct actor *actor)
 {
-    return actor->client != NULL && !any_is_super(blob_bytes(actor->client->ids));
+    return actor->client != NULL && !ids_are_super(actor->client->ids);
 }
 
 /*
@@ -65,9 +52,8 @@ static unsigned perms_of_others(uint32_t mode)
 static bool client_may(const struct actor *actor, const struct node *name, unsigned perms)
 {
     const struct node *node = node_target(name);
-    struct bytes acl = node_acl(node);
-    if (acl.len > 0)
-        return list_allows(acl, actor->client, perms);
+    if (node_acl(node).len > 0)
+        return (node->attr.flags & NODE_OPEN) != 0 || acl_allows(node->more->attr.acl, actor->client->ids, perms);
     return (perms_of_others(node->attr.mode) & perms) != 0 && others_reach_any_name(actor, node);
 }
 
@@ -141,6 +127,17 @@ bool access_allows(const struct state *state, const struct node *name, uint64_t 
 {
     const struct actor actor = actor_of(state, session);
     return access_authorize(&actor, name, perms) && access_authorize_name(&actor, name);
+}
+
+bool access_allows_guest(const struct state *state, const struct node *name, uint64_t principal, struct bytes ids,
+                         unsigned perms)
+{
+    const struct session guest = {.ids = ids_blob_new(ids)};
+    const struct actor actor = access_actor(state, &guest, principal);
+    const bool allowed =
+        guest.ids != NULL && access_authorize(&actor, name, perms) && access_authorize_name(&actor, name);
+    blob_unref(guest.ids);
+    return allowed;
 }
 
 bool access_allows_in(const struct state *state, const struct node *node, const struct node *directory,
@@ -234,13 +231,18 @@ bool principal_may_all(const struct state *state, uint64_t principal)
 struct lost_access *access_lose(const struct node *name)
 {
     const struct node *node = node_target(name);
-    struct bytes acl = node_acl(node);
-    struct lost_access *access = mem_new(sizeof *access + acl.len);
+    struct lost_access *access = mem_new(sizeof *access);
     access->mode = node->attr.mode;
-    access->len = (uint32_t)acl.len;
-    if (acl.len > 0)
-        memcpy(access->acl, acl.at, acl.len);
+    access->open = (node->attr.flags & NODE_OPEN) != 0;
+    access->acl = blob_ref(node->more == NULL ? NULL : node->more->attr.acl);
     return access;
+}
+
+void access_lost_free(struct lost_access *access)
+{
+    if (access != NULL)
+        blob_unref(access->acl);
+    free(access);
 }
 
 /* If the parent directory was deleted too, its mode is unknown, so only the znode's own mode or ACL list is checked. */
@@ -252,10 +254,10 @@ bool change_allows(const struct state *state, const struct change *change, uint6
     const struct node *parent = tree_node(state, change->parent);
     if (actor.limits != NULL && (parent == NULL || !grant_reaches(actor.limits, parent, false)))
         return false;
-    if (client == NULL || access == NULL || any_is_super(blob_bytes(client->ids)))
+    if (client == NULL || access == NULL || ids_are_super(client->ids))
         return client == NULL || access != NULL;
-    if (access->len > 0)
-        return list_allows((struct bytes){access->acl, access->len}, client, perms);
+    if (access->open || access->acl != NULL)
+        return access->open || acl_allows(access->acl, client->ids, perms);
     return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(&actor, parent);
 }
 

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "replica/state/access/share.h"
+#include "replica/state/base/acl_index.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/internal.h"
 
@@ -44,7 +45,7 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
     if (op->host.len > 0)
         memcpy(info.host, op->host.at, op->host.len);
     session = session_new(state, &info);
-    session->ids = blob_new(op->ids.at, op->ids.len);
+    session->ids = ids_blob_new(op->ids);
     session_after_change(state, session);
     apply->result->id = info.id;
     changes_add_nameless(apply->changes, CHANGE_SESSION_OPEN, info.id);
@@ -75,7 +76,7 @@ int apply_take_session(struct apply *apply, const struct op_take_session *op)
     session->info.last_number = number;
     session->info.timeout_ms = op->timeout_ms;
     blob_unref(session->ids);
-    session->ids = blob_new(op->ids.at, op->ids.len);
+    session->ids = ids_blob_new(op->ids);
     session_after_change(apply->state, session);
     apply->result->id = op->session;
     if (apply->changes != NULL)
@@ -108,7 +109,7 @@ int apply_add_id(struct apply *apply, const struct op_add_id *op)
         return ERR_TOO_BIG;
     session_before_change(apply->state, session);
     blob_unref(session->ids);
-    session->ids = blob_new(ids, len);
+    session->ids = ids_blob_new((struct bytes){ids, len});
     session_after_change(apply->state, session);
     return ERR_OK;
 }

@@ -7,7 +7,7 @@ static void change_free(struct change *change)
 {
     free(change->name);
     free(change->to_name);
-    free(change->access);
+    access_lost_free(change->access);
 }
 
 void changes_filter(struct changes *changes, bool (*keep)(const void *arg, struct change *change), const void *arg)

@@ -4,8 +4,6 @@
 
 #include "proto/base/errors.h"
 #include "replica/state/base/address.h"
-#include "replica/state/base/blob.h"
-#include "replica/state/base/text_set.h"
 #include "replica/state/base/wire.h"
 
 /* Removes `skip` bytes, an id and its NUL from the start of the list. Returns false if the id is incomplete. */
@@ -131,64 +129,6 @@ bool id_matches(struct bytes id, struct bytes granted)
         return false;
     return address_within((struct bytes){(const char *)id.at + scheme, id.len - scheme},
                           (struct bytes){(const char *)granted.at + scheme, granted.len - scheme});
-}
-
-/* Networks need a loop, since comparing texts does not match them. A session has one address, so the loop is short. */
-static bool any_in_network(struct bytes addresses, struct bytes granted)
-{
-    for (struct bytes id; ids_next(&addresses, &id);)
-        if (id_matches(id, granted))
-            return true;
-    return false;
-}
-
-static bool list_allows(struct bytes acl, struct bytes ids, unsigned perms)
-{
-    struct text_set set;
-    uint8_t addresses[LIMIT_IDS_BYTES];
-    size_t len = 0;
-    if (ids.len == 0)
-        return false;
-    text_set_init(&set, ids.at, ids.len / sizeof "a:");
-    for (struct bytes id; ids_next(&ids, &id);)
-        if (text_set_add(&set, id) && bytes_begin_with(id, "ip:"))
-            len += append(addresses + len, (struct bytes){id.at, id.len + 1});
-    for (struct acl_item item; acl_next(&acl, &item);)
-        if ((item.perms & perms) != 0 &&
-            (bytes_equal(item.id, everybody) || text_set_has(&set, item.id) ||
-             (bytes_begin_with(item.id, "ip:") && any_in_network((struct bytes){addresses, len}, item.id))))
-            return true;
-    return false;
-}
-
-static void forget_verdict(struct acl_verdict *verdict)
-{
-    blob_unref(verdict->acl);
-    blob_unref(verdict->ids);
-}
-
-void acl_verdicts_free(struct acl_verdicts *verdicts)
-{
-    for (size_t i = 0; i < sizeof verdicts->slots / sizeof *verdicts->slots; i++)
-        forget_verdict(&verdicts->slots[i]);
-}
-
-bool acl_allows(struct acl_verdicts *verdicts, struct bytes acl, struct bytes ids, unsigned perms)
-{
-    enum { SHORT_BYTES = 256, SLOTS = sizeof verdicts->slots / sizeof *verdicts->slots };
-    if (acl.len + ids.len <= SHORT_BYTES)
-        return list_allows(acl, ids, perms);
-    for (size_t i = 0; i < SLOTS; i++) {
-        const struct acl_verdict *known = &verdicts->slots[i];
-        if (known->perms == perms && bytes_equal(blob_bytes(known->acl), acl) &&
-            bytes_equal(blob_bytes(known->ids), ids))
-            return known->allowed;
-    }
-    struct acl_verdict *verdict = &verdicts->slots[verdicts->next++ % SLOTS];
-    forget_verdict(verdict);
-    *verdict =
-        (struct acl_verdict){blob_new(acl.at, acl.len), blob_new(ids.at, ids.len), perms, list_allows(acl, ids, perms)};
-    return verdict->allowed;
 }
 
 unsigned acl_of_everybody(struct bytes acl)

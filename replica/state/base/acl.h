@@ -43,21 +43,6 @@ int ids_check(struct bytes ids);
  */
 bool id_matches(struct bytes id, struct bytes granted);
 
-/*
- * A cache of the latest results for long ACL lists. It helps because the operations of a multi, and the watchers of a
- * znode, mostly repeat the same check. Initialize it with zeros.
- */
-struct acl_verdicts {
-    struct acl_verdict {
-        struct blob *acl, *ids; /* Both are copies. The slot is free if `acl` is NULL. */
-        unsigned perms;
-        bool allowed;
-    } slots[4];
-    unsigned next;
-};
-void acl_verdicts_free(struct acl_verdicts *verdicts);
-/* Returns whether the list gives any of `perms` to any of the ids. Both are well formed. The time is linear in both. */
-bool acl_allows(struct acl_verdicts *verdicts, struct bytes acl, struct bytes ids, unsigned perms);
 /* The permissions that the list gives to "world:anyone". */
 unsigned acl_of_everybody(struct bytes acl);
 

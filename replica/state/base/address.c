@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-enum { V4_BYTES = 4, V6_BYTES = 16 };
-
 static int digit_value(char c)
 {
     if (c >= '0' && c <= '9')
@@ -37,9 +35,9 @@ static bool take_char(struct bytes *text, char c)
     return true;
 }
 
-static bool parse_v4(struct bytes text, uint8_t to[V4_BYTES])
+static bool parse_v4(struct bytes text, uint8_t to[ADDRESS_V4_BYTES])
 {
-    for (size_t i = 0; i < V4_BYTES; i++) {
+    for (size_t i = 0; i < ADDRESS_V4_BYTES; i++) {
         unsigned number;
         if ((i > 0 && !take_char(&text, '.')) || !take_number(&text, 10, 3, 255, &number))
             return false;
@@ -52,43 +50,43 @@ static bool parse_v4(struct bytes text, uint8_t to[V4_BYTES])
  * Parses groups of two bytes that are separated by colons. The last two groups may be written as an IPv4 address. A
  * single "::" stands for all missing zeros.
  */
-static bool parse_v6(struct bytes text, uint8_t to[V6_BYTES])
+static bool parse_v6(struct bytes text, uint8_t to[ADDRESS_V6_BYTES])
 {
-    size_t len = 0, gap = V6_BYTES; /* `gap` is the offset of "::", or V6_BYTES if there is none. */
+    size_t len = 0, gap = ADDRESS_V6_BYTES; /* `gap` is the offset of "::", or ADDRESS_V6_BYTES if there is none. */
     if (take_char(&text, ':') && (text.len == 0 || *(const char *)text.at != ':'))
         return false;
     while (text.len > 0) {
         unsigned group;
         if (take_char(&text, ':')) {
-            if (gap != V6_BYTES)
+            if (gap != ADDRESS_V6_BYTES)
                 return false;
             gap = len;
             continue;
         }
-        if (len <= V6_BYTES - V4_BYTES && parse_v4(text, to + len)) {
-            len += V4_BYTES;
+        if (len <= ADDRESS_V6_BYTES - ADDRESS_V4_BYTES && parse_v4(text, to + len)) {
+            len += ADDRESS_V4_BYTES;
             break;
         }
-        if (len == V6_BYTES || !take_number(&text, 16, 4, 0xffff, &group))
+        if (len == ADDRESS_V6_BYTES || !take_number(&text, 16, 4, 0xffff, &group))
             return false;
         to[len++] = (uint8_t)(group >> 8);
         to[len++] = (uint8_t)group;
         if (text.len > 0 && (!take_char(&text, ':') || text.len == 0))
             return false;
     }
-    if (gap == V6_BYTES || len == V6_BYTES)
-        return gap == V6_BYTES && len == V6_BYTES;
-    memmove(to + V6_BYTES - (len - gap), to + gap, len - gap);
-    memset(to + gap, 0, V6_BYTES - len);
+    if (gap == ADDRESS_V6_BYTES || len == ADDRESS_V6_BYTES)
+        return gap == ADDRESS_V6_BYTES && len == ADDRESS_V6_BYTES;
+    memmove(to + ADDRESS_V6_BYTES - (len - gap), to + gap, len - gap);
+    memset(to + gap, 0, ADDRESS_V6_BYTES - len);
     return true;
 }
 
 /* Returns the length of the address in bytes, or 0 if the text is malformed. */
-static size_t parse(struct bytes text, uint8_t to[V6_BYTES])
+static size_t parse(struct bytes text, uint8_t to[ADDRESS_V6_BYTES])
 {
     if (parse_v4(text, to))
-        return V4_BYTES;
-    return parse_v6(text, to) ? V6_BYTES : 0;
+        return ADDRESS_V4_BYTES;
+    return parse_v6(text, to) ? ADDRESS_V6_BYTES : 0;
 }
 
 /* Removes a prefix length such as "/8" from a network. Returns false if that length is not a valid number of bits. */
@@ -101,22 +99,38 @@ static bool split_bits(struct bytes *network, bool *given, unsigned *bits)
     size_t before = (size_t)(slash - (const char *)network->at);
     struct bytes number = {slash + 1, network->len - before - 1};
     network->len = before;
-    return take_number(&number, 10, 3, V6_BYTES * 8, bits) && number.len == 0;
+    return take_number(&number, 10, 3, ADDRESS_V6_BYTES * 8, bits) && number.len == 0;
+}
+
+struct network network_around(const struct network *address, unsigned bits)
+{
+    struct network network = {.len = address->len, .bits = (uint8_t)bits};
+    memcpy(network.address, address->address, bits / 8);
+    if (bits % 8 != 0)
+        network.address[bits / 8] = (uint8_t)(address->address[bits / 8] & 0xff00 >> bits % 8);
+    return network;
+}
+
+bool network_parse(struct bytes text, struct network *network)
+{
+    struct network address = {0};
+    unsigned bits = 0;
+    bool given;
+    if (!split_bits(&text, &given, &bits))
+        return false;
+    address.len = (uint8_t)parse(text, address.address);
+    if (address.len == 0 || bits > address.len * 8u)
+        return false;
+    *network = network_around(&address, given ? bits : address.len * 8u);
+    return true;
 }
 
 bool address_within(struct bytes address, struct bytes network)
 {
-    uint8_t a[V6_BYTES], b[V6_BYTES];
-    unsigned bits = 0;
-    bool given;
-    if (!split_bits(&network, &given, &bits))
+    struct network inner = {0}, outer;
+    inner.len = (uint8_t)parse(address, inner.address);
+    if (!network_parse(network, &outer) || inner.len != outer.len)
         return false;
-    size_t len = parse(network, b);
-    if (len == 0 || parse(address, a) != len || bits > len * 8)
-        return false;
-    if (!given)
-        bits = (unsigned)len * 8;
-    if (memcmp(a, b, bits / 8) != 0)
-        return false;
-    return bits % 8 == 0 || (a[bits / 8] ^ b[bits / 8]) >> (8 - bits % 8) == 0;
+    inner = network_around(&inner, outer.bits);
+    return memcmp(inner.address, outer.address, sizeof inner.address) == 0;
 }

@@ -6,16 +6,31 @@
 #include "proto/base/memory.h"
 #include "replica/state/base/hash.h"
 
+static size_t index_offset(size_t len)
+{
+    return (len + sizeof(uint32_t)) / sizeof(uint32_t) * sizeof(uint32_t);
+}
+
+struct blob *blob_new_with_index(struct bytes bytes, size_t index_bytes)
+{
+    if (bytes.len == 0)
+        return NULL;
+    struct blob *blob = mem_new(sizeof *blob + index_offset(bytes.len) + index_bytes);
+    blob->refs = 1;
+    blob->len = (uint32_t)bytes.len;
+    blob->hash = hash_bytes(bytes.at, bytes.len, 0);
+    memcpy(blob->bytes, bytes.at, bytes.len);
+    return blob;
+}
+
 struct blob *blob_new(const void *at, size_t len)
 {
-    if (len == 0)
-        return NULL;
-    struct blob *blob = mem_new(sizeof *blob + len + 1);
-    blob->refs = 1;
-    blob->len = (uint32_t)len;
-    blob->hash = hash_bytes(at, len, 0);
-    memcpy(blob->bytes, at, len);
-    return blob;
+    return blob_new_with_index((struct bytes){at, len}, 0);
+}
+
+void *blob_index(const struct blob *blob)
+{
+    return (void *)(uintptr_t)(blob->bytes + index_offset(blob->len));
 }
 
 struct blob *blob_ref(struct blob *blob)

@@ -14,6 +14,9 @@ struct blob {
 
 /* A copy with one count, the caller's; NULL if len is 0. */
 struct blob *blob_new(const void *at, size_t len);
+/* The same with `index_bytes` of zeroed memory, which blob_index returns. That memory is aligned for a uint32_t. */
+struct blob *blob_new_with_index(struct bytes bytes, size_t index_bytes);
+void *blob_index(const struct blob *blob);
 struct blob *blob_ref(struct blob *blob);
 void blob_unref(struct blob *blob);
 struct bytes blob_bytes(const struct blob *blob); /* NUL-terminated; "" if NULL */

@@ -1,4 +1,5 @@
 /* record_read.c - records of a snapshot back into znodes and sessions. Nothing in them is trusted. */
+#include "replica/state/base/acl_index.h"
 #include "replica/state/record.h"
 
 #include <stdlib.h>
@@ -81,10 +82,9 @@ static void get_directory(struct reader *in, struct directory_attr *directory)
         directory->policy = blob_new(policy.at, policy.len);
 }
 
-/* A blob of what came, if it is what the head said. */
-static struct blob *get_blob(struct reader *in, struct bytes bytes, uint64_t hash)
+/* Returns the blob, and marks the input as bad unless the blob has the hash that the record's head gave. */
+static struct blob *check_blob(struct reader *in, struct blob *blob, uint64_t hash)
 {
-    struct blob *blob = blob_new(bytes.at, bytes.len);
     in->bad |= hash != (blob == NULL ? 0 : blob->hash);
     return blob;
 }
@@ -107,9 +107,9 @@ static void get_tail(struct reader *in, struct node *node, const struct tail *ta
     if (in->bad)
         return;
     if (xattrs.len > 0)
-        node->more->attr.xattrs = get_blob(in, xattrs, tail->xattrs_hash);
+        node->more->attr.xattrs = check_blob(in, blob_new(xattrs.at, xattrs.len), tail->xattrs_hash);
     if (acl.len > 0)
-        node->more->attr.acl = get_blob(in, acl, tail->acl_hash);
+        node->more->attr.acl = check_blob(in, acl_blob_new(acl), tail->acl_hash);
     if (tail->absent)
         node->attr.data = data_absent(tail->data_len, tail->data_hash);
     else if (tail->blank)
@@ -302,7 +302,7 @@ int record_read_session(struct bytes from, struct state *state)
     memcpy(info.host, host.at, host.len);
     info.client = client;
     struct session *session = session_new(state, &info);
-    session->ids = get_blob(&in, ids, ids_hash);
+    session->ids = check_blob(&in, ids_blob_new(ids), ids_hash);
     read_results(&in, session, results);
     return in.bad || in.left > 0 ? ERR_CORRUPT : ERR_OK;
 }
