@@ -1,0 +1,100 @@
+#include "fs/client/server_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
+
+static const char marker[] = "# pactfs rewrites this file when the members change. Delete this line to stop that.\n";
+
+/* Joins the lines into one comma-separated list, in place, and leaves out the comments. */
+static void join_lines(char *text)
+{
+    char *to = text, *rest = NULL;
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        line += strspn(line, " \t");
+        const size_t len = strlen(line);
+        if (len == 0 || *line == '#')
+            continue;
+        if (to != text)
+            *to++ = ',';
+        memmove(to, line, len);
+        to += len;
+    }
+    *to = '\0';
+}
+
+static int read_content(const char *path, char *content, size_t cap, char *text, size_t text_len)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return error_say(ERR_NO_NODE, text, text_len, "%s: %s", path, strerror(errno));
+    size_t len = fread(content, 1, cap - 1, file);
+    const int error = ferror(file) ? errno : 0;
+    fclose(file);
+    if (error != 0)
+        return error_say(ERR_IO, text, text_len, "%s: %s", path, strerror(error));
+    const char *wrong = len == cap - 1 ? "the list of servers is too long" : text_clean(content, &len);
+    return wrong == NULL ? ERR_OK : error_say(ERR_INVALID, text, text_len, "%s: %s", path, wrong);
+}
+
+int server_file_read(const char *path, char *list, size_t cap, char *text, size_t text_len)
+{
+    const int code = read_content(path, list, cap, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    join_lines(list);
+    text_tighten(list, ",");
+    return *list != '\0' ? ERR_OK : error_say(ERR_INVALID, text, text_len, "%s names no server", path);
+}
+
+char *server_file_format(const char *list)
+{
+    char *content = mem_format("%s%s\n", marker, list);
+    for (char *comma = content + strlen(marker); (comma = strchr(comma, ',')) != NULL;)
+        *comma = '\n';
+    return content;
+}
+
+/* Returns false and sets errno on failure. The temporary name is unique, because several mounts share one file. */
+static bool replace_file(const char *path, const char *content)
+{
+    struct stat old;
+    const size_t len = strlen(content);
+    char *temporary = mem_format("%s.XXXXXX", path);
+    const int fd = stat(path, &old) == 0 ? mkostemp(temporary, O_CLOEXEC) : -1;
+    if (fd >= 0)
+        errno = ENOSPC; /* A short write sets no errno. */
+    const bool is_replaced = fd >= 0 && write(fd, content, len) == (ssize_t)len &&
+                             fchmod(fd, old.st_mode & ACCESSPERMS) == 0 && fsync(fd) == 0 &&
+                             rename(temporary, path) == 0;
+    const int error = errno;
+    if (fd >= 0 && !is_replaced)
+        unlink(temporary);
+    if (fd >= 0)
+        close(fd);
+    free(temporary);
+    errno = error;
+    return is_replaced;
+}
+
+int server_file_update(const char *path, const char *list, char *text, size_t text_len)
+{
+    char old[LIMIT_ENSEMBLE_BYTES] = "";
+    if (*list == '\0' || read_content(path, old, sizeof old, text, text_len) != ERR_OK ||
+        strncmp(old, marker, strlen(marker)) != 0)
+        return ERR_OK;
+    char *content = server_file_format(list);
+    int code = ERR_OK;
+    if (strcmp(old, content) != 0 && !replace_file(path, content))
+        code = error_say(ERR_IO, text, text_len, "cannot update %s: %s", path, strerror(errno));
+    free(content);
+    return code;
+}
