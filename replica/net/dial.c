@@ -85,7 +85,7 @@ int dial_open(const char *address, const struct link_keys *keys, const struct li
     dial->link = link_new(LINK_CLIENT, keys,
                           &(struct link_events){dial, on_dial_send, on_dial_up, on_dial_down, on_dial_message, NULL});
     if (dial->link == NULL) {
-        snprintf(text, text_len, "%s: no memory", address);
+        snprintf(text, text_len, "%s: out of memory", address);
         err = ERR_TOO_MANY;
         goto no_link;
     }

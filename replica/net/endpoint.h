@@ -21,7 +21,7 @@ struct endpoint {
     struct endpoint_socket socket;
     struct address at;
     bool connects;     /* false while the name has no address */
-    bool has_others;   /* the host has further addresses */
+    bool has_others;   /* The host has more than one address. */
     uint64_t refusals; /* the socket's count when it was last read */
 };
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "replica/net/doorman.h"
+#include "replica/net/connection_limit.h"
 #include "replica/net/socket.h"
 
 struct mailbox {
@@ -14,7 +14,7 @@ struct mailbox {
     uint16_t number;
     struct addresses bound;
     int endpoints[RESOLVER_PLACES]; /* nanomsg's, one for each of `bound`; -1: to be bound again */
-    struct doorman *doorman;        /* NULL: /proc is missing */
+    struct limiter *limiter;        /* NULL: /proc is missing */
     uint8_t message[MAILBOX_MESSAGE_BYTES];
 };
 
@@ -74,7 +74,7 @@ int mailbox_open(const char *address, struct mailbox **to, char *text, size_t te
 {
     struct mailbox *mailbox = calloc(1, sizeof *mailbox);
     if (mailbox == NULL)
-        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
+        return error_say(ERR_TOO_MANY, text, text_len, "out of memory");
     int err = socket_open_pull(MAILBOX_MESSAGE_BYTES, &mailbox->socket, text, text_len);
     if (err != ERR_OK) {
         free(mailbox);
@@ -85,8 +85,8 @@ int mailbox_open(const char *address, struct mailbox **to, char *text, size_t te
         mailbox_close(mailbox);
         return err;
     }
-    mailbox->doorman = doorman_new(&mailbox->bound);
-    if (mailbox->doorman == NULL)
+    mailbox->limiter = limiter_new(&mailbox->bound);
+    if (mailbox->limiter == NULL)
         snprintf(text, text_len, "cannot read /proc/self/fd: idle connections to %s will not be ended", address);
     mailbox_tend(mailbox);
     *to = mailbox;
@@ -96,7 +96,7 @@ int mailbox_open(const char *address, struct mailbox **to, char *text, size_t te
 void mailbox_close(struct mailbox *mailbox)
 {
     socket_close(mailbox->socket);
-    doorman_free(mailbox->doorman);
+    limiter_free(mailbox->limiter);
     free(mailbox);
 }
 
@@ -136,14 +136,14 @@ static void bind_again(struct mailbox *mailbox)
         int *endpoint = &mailbox->endpoints[i];
         if (*endpoint < 0 &&
             socket_bind(mailbox->socket, &mailbox->bound.list[i], endpoint, text, sizeof text) == ERR_OK &&
-            mailbox->doorman != NULL)
-            doorman_begin_anew(mailbox->doorman);
+            mailbox->limiter != NULL)
+            limiter_reset(mailbox->limiter);
     }
 }
 
 /* If a connection is reset just after its greeting, nanomsg closes the descriptor but keeps the connection's 4 KiB.
  * Only the end of the listener frees them. The peers lose their connections too, and make new ones within 20 ms. */
-static void unbind_if_clogged(struct mailbox *mailbox)
+static void unbind_if_leaking(struct mailbox *mailbox)
 {
     if (nn_get_statistic(mailbox->socket, NN_STAT_CURRENT_CONNECTIONS) <= MAILBOX_REMEMBERED_MAX)
         return;
@@ -160,8 +160,8 @@ bool mailbox_tend(struct mailbox *mailbox)
     const uint64_t accepted = nn_get_statistic(mailbox->socket, NN_STAT_ACCEPTED_CONNECTIONS);
     /* NN_STAT_ACCEPT_ERRORS is of no use here: nanomsg answers it with the count of errors in binding. */
     const bool failed = nn_get_statistic(mailbox->socket, NN_STAT_CURRENT_EP_ERRORS) > 0;
-    if (mailbox->doorman != NULL && doorman_tend(mailbox->doorman, accepted, failed))
+    if (mailbox->limiter != NULL && limiter_run(mailbox->limiter, accepted, failed))
         return true;
-    unbind_if_clogged(mailbox);
+    unbind_if_leaking(mailbox);
     return false;
 }

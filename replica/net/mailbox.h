@@ -1,5 +1,5 @@
 /* mailbox.h - the NN_PULL socket on which a replica receives from all its peers. nanomsg accepts the connections and
- * reads them; doorman.h bounds how many there are. One thread. */
+ * reads them; connection_limit.h bounds how many there are. One thread. */
 #ifndef PACT_MAILBOX_H
 #define PACT_MAILBOX_H
 

@@ -50,7 +50,7 @@ int mesh_open(const struct mesh_options *options, const struct mesh_events *even
     *text = '\0';
     if (options->keys.present && !options->keys.replica)
         return error_say(ERR_BAD_KEY, text, text_len,
-                         "a mount's key opens no link between replicas: replica.key is needed");
+                         "replicas cannot connect to each other with a mount's key: replica.key is needed");
     struct mesh *mesh = calloc(1, sizeof *mesh);
     if (mesh == NULL)
         return error_say(ERR_TOO_MANY, text, text_len, "no memory");

@@ -37,7 +37,7 @@ int sp_open(enum sp_role role, struct sp **to, char *text, size_t text_len)
         sp->buffer = malloc(SP_READ_BYTES + SP_LENGTH_BYTES + SP_MESSAGE_BYTES);
     if (sp == NULL || sp->buffer == NULL) {
         free(sp);
-        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
+        return error_say(ERR_TOO_MANY, text, text_len, "out of memory");
     }
     sp->role = role;
     sp->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -150,16 +150,16 @@ int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, 
  * Makes room for one more connection by closing the oldest one that carries no link. A few such connections are always
  * allowed, or two handshakes at a full port would close each other. Returns whether a connection was closed.
  */
-static bool drop_stranger(struct sp *sp)
+static bool drop_unauthenticated(struct sp *sp)
 {
     struct connection *oldest = NULL;
-    size_t strangers = 0;
+    size_t unauthenticated = 0;
     if (HASH_COUNT(sp->connections) < descriptors_for_mounts())
         return false;
-    for (struct connection *at = sp->connections; at != NULL && strangers < SP_STRANGERS; at = at->hh.next)
-        if (at->links == 0 && !at->dropped && strangers++ == 0)
+    for (struct connection *at = sp->connections; at != NULL && unauthenticated < SP_UNAUTHENTICATED; at = at->hh.next)
+        if (at->links == 0 && !at->dropped && unauthenticated++ == 0)
             oldest = at;
-    if (strangers < SP_STRANGERS)
+    if (unauthenticated < SP_UNAUTHENTICATED)
         return false;
     oldest->dropped = true;
     shutdown(oldest->fd, SHUT_RDWR);
@@ -175,7 +175,7 @@ void sp_count_link(struct sp *sp, const struct route *route, bool up)
 }
 
 /* Uses the spare descriptor to accept and close a connection. Otherwise the listener would stay readable for ever. */
-static void turn_away(struct sp *sp, int listener)
+static void reject_connection(struct sp *sp, int listener)
 {
     close(sp->spare);
     const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
@@ -185,7 +185,7 @@ static void turn_away(struct sp *sp, int listener)
 }
 
 /* Only this process may connect to an inproc address. */
-static bool is_welcome(int fd)
+static bool may_connect(int fd)
 {
     struct ucred peer;
     socklen_t len = sizeof peer;
@@ -211,11 +211,11 @@ static bool accept_one(struct sp *sp, int listener)
 {
     const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd < 0 && (errno == EMFILE || errno == ENFILE))
-        turn_away(sp, listener);
+        reject_connection(sp, listener);
     if (fd < 0)
         return false;
-    const bool dropped = drop_stranger(sp);
-    struct connection *connection = is_welcome(fd) ? add_connection(sp, fd, CONNECTION_GREETING) : NULL;
+    const bool dropped = drop_unauthenticated(sp);
+    struct connection *connection = may_connect(fd) ? add_connection(sp, fd, CONNECTION_GREETING) : NULL;
     if (connection == NULL)
         close(fd);
     else

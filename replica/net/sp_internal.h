@@ -12,7 +12,7 @@ enum {
     SP_LENGTH_BYTES = 8,
     SP_MESSAGE_BYTES = LIMIT_FRAME_BYTES + ROUTE_BYTES, /* a longer one ends its connection */
     SP_READ_BYTES = 64 * 1024,                          /* taken from one connection before others have their turn */
-    SP_STRANGERS = 8,                                   /* connections without a link that even a full port keeps */
+    SP_UNAUTHENTICATED = 8,                             /* connections without a link that even a full port keeps */
     SP_READY = 64,                                      /* the most events from one epoll_wait */
     SP_UNSENT_BYTES = 1024 * 1024,                      /* far more than the credit of a link */
 };

@@ -31,7 +31,7 @@ struct memory_watch {
     int stop_fd; /* an eventfd; -1: none */
     pthread_mutex_t lock;
     struct process_memory limit; /* under the lock; only the thread changes it */
-    bool is_short;               /* the thread's own */
+    bool is_short;               /* Only the thread uses it. */
 };
 
 /* The allocator has set errno, and abort() leaves it alone. This also covers libraries that abort by themselves.
@@ -52,7 +52,7 @@ static void explain_aborts(void)
         sigaction(SIGABRT, &action, NULL);
 }
 
-/* Returns how many milliseconds may pass until the next look. */
+/* Returns how many milliseconds may pass until the next check. */
 static uint64_t look_at_use(struct memory_watch *watch)
 {
     char used_text[SIZE_TEXT_BYTES], limit_text[SIZE_TEXT_BYTES];
@@ -87,7 +87,7 @@ static void *watch_memory(void *arg)
         errno = 0;
         const struct process_memory limit = process_memory_limit("");
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM)
-            continue; /* A file that could not be opened is no limit that was lifted. */
+            continue; /* A file that cannot be opened does not mean that the limit was lifted. */
         pthread_mutex_lock(&watch->lock);
         watch->limit = limit;
         pthread_mutex_unlock(&watch->lock);

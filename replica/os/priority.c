@@ -23,13 +23,13 @@ struct attr {
     uint64_t runtime, deadline, period;
 };
 
-static _Thread_local bool is_back;
+static _Thread_local bool is_lowered;
 static _Thread_local int before;
 static _Thread_local uint64_t next_ns; /* when the thread next yields */
 
 /* Returns whether the thread could restore its priority. The only way to know is to try: raising it by one step needs
  * the same permission. */
-static bool may_return(void)
+static bool may_restore(void)
 {
     before = getpriority(PRIO_PROCESS, 0);
     return before > -20 && setpriority(PRIO_PROCESS, 0, before - 1) == 0;
@@ -45,16 +45,16 @@ static bool set(int nice, uint64_t slice_ns)
 
 void priority_stand_back(int steps)
 {
-    if (is_back || !may_return())
+    if (is_lowered || !may_restore())
         return;
-    is_back = set(before + steps, SLICE_NS);
+    is_lowered = set(before + steps, SLICE_NS);
 }
 
 /* A yield gives up the rest of the slice, which at a low weight lets others run for a second. */
 void priority_give_way(void)
 {
-    uint64_t from_ns = is_back ? uv_hrtime() : 0;
-    if (!is_back || from_ns < next_ns)
+    uint64_t from_ns = is_lowered ? uv_hrtime() : 0;
+    if (!is_lowered || from_ns < next_ns)
         return;
     sched_yield();
     uint64_t now_ns = uv_hrtime(), waited_ns = now_ns - from_ns;
@@ -63,6 +63,6 @@ void priority_give_way(void)
 
 void priority_come_forward(void)
 {
-    if (is_back)
-        is_back = !set(before, 0);
+    if (is_lowered)
+        is_lowered = !set(before, 0);
 }

@@ -72,7 +72,7 @@ static FILE *open_below(const char *directory, const char *name)
     return len < 0 || (size_t)len >= sizeof path ? NULL : fopen(path, "re");
 }
 
-/* Returns the number behind the first `label` that begins a line, or 0 if there is none, as for the word "max". */
+/* Returns the number after the first `label` that begins a line, or 0 if there is none, as for the word "max". */
 static uint64_t read_labelled(const char *directory, const char *name, const char *label)
 {
     char line[256];
@@ -88,7 +88,7 @@ static uint64_t read_labelled(const char *directory, const char *name, const cha
 
 /* --- cgroups --- */
 
-/* Returns whether a list with commas has this word. An empty list has the empty word. */
+/* Returns whether a comma-separated list has this word. An empty list has the empty word. */
 static bool lists_word(char *list, const char *word)
 {
     for (const char *item; (item = strsep(&list, ",")) != NULL;)

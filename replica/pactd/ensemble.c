@@ -44,7 +44,7 @@ static bool parse_member(char *part, struct member *member)
     return true;
 }
 
-/* A port that two listeners would need; 0: none. A port 0 is one that is free, and no clash. */
+/* Returns a port that both members would listen on, or 0. Port 0 means any free port, so it never conflicts. */
 static uint16_t shared_port(const struct member *a, const struct member *b)
 {
     const uint16_t ports[] = {a->peer_port, a->client_port};
@@ -56,7 +56,7 @@ static uint16_t shared_port(const struct member *a, const struct member *b)
     return 0;
 }
 
-/* Whether the last of `count` members can be one beside the others. */
+/* Checks that the last of `count` members does not conflict with itself or with the others. */
 static int check_last(const struct member *members, size_t count, char *text, size_t text_len)
 {
     const struct member *last = &members[count - 1];

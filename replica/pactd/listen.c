@@ -55,7 +55,7 @@ void listen_choose(struct options *options, char *note, size_t note_len)
 {
     const char *host = options->self->host;
     *note = '\0';
-    if (options->listen_told) {
+    if (options->listen_given) {
         snprintf(note, note_len, "listens at %s, its peers know it as %s", options->listen, host);
     } else if (!options->keys.present) {
         return;

@@ -45,7 +45,7 @@ static int serve(struct replica *replica)
     /* Readiness cannot depend on a leader, or the first member's start would wait for the other hosts. */
     service_notify("READY=1");
     int code = replica_run(replica);
-    signals_mask_end(SIG_BLOCK); /* a second signal has nothing left to stop */
+    signals_mask_end(SIG_BLOCK); /* A second signal has nothing left to stop. */
     serving = NULL;
     replica_free(replica);
     return code;
@@ -69,7 +69,7 @@ static int serve_again(const struct replica_options *options)
     int code = ERR_NO_SPACE;
     again.needs_space = true;
     read_keys_again(&again);
-    report(REPORT_ERROR, "the disk is full: the replica begins anew when there is space");
+    report(REPORT_ERROR, "the disk is full: the replica has stopped, and begins anew when there is space");
     signals_mask_end(SIG_UNBLOCK);
     while (code == ERR_NO_SPACE) {
         sleep(1);
@@ -79,6 +79,51 @@ static int serve_again(const struct replica_options *options)
         return serve(replica);
     report(REPORT_ERROR, "%s", text);
     return code;
+}
+
+/* The arrays to which a struct replica_options points. */
+struct lists {
+    const char *address;
+    struct replica_member members[ENSEMBLE_MAX];
+};
+
+/* The result borrows from both arguments. */
+static struct replica_options to_replica_options(const struct options *options, struct lists *lists)
+{
+    lists->address = options->listen;
+    for (size_t i = 0; i < options->member_count; i++)
+        lists->members[i] =
+            (struct replica_member){options->members[i].id, options->addresses[i], options->peer_addresses[i]};
+    return (struct replica_options){
+        .id = options->id,
+        .data = options->data,
+        .addresses = &lists->address,
+        .address_count = 1,
+        .peer_address = options->peer_listen,
+        .members = lists->members,
+        .member_count = options->member_count,
+        .state_version_max = options->state_version_max,
+        .silence_ms = options->silence_ms,
+        .first_epoch = options->first_epoch,
+        .adopt = options->adopt,
+        .recover = options->recover,
+        .recover_stays = options->recover_stays,
+        .restore = options->restore,
+        .snapshot_every_entries = options->snapshot_every,
+        .history = options->history,
+        .keys = options->keys,
+        .key_file = options->key_file,
+        .zookeeper = {.address = *options->zookeeper ? options->zookeeper : NULL,
+                      .tls_address = *options->zookeeper_tls ? options->zookeeper_tls : NULL,
+                      .tls = options->tls,
+                      .super = *options->zookeeper_super ? options->zookeeper_super : NULL,
+                      .as = options->zookeeper_as,
+                      .timeout_min_ms = options->zookeeper_min_ms,
+                      .timeout_max_ms = options->zookeeper_max_ms},
+        .http = *options->http ? options->http : NULL,
+        .http_locks = options->http_locks,
+        .watches_memory = true,
+        .log_level = options->log_level};
 }
 
 static int confirm(const struct options *options)
@@ -106,40 +151,8 @@ int main(int argc, char **argv)
         return confirm(&options);
     handle_signals();
     listen_choose(&options, note, sizeof note);
-    const char *const addresses[] = {options.listen};
-    struct replica_member members[ENSEMBLE_MAX];
-    for (size_t i = 0; i < options.member_count; i++)
-        members[i] = (struct replica_member){options.members[i].id, options.addresses[i], options.peer_addresses[i]};
-    const struct replica_options opening = {
-        .id = options.id,
-        .data = options.data,
-        .addresses = addresses,
-        .address_count = 1,
-        .peer_address = options.peer_listen,
-        .members = members,
-        .member_count = options.member_count,
-        .state_version_max = options.state_version_max,
-        .silence_ms = options.silence_ms,
-        .first_epoch = options.first_epoch,
-        .adopt = options.adopt,
-        .recover = options.recover,
-        .recover_stays = options.recover_stays,
-        .restore = options.restore,
-        .snapshot_every_entries = options.snapshot_every,
-        .history = options.history,
-        .keys = options.keys,
-        .key_file = options.key_file,
-        .zookeeper = {.address = *options.zookeeper ? options.zookeeper : NULL,
-                      .tls_address = *options.zookeeper_tls ? options.zookeeper_tls : NULL,
-                      .tls = options.tls,
-                      .super = *options.zookeeper_super ? options.zookeeper_super : NULL,
-                      .as = options.zookeeper_as,
-                      .timeout_min_ms = options.zookeeper_min_ms,
-                      .timeout_max_ms = options.zookeeper_max_ms},
-        .http = *options.http ? options.http : NULL,
-        .http_locks = options.http_locks,
-        .watches_memory = true,
-        .log_level = options.log_level};
+    struct lists lists;
+    const struct replica_options opening = to_replica_options(&options, &lists);
     int code = replica_open(&opening, &replica, text, sizeof text);
     if (code != ERR_OK) {
         stderr_line("pactd", "%s", *text ? text : error_text(code));

@@ -34,7 +34,7 @@ static void take_ensemble(const struct raw *raw, struct options *options)
         if (member->id == options->id)
             options->self = member;
         if (options->member_count > 1 && member->peer_port == 0)
-            value_error("ensemble", "member %u needs a port for its peers", member->id);
+            value_error("ensemble", "member %u needs a port for its peers: PEERPORT cannot be 0", member->id);
         snprintf(options->addresses[i], sizeof options->addresses[i], "%s:%u", member->host, member->client_port);
         snprintf(options->peer_addresses[i], sizeof options->peer_addresses[i], "%s:%u", member->host,
                  member->peer_port);
@@ -49,7 +49,7 @@ static void take_listen(const struct raw *raw, struct options *options)
     if (!host_parse(raw->listen ? raw->listen : options->self->host, host))
         value_error("listen", "not a host: %s", raw->listen);
     listen_at(options, host);
-    options->listen_told = raw->listen != NULL;
+    options->listen_given = raw->listen != NULL;
 }
 
 static void take_key(const struct raw *raw, struct options *options)
@@ -65,7 +65,7 @@ static void take_key(const struct raw *raw, struct options *options)
     if (keys_read(raw->key, &options->keys, text, sizeof text) != ERR_OK)
         value_error("key", "%s", text);
     if (!options->keys.replica)
-        value_error("key", "%s is the key of mounts; a replica needs replica.key", raw->key);
+        value_error("key", "%s is a key for mounts; a replica needs replica.key", raw->key);
     options->key_file = raw->key;
 }
 
@@ -81,7 +81,7 @@ static void take_http(const struct raw *raw, struct options *options)
 {
     options->http_locks = take_flag("http-locks", raw->http_locks);
     if (options->http_locks && !raw->http)
-        value_error("http-locks", "it is for the page of --http, which is missing");
+        value_error("http-locks", "it applies to the status page of --http, which is missing");
     if (raw->http && !address_complete(raw->http, "127.0.0.1", options->http, sizeof options->http))
         value_error("http", "not [HOST:]PORT: %s", raw->http);
 }

@@ -41,7 +41,7 @@ struct options {
     char http[HOST_PORT_BYTES];                  /* HOST:PORT for monitoring; empty: none */
     bool http_locks;                             /* its page shows who holds which locks */
     uint32_t first_epoch;                        /* 0 if not given */
-    bool listen_told;                            /* --listen was given. */
+    bool listen_given;                           /* --listen was given. */
     bool adopt, recover;
     bool recover_stays; /* `recover` is not on the command line */
     struct replica_history history;

@@ -21,8 +21,8 @@ static bool is_replica_file(const char *name)
            snapshot_name_parse(name, &number);
 }
 
-/* The user can put links into the directory, so only a regular file that has no other name is given away. */
-static void give_file(int directory, const char *name, const struct stat *owner)
+/* The user can put links into the directory, so only a regular file that has no other name is transferred. */
+static void transfer_file(int directory, const char *name, const struct stat *owner)
 {
     struct stat file;
     const int fd = openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -34,21 +34,21 @@ static void give_file(int directory, const char *name, const struct stat *owner)
     close(fd);
 }
 
-/* A directory that is root's is given away too, unless its name is a symbolic link. */
-static void give_files(const char *directory, const struct stat *owner, bool is_roots)
+/* A directory that is root's is transferred too, unless its name is a symbolic link. */
+static void transfer_files(const char *directory, const struct stat *owner, bool owned_by_root)
 {
-    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC | (is_roots ? O_NOFOLLOW : 0));
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC | (owned_by_root ? O_NOFOLLOW : 0));
     DIR *list = fd >= 0 ? fdopendir(fd) : NULL;
     if (!list) {
         if (fd >= 0)
             close(fd);
         return;
     }
-    if (is_roots && fchown(fd, owner->st_uid, owner->st_gid) != 0)
+    if (owned_by_root && fchown(fd, owner->st_uid, owner->st_gid) != 0)
         perror(directory);
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;)
         if (is_replica_file(entry->d_name))
-            give_file(fd, entry->d_name, owner);
+            transfer_file(fd, entry->d_name, owner);
     closedir(list);
 }
 
@@ -82,9 +82,9 @@ void owner_take(const char *directory, bool repairs)
     struct stat owner;
     if (geteuid() != 0)
         return;
-    const bool is_roots = stat(directory, &owner) != 0 || owner.st_uid == 0;
-    if (is_roots && (!repairs || !stat_above(directory, &owner) || owner.st_uid == 0))
+    const bool owned_by_root = stat(directory, &owner) != 0 || owner.st_uid == 0;
+    if (owned_by_root && (!repairs || !stat_above(directory, &owner) || owner.st_uid == 0))
         return;
-    give_files(directory, &owner, is_roots);
+    transfer_files(directory, &owner, owned_by_root);
     create_files_as(&owner);
 }

@@ -4,11 +4,11 @@
 
 #include <stdbool.h>
 
-/* If root runs the process and the directory belongs to another user, makes that user the owner of the files that the
- * process creates from now on, and of the replica's files that root has copied there. With `repairs`, a directory that
- * is missing or root's goes to the owner of the directory above it.
+/* Acts only if root runs the process and the directory belongs to another user. That user then owns the files that the
+ * process creates, and the replica's files that root has copied there. With `repairs`, a directory that is missing or
+ * belongs to root is given to the owner of its parent directory.
  *
- * It must run before any thread starts, and before privileges_shed. What the system refuses stays as it is. */
+ * It must run before any thread starts, and before privileges_shed. Changes that the system refuses are skipped. */
 void owner_take(const char *directory, bool repairs);
 
 #endif

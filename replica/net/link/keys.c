@@ -166,7 +166,7 @@ static int generate(const char *directory, const char *older, char *text, size_t
     uint8_t seed[LINK_KEY_BYTES];
     struct link_keys keys;
     if (sodium_init() < 0)
-        return fail_key(ERR_IO, directory, "no random numbers", text, text_len);
+        return fail_key(ERR_IO, directory, "no source of random numbers is available", text, text_len);
     if (snprintf(replica, sizeof replica, "%s/replica.key", directory) >= (int)sizeof replica)
         return fail_key(ERR_NAME_TOO_LONG, directory, "the path is too long", text, text_len);
     snprintf(mount, sizeof mount, "%s/mount.key", directory);
@@ -203,7 +203,7 @@ int keys_make(const char *path, const struct link_keys *known, uint8_t public_ke
     char content[FILE_BYTES], first[HEX_BYTES + 1], second[HEX_BYTES + 1];
     uint8_t secret[LINK_KEY_BYTES];
     if (sodium_init() < 0)
-        return fail_key(ERR_IO, path, "no random numbers", text, text_len);
+        return fail_key(ERR_IO, path, "no source of random numbers is available", text, text_len);
     randombytes_buf(secret, sizeof secret);
     crypto_scalarmult_base(public_key, secret);
     sodium_bin2hex(first, sizeof first, secret, sizeof secret);
@@ -325,7 +325,7 @@ int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_
 {
     char content[FILE_BYTES];
     if (sodium_init() < 0)
-        return fail_key(ERR_IO, path, "no random numbers", text, text_len);
+        return fail_key(ERR_IO, path, "no source of random numbers is available", text, text_len);
     int err = read_file(path, content, text, text_len);
     if (err == ERR_OK && keys_parse(content, keys) != ERR_OK)
         err = fail_key(ERR_BAD_FORMAT, path, "not a key file of pactfs, or damaged", text, text_len);
@@ -340,7 +340,7 @@ int keys_generate_after(const char *before, const char *directory, char *text, s
     char content[FILE_BYTES], older[HEX_BYTES + 2];
     uint8_t seed[LINK_KEY_BYTES];
     const char *at = content;
-    int err = sodium_init() < 0 ? fail_key(ERR_IO, before, "no random numbers", text, text_len)
+    int err = sodium_init() < 0 ? fail_key(ERR_IO, before, "no source of random numbers is available", text, text_len)
                                 : read_file(before, content, text, text_len);
     if (err == ERR_OK && !(take_text(&at, replica_title) && take_key(&at, seed)))
         err = fail_key(ERR_BAD_FORMAT, before, "not a replica.key, or damaged", text, text_len);

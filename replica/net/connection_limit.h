@@ -1,9 +1,9 @@
 /*
- * doorman.h - limits the connections that nanomsg accepts.
+ * connection_limit.h - limits the connections that nanomsg accepts.
  *
  * nanomsg accepts every connection, keeps it for ever after the protocol's greeting, and spins while it lacks a
- * descriptor for the next. It has no call to close a single connection. The doorman therefore finds nanomsg's sockets
- * among the process's descriptors and shuts some of them down, which nanomsg treats as a hang-up. The doorman never
+ * descriptor for the next. It has no call to close a single connection. The limiter therefore finds nanomsg's sockets
+ * among the process's descriptors and shuts some of them down, which nanomsg treats as a hang-up. The limiter never
  * reads, writes, accepts on or closes those sockets.
  *
  *  1. At most LIMIT_CONNECTIONS are kept, and at most a quarter of the process's descriptors. Beyond that, those that
@@ -12,23 +12,23 @@
  *     for LINK_SILENCE_MS, are shut down.
  *  3. TCP keepalive ends the connections of hosts that have disappeared.
  *
- * Only one thread may use a doorman.
+ * Only one thread may use a limiter.
  */
-#ifndef PACT_DOORMAN_H
-#define PACT_DOORMAN_H
+#ifndef PACT_CONNECTION_LIMIT_H
+#define PACT_CONNECTION_LIMIT_H
 
 #include "replica/net/address.h"
 
-struct doorman;
+struct limiter;
 
-/* `bound` has the addresses at which nanomsg listens, and must outlive the doorman. Returns NULL if /proc/self/fd
+/* `bound` has the addresses at which nanomsg listens, and must outlive the limiter. Returns NULL if /proc/self/fd
  * cannot be opened. */
-struct doorman *doorman_new(const struct addresses *bound);
-void doorman_free(struct doorman *doorman);       /* NULL is allowed. */
-void doorman_begin_anew(struct doorman *doorman); /* Call it when nanomsg has a new listener. */
+struct limiter *limiter_new(const struct addresses *bound);
+void limiter_free(struct limiter *limiter);  /* NULL is allowed. */
+void limiter_reset(struct limiter *limiter); /* Call it when nanomsg has a new listener. */
 
 /* Takes nanomsg's count of accepted connections, and whether its last attempt to accept one failed. Makes no system
  * call unless a rule may apply, and then works for some 2 ms. Returns true if work is left. */
-bool doorman_tend(struct doorman *doorman, uint64_t accepted, bool failed);
+bool limiter_run(struct limiter *limiter, uint64_t accepted, bool failed);
 
 #endif

@@ -1,4 +1,4 @@
-#include "replica/net/doorman.h"
+#include "replica/net/connection_limit.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -21,23 +21,23 @@ enum {
     STATE_LISTEN = 10,
 };
 
-struct guest { /* a connection that nanomsg has accepted */
+struct accepted { /* a connection that nanomsg has accepted */
     int fd;
     uint32_t silent_ms;
 };
 
 /* A sweep is one pass over the process's descriptors. */
-struct doorman {
+struct limiter {
     const struct addresses *bound;
     DIR *descriptors; /* stays open, because a sweep is most needed when no descriptor is free */
     int spare;        /* -1 after it was freed for nanomsg */
-    size_t most;      /* the limit on connections */
+    size_t max;       /* the limit on connections */
     bool sweeping;
     bool first;        /* No sweep has ended since nanomsg began to listen. */
     bool starved;      /* nanomsg lacked a descriptor before this sweep. */
     uint64_t accepted; /* nanomsg's count when the last sweep began */
-    size_t count;      /* of guests that this sweep has found, or that the last one has left */
-    struct guest guests[LIMIT_CONNECTIONS + 1];
+    size_t count;      /* of connections that this sweep has found, or that the last one has left */
+    struct accepted connections[LIMIT_CONNECTIONS + 1];
 };
 
 static int open_spare(void)
@@ -45,30 +45,30 @@ static int open_spare(void)
     return open("/dev/null", O_RDONLY | O_CLOEXEC);
 }
 
-struct doorman *doorman_new(const struct addresses *bound)
+struct limiter *limiter_new(const struct addresses *bound)
 {
     struct rlimit limit = {.rlim_cur = RLIM_INFINITY};
     DIR *descriptors = opendir("/proc/self/fd");
     if (descriptors == NULL)
         return NULL;
     getrlimit(RLIMIT_NOFILE, &limit);
-    struct doorman *doorman = mem_new(sizeof *doorman);
-    doorman->bound = bound;
-    doorman->descriptors = descriptors;
-    doorman->spare = open_spare();
-    doorman->most = (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 4);
-    doorman_begin_anew(doorman);
-    return doorman;
+    struct limiter *limiter = mem_new(sizeof *limiter);
+    limiter->bound = bound;
+    limiter->descriptors = descriptors;
+    limiter->spare = open_spare();
+    limiter->max = (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 4);
+    limiter_reset(limiter);
+    return limiter;
 }
 
-void doorman_free(struct doorman *doorman)
+void limiter_free(struct limiter *limiter)
 {
-    if (doorman == NULL)
+    if (limiter == NULL)
         return;
-    closedir(doorman->descriptors);
-    if (doorman->spare >= 0)
-        close(doorman->spare);
-    free(doorman);
+    closedir(limiter->descriptors);
+    if (limiter->spare >= 0)
+        close(limiter->spare);
+    free(limiter);
 }
 
 /* --- which sockets are nanomsg's --- */
@@ -93,14 +93,14 @@ static bool is_within(const union local_address *local, const struct address *bo
 }
 
 /* Only a listener and the connections that it has accepted have the listener's address. */
-static bool is_at_door(const struct doorman *doorman, int fd)
+static bool has_listener_address(const struct limiter *limiter, int fd)
 {
     union local_address local = {0};
     socklen_t len = sizeof local;
     if (getsockname(fd, &local.any, &len) != 0)
         return false;
-    for (size_t i = 0; i < doorman->bound->count; i++)
-        if (is_within(&local, &doorman->bound->list[i]))
+    for (size_t i = 0; i < limiter->bound->count; i++)
+        if (is_within(&local, &limiter->bound->list[i]))
             return true;
     return false;
 }
@@ -109,71 +109,71 @@ static bool is_at_door(const struct doorman *doorman, int fd)
 
 static int by_silence(const void *one, const void *other)
 {
-    const uint32_t a_ms = ((const struct guest *)one)->silent_ms, b_ms = ((const struct guest *)other)->silent_ms;
+    const uint32_t a_ms = ((const struct accepted *)one)->silent_ms, b_ms = ((const struct accepted *)other)->silent_ms;
     return (a_ms > b_ms) - (a_ms < b_ms);
 }
 
 /* nanomsg may have closed a descriptor since it was found, so each is checked again. */
-static void end_most_silent(struct doorman *doorman)
+static void end_longest_idle(struct limiter *limiter)
 {
-    const size_t keep = doorman->most - doorman->most / 8;
-    if (doorman->count <= keep)
+    const size_t keep = limiter->max - limiter->max / 8;
+    if (limiter->count <= keep)
         return;
-    qsort(doorman->guests, doorman->count, sizeof doorman->guests[0], by_silence);
-    while (doorman->count > keep) {
-        const int fd = doorman->guests[--doorman->count].fd;
-        if (is_at_door(doorman, fd))
+    qsort(limiter->connections, limiter->count, sizeof limiter->connections[0], by_silence);
+    while (limiter->count > keep) {
+        const int fd = limiter->connections[--limiter->count].fd;
+        if (has_listener_address(limiter, fd))
             shutdown(fd, SHUT_RDWR);
     }
 }
 
-static void visit(struct doorman *doorman, int fd)
+static void visit(struct limiter *limiter, int fd)
 {
     struct tcp_info info = {0};
     socklen_t len = sizeof info;
-    if (!is_at_door(doorman, fd) || getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
+    if (!has_listener_address(limiter, fd) || getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
         return;
-    if (doorman->first && (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_ESTABLISHED))
+    if (limiter->first && (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_ESTABLISHED))
         socket_keep_alive(fd); /* Later connections inherit this from their listener. */
     if (info.tcpi_state != STATE_ESTABLISHED)
         return;
     const bool unused = info.tcpi_bytes_received <= GREETING_BYTES || info.tcpi_last_data_recv >= LINK_SILENCE_MS;
-    if (doorman->starved && unused) {
+    if (limiter->starved && unused) {
         shutdown(fd, SHUT_RDWR);
         return;
     }
-    doorman->guests[doorman->count++] = (struct guest){fd, info.tcpi_last_data_recv};
-    if (doorman->count > doorman->most)
-        end_most_silent(doorman);
+    limiter->connections[limiter->count++] = (struct accepted){fd, info.tcpi_last_data_recv};
+    if (limiter->count > limiter->max)
+        end_longest_idle(limiter);
 }
 
 /* Returns whether the sweep goes on. */
-static bool sweep(struct doorman *doorman)
+static bool sweep(struct limiter *limiter)
 {
     for (unsigned i = 0; i < STEP_DESCRIPTORS; i++) {
-        const struct dirent *entry = readdir(doorman->descriptors);
+        const struct dirent *entry = readdir(limiter->descriptors);
         if (entry == NULL) {
-            end_most_silent(doorman); /* The next sweep is then many connections away. */
-            doorman->first = false;
+            end_longest_idle(limiter); /* The next sweep is then many connections away. */
+            limiter->first = false;
             return false;
         }
         if (entry->d_name[0] != '.')
-            visit(doorman, (int)strtol(entry->d_name, NULL, 10));
+            visit(limiter, (int)strtol(entry->d_name, NULL, 10));
     }
     return true;
 }
 
-static void begin_sweep(struct doorman *doorman)
+static void begin_sweep(struct limiter *limiter)
 {
-    doorman->count = 0;
-    doorman->sweeping = true;
-    rewinddir(doorman->descriptors);
+    limiter->count = 0;
+    limiter->sweeping = true;
+    rewinddir(limiter->descriptors);
 }
 
-void doorman_begin_anew(struct doorman *doorman)
+void limiter_reset(struct limiter *limiter)
 {
-    doorman->first = true;
-    begin_sweep(doorman);
+    limiter->first = true;
+    begin_sweep(limiter);
 }
 
 static bool lacks_descriptors(void)
@@ -184,27 +184,27 @@ static bool lacks_descriptors(void)
     return fd < 0 && (errno == EMFILE || errno == ENFILE);
 }
 
-static void begin_sweep_if_due(struct doorman *doorman, uint64_t accepted, bool failed)
+static void begin_sweep_if_due(struct limiter *limiter, uint64_t accepted, bool failed)
 {
-    doorman->starved = failed && lacks_descriptors(); /* The failure may be long past. */
-    if (doorman->starved && doorman->spare >= 0) {
-        close(doorman->spare);
-        doorman->spare = -1;
-    } else if (!doorman->starved && doorman->spare < 0) {
-        doorman->spare = open_spare();
+    limiter->starved = failed && lacks_descriptors(); /* The failure may be long past. */
+    if (limiter->starved && limiter->spare >= 0) {
+        close(limiter->spare);
+        limiter->spare = -1;
+    } else if (!limiter->starved && limiter->spare < 0) {
+        limiter->spare = open_spare();
     }
     /* Connections that have ended since the last sweep still count here. The sweep finds out which are left. */
-    if (!doorman->starved && doorman->count + (accepted - doorman->accepted) <= doorman->most)
+    if (!limiter->starved && limiter->count + (accepted - limiter->accepted) <= limiter->max)
         return;
-    doorman->accepted = accepted;
-    begin_sweep(doorman);
+    limiter->accepted = accepted;
+    begin_sweep(limiter);
 }
 
-bool doorman_tend(struct doorman *doorman, uint64_t accepted, bool failed)
+bool limiter_run(struct limiter *limiter, uint64_t accepted, bool failed)
 {
-    if (!doorman->sweeping)
-        begin_sweep_if_due(doorman, accepted, failed);
-    if (doorman->sweeping)
-        doorman->sweeping = sweep(doorman);
-    return doorman->sweeping;
+    if (!limiter->sweeping)
+        begin_sweep_if_due(limiter, accepted, failed);
+    if (limiter->sweeping)
+        limiter->sweeping = sweep(limiter);
+    return limiter->sweeping;
 }
