@@ -23,7 +23,7 @@ static const char *html_of(const char *text, size_t len, size_t most)
     return room;
 }
 
-static void test_others_text(void **data)
+static void test_untrusted_text(void **data)
 {
     static const struct {
         const char *text, *html;
@@ -49,7 +49,7 @@ static void test_others_text(void **data)
     assert_string_equal(html_of("ab\u00fcf", 5, 3), "ab\u2026"); /* no character is cut in two */
 }
 
-static void test_figures(void **data)
+static void test_numbers(void **data)
 {
     char room[256] = "";
     FILE *to = fmemopen(room, sizeof room, "w");
@@ -117,14 +117,14 @@ static size_t count_of(const char *text, const char *what)
     return count;
 }
 
-static void test_who_waits_comes_first(void **data)
+static void test_awaited_locks_come_first(void **data)
 {
     struct story *story = with_sessions();
     (void)data;
     story_make(story, "a", KIND_FILE);
     story_make(story, "b<i>", KIND_FILE);
     char *none = locks_page(story);
-    assert_non_null(strstr(none, "Nobody holds one."));
+    assert_non_null(strstr(none, "Nobody holds a lock."));
     lock(story, "a", 1, true, "quiet");
     lock(story, "b<i>", 2, true, "<b>");
     lock(story, "b<i>", 3, true, "later");
@@ -158,7 +158,7 @@ static void test_many_locks(void **data)
     char *page = locks_page(story);
     const size_t shown = count_of(page, ">holds") + count_of(page, ">waits");
     assert_non_null(strstr(page, "writer"));
-    assert_non_null(strstr(page, "and 190 more who hold it, 0 more who wait"));
+    assert_non_null(strstr(page, "and 190 more holders, 0 more waiters"));
     assert_int_equal(shown, PAGE_LOCKS);
     snprintf(name, sizeof name, "and %d more: ", FILES + READERS + 1 - PAGE_LOCKS);
     assert_non_null(strstr(page, name));
@@ -191,8 +191,10 @@ static void test_a_deep_path(void **data)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_others_text),           cmocka_unit_test(test_figures),
-        cmocka_unit_test(test_who_waits_comes_first), cmocka_unit_test(test_many_locks),
+        cmocka_unit_test(test_untrusted_text),
+        cmocka_unit_test(test_numbers),
+        cmocka_unit_test(test_awaited_locks_come_first),
+        cmocka_unit_test(test_many_locks),
         cmocka_unit_test(test_a_deep_path),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

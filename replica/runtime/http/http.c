@@ -27,10 +27,10 @@ struct http {
 struct answer {
     const char *path, *type;
     void (*print)(struct http *http, FILE *to);
-    bool (*is_well)(const struct replica *replica); /* NULL if the status is always 200 */
+    bool (*is_ok)(const struct replica *replica); /* NULL if the status is always 200 */
 };
 
-/* Returns whether the replica can go on without intervention. */
+/* Returns whether the replica can continue without an operator's help. */
 static bool is_healthy(const struct replica *replica)
 {
     return replica->failure == ERR_OK && !replica->full;
@@ -98,8 +98,8 @@ static enum MHD_Result answer_request(struct http *http, struct MHD_Connection *
     FILE *to = mem_check(open_memstream(&text, &len));
     answer->print(http, to);
     fclose(to);
-    bool is_well = !answer->is_well || answer->is_well(http->replica);
-    return answer_text(connection, is_well ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, answer->type, text, len);
+    bool is_ok = !answer->is_ok || answer->is_ok(http->replica);
+    return answer_text(connection, is_ok ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, answer->type, text, len);
 }
 
 static enum MHD_Result refuse_request(struct MHD_Connection *connection, unsigned status, const char *why)
@@ -120,11 +120,11 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
         return MHD_YES;
     }
     if (strcmp(method, MHD_HTTP_METHOD_GET) != 0 && strcmp(method, MHD_HTTP_METHOD_HEAD) != 0)
-        return refuse_request(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET and HEAD\n");
+        return refuse_request(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET and HEAD are allowed\n");
     for (size_t i = 0; i < sizeof answers / sizeof *answers; i++)
         if (strcmp(path, answers[i].path) == 0)
             return answer_request(arg, connection, &answers[i]);
-    return refuse_request(connection, MHD_HTTP_NOT_FOUND, "there are /, /metrics, /health and /ready\n");
+    return refuse_request(connection, MHD_HTTP_NOT_FOUND, "not found; the paths are /, /metrics, /health and /ready\n");
 }
 
 /* --- in the loop --- */
@@ -190,7 +190,7 @@ int http_open(struct replica *replica, const char *address, bool locks, char *te
                                     MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS,
                                     MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)HTTP_TIMEOUT_S, MHD_OPTION_END);
     if (!http->daemon) {
-        snprintf(text, text_len, "%s: %s", address, errno ? strerror(errno) : "it cannot be listened to");
+        snprintf(text, text_len, "%s: %s", address, errno ? strerror(errno) : "cannot listen on this address");
         free(http);
         return ERR_IO;
     }

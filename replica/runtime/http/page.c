@@ -4,7 +4,9 @@
 #include <time.h>
 
 #include "replica/runtime/http/html.h"
+#include "replica/runtime/http/metrics.h"
 #include "replica/runtime/http/page_locks.h"
+#include "replica/runtime/http/usage.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/state/base/membership.h"
 
@@ -16,7 +18,7 @@ static void print_bytes(FILE *to, struct bytes text)
 }
 
 /* Returns whether the member is the leader or is synchronised with it. */
-static bool is_well(const struct message_member *member)
+static bool is_in_step(const struct message_member *member)
 {
     return bytes_are(member->role, "leader") || bytes_are(member->role, "follower") ||
            bytes_are(member->role, "observer") || bytes_are(member->role, "learner");
@@ -24,12 +26,12 @@ static bool is_well(const struct message_member *member)
 
 /* --- health --- */
 
-/* Prints a sentence such as "Replica 3 is unreachable. " for each other member that is not healthy. */
-static void print_unwell(const struct message_status *status, FILE *to)
+/* Prints a sentence such as "Replica 3 is unreachable. " for each other member that is not in step. */
+static void print_out_of_step(const struct message_status *status, FILE *to)
 {
     for (size_t i = 0; i < status->member_count; i++) {
         const struct message_member *member = &status->members[i];
-        if (is_well(member) || member->id == status->replica)
+        if (is_in_step(member) || member->id == status->replica)
             continue;
         fprintf(to,
                 bytes_are(member->role, "unknown") ? "The state of replica %" PRIu32 " is " : "Replica %" PRIu32 " is ",
@@ -39,10 +41,10 @@ static void print_unwell(const struct message_status *status, FILE *to)
     }
 }
 
-static bool all_are_well(const struct message_status *status)
+static bool all_are_in_step(const struct message_status *status)
 {
     for (size_t i = 0; i < status->member_count; i++)
-        if (!is_well(&status->members[i]))
+        if (!is_in_step(&status->members[i]))
             return false;
     return true;
 }
@@ -57,20 +59,20 @@ static struct verdict verdict_of(const struct replica *replica, const struct mes
     if (replica->full)
         return (struct verdict){"bad", "! disk full \u2013 ", "This replica's disk is full."};
     if (status->leader == 0)
-        return (struct verdict){"bad", "! no leader \u2013 ", "There is no leader: nothing can be written."};
-    if (!all_are_well(status))
-        return (struct verdict){"poor", "! ", "There is a leader, but not all members are with it."};
+        return (struct verdict){"bad", "! no leader \u2013 ", "There is no leader, so nothing can be written."};
+    if (!all_are_in_step(status))
+        return (struct verdict){"poor", "! ", "There is a leader, but not all members follow it."};
     return (struct verdict){"good", "", "All is well."};
 }
 
-static void print_need(const struct replica *replica, FILE *to)
+static void print_quorum(const struct replica *replica, FILE *to)
 {
     struct membership members;
     uint64_t zxid;
     members_now(replica, &members, &zxid);
     const size_t votes = membership_votes(&members);
     if (votes > 1)
-        fprintf(to, "%zu of the %zu replicas that vote have to be there and reach each other. ", votes / 2 + 1, votes);
+        fprintf(to, "%zu of the %zu voting members must be running and reach each other. ", votes / 2 + 1, votes);
 }
 
 static void print_verdict(const struct replica *replica, const struct message_status *status,
@@ -78,12 +80,13 @@ static void print_verdict(const struct replica *replica, const struct message_st
 {
     fprintf(to, "<p class=\"verdict %s\" role=\"status\"><strong>%s</strong> ", verdict->class, verdict->text);
     if (replica->full)
-        fputs("It serves nobody until there is space, and then goes on by itself. ", to);
+        fputs("The replica resumes automatically when there is space. ", to);
     if (status->leader != 0)
-        fprintf(to, "Replica %" PRIu32 " leads%s. ", status->leader, status->member_count == 1 ? ", and is alone" : "");
+        fprintf(to, "Replica %" PRIu32 " is the %s. ", status->leader,
+                status->member_count == 1 ? "only member" : "leader");
     else if (!replica->full)
-        print_need(replica, to);
-    print_unwell(status, to);
+        print_quorum(replica, to);
+    print_out_of_step(status, to);
     print_bytes(to, status->notice);
     fputs("</p>\n", to);
 }
@@ -93,7 +96,7 @@ static void print_verdict(const struct replica *replica, const struct message_st
 static void print_member(FILE *to, const struct message_member *member, uint32_t self)
 {
     fprintf(to, "<tr%s><td data-is=\"Replica\">%" PRIu32 "%s</td><td data-is=\"Role\">",
-            is_well(member) ? "" : " class=\"unwell\"", member->id,
+            is_in_step(member) ? "" : " class=\"unwell\"", member->id,
             member->id == self ? " <small>this one</small>" : "");
     print_bytes(to, member->role);
     fputs("</td><td data-is=\"Address\">", to);
@@ -133,12 +136,12 @@ static struct page_sample sample(const struct replica *replica)
                                 .syncs_ns = replica->syncs.sum_ns};
 }
 
-static void begin_figure(FILE *to, const char *name)
+static void begin_value(FILE *to, const char *name)
 {
     fprintf(to, "<div><dt>%s</dt><dd>", name);
 }
 
-static void end_figure(FILE *to)
+static void end_value(FILE *to)
 {
     fputs("</dd></div>\n", to);
 }
@@ -147,23 +150,23 @@ static void print_mean(FILE *to, const char *name, uint64_t ns, uint64_t count)
 {
     if (count == 0)
         return;
-    begin_figure(to, name);
+    begin_value(to, name);
     fprintf(to, "%.2f ms", (double)ns / (double)count / 1e6);
-    end_figure(to);
+    end_value(to);
 }
 
 static void print_number(FILE *to, const char *name, uint64_t number)
 {
-    begin_figure(to, name);
+    begin_value(to, name);
     html_print_count(to, number);
-    end_figure(to);
+    end_value(to);
 }
 
 static void print_size(FILE *to, const char *name, uint64_t bytes)
 {
-    begin_figure(to, name);
+    begin_value(to, name);
     html_print_bytes(to, bytes);
-    end_figure(to);
+    end_value(to);
 }
 
 /* Prints the rates. On the first request they cover the replica's whole uptime. */
@@ -180,29 +183,57 @@ static void print_rates(struct page *page, const struct replica *replica, FILE *
     fputs("<h2>Load <small>over the last ", to);
     html_print_time(to, (uint64_t)seconds);
     fputs("</small></h2>\n<dl>\n", to);
-    begin_figure(to, "Changes applied");
+    begin_value(to, "Changes applied");
     fprintf(to, "%.1f per second", (double)(now.applied - before->applied) / seconds);
-    end_figure(to);
+    end_value(to);
     print_mean(to, "Time for a write", now.writes_ns - before->writes_ns, now.writes - before->writes);
     print_mean(to, "Time to sync the log", now.syncs_ns - before->syncs_ns, now.syncs - before->syncs);
     fputs("</dl>\n", to);
 }
 
-static void print_sizes(const struct message_status *status, FILE *to)
+/* Prints a value such as "1.0 GiB of 8.0 GiB", unless the total is unknown. */
+static void print_share(FILE *to, const char *name, uint64_t bytes, uint64_t total_bytes)
 {
+    if (total_bytes == 0)
+        return;
+    begin_value(to, name);
+    html_print_bytes(to, bytes);
+    fputs(" <small>of ", to);
+    html_print_bytes(to, total_bytes);
+    fputs("</small>", to);
+    end_value(to);
+}
+
+static void print_sizes(const struct replica *replica, const struct message_status *status, FILE *to)
+{
+    const struct usage usage = usage_of(replica);
     fputs("<h2>Size</h2>\n<dl>\n", to);
-    print_number(to, "Mounts and clients here", status->mounts);
-    print_number(to, "Sessions in all", status->sessions);
+    print_number(to, "Clients of this replica", status->mounts);
+    print_number(to, "Sessions of the ensemble", status->sessions);
     print_number(to, "Znodes", status->nodes);
-    print_size(to, "Their data", status->data_bytes);
+    print_size(to, "Data in znodes", status->data_bytes);
+    print_share(to, "Size of the tree", status->tree_bytes, status->tree_limit_bytes);
+    if (usage.memory_used_bytes != 0)
+        print_share(to, "Memory in use", usage.memory_used_bytes, usage.memory_limit_bytes);
     print_size(to, "Log on disk", status->log_bytes);
-    begin_figure(to, "Running for");
+    print_share(to, "Free disk", usage.disk_free_bytes, usage.disk_size_bytes);
+    begin_value(to, "Running for");
     html_print_time(to, status->uptime_ms / 1000);
-    end_figure(to);
+    end_value(to);
     fputs("</dl>\n", to);
 }
 
 /* --- the page --- */
+
+static void print_header(const struct replica *replica, FILE *to)
+{
+    char cluster[CLUSTER_TEXT_BYTES];
+    fputs("<header><span><strong>pactfs</strong> " PACT_VERSION "</span>", to);
+    if (*metrics_cluster_text(replica, cluster))
+        fprintf(to, "<span>cluster <code>%s</code></span></header>\n", cluster);
+    else
+        fputs("<span>no cluster yet</span></header>\n", to);
+}
 
 static void print_end(FILE *to, int64_t now_ns)
 {
@@ -210,9 +241,7 @@ static void print_end(FILE *to, int64_t now_ns)
     char text[64];
     struct tm parts;
     strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S UTC", gmtime_r(&now, &parts));
-    fprintf(to,
-            "<footer>As of %s. <a href=\"metrics\">All metrics</a>, for Prometheus. pactfs " PACT_VERSION "</footer>\n",
-            text);
+    fprintf(to, "<footer>As of %s. <a href=\"metrics\">All metrics</a>, for Prometheus.</footer>\n", text);
 }
 
 void page_print(struct page *page, const struct replica *replica, FILE *to)
@@ -225,20 +254,22 @@ void page_print(struct page *page, const struct replica *replica, FILE *to)
     const struct verdict verdict = verdict_of(replica, status);
     fprintf(to,
             "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
-            "<meta name=\"viewport\" content=\"width=device-width\"><title>%sreplica %" PRIu32 "</title>\n"
+            "<meta name=\"viewport\" content=\"width=device-width\"><title>%sreplica %" PRIu32
+            " \u2013 pactfs</title>\n"
             "<noscript><meta http-equiv=\"refresh\" content=\"5\"></noscript>\n"
             "<style>%s</style><script src=\"page.js\" defer></script></head>\n"
             "<body><p id=\"silent\" class=\"verdict bad\" role=\"alert\" hidden></p><main>\n",
             verdict.sign, replica->id, page_style);
+    print_header(replica, to);
     print_verdict(replica, status, &verdict, to);
     fprintf(to, "<h1>Replica %" PRIu32 "</h1>\n", replica->id);
     print_members(status, to);
     if (!replica->serving && !status_was_up_to_date(replica))
-        fputs("<p>This replica has not received the ensemble's tree yet, and serves nobody.</p>\n", to);
+        fputs("<p>This replica has not received the ensemble's tree yet, so it serves no clients.</p>\n", to);
     else if (page->locks)
         page_print_locks(replica->state, now_ns, to);
     print_rates(page, replica, to);
-    print_sizes(status, to);
+    print_sizes(replica, status, to);
     print_end(to, now_ns);
     fputs("</main></body></html>\n", to);
 }

@@ -15,7 +15,7 @@ struct table {
     unsigned looks, shown; /* locks and znodes examined; locks printed */
 };
 
-/* Prints the znode's path. A long path loses its beginning, since the end says more. */
+/* Prints the znode's path. A long path loses its beginning, because its end is more informative. */
 static void print_path(const struct table *table, uint64_t id)
 {
     char room[PATH_BYTES], *from = room + sizeof room;
@@ -82,8 +82,7 @@ static void print_locked(struct table *table, uint64_t id)
         table->shown++;
     }
     if (more[0] + more[1] > 0)
-        fprintf(table->to, "<tr><td colspan=\"6\">and %u more who hold it, %u more who wait</td></tr>\n", more[0],
-                more[1]);
+        fprintf(table->to, "<tr><td colspan=\"6\">and %u more holders, %u more waiters</td></tr>\n", more[0], more[1]);
 }
 
 static void print_all(struct table *table, bool awaited)
@@ -102,7 +101,7 @@ void page_print_locks(const struct state *state, int64_t now_ns, FILE *to)
     const uint64_t all = state_locks(state);
     fputs("<h2>Locks</h2>\n", to);
     if (all == 0) {
-        fputs("<p>Nobody holds one.</p>\n", to);
+        fputs("<p>Nobody holds a lock.</p>\n", to);
         return;
     }
     fputs("<table class=\"locks\"><thead><tr><th>Path</th><th>State</th><th>Host</th><th>PID</th><th>Command</th>"

@@ -8,26 +8,42 @@ get() { curl -sS -m 20 "http://127.0.0.1:$http$1"; }
 status() { curl -sS -m 20 -o /dev/null -w '%{http_code}' "${@:2}" "http://127.0.0.1:$http$1"; }
 metric() { get /metrics | awk -v name="$1" '$1 == name { print $2 }'; }
 
+mkdir "$DATA"
+mount -t tmpfs -o size=64m none "$DATA" || fail "a tmpfs cannot be mounted"
+MOUNT_PIDS[$DATA]='' # It is unmounted at exit.
 start_pactd --http "$http"
 start_mount "$WORK/m"
-check "it is ready" test "$(status /ready)" == 200
-check "and healthy" test "$(status /health)" == 200
+check "the replica is ready" test "$(status /ready)" == 200
+check "the replica is healthy" test "$(status /health)" == 200
 before=$(metric pactfs_write_seconds_count) znodes=$(metric znode_count)
 check "a directory is made" mkdir "$WORK/m/d"
-check "one znode more" test "$(metric znode_count)" == $((znodes + 1))
-check "one write more, at least" test "$(metric pactfs_write_seconds_count)" -gt "$before"
-check "a mount" test "$(metric pactfs_mounts)" == 1
-check "every line is a comment or a figure" eval '! get /metrics |
-    grep -vE "^(# (HELP|TYPE) [a-z_]+ .*|[a-z_]+(\{[a-z]+=\"[^\"]*\"(,[a-z]+=\"[^\"]*\")*\})? [0-9.e+-]+)$"'
+check "the new znode is counted" test "$(metric znode_count)" == $((znodes + 1))
+check "the write is counted" test "$(metric pactfs_write_seconds_count)" -gt "$before"
+check "the mount is counted" test "$(metric pactfs_mounts)" == 1
+
+field() { ctl --json status | grep -oP "\"$1\":\"\K[^\"]+" | head -1; }
+check "the version is a label" test "$(metric "pactfs_build_info{version=\"$(field version)\"}")" == 1
+check "the id and the cluster are labels" test "$(metric "pactfs_replica_info{id=\"1\",cluster_id=\"$(field cluster)\"}")" == 1
+check "the size of the disk is that of the data directory" test "$(metric pactfs_disk_size_bytes)" == $((64 << 20))
+free_is_right() { (($(metric pactfs_disk_free_bytes) == $(df -B1 --output=avail "$DATA" | tail -1))); }
+head -c 5M /dev/zero >"$DATA/ballast"
+check "the free space is what df shows" eventually free_is_right
+memory_is_right() {
+    local difference=$(($(metric pactfs_memory_used_bytes) / 1024 - $(awk '$1 == "RssAnon:" { print $2 }' "/proc/$PACTD_PID/status")))
+    ((${difference#-} < 256))
+}
+check "the memory in use is what the kernel reports" eventually memory_is_right
+check "every line is a comment or a sample" eval '! get /metrics |
+    grep -vE "^(# (HELP|TYPE) [a-z_]+ .*|[a-z_]+(\{[a-z]+=\"[^\"]*\"(,[a-z_]+=\"[^\"]*\")*\})? [0-9.e+-]+)$"'
 if command -v promtool >/dev/null; then
-    check "Prometheus reads it" eval '[[ ! $(get /metrics | promtool check metrics 2>&1 | grep -i "error\|pactfs_") ]]'
+    check "promtool accepts the metrics" eval '[[ ! $(get /metrics | promtool check metrics 2>&1 | grep -i "error\|pactfs_") ]]'
 fi
-check "a page for people" eval 'get / | grep -q "<h1>Replica 1</h1>"'
+check "the status page is served" grep -q '<h1>Replica 1</h1>' <(get /)
 
 echo "# what is refused"
-check "another path" test "$(status /etc/passwd)" == 404
-check "another method" test "$(status / -d x)" == 405
-check "no HTTP at all, and it goes on" eval '
+check "an unknown path gets 404" test "$(status /etc/passwd)" == 404
+check "a POST gets 405" test "$(status / -d x)" == 405
+check "the port survives a request that is not HTTP" eval '
     exec 3<>"/dev/tcp/127.0.0.1/$http" && head -c 100000 /dev/zero >&3; exec 3>&-; [[ $(status /health) == 200 ]]'
 # shellcheck disable=SC2034  # the descriptors stay open until the subshell ends
 many() {
@@ -35,8 +51,8 @@ many() {
     for ((i = 0; i < 200; i++)); do exec {fd}<>"/dev/tcp/127.0.0.1/$http"; done
     mkdir "$WORK/m/e"
 }
-check "200 connections that say nothing hold up no write" eval '(many)'
-check "and are forgotten" eventually eval '[[ $(status /health) == 200 ]]'
+check "200 silent connections delay no write" eval '(many)'
+check "the port answers after they have closed" eventually eval '[[ $(status /health) == 200 ]]'
 
 # The replica is stopped while they close, so that it finds all of them closed in one turn of its loop.
 accepted() { [[ $(ss -Htnp state established "sport = :$http" | grep -c "pid=$PACTD_PID,") == 64 ]]; }
@@ -56,6 +72,18 @@ stop_pactd
 base=$(free_ports 6)
 ENSEMBLE=1=127.0.0.1:$base:$((base + 1)),2=127.0.0.1:$((base + 2)):$((base + 3)),3=127.0.0.1:$((base + 4)):$((base + 5))
 start_replica 1 --http "$http"
-check "it is healthy" eventually eval '[[ $(status /health) == 200 ]]'
-check "and not ready, as there is no leader" test "$(status /ready) $(get /ready)" == '503 there is no leader'
+check "a replica without a leader is healthy" eventually eval '[[ $(status /health) == 200 ]]'
+check "a replica without a leader is not ready" test "$(status /ready) $(get /ready)" == '503 there is no leader'
+check "an empty replica has no cluster" test "$(metric 'pactfs_replica_info{id="1",cluster_id=""}')" == 1
+check "its page says so" grep -q 'no cluster yet' <(get /)
+
+echo "# a member that comes and goes keeps its series"
+reaches() { [[ $(metric 'pactfs_member_reachable{id="2"}') == "$1" ]]; }
+check "the member is unreachable before its start" reaches 0
+start_replica 2
+start_replica 3
+check "the member is reachable while it runs" eventually eval '[[ $(status /ready) == 200 ]] && reaches 1'
+kill_replica 2
+check "the member is unreachable after its death" eventually reaches 0
+check "the released metric still has the role" eventually eval '[[ $(metric "pactfs_member_up{id=\"2\",role=\"unreachable\"}") == 0 ]]'
 finish

@@ -9,6 +9,9 @@ page() { curl -sS -m 20 "http://127.0.0.1:$http/"; }
 
 start_pactd --http "$http"
 start_mount "$WORK/m"
+field() { ctl --json status | grep -oP "\"$1\":\"\K[^\"]+" | head -1; }
+check "the page names the product and its version" grep -qF "<strong>pactfs</strong> $(field version)<" <(page)
+check "the page names the cluster" grep -qF "cluster <code>$(field cluster)</code>" <(page)
 # The lock's path and command would be elements of the page.
 directory="$WORK/m/<script>document.title=1<"
 command="$WORK/bin/<b>\"o&o\""
@@ -16,17 +19,17 @@ mkdir "$directory" "$WORK/bin"
 cp "$(command -v flock)" "$command"
 take() { exec {lock}>"$directory/script>" && "$command" "$lock"; }
 take
-check "somebody holds a lock" eval 'ctl locks | grep -q holds'
-check "which is not on the page" eval 'page | grep -q Members && ! page | grep "Locks\|script&\|o&#38;o"'
+check "a process holds a lock" eval 'ctl locks | grep -q holds'
+check "by default the page shows no locks" eval 'grep -q Members <(page) && ! page | grep "Locks\|script&\|o&#38;o"'
 exec {lock}>&- # no pactd is to have it
 stop_pactd
 
 printf 'http = %s\nhttp-locks = yes\n' "$http" >"$WORK/pactd.conf"
 start_pactd --config "$WORK/pactd.conf"
 take
-check "it is if that is asked for" eval 'page | grep -q ">/&#60;script&#62;document.title=1&#60;/script&#62;<"'
-check "with its command" eval 'page | grep -q "<bdi>&#60;b&#62;&#34;o&#38;o&#34;</bdi>"'
-check "there is no page without a port" eval '
+check "with http-locks the page shows the lock's path" grep -q ">/&#60;script&#62;document.title=1&#60;/script&#62;<" <(page)
+check "the page shows the holder's command" grep -q "<bdi>&#60;b&#62;&#34;o&#38;o&#34;</bdi>" <(page)
+check "--http-locks needs --http" eval '
     [[ $("$PACT_BIN/pactd" --id 1 --data "$WORK/none" --ensemble 1=127.0.0.1:0:1 --http-locks 2>&1) == *"--http, which is missing" ]]'
 
 if [[ ${PACT_SANITIZED:-} ]] || ! command -v chromium >/dev/null; then
@@ -43,8 +46,8 @@ else
     "$command" "$other"
     wait "$browser"
     exec {other}>&-
-    check "a browser shows what has changed since it has the page" grep -q '/&lt;i&gt;new&lt;/i&gt;' "$WORK/seen"
-    check "and takes names for text" eval 'grep -q "<title>replica 1</title>" "$WORK/seen" && ! grep "<b>\|<i>" "$WORK/seen"'
+    check "in a browser the page updates itself" grep -q '/&lt;i&gt;new&lt;/i&gt;' "$WORK/seen"
+    check "the browser treats names as text" eval 'grep -q "<title>replica 1 – pactfs</title>" "$WORK/seen" && ! grep "<b>\|<i>" "$WORK/seen"'
 fi
 exec {lock}>&-
 stop_mount "$WORK/m"
