@@ -72,7 +72,8 @@ int decode_entry(struct bytes from, struct arena *arena, struct entry *entry)
                             .stamp_ns = in->stamp_ns,
                             .session = in->session,
                             .number = in->number,
-                            .awaited = in->awaited};
+                            .awaited = in->awaited,
+                            .author = unpack_author(in->author)};
     entry->has_base = in->time_base != NULL;
     if (entry->has_base)
         entry->base = (struct time_base){in->time_base->offset_ns, in->time_base->boot, in->time_base->boot_stamp_ns};
@@ -167,5 +168,7 @@ int encode_entry(const struct entry *entry, struct bytes request, struct buffer 
     base.boot = entry->base.boot;
     base.boot_stamp_ns = entry->base.boot_stamp_ns;
     packed.time_base = entry->has_base ? &base : NULL;
+    Pact__Author author;
+    packed.author = pack_author(&entry->author, &author);
     return serialise(&packed.base, LIMIT_ENTRY_BYTES, to);
 }

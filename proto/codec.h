@@ -21,6 +21,7 @@ struct buffer {
     uint8_t *at;
     size_t len, capacity; /* bytes */
 };
+void buffer_append(struct buffer *buffer, struct bytes bytes);
 void buffer_free(struct buffer *buffer);
 
 /* Each replaces the buffer's contents. ERR_OK, or ERR_TOO_BIG: the encoding exceeds LIMIT_ENTRY_BYTES (requests,

@@ -55,6 +55,15 @@ void *arena_alloc(struct arena *arena, size_t size)
     return at;
 }
 
+void buffer_append(struct buffer *buffer, struct bytes bytes)
+{
+    if (bytes.len == 0)
+        return;
+    buffer->at = mem_reserve(buffer->at, &buffer->capacity, buffer->len + bytes.len, 1);
+    memcpy(buffer->at + buffer->len, bytes.at, bytes.len);
+    buffer->len += bytes.len;
+}
+
 void buffer_free(struct buffer *buffer)
 {
     free(buffer->at);

@@ -34,6 +34,12 @@ bool unpack_where(const Pact__Where *from, struct where *to); /* false: it is mi
 int unpack_request(struct arena *arena, const Pact__Request *from, struct request *to);
 int unpack_message(struct arena *arena, const Pact__Message *from, struct message *to);
 
+/* Fills *to and returns it, or returns NULL if there is no author. `to` borrows the command. */
+Pact__Author *pack_author(const struct author *from, Pact__Author *to);
+Pact__Author *pack_new_author(struct arena *arena, const struct author *from); /* The result is in the arena. */
+/* Accepts NULL. A command is cut at its limit, since it is only for display. */
+struct author unpack_author(const Pact__Author *from);
+
 /* Parses into the arena. ERR_OK, ERR_CORRUPT, or ERR_TOO_BIG: the arena is full. */
 int parse(const ProtobufCMessageDescriptor *descriptor, struct bytes from, struct arena *arena, void **message);
 /* Whether the message, or one inside it, has a field that this version does not know. */

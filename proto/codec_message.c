@@ -117,6 +117,7 @@ static Pact__Submit *pack_submit(struct arena *arena, const struct message_submi
     to->number = from->number;
     to->awaited = from->awaited;
     to->request = pack_bytes(from->request);
+    to->author = pack_new_author(arena, &from->author);
     return to;
 }
 
@@ -182,6 +183,7 @@ static Pact__Status *pack_status(struct arena *arena, const struct message_statu
     to->tree_limit_bytes = from->tree_limit_bytes;
     to->tree_default_bytes = from->tree_default_bytes;
     to->tree_limit_is_set = from->tree_limit_is_set;
+    to->zookeeper = from->zookeeper;
     return to;
 }
 
@@ -198,6 +200,8 @@ static Pact__Query *pack_query(struct arena *arena, const struct message_query *
     to->past_ns = from->query.moment.ns;
     to->max_bytes = from->query.max_bytes;
     to->way_from = from->query.way_from;
+    to->skip = from->query.skip;
+    to->follows = from->query.follows;
     return to;
 }
 
@@ -399,6 +403,7 @@ static bool unpack_status(struct arena *arena, const Pact__Status *from, struct 
     to->tree_limit_bytes = from->tree_limit_bytes;
     to->tree_default_bytes = from->tree_default_bytes;
     to->tree_limit_is_set = from->tree_limit_is_set;
+    to->zookeeper = from->zookeeper;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) && unpack_members(arena, from, to);
 }
 
@@ -411,7 +416,9 @@ static bool unpack_query(const Pact__Query *from, struct message_query *to)
                                .detail = from->detail,
                                .moment = {from->past_zxid, from->past_ns},
                                .max_bytes = from->max_bytes,
-                               .way_from = from->way_from};
+                               .way_from = from->way_from,
+                               .skip = from->skip,
+                               .follows = from->follows};
     return unpack_where(from->at, &to->query.at);
 }
 
@@ -443,8 +450,8 @@ static bool unpack_case(struct arena *arena, const Pact__Message *from, struct m
     case MESSAGE_ENTRIES:
         return unpack_entries(arena, from->entries, &to->entries);
     case MESSAGE_SUBMIT:
-        to->submit =
-            (struct message_submit){from->submit->number, from->submit->awaited, unpack_bytes(from->submit->request)};
+        to->submit = (struct message_submit){from->submit->number, from->submit->awaited,
+                                             unpack_bytes(from->submit->request), unpack_author(from->submit->author)};
         return true;
     case MESSAGE_HEARTBEAT:
     case MESSAGE_HEARTBEAT_ACK:

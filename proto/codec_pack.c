@@ -11,6 +11,23 @@ Pact__Where *pack_where(struct arena *arena, const struct where *from)
     return to;
 }
 
+Pact__Author *pack_author(const struct author *from, Pact__Author *to)
+{
+    if (from->pid == 0)
+        return NULL;
+    *to = (Pact__Author)PACT__AUTHOR__INIT;
+    to->uid = from->uid;
+    to->pid = from->pid;
+    to->command = pack_bytes((struct bytes){from->command, strnlen(from->command, LIMIT_AUTHOR_COMMAND_BYTES)});
+    return to;
+}
+
+Pact__Author *pack_new_author(struct arena *arena, const struct author *from)
+{
+    Pact__Author *to = arena_alloc(arena, sizeof *to);
+    return to == NULL ? NULL : pack_author(from, to);
+}
+
 /* NULL: a persistent znode's lifetime is left out. */
 static Pact__Lifetime *pack_lifetime(struct arena *arena, const struct lifetime *from)
 {
@@ -298,6 +315,14 @@ static Pact__Rekey *pack_rekey(struct arena *arena, const struct op_rekey *from)
     return to;
 }
 
+static Pact__AddId *pack_add_id(struct arena *arena, const struct op_add_id *from)
+{
+    NEW(Pact__AddId, add_id);
+    to->ids = pack_bytes(from->ids);
+    to->principal = from->principal;
+    return to;
+}
+
 static Pact__Noop *pack_noop(struct arena *arena)
 {
     NEW(Pact__Noop, noop);
@@ -365,75 +390,85 @@ static Pact__Multi *pack_multi(struct arena *arena, const struct op_multi *from)
     return to;
 }
 
-Pact__Request *pack_request(struct arena *arena, const struct request *from)
+/* Each of the next two packs one group of requests and returns the case of the oneof, or NOT_SET for another request.
+ */
+static Pact__Request__RequestCase pack_session_case(struct arena *arena, const struct request *from, Pact__Request *to)
 {
-    NEW(Pact__Request, request);
     switch (from->kind) {
     case OP_NOOP:
         to->noop = pack_noop(arena);
-        to->request_case = PACT__REQUEST__REQUEST_NOOP;
-        break;
-    case OP_MULTI:
-        to->multi = pack_multi(arena, &from->multi);
-        to->request_case = PACT__REQUEST__REQUEST_MULTI;
-        break;
+        return PACT__REQUEST__REQUEST_NOOP;
     case OP_CREATE_SESSION:
         to->create_session = pack_create_session(arena, &from->create_session);
-        to->request_case = PACT__REQUEST__REQUEST_CREATE_SESSION;
-        break;
+        return PACT__REQUEST__REQUEST_CREATE_SESSION;
     case OP_CLOSE_SESSION:
         to->close_session = pack_close_session(arena, &from->close_session);
-        to->request_case = PACT__REQUEST__REQUEST_CLOSE_SESSION;
-        break;
-    case OP_SET_STATE_VERSION:
-        to->set_state_version = from->state_version;
-        to->request_case = PACT__REQUEST__REQUEST_SET_STATE_VERSION;
-        break;
-    case OP_SET_CLUSTER:
-        to->set_cluster = pack_fixed(from->set_cluster.id, sizeof from->set_cluster.id);
-        to->request_case = PACT__REQUEST__REQUEST_SET_CLUSTER;
-        break;
-    case OP_SET_MEMBER:
-        to->set_member = pack_set_member(arena, &from->set_member);
-        to->request_case = PACT__REQUEST__REQUEST_SET_MEMBER;
-        break;
-    case OP_SET_MEMBERS:
-        to->set_members = pack_set_members(arena, &from->set_members);
-        to->request_case = PACT__REQUEST__REQUEST_SET_MEMBERS;
-        break;
-    case OP_SET_LIMITS:
-        to->set_limits = pack_set_limits(arena, &from->set_limits);
-        to->request_case = PACT__REQUEST__REQUEST_SET_LIMITS;
-        break;
-    case OP_LOCK:
-        to->lock = pack_lock(arena, &from->lock);
-        to->request_case = PACT__REQUEST__REQUEST_LOCK;
-        break;
-    case OP_UNLOCK:
-        to->unlock = pack_unlock(arena, &from->unlock);
-        to->request_case = PACT__REQUEST__REQUEST_UNLOCK;
-        break;
+        return PACT__REQUEST__REQUEST_CLOSE_SESSION;
     case OP_TAKE_SESSION:
         to->take_session = pack_take_session(arena, &from->take_session);
-        to->request_case = PACT__REQUEST__REQUEST_TAKE_SESSION;
-        break;
+        return PACT__REQUEST__REQUEST_TAKE_SESSION;
     case OP_ADD_ID:
-        to->add_id = pack_bytes(from->add_id.ids);
-        to->request_case = PACT__REQUEST__REQUEST_ADD_ID;
-        break;
+        if (from->add_id.principal == 0) {
+            to->add_id = pack_bytes(from->add_id.ids);
+            return PACT__REQUEST__REQUEST_ADD_ID;
+        }
+        to->add_id_as = pack_add_id(arena, &from->add_id);
+        return PACT__REQUEST__REQUEST_ADD_ID_AS;
+    case OP_LOCK:
+        to->lock = pack_lock(arena, &from->lock);
+        return PACT__REQUEST__REQUEST_LOCK;
+    case OP_UNLOCK:
+        to->unlock = pack_unlock(arena, &from->unlock);
+        return PACT__REQUEST__REQUEST_UNLOCK;
+    default:
+        return PACT__REQUEST__REQUEST__NOT_SET;
+    }
+}
+
+static Pact__Request__RequestCase pack_ensemble_case(struct arena *arena, const struct request *from, Pact__Request *to)
+{
+    switch (from->kind) {
+    case OP_SET_STATE_VERSION:
+        to->set_state_version = from->state_version;
+        return PACT__REQUEST__REQUEST_SET_STATE_VERSION;
+    case OP_SET_CLUSTER:
+        to->set_cluster = pack_fixed(from->set_cluster.id, sizeof from->set_cluster.id);
+        return PACT__REQUEST__REQUEST_SET_CLUSTER;
+    case OP_SET_MEMBER:
+        to->set_member = pack_set_member(arena, &from->set_member);
+        return PACT__REQUEST__REQUEST_SET_MEMBER;
+    case OP_SET_MEMBERS:
+        to->set_members = pack_set_members(arena, &from->set_members);
+        return PACT__REQUEST__REQUEST_SET_MEMBERS;
+    case OP_SET_LIMITS:
+        to->set_limits = pack_set_limits(arena, &from->set_limits);
+        return PACT__REQUEST__REQUEST_SET_LIMITS;
     case OP_GRANT:
         to->grant = pack_grant(arena, &from->grant);
-        to->request_case = PACT__REQUEST__REQUEST_GRANT;
-        break;
+        return PACT__REQUEST__REQUEST_GRANT;
     case OP_REVOKE:
         to->revoke = pack_revoke(arena, &from->revoke);
-        to->request_case = PACT__REQUEST__REQUEST_REVOKE;
-        break;
+        return PACT__REQUEST__REQUEST_REVOKE;
     case OP_REKEY:
         to->rekey = pack_rekey(arena, &from->rekey);
-        to->request_case = PACT__REQUEST__REQUEST_REKEY;
-        break;
+        return PACT__REQUEST__REQUEST_REKEY;
     default:
+        return PACT__REQUEST__REQUEST__NOT_SET;
+    }
+}
+
+Pact__Request *pack_request(struct arena *arena, const struct request *from)
+{
+    NEW(Pact__Request, request);
+    to->request_case = pack_session_case(arena, from, to);
+    if (to->request_case == PACT__REQUEST__REQUEST__NOT_SET)
+        to->request_case = pack_ensemble_case(arena, from, to);
+    if (to->request_case != PACT__REQUEST__REQUEST__NOT_SET)
+        return to;
+    if (from->kind == OP_MULTI) {
+        to->multi = pack_multi(arena, &from->multi);
+        to->request_case = PACT__REQUEST__REQUEST_MULTI;
+    } else {
         to->op = pack_op(arena, from);
         to->request_case = PACT__REQUEST__REQUEST_OP;
     }

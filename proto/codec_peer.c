@@ -140,6 +140,7 @@ static Pact__Forward *pack_forward(struct arena *arena, const struct peer_forwar
     to->number = from->number;
     to->awaited = from->awaited;
     to->request = pack_bytes(from->request);
+    to->author = pack_new_author(arena, &from->author);
     return to;
 }
 
@@ -283,7 +284,8 @@ static bool unpack_entries(struct arena *arena, const Pact__ZabEntries *from, st
 
 static void unpack_forward(const Pact__Forward *from, struct peer_forward *to)
 {
-    *to = (struct peer_forward){from->session, from->number, from->awaited, unpack_bytes(from->request)};
+    *to = (struct peer_forward){from->session, from->number, from->awaited, unpack_bytes(from->request),
+                                unpack_author(from->author)};
 }
 
 static void unpack_sessions(const Pact__Sessions *from, struct peer_heartbeats *to)

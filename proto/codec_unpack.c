@@ -10,6 +10,17 @@ bool unpack_where(const Pact__Where *from, struct where *to)
     return true;
 }
 
+struct author unpack_author(const Pact__Author *from)
+{
+    if (from == NULL)
+        return (struct author){0};
+    struct author author = {.uid = from->uid, .pid = from->pid};
+    const size_t len = from->command.len < LIMIT_AUTHOR_COMMAND_BYTES ? from->command.len : LIMIT_AUTHOR_COMMAND_BYTES;
+    if (len > 0)
+        memcpy(author.command, from->command.data, len);
+    return author;
+}
+
 static struct lifetime unpack_lifetime(const Pact__Lifetime *from)
 {
     if (from == NULL)
@@ -261,24 +272,9 @@ static bool unpack_multi(struct arena *arena, const Pact__Multi *from, struct op
     return true;
 }
 
-static bool unpack_any(struct arena *arena, const Pact__Request *from, struct request *to)
+static bool unpack_ensemble_request(const Pact__Request *from, struct request *to)
 {
     switch (from->request_case) {
-    case PACT__REQUEST__REQUEST_OP:
-        return unpack_op(arena, from->op, to);
-    case PACT__REQUEST__REQUEST_MULTI:
-        to->kind = OP_MULTI;
-        return unpack_multi(arena, from->multi, &to->multi);
-    case PACT__REQUEST__REQUEST_NOOP:
-        to->kind = OP_NOOP;
-        return true;
-    case PACT__REQUEST__REQUEST_CREATE_SESSION:
-        to->kind = OP_CREATE_SESSION;
-        return unpack_create_session(from->create_session, &to->create_session);
-    case PACT__REQUEST__REQUEST_CLOSE_SESSION:
-        to->kind = OP_CLOSE_SESSION;
-        to->close_session = (struct op_close_session){from->close_session->session, from->close_session->reason};
-        return true;
     case PACT__REQUEST__REQUEST_SET_STATE_VERSION:
         to->kind = OP_SET_STATE_VERSION;
         to->state_version = from->set_state_version;
@@ -297,6 +293,41 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
         to->set_limits = (struct op_set_limits){from->set_limits->mask, from->set_limits->tree_bytes,
                                                 from->set_limits->tree_default_bytes};
         return true;
+    case PACT__REQUEST__REQUEST_GRANT:
+        to->kind = OP_GRANT;
+        return unpack_grant(from->grant, &to->grant);
+    case PACT__REQUEST__REQUEST_REVOKE:
+        to->kind = OP_REVOKE;
+        return unpack_revoke(from->revoke, &to->revoke);
+    case PACT__REQUEST__REQUEST_REKEY:
+        to->kind = OP_REKEY;
+        to->rekey = (struct op_rekey){unpack_bytes(from->rekey->name),
+                                      unpack_bytes(from->rekey->key),
+                                      {from->rekey->ended_under, from->rekey->ended_under_older}};
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool unpack_any(struct arena *arena, const Pact__Request *from, struct request *to)
+{
+    switch (from->request_case) {
+    case PACT__REQUEST__REQUEST_OP:
+        return unpack_op(arena, from->op, to);
+    case PACT__REQUEST__REQUEST_MULTI:
+        to->kind = OP_MULTI;
+        return unpack_multi(arena, from->multi, &to->multi);
+    case PACT__REQUEST__REQUEST_NOOP:
+        to->kind = OP_NOOP;
+        return true;
+    case PACT__REQUEST__REQUEST_CREATE_SESSION:
+        to->kind = OP_CREATE_SESSION;
+        return unpack_create_session(from->create_session, &to->create_session);
+    case PACT__REQUEST__REQUEST_CLOSE_SESSION:
+        to->kind = OP_CLOSE_SESSION;
+        to->close_session = (struct op_close_session){from->close_session->session, from->close_session->reason};
+        return true;
     case PACT__REQUEST__REQUEST_LOCK:
         to->kind = OP_LOCK;
         return unpack_lock(from->lock, &to->lock);
@@ -312,20 +343,12 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
         to->kind = OP_ADD_ID;
         to->add_id.ids = unpack_bytes(from->add_id);
         return true;
-    case PACT__REQUEST__REQUEST_GRANT:
-        to->kind = OP_GRANT;
-        return unpack_grant(from->grant, &to->grant);
-    case PACT__REQUEST__REQUEST_REVOKE:
-        to->kind = OP_REVOKE;
-        return unpack_revoke(from->revoke, &to->revoke);
-    case PACT__REQUEST__REQUEST_REKEY:
-        to->kind = OP_REKEY;
-        to->rekey = (struct op_rekey){unpack_bytes(from->rekey->name),
-                                      unpack_bytes(from->rekey->key),
-                                      {from->rekey->ended_under, from->rekey->ended_under_older}};
-        return true;
+    case PACT__REQUEST__REQUEST_ADD_ID_AS:
+        to->kind = OP_ADD_ID;
+        to->add_id = (struct op_add_id){unpack_bytes(from->add_id_as->ids), from->add_id_as->principal};
+        return to->add_id.principal != 0; /* Earlier versions would know the request, but not this encoding. */
     default:
-        return false;
+        return unpack_ensemble_request(from, to);
     }
 }
 

@@ -135,6 +135,7 @@ struct message_entries {
 struct message_submit {
     uint64_t number, awaited;
     struct bytes request; /* encoded */
+    struct author author; /* Replicas of earlier releases ignore it. */
 };
 
 struct message_heartbeat {
@@ -161,6 +162,14 @@ struct message_member {
     uint64_t tree_room_bytes;   /* the largest tree that its memory has room for; 0: not known */
 };
 
+/* What a replica offers to ZooKeeper's clients. */
+enum zookeeper_feature {
+    ZOOKEEPER_KNOWN = 1, /* always set, except by replicas of earlier releases */
+    ZOOKEEPER_PORT = 2,  /* The replica has a ZooKeeper port. */
+    ZOOKEEPER_SASL = 4,  /* Clients can authenticate with SASL. */
+    ZOOKEEPER_X509 = 8   /* A TLS port checks the certificates of clients. */
+};
+
 struct message_status {
     uint32_t replica, leader, epoch;
     uint8_t cluster[CLUSTER_ID_BYTES];
@@ -177,6 +186,7 @@ struct message_status {
     /* The memory of the tree (replica/state/tree_limit.h). An older replica leaves all of these 0. */
     uint64_t tree_bytes, tree_limit_bytes, tree_default_bytes;
     bool tree_limit_is_set;
+    uint32_t zookeeper; /* enum zookeeper_feature */
 };
 
 struct message_query {

@@ -60,6 +60,7 @@ struct peer_entries {
 struct peer_forward { /* session 0, number 0: of the replicas themselves */
     uint64_t session, number, awaited;
     struct bytes request; /* encoded */
+    struct author author;
 };
 
 struct peer_heartbeats {      /* and _ACKS, and RESEND */

@@ -16,7 +16,8 @@ enum query_kind {
     QUERY_PAST = 6,       /* like QUERY_NODES, for what was at the path at an earlier moment */
     QUERY_PRINCIPALS = 7, /* all principals in order of id, each followed by its grants */
     QUERY_MEMBERS = 8,    /* the list of members that was logged last */
-    QUERY_LAST = QUERY_MEMBERS
+    QUERY_AUDIT = 9,      /* who has changed a path since a moment; the result is that of audit.h */
+    QUERY_LAST = QUERY_AUDIT
 };
 
 /* How much the result says about each znode. */
@@ -47,6 +48,12 @@ struct query {
      * from that directory's path down to the queried znode.
      */
     uint64_t way_from;
+    /*
+     * AUDIT uses `at`, which must start from the root and need not exist, and `depth`. It asks for the changes after
+     * moment.zxid, or else from moment.ns on, or else for the whole history.
+     */
+    uint32_t skip; /* for AUDIT: as in struct audit_end */
+    bool follows;  /* for AUDIT: The client will ask again, and would rather wait a little than get an empty page. */
 };
 
 #endif

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "proto/base/bytes.h"
+#include "proto/base/limits.h"
 #include "proto/base/little_endian.h"
 
 enum { ROOT_ID = 1 };           /* the root's znode id; others count up from 2 and are never reused */
@@ -36,7 +37,8 @@ struct where {
 struct lifetime {
     /*
      * Inserts the parent's next counter value, as ten digits, at `sequence_at` of the name. A number is skipped if the
-     * resulting name exists.
+     * resulting name exists. From state version 13 on, the number for a ZooKeeper client is at least the count of
+     * children that were ever created in the parent.
      */
     bool sequential;
     uint32_t sequence_at; /* bytes from the start of the last component */
@@ -344,7 +346,8 @@ struct op_take_session {
  * Adds ids to the entry's own session. A mount's session gives NOT_PERMITTED. An id that is already there is no error.
  */
 struct op_add_id {
-    struct bytes ids; /* not empty */
+    struct bytes ids;   /* not empty */
+    uint64_t principal; /* The session acts for this principal from now on. 0 leaves it unchanged (state version 13). */
 };
 
 enum close_reason { CLOSE_BY_OWNER = 1, CLOSE_EXPIRED = 2 };
@@ -546,6 +549,18 @@ struct time_base {
     int64_t boot_stamp_ns; /* the stamp of the moment at which that host booted */
 };
 
+#define AUTHOR_PID_UNKNOWN UINT32_MAX /* Only the uid is known, as of a process in another pid namespace. */
+
+/*
+ * The process that made a request, as its mount or pactctl reports it. The author is shown by `pactctl log` and decides
+ * nothing. The host and the principal are those of the entry's session.
+ */
+struct author {
+    uint32_t uid;
+    uint32_t pid;                          /* 0 if there is no author, and then the other fields are ignored */
+    char command[LIMIT_COMMAND_BYTES + 1]; /* NUL-terminated; only LIMIT_AUTHOR_COMMAND_BYTES of it are encoded */
+};
+
 /*
  * A request in the log. The entries of a session are numbered 1, 2, 3… The replicas' own entries (session creation,
  * expiry, TTL, cluster id) have session 0 and number 0, and their results are not kept. Only replicas may submit
@@ -561,6 +576,7 @@ struct entry {
     struct request request;
     bool has_base; /* `base` applies from this entry on (only from state version 12) */
     struct time_base base;
+    struct author author; /* only from state version 13 */
 };
 
 #endif

@@ -34,28 +34,29 @@
 #define TREE_FULL_LOG_MS         10000u       /* replicas and mounts log refused writes at most this often */
 
 /* Requests and entries. */
-#define LIMIT_ENTRY_BYTES       (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */
-#define LIMIT_REQUEST_BYTES     (LIMIT_ENTRY_BYTES - 128u) /* an encoded request: an entry has a few fields around it */
-#define LIMIT_TXN_TEXT_BYTES    (8u * MIB) /* the operations of one as lines of text: a byte takes up to four */
-#define LIMIT_CONFIG_BYTES      (1u * MIB)
-#define LIMIT_MULTI_OPS         1024u  /* before state version 7, and for mounts and pactctl at any */
-#define LIMIT_EDITS             1024u  /* the same of extents and truncations of one write, or of all of one multi */
-#define LIMIT_LARGE_MULTI       16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
-#define LIMIT_LARGE_MULTI_EDITS (2u * LIMIT_LARGE_MULTI) /* of all its writes: one that replaces data has two */
-#define LIMIT_IDS_BYTES         4096u                    /* who a client is */
-#define LIMIT_USER_GROUPS       1024u                    /* supplementary groups of a host_user */
-#define LIMIT_EDITOR_BACKUPS    64u                      /* renames to a backup that a mount remembers … */
-#define LIMIT_EDITOR_BACKUP_MS  30000u                   /* … and for how long */
-#define LIMIT_ACL_BYTES         16384u                   /* a znode's ACL list */
-#define LIMIT_SESSIONS          65536u                   /* of one principal */
-#define LIMIT_CLOSE_NAMES       2048u /* that go with a session in one entry; more are deleted in entries of their own */
-#define LIMIT_RESULTS           256u  /* results a session may still be waiting for */
-#define LIMIT_IN_FLIGHT         256u  /* unanswered requests of one session */
-#define LIMIT_HOST_BYTES        64u
-#define LIMIT_COMMAND_BYTES     64u     /* the command that asked for a lock, for people */
-#define LIMIT_SESSION_LOCKS     16384u  /* locks held and waited for, of one session */
-#define LIMIT_NODE_LOCKS        4096u   /* the same, of one principal on one znode */
-#define LIMIT_PRINCIPAL_LOCKS   131072u /* the same, of one principal without full access */
+#define LIMIT_ENTRY_BYTES          (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */
+#define LIMIT_REQUEST_BYTES        (LIMIT_ENTRY_BYTES - 128u) /* an encoded request: an entry has a few fields around it */
+#define LIMIT_TXN_TEXT_BYTES       (8u * MIB) /* the operations of one as lines of text: a byte takes up to four */
+#define LIMIT_CONFIG_BYTES         (1u * MIB)
+#define LIMIT_MULTI_OPS            1024u  /* before state version 7, and for mounts and pactctl at any */
+#define LIMIT_EDITS                1024u  /* the same of extents and truncations of one write, or of all of one multi */
+#define LIMIT_LARGE_MULTI          16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
+#define LIMIT_LARGE_MULTI_EDITS    (2u * LIMIT_LARGE_MULTI) /* of all its writes: one that replaces data has two */
+#define LIMIT_IDS_BYTES            4096u                    /* who a client is */
+#define LIMIT_USER_GROUPS          1024u                    /* supplementary groups of a host_user */
+#define LIMIT_EDITOR_BACKUPS       64u                      /* renames to a backup that a mount remembers … */
+#define LIMIT_EDITOR_BACKUP_MS     30000u                   /* … and for how long */
+#define LIMIT_ACL_BYTES            16384u                   /* a znode's ACL list */
+#define LIMIT_SESSIONS             65536u                   /* of one principal */
+#define LIMIT_CLOSE_NAMES          2048u /* that go with a session in one entry; more are deleted in entries of their own */
+#define LIMIT_RESULTS              256u /* results a session may still be waiting for */
+#define LIMIT_IN_FLIGHT            256u /* unanswered requests of one session */
+#define LIMIT_HOST_BYTES           64u
+#define LIMIT_COMMAND_BYTES        64u     /* the command that asked for a lock, for people */
+#define LIMIT_AUTHOR_COMMAND_BYTES 16u     /* the command that made a change; it must fit beside the largest request */
+#define LIMIT_SESSION_LOCKS        16384u  /* locks held and waited for, of one session */
+#define LIMIT_NODE_LOCKS           4096u   /* the same, of one principal on one znode */
+#define LIMIT_PRINCIPAL_LOCKS      131072u /* the same, of one principal without full access */
 
 /* Principals: who may do what. */
 #define LIMIT_PRINCIPALS      1024u
@@ -130,14 +131,22 @@
 #define CLOCK_AGREE_MS       1000u /* clocks that differ by more disagree */
 
 /* The port for ZooKeeper's clients. */
-#define LIMIT_CLIENT_REQUESTS      1024u      /* of one connection, waiting for their answers … */
-#define LIMIT_CLIENT_REQUEST_BYTES (4u * MIB) /* … and their size: beyond either no more are read */
-#define LIMIT_READS_BETWEEN        8u /* reads that wait before a write that is sent: all are answered at once */
-#define LIMIT_CLIENT_AHEAD_BYTES   (1u * MIB)  /* unsent, with which only what must be is answered */
-#define LIMIT_CLIENT_UNSENT_BYTES  (16u * MIB) /* a client that lets more wait is cut off */
-#define LIMIT_SUBJECT_BYTES        2048u       /* the name in a client's certificate */
-#define LIMIT_WATCHES              1000000u    /* of all connections of one replica */
-#define LIMIT_WATCHED_NAMES        2000000u    /* names that are watched, or stand above one */
+#define LIMIT_CLIENT_REQUESTS       1024u      /* of one connection, waiting for their answers … */
+#define LIMIT_CLIENT_REQUEST_BYTES  (4u * MIB) /* … and their size: beyond either no more are read */
+#define LIMIT_READS_BETWEEN         8u /* reads that wait before a write that is sent: all are answered at once */
+#define LIMIT_CLIENT_AHEAD_BYTES    (1u * MIB)  /* unsent, with which only what must be is answered */
+#define LIMIT_CLIENT_UNSENT_BYTES   (16u * MIB) /* a client that lets more wait is cut off */
+#define LIMIT_SUBJECT_BYTES         2048u       /* the name in a client's certificate */
+#define LIMIT_CLIENT_TIMEOUT_MAX_MS 604800000u  /* the longest session timeout that an operator can allow: 7 days */
+#define LIMIT_CLIENT_ANSWER_BYTES   (64u * MIB) /* one reply; a larger one is replaced by an error */
+#define LIMIT_CLIENT_SKIPPED_BYTES  (32u * MIB) /* an oversized request gets an error; above this the connection ends  \
+                                                 */
+#define LIMIT_WATCH_BYTES           (8ull * 1024u * 1024u * KIB) /* all watches of one replica, however much memory it has */
+#define LIMIT_FEW_WATCHES           1024u       /* a connection with fewer watches may use the reserve of that memory */
+#define LIMIT_SASL_TOKEN_BYTES      (64u * KIB) /* one message of a SASL exchange */
+#define LIMIT_SASL_FILE_BYTES       (1u * MIB)  /* the JAAS file */
+#define LIMIT_WATCHES               1000000u    /* of all connections of one replica */
+#define LIMIT_WATCHED_NAMES         2000000u    /* names that are watched, or stand above one */
 
 /* Archives that pactctl imports. */
 #define LIMIT_TAR_PATH_BYTES   (LIMIT_DEPTH * (LIMIT_NAME_BYTES + 1u) + 2u) /* the deepest path, behind "./" */
@@ -161,6 +170,13 @@
 #define PAST_SPARE_CONTENT_BYTES (8u * MIB)  /* content that is kept before it is known to be wanted */
 #define PAST_SCRATCH_TAIL_BYTES  (2u * MIB)  /* the end of the scratch file, which is in memory */
 #define PAST_DISK_RESERVE_BYTES  (64u * MIB) /* what the scratch file leaves free for the log */
+
+/* The answers to `pactctl log` (proto/audit.h). */
+#define LIMIT_AUDIT_PAGE_BYTES   (8u * MIB) /* one answer ends after the change that exceeds this size */
+#define LIMIT_AUDIT_PAGE_ENTRIES 500000u    /* or after this many entries, so that other queries get their turn */
+#define LIMIT_AUDIT_FOLLOWERS    64u        /* clients of one principal that follow the log on one replica */
+#define LIMIT_AUDIT_FOLLOW_BYTES (8u * MIB) /* the changes that wait for all of a replica's followers together */
+#define LIMIT_AUDIT_FOLLOW_STEPS 65536u     /* the directories that they may visit together for one entry */
 
 /* The mount. */
 #define LIMIT_HANDLES       65536u      /* open files and directories of one mount */

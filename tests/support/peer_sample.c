@@ -111,8 +111,11 @@ void sample_peer_message(struct peer_sample *sample, enum peer_message_kind kind
         message->clock.echo_ns = random_number(sample);
         break;
     case PEER_FORWARD:
-        message->forward = (struct peer_forward){random_number(sample), random_number(sample), random_number(sample),
-                                                 random_bytes(sample, 4000)};
+        message->forward = (struct peer_forward){random_number(sample),
+                                                 random_number(sample),
+                                                 random_number(sample),
+                                                 random_bytes(sample, 4000),
+                                                 {1000, 42, "vim"}};
         break;
     case PEER_RESEND:
     case PEER_HEARTBEATS:

@@ -279,7 +279,7 @@ void probe_submit_as(struct probe *probe, uint64_t number, const struct request 
     int code = encode_request(request, &buffer);
     assert(code == ERR_OK);
     struct message message = {.kind = MESSAGE_SUBMIT};
-    message.submit = (struct message_submit){number, number, {buffer.at, buffer.len}};
+    message.submit = (struct message_submit){.number = number, .awaited = number, .request = {buffer.at, buffer.len}};
     probe_send(probe, &message);
     buffer_free(&buffer);
 }

@@ -517,7 +517,8 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
         sample_entries(sample, &to->entries);
         break;
     case MESSAGE_SUBMIT:
-        to->submit = (struct message_submit){number(sample), number(sample), sample_bytes(sample, 64 * KIB)};
+        to->submit =
+            (struct message_submit){number(sample), number(sample), sample_bytes(sample, 64 * KIB), {1000, 42, "vim"}};
         break;
     case MESSAGE_HEARTBEAT:
     case MESSAGE_HEARTBEAT_ACK:

@@ -101,7 +101,7 @@ void workload_client_request(struct workload *workload, const struct state *stat
     struct request *request = &work->entry.request;
     uint64_t turn = workload_random(workload, 100);
     if (turn < 6) {
-        *request = (struct request){.kind = OP_ADD_ID, .add_id = {workload_some_ids(workload)}};
+        *request = (struct request){.kind = OP_ADD_ID, .add_id = {.ids = workload_some_ids(workload)}};
     } else if (turn < 75) {
         make_operation(workload, state, work, request, work->edits[0]);
     } else {

@@ -126,7 +126,7 @@ static void test_lists(void **unused)
 
 static int add_id(struct story *story, const char *id)
 {
-    return story_apply(story, (struct request){.kind = OP_ADD_ID, .add_id = {{id, strlen(id) + 1}}});
+    return story_apply(story, (struct request){.kind = OP_ADD_ID, .add_id = {.ids = {id, strlen(id) + 1}}});
 }
 
 static void test_a_client_says_who_it_is(void **arg)

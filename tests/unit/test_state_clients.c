@@ -412,7 +412,7 @@ static void test_the_sixth_version_has_no_clients(void **unused)
         {.kind = OP_WRITE, .write = {.at = story_at(""), .version = NO_VERSION_CHECK, .edits = &drop, .count = 1}},
         {.kind = OP_SET_ACL, .set_acl = {story_at(""), NO_VERSION_CHECK, acl_of("r world:anyone"), 0}},
         {.kind = OP_TAKE_SESSION, .take_session = {.session = session, .timeout_ms = 5000, .ids = {"ip:1", 5}}},
-        {.kind = OP_ADD_ID, .add_id = {{"ip:1", 5}}},
+        {.kind = OP_ADD_ID, .add_id = {.ids = {"ip:1", 5}}},
         {.kind = OP_CREATE_SESSION, .create_session = {.timeout_ms = 5000, .ids = {"ip:1", 5}}},
         {.kind = OP_MULTI, .multi = {ops, LIMIT_MULTI_OPS + 1}}};
     for (size_t i = 0; i <= LIMIT_MULTI_OPS; i++)

@@ -206,6 +206,7 @@ struct leader_part {
 struct zookeeper_part {
     struct zk *server; /* ZooKeeper's clients; NULL: they are not served */
     bool sends_events; /* Watch events of the last entry are still being sent, so the next entry must wait. */
+    uint32_t features; /* enum zookeeper_feature, for the status */
 };
 
 /* The part of struct replica for replica/runtime/mounts: the links of mounts and of pactctl. */

@@ -93,7 +93,7 @@ void restore_keep_pace(const struct store *store)
     if (now == 0 || accepted <= now + 1 || accepted > now + PACED_EPOCHS)
         return;
     const int64_t ns = (int64_t)(accepted - now - 1) * CLOCK_NS_PER_EPOCH;
-    nanosleep(&(struct timespec){.tv_sec = ns / NS_PER_SECOND, .tv_nsec = ns % NS_PER_SECOND}, NULL);
+    nanosleep(&(struct timespec){.tv_sec = (time_t)(ns / NS_PER_SECOND), .tv_nsec = (long)(ns % NS_PER_SECOND)}, NULL);
 }
 
 /* Writes the epoch before the snapshot, because a history must not have a later epoch than the accepted one. */

@@ -22,7 +22,7 @@ static void on_submit(struct replica *replica, struct attachment *attachment, co
     }
     struct buffer instead = {0};
     struct peer_forward request = {attachment->session, submit->number, submit->awaited,
-                                   removed_judge(replica, attachment, submit->request, &instead)};
+                                   removed_judge(replica, attachment, submit->request, &instead), submit->author};
     /* The latest submitter is served first: it waits for its result, while the others only wait for updates. */
     DL_DELETE(replica->mounts.attachments, attachment);
     DL_PREPEND(replica->mounts.attachments, attachment);
