@@ -135,7 +135,7 @@ static void print_help(const struct command *command)
         puts("\nFor the options that all commands take, see pactctl --help.");
         return;
     }
-    puts("usage: pactctl [-s SERVERS] [--key FILE] [--json] COMMAND …\n\nCommands:");
+    puts("usage: pactctl [-s SERVERS] [--key FILE] [--config-dir DIR] [--json] COMMAND …\n\nCommands:");
     for (size_t i = 0; i < COMMANDS; i++) {
         printf("  %s %s\n", commands[i].name, commands[i].arguments);
         print_indented(commands[i].help, 6);
@@ -146,6 +146,7 @@ static void print_help(const struct command *command)
          "\n                          $PACTFS_SERVERS, then /etc/pactfs/servers, then " DEFAULT_SERVERS
          "\n  -k, --key FILE          mount.key, replica.key or a granted key; the default is"
          "\n                          $PACTFS_KEY, then /etc/pactfs/mount.key"
+         "\n      --config-dir DIR    use DIR in place of " DEFAULT_CONFIG_DIR
          "\n  -j, --json              print JSON, one object per line"
          "\n  -h, --help              print this help"
          "\n  -V, --version           print the version"
@@ -153,10 +154,14 @@ static void print_help(const struct command *command)
 }
 
 #define LETTERS "s:k:jhV"
-enum { OF_COMMANDS = 1 }; /* a command's own, beside its letters */
+enum {
+    OF_COMMANDS = 1, /* a long option that one of the commands reads */
+    CONFIG_DIR,
+};
 static const struct option options[] = {
     {"servers", required_argument, NULL, 's'},
     {"key", required_argument, NULL, 'k'},
+    {"config-dir", required_argument, NULL, CONFIG_DIR},
     {"json", no_argument, NULL, 'j'},
     {"help", no_argument, NULL, 'h'},
     {"version", no_argument, NULL, 'V'},
@@ -169,6 +174,13 @@ static const struct option options[] = {
     {"end-old", no_argument, NULL, OF_COMMANDS},
     {"observer", no_argument, NULL, OF_COMMANDS},
     {"at", required_argument, NULL, OF_COMMANDS},
+    {"since", required_argument, NULL, OF_COMMANDS},
+    {"follow", no_argument, NULL, OF_COMMANDS},
+    {"from", required_argument, NULL, OF_COMMANDS},
+    {"no-start", no_argument, NULL, OF_COMMANDS},
+    {"address", required_argument, NULL, OF_COMMANDS},
+    {"replica", no_argument, NULL, OF_COMMANDS},
+    {"grant", no_argument, NULL, OF_COMMANDS},
     {0},
 };
 
@@ -181,6 +193,9 @@ static bool take_option(struct tool *tool, const struct command *command, int c)
         return false;
     case 'k':
         tool->key_path = optarg;
+        return false;
+    case CONFIG_DIR:
+        tool->config_dir = optarg;
         return false;
     case 'j':
         tool->json = true;
@@ -288,7 +303,7 @@ static int run_command(struct tool *tool, int count, char **words)
 
 int main(int argc, char **argv)
 {
-    struct tool tool = {0};
+    struct tool tool = {.config_dir = DEFAULT_CONFIG_DIR};
     opterr = 0;
     descriptors_fill_standard();
     signals_mask_end(SIG_UNBLOCK);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "replica/backup/backup.h"
@@ -26,20 +27,32 @@ static void print_backup(const struct tool *tool, const struct backup_info *info
     printf("%" PRIu64 " znodes at zxid 0x%" PRIx64 ", taken %s, cluster %s\n", info->nodes, info->zxid, taken, cluster);
 }
 
-static int check_backup(const struct tool *tool, const char *name)
+static int read_backup(const char *name, struct backup_info *info, struct state **state)
 {
-    bool is_input = strcmp(name, "-") == 0;
-    struct backup_info info;
-    struct state *state;
+    const bool is_input = strcmp(name, "-") == 0;
     char text[TEXT_BYTES];
     FILE *file = is_input ? stdin : fopen(name, "re");
     if (file == NULL)
         return fail("%s: %s", name, strerror(errno));
-    int code = backup_read(file, &info, &state, text, sizeof text);
+    const int code = backup_read(file, info, state, text, sizeof text);
     if (!is_input)
         fclose(file);
-    if (code != ERR_OK)
-        return fail("%s: %s", is_input ? "standard input" : name, text);
+    return code == ERR_OK ? EXIT_DONE : fail("%s: %s", is_input ? "standard input" : name, text);
+}
+
+int backup_load(const char *name, struct state **state)
+{
+    struct backup_info info;
+    return read_backup(name, &info, state);
+}
+
+static int check_backup(const struct tool *tool, const char *name)
+{
+    struct backup_info info = {0};
+    struct state *state = NULL;
+    const int code = read_backup(name, &info, &state);
+    if (code != EXIT_DONE)
+        return code;
     state_free(state);
     print_backup(tool, &info);
     return EXIT_DONE;
@@ -49,10 +62,11 @@ static int check_backup(const struct tool *tool, const char *name)
 static int write_backup(struct tool *tool, struct output *output, bool *stale, struct backup_info *info)
 {
     const int64_t now_ns = clock_wall_ns();
-    struct state *state;
-    int code = tool_fetch_backup(tool, stale, &state);
+    struct tree_load load = {.stale = stale};
+    int code = connect_and_load_tree(tool, &load);
     if (code != EXIT_DONE)
         return code;
+    struct state *state = load.copy;
     *info = (struct backup_info){.zxid = state_zxid(state), .nodes = state_nodes(state), .taken_ns = now_ns};
     memcpy(info->cluster, state_cluster(state), sizeof info->cluster);
     if (backup_write(state, info->taken_ns, output->file) != ERR_OK)

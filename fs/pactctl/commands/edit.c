@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "replica/os/stderr_line.h"
@@ -29,7 +30,7 @@ static int read_node(struct editing *editing)
 {
     struct reply reply = {0};
     struct query_item item;
-    int code = tool_reach(editing->tool);
+    int code = connect_without_tree(editing->tool, FOR_QUERIES, NULL);
     if (code == EXIT_DONE)
         code = ask_path(editing->tool, editing->path, 0, TELL_CONTENT, &reply, &item);
     tool_close(editing->tool); /* The editor may stay open for days. */
@@ -122,7 +123,7 @@ static int write_back(const struct editing *editing, const struct text *text)
     request.write = (struct op_write){
         .at = {.id = editing->id}, .version = editing->version, .edits = edits, .count = text->len > 0 ? 2 : 1};
     struct result result;
-    int code = tool_write(editing->tool, NULL);
+    int code = connect_without_tree(editing->tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
     client_call(editing->tool->client, &request, &result);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/quantity.h"
 #include "proto/codec.h"
@@ -35,7 +36,7 @@ static int parse_limit(const char *word, struct op_set_limits *op)
 static int set_limits(struct tool *tool, const struct request *request, uint64_t *zxid)
 {
     struct result result;
-    const int code = tool_write(tool, NULL);
+    const int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
     const bool known = state_knows(client_lock(tool->client), request);

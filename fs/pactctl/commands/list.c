@@ -5,6 +5,7 @@
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 
 struct listed {
@@ -175,6 +176,6 @@ int command_ls(struct tool *tool, int count, char **words)
     int arguments = count - (list_all ? 2 : 1);
     if (arguments > 1 || (arguments == 1 && words[count - 1][0] == '-'))
         return usage("ls takes -R and a path");
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, arguments == 1 ? words[count - 1] : "/", list_path) : code;
 }

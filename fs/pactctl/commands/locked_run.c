@@ -2,6 +2,8 @@
 
 #include <semaphore.h>
 
+#include "fs/pactctl/tool/connect.h"
+
 static bool concerns(const struct change *change, uint64_t node)
 {
     return change->id == node || change->parent == node || change->to_parent == node;
@@ -43,7 +45,7 @@ int locked_run_open(struct locked_run *locked, struct tool *tool)
     locked->tool = tool;
     runner_begin(&locked->runner);
     tool->mask = &locked->runner.mask;
-    return tool_write(tool, &events);
+    return connect_without_tree(tool, FOR_WRITES, &events);
 }
 
 struct awaited {

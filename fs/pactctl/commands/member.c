@@ -4,7 +4,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/runner.h"
+#include "proto/base/memory.h"
+#include "proto/codec.h"
 #include "replica/os/clock.h"
 #include "replica/state/base/membership.h"
 
@@ -15,79 +20,76 @@ enum {
     ABSENT_MS = 30000, /* How long to wait for a new replica that makes no progress. */
 };
 
-struct wish {
+struct requested_change {
     struct op_set_members op;
     const char *spec; /* The member as the user wrote it. */
     struct member_place place;
+    const char *outlook; /* Ends the message if the replica does not arrive. */
 };
-
-static void pause_ms(unsigned ms)
-{
-    nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000}, NULL);
-}
 
 /* --- arguments --- */
 
-static int read_place(struct wish *wish, const char *place)
+static int read_place(struct requested_change *change, const char *place)
 {
     char copy[MEMBER_PLACE_BYTES];
     size_t len = strlen(place);
     if (len >= sizeof copy)
-        return usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", wish->spec);
+        return usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", change->spec);
     memcpy(copy, place, len + 1);
-    if (!member_place_read(copy, &wish->place) || wish->place.peer_port == 0 || wish->place.client_port == 0)
-        return usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", wish->spec);
-    wish->op.place = (struct bytes){place, len};
+    if (!member_place_read(copy, &change->place) || change->place.peer_port == 0 || change->place.client_port == 0)
+        return usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", change->spec);
+    change->op.place = (struct bytes){place, len};
     return EXIT_DONE;
 }
 
-static int read_member(struct wish *wish)
+static int read_member(struct requested_change *change)
 {
     char id[8];
     int64_t number;
-    size_t digits = strcspn(wish->spec, "=");
-    const bool placed = wish->spec[digits] == '=';
-    snprintf(id, sizeof id, "%.*s", (int)digits, wish->spec);
+    size_t digits = strcspn(change->spec, "=");
+    const bool placed = change->spec[digits] == '=';
+    snprintf(id, sizeof id, "%.*s", (int)digits, change->spec);
     if (digits >= sizeof id || !parse_number(id, &number) || number == 0 || number > LIMIT_REPLICA_ID)
-        return usage("not the id of a replica, 1 to %u: %.*s", LIMIT_REPLICA_ID, (int)digits, wish->spec);
-    wish->op.id = (uint32_t)number;
-    if (wish->op.change == MEMBER_REMOVE)
-        return placed ? usage("remove takes an id alone: %s", wish->spec) : EXIT_DONE;
-    return placed ? read_place(wish, wish->spec + digits + 1)
-                  : usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", wish->spec);
+        return usage("not the id of a replica, 1 to %u: %.*s", LIMIT_REPLICA_ID, (int)digits, change->spec);
+    change->op.id = (uint32_t)number;
+    if (change->op.change == MEMBER_REMOVE)
+        return placed ? usage("member remove takes only an id: %s", change->spec) : EXIT_DONE;
+    return placed ? read_place(change, change->spec + digits + 1)
+                  : usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", change->spec);
 }
 
-static int read_words(int count, char **words, struct wish *wish)
+static int read_words(int count, char **words, struct requested_change *change)
 {
     static const char *const verbs[] = {[MEMBER_ADD] = "add", [MEMBER_REMOVE] = "remove", [MEMBER_REPLACE] = "replace"};
     const char *rest[2] = {NULL, NULL};
     size_t found = 0;
-    *wish = (struct wish){0};
+    *change = (struct requested_change){.outlook = "; it is in the list, and joins as soon as it can"};
     for (int i = 1; i < count; i++) {
         if (strcmp(words[i], "--observer") == 0)
-            wish->op.observes = true;
+            change->op.observes = true;
         else if (words[i][0] == '-' || found == 2)
-            return usage("member: what is %s? See pactctl help member", words[i]);
+            return usage("member: unexpected argument %s; see pactctl help member", words[i]);
         else
             rest[found++] = words[i];
     }
     for (int verb = MEMBER_ADD; found == 2 && verb <= MEMBER_REPLACE; verb++)
         if (strcmp(rest[0], verbs[verb]) == 0)
-            wish->op.change = (enum member_change)verb;
-    if (wish->op.change == 0)
+            change->op.change = (enum member_change)verb;
+    if (change->op.change == 0)
         return usage("member takes add, remove or replace, and a member; see pactctl help member");
-    if (wish->op.observes && wish->op.change != MEMBER_ADD)
-        return usage("member: --observer goes with add");
-    wish->spec = rest[1];
-    return read_member(wish);
+    if (change->op.observes && change->op.change != MEMBER_ADD)
+        return usage("member: --observer can be used only with add");
+    change->spec = rest[1];
+    return read_member(change);
 }
 
 /* --- the change --- */
 
-/* Explains an error code in terms of a change of members. */
-static const char *reason(const struct wish *wish, int code)
+const char *member_error_text(enum member_change change, int code)
 {
     switch (code) {
+    case ERR_NOT_PERMITTED:
+        return "this needs a key with full access";
     case ERR_EXISTS:
         return "there is a member with this id: see replace and remove";
     case ERR_NO_NODE:
@@ -97,13 +99,12 @@ static const char *reason(const struct wish *wish, int code)
     case ERR_BUSY:
         return "another change of the members is under way";
     case ERR_NO_QUORUM:
-        return "the others would be no majority: see pactctl status";
+        return "the remaining members that run would not be a majority; see pactctl status";
     case ERR_NOT_SUPPORTED:
         return "the leader has no port for other replicas in its --ensemble";
     case ERR_INVALID:
-        return wish->op.change == MEMBER_ADD
-                   ? "a port is taken by another member, or the ensemble is of an older version"
-                   : "nobody would be left to vote, or the ensemble is of an older version";
+        return change == MEMBER_ADD ? "a port is taken by another member, or the ensemble is of an older version"
+                                    : "no voting member would be left, or the ensemble is of an older version";
     default:
         return error_text(code);
     }
@@ -123,31 +124,53 @@ static int ask_for_change(struct tool *tool, const struct op_set_members *op, un
     return result.code;
 }
 
-static int submit(struct tool *tool, const struct wish *wish)
+static int submit(struct tool *tool, const struct requested_change *change)
 {
-    int code = ask_for_change(tool, &wish->op, AGAIN_MS);
-    if (code == ERR_NOT_PERMITTED)
-        return fail("member %s: this needs a key with full access", wish->spec);
-    return code == ERR_OK ? EXIT_DONE : fail("member %s: %s", wish->spec, reason(wish, code));
+    int code = ask_for_change(tool, &change->op, AGAIN_MS);
+    return code == ERR_OK ? EXIT_DONE : fail("member %s: %s", change->spec, member_error_text(change->op.change, code));
 }
 
 /* Waits until all replicas know that the change is committed, because a replica that restarts may need the former
  * members until then. The leader answers BUSY to every other change during that time, so a probe is sent. The probe is
  * invalid on purpose (its two ports are the same), since repeating our own change could undo another operator's. */
-static int await_settled(struct tool *tool, const struct wish *wish)
+static int probe_settled(struct tool *tool, uint32_t id)
 {
-    const struct op_set_members probe = {.change = MEMBER_ADD, .id = wish->op.id, .place = bytes_of_text("none:1:1")};
-    int code = ask_for_change(tool, &probe, SETTLING_MS);
-    if (code == ERR_INVALID || code == ERR_BUSY)
+    const struct op_set_members probe = {.change = MEMBER_ADD, .id = id, .place = bytes_of_text("none:1:1")};
+    const int code = ask_for_change(tool, &probe, SETTLING_MS);
+    return code == ERR_INVALID || code == ERR_BUSY ? ERR_OK : code;
+}
+
+static int await_settled(struct tool *tool, const struct requested_change *change)
+{
+    const int code = probe_settled(tool, change->op.id);
+    if (code == ERR_OK)
         return EXIT_DONE;
-    return fail("member %s: it is changed, but not known to all yet: %s", wish->spec, error_text(code));
+    return fail("member %s: the change is made, but not all members know it yet: %s", change->spec, error_text(code));
+}
+
+static char *place_format(const struct member_place *place)
+{
+    return mem_format("%s:%u:%u", place->host, place->peer_port, place->client_port);
+}
+
+int member_request(struct tool *tool, enum member_change change, uint32_t id, const struct member_place *place)
+{
+    struct op_set_members op = {.change = change, .id = id};
+    char *text = place != NULL ? place_format(place) : NULL;
+    if (text != NULL)
+        op.place = bytes_of_text(text);
+    int code = ask_for_change(tool, &op, SETTLING_MS);
+    free(text);
+    if (code == ERR_OK && change == MEMBER_REMOVE)
+        code = probe_settled(tool, id);
+    return code;
 }
 
 /* --- waiting for the change --- */
 
 /* What the replica of our session reports of the new member. */
-struct sighting {
-    const struct wish *wish;
+struct member_progress {
+    const struct requested_change *change;
     sem_t answered;
     bool takes_part; /* It runs at its new address, in its intended role. */
     bool catches_up;
@@ -161,23 +184,23 @@ static bool is_at_place(const struct message_member *member, const struct member
     return bytes_are(member->address, address);
 }
 
-static bool has_role(const struct wish *wish, struct bytes role)
+static bool has_role(const struct requested_change *change, struct bytes role)
 {
-    if (wish->op.observes)
+    if (change->op.observes)
         return bytes_are(role, "observer");
     return bytes_are(role, "follower") || bytes_are(role, "leader") ||
-           (wish->op.change == MEMBER_REPLACE && bytes_are(role, "observer"));
+           (change->op.change == MEMBER_REPLACE && bytes_are(role, "observer"));
 }
 
 static void take_status(void *arg, const struct message_status *status)
 {
-    struct sighting *seen = arg;
+    struct member_progress *seen = arg;
     seen->takes_part = seen->catches_up = false;
     for (size_t i = 0; status != NULL && status->leader != 0 && i < status->member_count; i++) {
         const struct message_member *member = &status->members[i];
-        if (member->id != seen->wish->op.id || !is_at_place(member, &seen->wish->place))
+        if (member->id != seen->change->op.id || !is_at_place(member, &seen->change->place))
             continue;
-        seen->takes_part = has_role(seen->wish, member->role);
+        seen->takes_part = has_role(seen->change, member->role);
         seen->catches_up =
             bytes_are(member->role, "synchronising") || (bytes_are(member->role, "learner") && member->lag > 0);
         snprintf(seen->role, sizeof seen->role, "%.*s", (int)member->role.len, (const char *)member->role.at);
@@ -185,7 +208,7 @@ static void take_status(void *arg, const struct message_status *status)
     sem_post(&seen->answered);
 }
 
-static void look_at_status(struct tool *tool, struct sighting *seen)
+static void look_at_status(struct tool *tool, struct member_progress *seen)
 {
     sem_init(&seen->answered, 0, 0);
     client_ask(tool->client, take_status, seen);
@@ -196,39 +219,47 @@ static void look_at_status(struct tool *tool, struct sighting *seen)
 
 /* Fails if another change has overtaken ours. Sets *is_named once the list has the member's data directory and has
  * given the member its vote, if it is to have one. */
-static int check_listed(const struct wish *wish, const struct listed *listed, bool *is_named)
+static int check_listed(const struct requested_change *change, const struct listed *listed, bool *is_named)
 {
     if (listed == NULL)
-        return fail("member %s: another command has removed replica %u meanwhile", wish->spec, wish->op.id);
-    if (!member_is_same_place(&listed->place, &wish->place))
-        return fail("member %s: another command has put replica %u at %s:%u:%u meanwhile", wish->spec, wish->op.id,
+        return fail("member %s: another command has removed replica %u meanwhile", change->spec, change->op.id);
+    if (!member_is_same_place(&listed->place, &change->place))
+        return fail("member %s: another command has put replica %u at %s:%u:%u meanwhile", change->spec, change->op.id,
                     listed->place.host, listed->place.peer_port, listed->place.client_port);
-    if (wish->op.observes && listed->vote != MEMBER_OBSERVES)
-        return fail("member %s: another command has made replica %u a voter meanwhile", wish->spec, wish->op.id);
+    if (change->op.observes && listed->vote != MEMBER_OBSERVES)
+        return fail("member %s: another command has made replica %u a voter meanwhile", change->spec, change->op.id);
     *is_named = !listed->none && listed->vote != MEMBER_JOINS;
     return EXIT_DONE;
 }
 
-static int look_at_list(struct tool *tool, const struct wish *wish, bool *is_named)
+int member_list(struct tool *tool, struct membership *members)
 {
-    struct membership members;
     struct reply reply = {0};
     struct query_item item;
-    int code = ask_or_copy(tool, QUERY_MEMBERS, false, &reply);
-    *is_named = true; /* No list is logged if our change left the founding members as they were. */
-    if (code == EXIT_DONE && reply_next(&reply, &item) && item.kind == ITEM_MEMBERS &&
-        membership_read(item.members, &members) == ERR_OK)
-        code = check_listed(wish, membership_find(&members, wish->op.id), is_named);
+    const int code = ask_or_copy(tool, QUERY_MEMBERS, false, &reply);
+    if (code != EXIT_DONE || !reply_next(&reply, &item) || item.kind != ITEM_MEMBERS ||
+        membership_read(item.members, members) != ERR_OK)
+        members->count = 0;
     reply_free(&reply);
     return code;
 }
 
-static int await(struct tool *tool, const struct wish *wish)
+static int look_at_list(struct tool *tool, const struct requested_change *change, bool *is_named)
 {
-    struct sighting seen = {.wish = wish, .role = "unreachable"};
+    struct membership members;
+    const int code = member_list(tool, &members);
+    *is_named = true; /* No list is logged if our change left the founding members as they were. */
+    return members.count > 0 ? check_listed(change, membership_find(&members, change->op.id), is_named) : code;
+}
+
+static int await(struct tool *tool, const struct requested_change *change)
+{
+    struct member_progress seen = {.change = change, .role = "unreachable"};
     for (uint64_t moved_ms = clock_boot_ms(); clock_boot_ms() - moved_ms <= ABSENT_MS; pause_ms(AGAIN_MS)) {
         bool is_named;
-        const int code = look_at_list(tool, wish, &is_named);
+        if (is_interrupted())
+            return fail("interrupted");
+        const int code = look_at_list(tool, change, &is_named);
         if (code != EXIT_DONE)
             return code;
         look_at_status(tool, &seen);
@@ -238,24 +269,53 @@ static int await(struct tool *tool, const struct wish *wish)
             moved_ms = clock_boot_ms();
     }
     if (strcmp(seen.role, "unreachable") != 0)
-        return fail("member %s: it is in the list, but has not caught up in the last %d seconds: its role is \"%s\"",
-                    wish->spec, ABSENT_MS / 1000, seen.role);
-    return fail("member %s: it is in the list, and takes its part once its pactd is there: it was not in the "
-                "last %d seconds",
-                wish->spec, ABSENT_MS / 1000);
+        return fail("member %s: the replica has not caught up in the last %d seconds: its role is \"%s\"%s",
+                    change->spec, ABSENT_MS / 1000, seen.role, change->outlook);
+    return fail("member %s: the other members could not reach the replica for %d seconds%s", change->spec,
+                ABSENT_MS / 1000, change->outlook);
+}
+
+int member_await(struct tool *tool, uint32_t id, const struct member_place *place)
+{
+    char *text = place_format(place), *spec = mem_format("%u=%s", id, text);
+    const struct requested_change change = {.op = {.change = MEMBER_ADD, .id = id},
+                                            .spec = spec,
+                                            .place = *place,
+                                            .outlook = "; check that both ports are open between all members"};
+    int code = await(tool, &change);
+    if (code == EXIT_DONE)
+        code = await_settled(tool, &change);
+    free(spec);
+    free(text);
+    return code;
+}
+
+static void update_server_file(struct tool *tool)
+{
+    char text[256], list[SERVER_LIST_BYTES];
+    struct message message;
+    struct arena *arena = arena_new();
+    status_query(tool, arena, &message, text, sizeof text);
+    if (message.kind == MESSAGE_STATUS_REPLY && message.status.leader != 0) {
+        status_list_servers(tool, &message.status, list);
+        tool_update_servers(tool, list);
+    }
+    arena_free(arena);
 }
 
 int command_member(struct tool *tool, int count, char **words)
 {
-    struct wish wish;
-    int code = read_words(count, words, &wish);
+    struct requested_change change;
+    int code = read_words(count, words, &change);
     if (code == EXIT_DONE)
-        code = tool_write(tool, NULL);
+        code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE)
-        code = submit(tool, &wish);
-    if (code == EXIT_DONE && wish.op.change != MEMBER_REMOVE)
-        code = await(tool, &wish);
+        code = submit(tool, &change);
+    if (code == EXIT_DONE && change.op.change != MEMBER_REMOVE)
+        code = await(tool, &change);
     if (code == EXIT_DONE)
-        code = await_settled(tool, &wish);
+        code = await_settled(tool, &change);
+    if (code == EXIT_DONE && tool->uses_server_file)
+        update_server_file(tool);
     return code;
 }

@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/pactctl/commands/principals.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 
 /* --- listing principals --- */
 
@@ -119,7 +121,7 @@ int command_whoami(struct tool *tool, int count, char **words)
         return usage("whoami takes at most a path");
     if (check_path(path) != EXIT_DONE)
         return EXIT_USAGE;
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     if (code == EXIT_DONE)
         code = ask_access(tool, path, &reply, &item);
     if (code == EXIT_DONE && tool->json)
@@ -143,11 +145,10 @@ static bool find_principal(struct reply *reply, const char *name, struct item_pr
     return false;
 }
 
-/* Opens a session and looks up a principal. *known says whether the principal exists. */
-static int open_for(struct tool *tool, const char *name, bool *known, struct item_principal *info)
+int principal_look_up(struct tool *tool, const char *name, bool *known, struct item_principal *info)
 {
     struct reply reply = {0};
-    int code = tool_write(tool, NULL);
+    int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE)
         code = ask_or_copy(tool, QUERY_PRINCIPALS, false, &reply);
     if (code == EXIT_DONE) {
@@ -159,7 +160,13 @@ static int open_for(struct tool *tool, const char *name, bool *known, struct ite
     return code;
 }
 
-static int submit_change(struct tool *tool, const struct request *request, const char *name)
+int principal_refuse_name(const char *name)
+{
+    return usage("%s: a name has at most %u letters, digits, '-', '_' and '.', and cannot be \"replica\"", name,
+                 LIMIT_PRINCIPAL_BYTES);
+}
+
+int principal_submit(struct tool *tool, const struct request *request, const char *name)
 {
     struct result result;
     client_call(tool->client, request, &result);
@@ -169,29 +176,27 @@ static int submit_change(struct tool *tool, const struct request *request, const
             json_print(json_pack("{s:s,s:I}", "name", name, "zxid", (json_int_t)result.zxid));
         return EXIT_DONE;
     case ERR_BUSY:
-        return fail("%s: nobody changes his own rights: use another key, such as replica.key", name);
+        return fail("%s: a key cannot change its own permissions; use another key, such as replica.key", name);
     case ERR_NOT_PERMITTED:
-        return fail("%s: only who may do everything can change what others may do", name);
+        return fail("%s: this needs a key with full access", name);
     case ERR_INVALID:
-        return usage("%s: a name has at most %u letters, digits, '-', '_' and '.', and is not replica", name,
-                     LIMIT_PRINCIPAL_BYTES);
+        return principal_refuse_name(name);
     default:
         return fail("%s: %s", name, error_text(result.code));
     }
 }
 
-/* Generates a key file and submits the request with the public key. The file is removed if the request fails. */
-static int submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
-                           const char *path)
+int principal_submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
+                              const char *path)
 {
     uint8_t public_key[PRINCIPAL_KEY_BYTES];
     char text[256] = "";
     if (!tool->keys.present)
-        return fail("the replicas need no key, so everybody may do everything: start them with --key");
+        return fail("the replicas run without a key, so every client has full access; start them with --key");
     if (keys_make(path, &tool->keys, public_key, text, sizeof text) != ERR_OK)
         return fail("%s", text);
     *key = (struct bytes){public_key, sizeof public_key};
-    int code = submit_change(tool, request, name);
+    int code = principal_submit(tool, request, name);
     *key = (struct bytes){0}; /* It pointed into this function's stack. */
     if (code != EXIT_DONE)
         unlink(path);
@@ -214,7 +219,7 @@ static bool parse_user(const char *text, struct op_grant *op)
     return true;
 }
 
-static int check_directory(struct tool *tool, const char *path)
+int principal_check_directory(struct tool *tool, const char *path)
 {
     struct node_stat stat;
     const int code = ask_stat(tool, where_of(path), &stat);
@@ -229,17 +234,27 @@ static int run_grant(struct tool *tool, char **words, struct request *request, c
     const char *name = words[0], *path = words[1];
     struct item_principal info;
     bool known;
-    int code = open_for(tool, name, &known, &info);
+    int code = principal_look_up(tool, name, &known, &info);
     if (code == EXIT_DONE)
-        code = check_directory(tool, path);
+        code = principal_check_directory(tool, path);
     if (code != EXIT_DONE)
         return code;
     if (key_path == NULL && !known)
-        return usage("%s is new: --key-out FILE makes its key", name);
+        return usage("%s is new: use --key-out FILE to create its key", name);
     if (key_path != NULL && known && info.granted_keys > 0)
-        return usage("%s has a key; pactctl rekey gives it another", name);
-    return key_path == NULL ? submit_change(tool, request, name)
-                            : submit_with_key(tool, request, &request->grant.key, name, key_path);
+        return usage("%s has a key already; use pactctl rekey to create another", name);
+    return key_path == NULL ? principal_submit(tool, request, name)
+                            : principal_submit_with_key(tool, request, &request->grant.key, name, key_path);
+}
+
+int principal_parse_grant(const char *command, int count, char **words, struct request *request)
+{
+    if (count != 3 || (strcmp(words[2], "r") != 0 && strcmp(words[2], "rw") != 0))
+        return usage("%s takes a name, a directory, and r or rw", command);
+    request->grant.name = bytes_of_text(words[0]);
+    request->grant.at = where_of(words[1]);
+    request->grant.write = words[2][1] == 'w';
+    return check_path(words[1]);
 }
 
 int command_grant(struct tool *tool, int count, char **words)
@@ -255,14 +270,8 @@ int command_grant(struct tool *tool, int count, char **words)
             return usage("grant: bad option or value: %s", words[optind - 1]);
     }
     words += optind;
-    if (count - optind != 3 || (strcmp(words[2], "r") != 0 && strcmp(words[2], "rw") != 0))
-        return usage("grant takes a name, a directory, and r or rw");
-    if (check_path(words[1]) != EXIT_DONE)
-        return EXIT_USAGE;
-    request.grant.name = bytes_of_text(words[0]);
-    request.grant.at = where_of(words[1]);
-    request.grant.write = words[2][1] == 'w';
-    return run_grant(tool, words, &request, key_path);
+    const int code = principal_parse_grant("grant", count - optind, words, &request);
+    return code == EXIT_DONE ? run_grant(tool, words, &request, key_path) : code;
 }
 
 int command_revoke(struct tool *tool, int count, char **words)
@@ -270,10 +279,10 @@ int command_revoke(struct tool *tool, int count, char **words)
     struct item_principal info;
     bool known;
     if (count != 2 && count != 3)
-        return usage("revoke takes a name, and a directory if not all is to be taken away");
+        return usage("revoke takes a name, and optionally a directory");
     if (count == 3 && check_path(words[2]) != EXIT_DONE)
         return EXIT_USAGE;
-    int code = open_for(tool, words[1], &known, &info);
+    int code = principal_look_up(tool, words[1], &known, &info);
     if (code != EXIT_DONE)
         return code;
     if (!known)
@@ -281,7 +290,7 @@ int command_revoke(struct tool *tool, int count, char **words)
     struct request request = {.kind = OP_REVOKE, .revoke = {.name = bytes_of_text(words[1])}};
     if (count == 3)
         request.revoke.at = where_of(words[2]);
-    return submit_change(tool, &request, words[1]);
+    return principal_submit(tool, &request, words[1]);
 }
 
 int command_rekey(struct tool *tool, int count, char **words)
@@ -300,14 +309,14 @@ int command_rekey(struct tool *tool, int count, char **words)
     if (count - optind != 1 || end == (key_path != NULL))
         return usage("rekey takes a name, and either --key-out FILE or --end-old");
     const char *name = words[optind];
-    int code = open_for(tool, name, &known, &info);
+    int code = principal_look_up(tool, name, &known, &info);
     if (code != EXIT_DONE)
         return code;
     if (!known)
         return fail("%s: no such principal", name);
     if (end && info.granted_keys == 0)
-        return fail("%s has no newer key: --key-out FILE makes one", name);
+        return fail("%s has no newer key; create one with --key-out FILE first", name);
     struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
-    return end ? submit_change(tool, &request, name)
-               : submit_with_key(tool, &request, &request.rekey.key, name, key_path);
+    return end ? principal_submit(tool, &request, name)
+               : principal_submit_with_key(tool, &request, &request.rekey.key, name, key_path);
 }

@@ -7,6 +7,7 @@
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 
 const char *kind_name(enum node_kind kind)
 {
@@ -82,7 +83,7 @@ int command_stat(struct tool *tool, int count, char **words)
 {
     if (count != 2)
         return usage("stat takes a path");
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, words[1], stat_path) : code;
 }
 
@@ -114,7 +115,7 @@ int command_get(struct tool *tool, int count, char **words)
 {
     if (count != 2)
         return usage("get takes a path");
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, words[1], get_path) : code;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 
 struct deletion {
@@ -135,6 +136,6 @@ int command_rm(struct tool *tool, int count, char **words)
         return code;
     const char *path = deep ? words[2] : words[optind];
     removed_version = deep ? NO_VERSION_CHECK : request.delete.version;
-    code = tool_write(tool, NULL);
+    code = connect_without_tree(tool, FOR_WRITES, NULL);
     return code == EXIT_DONE ? each_path(tool, path, deep ? remove_tree : remove_one) : code;
 }

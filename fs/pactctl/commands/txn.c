@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 
@@ -229,7 +230,7 @@ static int commit(struct tool *tool, struct txn *txn)
 {
     struct result result;
     struct request multi = {.kind = OP_MULTI, .multi = {txn->ops, txn->count}};
-    int code = tool_write(tool, NULL);
+    int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
     client_call(tool->client, &multi, &result);

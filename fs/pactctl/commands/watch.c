@@ -13,6 +13,7 @@
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/commands/watch_gap.h"
 #include "fs/pactctl/commands/watch_run.h"
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 
 struct entry_name {
@@ -307,7 +308,7 @@ int command_watch(struct tool *tool, int count, char **words)
         watch.run = watch_run_new(tool, command);
     else
         block_signals();
-    int code = tool_follow(tool, watch.path, &events);
+    int code = connect_and_load_tree(tool, &(struct tree_load){.path = watch.path, .follow = &events});
     if (code == EXIT_DONE)
         code = keep_watch(&watch);
     tool_close(tool); /* ends the callbacks before what they use goes */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/text.h"
 #include "replica/os/stderr_line.h"
@@ -50,7 +51,7 @@ int command_set(struct tool *tool, int count, char **words)
     code = take_input(words[optind + 1], &edits[1].data, &input);
     request.write.count = edits[1].data.len == 0 ? 1 : 2;
     if (code == EXIT_DONE)
-        code = tool_write(tool, NULL);
+        code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE)
         code = tool_call(tool, &request, path, &result);
     if (code == EXIT_DONE)
@@ -101,7 +102,7 @@ static int create(struct tool *tool, const struct request *request, const char *
     bool stays = request->create.lifetime.ephemeral;
     if (stays)
         block_signals();
-    int code = tool_write(tool, stays ? &events : NULL);
+    int code = connect_without_tree(tool, FOR_WRITES, stays ? &events : NULL);
     int refusal = code == EXIT_DONE && parents ? make_directories(tool, parent_of(request->create.at)) : ERR_OK;
     if (refusal != ERR_OK)
         code = fail("%s: %s", path, error_text(refusal));
@@ -163,7 +164,7 @@ int command_mkdir(struct tool *tool, int count, char **words)
     for (int i = optind; i < count; i++)
         if (check_path(words[i]) != EXIT_DONE)
             return EXIT_USAGE;
-    int code = tool_write(tool, NULL);
+    int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
     for (int i = optind; i < count; i++)

@@ -3,6 +3,7 @@
 #include <semaphore.h>
 #include <stdlib.h>
 
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 #include "replica/state/principal.h"
 
@@ -98,7 +99,8 @@ int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct r
     int code = ask_replica(tool, &query, reply);
     if (code == ERR_NOT_SUPPORTED && !has_whole_tree(tool)) {
         tool_close(tool);
-        const int exit_code = tool_open(tool, observer);
+        struct tree_load load = {.follow = &(struct client_events){0}, .with_session = !observer};
+        const int exit_code = connect_and_load_tree(tool, &load);
         if (exit_code != EXIT_DONE)
             return exit_code;
     }
@@ -164,7 +166,7 @@ int ask_access(struct tool *tool, const char *path, struct reply *reply, struct 
 
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply)
 {
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? ask_or_copy(tool, kind, true, reply) : code;
 }
 

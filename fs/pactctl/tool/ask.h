@@ -17,12 +17,10 @@ struct reply {
 bool reply_next(struct reply *reply, struct query_item *item);
 void reply_free(struct reply *reply);
 
-/* Calls tool_find, then connects to a replica that answers. Returns an exit code. */
-int tool_reach(struct tool *tool);
 /* Runs a query, with any kind of client. Returns ERR_OK or an error code. */
 int ask(struct tool *tool, const struct query *query, struct reply *reply);
-/* Runs a query that takes no path. If the replica is too old for that kind, the client is replaced by one from
- * tool_open, which copies the whole tree. Returns an exit code. */
+/* Runs a query that takes no path. If the replica is too old for that kind, the client is replaced by one that
+ * copies the whole tree. Returns an exit code. */
 int ask_or_copy(struct tool *tool, enum query_kind kind, bool observer, struct reply *reply);
 /* Gets the stat of the znode at `at`. Returns ERR_OK or an error code. */
 int ask_stat(struct tool *tool, struct where at, struct node_stat *stat);
@@ -31,7 +29,7 @@ int ask_path(struct tool *tool, const char *path, uint32_t depth, enum query_det
              struct query_item *item);
 /* Puts the key's permissions for a path in *told. Returns an exit code. */
 int ask_access(struct tool *tool, const char *path, struct reply *reply, struct query_item *item);
-/* Calls tool_reach, then runs a query that takes no path. Returns an exit code. */
+/* Connects, then runs a query that takes no path. Returns an exit code. */
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply);
 /* Fetches the subtree at a path as it was at `moment`, as a view (query_view) that the caller owns. Leaves *state
  * unchanged if the replicas can show the past only for the whole tree. Returns an exit code. */

@@ -8,6 +8,7 @@
 
 #include "fs/client/fetch.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "replica/os/descriptors.h"
@@ -19,6 +20,8 @@ int tool_find(struct tool *tool)
     static const char embedded[] = "embedded:";
     if (descriptors_allow(text, sizeof text) != ERR_OK)
         return fail("%s", text);
+    if (tool->is_given)
+        return EXIT_DONE;
     int code = find_servers(tool);
     if (code != EXIT_DONE)
         return code;
@@ -33,11 +36,22 @@ int tool_find(struct tool *tool)
     return find_key(tool);
 }
 
+void tool_use(struct tool *tool, const char *servers, const struct link_keys *keys)
+{
+    if (servers != NULL)
+        snprintf(tool->address, sizeof tool->address, "%s", servers);
+    tool->keys = tool->less_keys = *keys;
+    keys_come_as_replica(keys, &tool->keys);
+    tool->key_file = NULL;
+    tool->key_is_default = false;
+    tool->is_given = true;
+}
+
 int need_version(const struct state *state, uint32_t version)
 {
     if (state_version(state) >= version)
         return EXIT_DONE;
-    return fail("the replicas or mounts are too old to take it: all must have this version");
+    return fail("some replicas or mounts are too old for this command; upgrade them first (see pactctl status)");
 }
 
 static struct progress loading = {.what = "reading the tree, znodes", .after_ms = 500};
@@ -48,7 +62,7 @@ static void on_loading(void *arg, uint64_t nodes, uint64_t of)
     progress_show(&loading, nodes, of);
 }
 
-/* Signals may end the wait. The threads of the client have them blocked by now. */
+/* Unblocks the signals during the wait, so that they end it. The client's threads keep them blocked. */
 static int wait_ready(struct tool *tool)
 {
     sigset_t held;
@@ -60,7 +74,7 @@ static int wait_ready(struct tool *tool)
     return error;
 }
 
-/* Once the servers and the keys are known. */
+/* Opens the client, after tool_find. */
 static int attach(struct tool *tool, const struct client_options *wanted)
 {
     char text[256] = "";
@@ -85,20 +99,33 @@ static int attach(struct tool *tool, const struct client_options *wanted)
     return fail("%s: %s", tool->address, refusal_text(tool, error));
 }
 
-int tool_open(struct tool *tool, bool observer)
+int connect_without_tree(struct tool *tool, enum purpose purpose, const struct client_events *events)
 {
-    const struct client_options options = {.observer = observer};
+    struct client_info info;
+    struct client_options options = {.asks_only = purpose == FOR_QUERIES, .view = purpose == FOR_WRITES ? "" : NULL};
+    if (events != NULL)
+        options.events = *events;
     int code = tool_find(tool);
-    return code == EXIT_DONE ? attach(tool, &options) : code;
+    if (code == EXIT_DONE)
+        code = attach(tool, &options);
+    if (code != EXIT_DONE || purpose == FOR_WRITES)
+        return code;
+    client_info(tool->client, &info);
+    if (info.answers)
+        return EXIT_DONE;
+    tool_close(tool);
+    return attach(tool, &(struct client_options){.observer = true});
 }
 
-/* Whether the key opens the root, and whether it may know the whole state: only a key that may do everything, since the
- * state has the digests of ACL lists. */
+/* --- loading the tree --- */
+
+/* Asks whether the key may read the root, and whether it may load the whole state. The state needs full access, because
+ * it has the digests of ACLs. */
 static int ask_reach(struct tool *tool, bool *root, bool *whole)
 {
     struct reply reply = {0};
     struct query_item item = {0};
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     if (code == EXIT_DONE)
         code = ask_access(tool, "/", &reply, &item);
     *root = item.access.may.read;
@@ -107,7 +134,7 @@ static int ask_reach(struct tool *tool, bool *root, bool *whole)
     return code;
 }
 
-/* Whether the key opens the whole tree. If not, the path has to be one that it opens. */
+/* Asks whether the key may load the whole state. If it may not, fails unless the key may read the path. */
 static int find_reach(struct tool *tool, const char *path, bool *whole)
 {
     struct reply reply = {0};
@@ -121,44 +148,20 @@ static int find_reach(struct tool *tool, const char *path, bool *whole)
     return code;
 }
 
-int tool_follow(struct tool *tool, const char *path, const struct client_events *events)
+static int follow_tree(struct tool *tool, const struct tree_load *load)
 {
-    const char *keep[] = {"/", NULL}; /* all that it may see */
-    struct client_options options = {.observer = true, .events = *events};
-    bool whole;
-    int code = find_reach(tool, path, &whole);
-    if (code == EXIT_DONE && !whole) {
+    const char *keep[] = {"/", NULL}; /* everything that the key may read */
+    struct client_options options = {.observer = !load->with_session, .events = *load->follow};
+    bool whole = true;
+    const int code = load->path != NULL ? find_reach(tool, load->path, &whole) : tool_find(tool);
+    if (!whole) {
         options.view = "";
         options.keep = keep;
     }
     return code == EXIT_DONE ? attach(tool, &options) : code;
 }
 
-int tool_write(struct tool *tool, const struct client_events *events)
-{
-    struct client_options options = {.view = ""};
-    if (events != NULL)
-        options.events = *events;
-    int code = tool_find(tool);
-    return code == EXIT_DONE ? attach(tool, &options) : code;
-}
-
-int tool_reach(struct tool *tool)
-{
-    struct client_info info;
-    int code = tool_find(tool);
-    if (code == EXIT_DONE)
-        code = attach(tool, &(struct client_options){.asks_only = true});
-    if (code != EXIT_DONE)
-        return code;
-    client_info(tool->client, &info);
-    if (info.answers)
-        return EXIT_DONE;
-    tool_close(tool);
-    return attach(tool, &(struct client_options){.observer = true});
-}
-
-/* A second tree is built, from disk, before anything comes. */
+/* The replica must first build the earlier tree from its disk. */
 enum { PAST_TIMEOUT_MS = 120000 };
 
 /* Returns what client_fetch does. */
@@ -174,7 +177,7 @@ static int fetch_with_key(struct tool *tool, struct fetch_options *options, stru
     return error;
 }
 
-int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state)
+static int fetch_backup(struct tool *tool, bool *stale, struct state **state)
 {
     char text[256], newest[sizeof tool->address] = "";
     const int code = stale != NULL ? status_find_newest(tool, newest, sizeof newest) : tool_find(tool);
@@ -188,21 +191,21 @@ int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state)
     if (error == ERR_OK)
         return EXIT_DONE;
     if (error == ERR_NO_QUORUM && stale == NULL)
-        return fail("%s: %s; pactctl backup --stale takes the tree of a replica that is left", options.servers,
+        return fail("%s: %s; pactctl backup --stale copies the tree of a surviving replica", options.servers,
                     refusal_text(tool, error));
     if (*text == '\0' || error == ERR_NO_QUORUM || error == ERR_ACCESS)
         return fail("%s: %s", options.servers, *text != '\0' ? text : refusal_text(tool, error));
     return usage("%s", text);
 }
 
-int tool_fetch(struct tool *tool, const struct moment *moment, struct state **state)
+static int fetch_state(struct tool *tool, const struct moment *moment, struct state **state)
 {
     char text[256];
     int code = tool_find(tool);
     if (code != EXIT_DONE)
         return code;
     struct fetch_options options = {.servers = tool->address, .patience_ms = READY_TIMEOUT_MS, .progress = on_loading};
-    if (moment != NULL && (moment->zxid != 0 || moment->ns != 0)) {
+    if (moment != NULL) {
         options.moment = *moment;
         options.patience_ms = PAST_TIMEOUT_MS;
     }
@@ -217,7 +220,7 @@ int tool_fetch(struct tool *tool, const struct moment *moment, struct state **st
     return error == ERR_NO_NODE ? EXIT_FAILED : EXIT_USAGE;
 }
 
-/* A directory with all below it; a file, which may have several names, by the one that its directory has. */
+/* Fetches a directory with everything below it. A file may have several links, so it is fetched with its directory. */
 static int fetch_view(struct tool *tool, const char *path, bool is_directory, struct state **state)
 {
     const struct where above = parent_of(where_of(path));
@@ -235,7 +238,8 @@ static int fetch_view(struct tool *tool, const char *path, bool is_directory, st
     return EXIT_DONE;
 }
 
-/* All of it comes faster as a snapshot; who may not even read the root is told so when he asks for that. */
+/* A snapshot is the fastest way to the whole tree. A key that may not read the root asks for a snapshot too, because
+ * the replica then gives the reason for its refusal. */
 static int fetch_root(struct tool *tool, struct state **state)
 {
     bool root, whole;
@@ -243,16 +247,16 @@ static int fetch_root(struct tool *tool, struct state **state)
     tool_close(tool);
     if (code != EXIT_DONE)
         return code;
-    return whole || !root ? tool_fetch(tool, NULL, state) : fetch_view(tool, "/", true, state);
+    return whole || !root ? fetch_state(tool, NULL, state) : fetch_view(tool, "/", true, state);
 }
 
-int tool_fetch_below(struct tool *tool, const char *path, struct state **state)
+static int fetch_below(struct tool *tool, const char *path, struct state **state)
 {
     if (where_of(path).path.len == 0)
         return fetch_root(tool, state);
     struct reply reply = {0};
     struct query_item item = {0};
-    int code = tool_reach(tool);
+    int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     if (code == EXIT_DONE)
         code = ask_path(tool, path, 0, TELL_STAT, &reply, &item);
     reply_free(&reply);
@@ -262,7 +266,7 @@ int tool_fetch_below(struct tool *tool, const char *path, struct state **state)
     return fetch_view(tool, path, item.node.stat.kind == KIND_DIRECTORY, state);
 }
 
-int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
+static int fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
 {
     const struct where at = where_of(*path);
     bool root, whole;
@@ -274,8 +278,21 @@ int tool_fetch_past(struct tool *tool, const struct moment *moment, const char *
     tool_close(tool);
     if (*state != NULL && at.path.len > 0)
         *path = (const char *)at.path.at + at.path.len - last_name_bytes(at);
-    return code != EXIT_DONE || *state != NULL ? code : tool_fetch(tool, moment, state);
+    return code != EXIT_DONE || *state != NULL ? code : fetch_state(tool, moment, state);
 }
+
+int connect_and_load_tree(struct tool *tool, struct tree_load *load)
+{
+    if (load->follow != NULL)
+        return follow_tree(tool, load);
+    if (load->path == NULL)
+        return fetch_backup(tool, load->stale, &load->copy);
+    if (load->moment != NULL && (load->moment->zxid != 0 || load->moment->ns != 0))
+        return fetch_past(tool, load->moment, &load->path, &load->copy);
+    return fetch_below(tool, load->path, &load->copy);
+}
+
+/* --- the client --- */
 
 void tool_close(struct tool *tool)
 {
@@ -290,4 +307,24 @@ int tool_call(struct tool *tool, const struct request *request, const char *what
     if (result->code == ERR_OK)
         return EXIT_DONE;
     return fail("%s: %s", what, error_text(result->code));
+}
+
+int tool_reach(struct tool *tool)
+{
+    return connect_without_tree(tool, FOR_QUERIES, NULL);
+}
+
+int tool_write(struct tool *tool, const struct client_events *events)
+{
+    return connect_without_tree(tool, FOR_WRITES, events);
+}
+
+int tool_fetch_below(struct tool *tool, const char *path, struct state **state)
+{
+    return fetch_below(tool, path, state);
+}
+
+int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
+{
+    return fetch_past(tool, moment, path, state);
 }

@@ -4,72 +4,134 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/client/server_file.h"
 #include "fs/pactctl/tool/pactctl.h"
+#include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "replica/net/port.h"
+#include "replica/os/config.h"
+#include "replica/state/base/membership.h"
 
-#define SERVERS_FILE "/etc/pactfs/servers"
-#define KEY_FILE     "/etc/pactfs/mount.key"
+#define FILE_PREFIX "file:/" /* The servers are in the file whose path begins at the slash. */
 
-/* Joins the lines into one comma-separated list, in place. Lines that begin with # are comments. */
-static void join_lines(char *text)
+enum { CONFIG_FILE_BYTES = 1024 * 1024 };
+
+char *read_config_file(const char *path, char *text, size_t text_len)
 {
-    char *to = text, *rest = NULL;
-    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        line += strspn(line, " \t");
-        size_t len = strlen(line);
-        if (len == 0 || *line == '#')
-            continue;
-        if (to != text)
-            *to++ = ',';
-        memmove(to, line, len);
-        to += len;
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        snprintf(text, text_len, "%s: %s", path, strerror(errno));
+        return NULL;
     }
-    *to = '\0';
+    char *content = mem_alloc(CONFIG_FILE_BYTES + 1);
+    const size_t len = fread(content, 1, CONFIG_FILE_BYTES, file);
+    content[len] = '\0';
+    const char *wrong = ferror(file)               ? strerror(errno)
+                        : len == CONFIG_FILE_BYTES ? "the file is too large"
+                        : strlen(content) != len   ? "the file is not UTF-8 text"
+                                                   : NULL;
+    fclose(file);
+    if (wrong == NULL)
+        return content;
+    snprintf(text, text_len, "%s: %s", path, wrong);
+    free(content);
+    return NULL;
 }
 
-/* Reads the file's list into tool->listed. */
-static int read_servers(struct tool *tool, FILE *file)
+/* Copies the last value of a `name = value` line. Returns false if there is none, or if the file cannot be read. */
+static bool read_setting(const char *config_dir, const char *file, const char *wanted, char *to, size_t cap)
 {
-    size_t len = fread(tool->listed, 1, sizeof tool->listed - 1, file);
-    if (ferror(file))
-        return fail("%s: %s", SERVERS_FILE, strerror(errno));
-    if (len == sizeof tool->listed - 1)
-        return fail("%s: the list of servers is too long", SERVERS_FILE);
-    const char *wrong = text_clean(tool->listed, &len);
-    if (wrong != NULL)
-        return fail("%s: %s", SERVERS_FILE, wrong);
-    join_lines(tool->listed);
-    tool->servers = tool->listed;
-    return *tool->listed != '\0' ? EXIT_DONE : fail("%s names no server", SERVERS_FILE);
+    char text[PATH_MAX], *name, *value;
+    char *path = mem_format("%s/%s", config_dir, file);
+    char *content = read_config_file(path, text, sizeof text), *rest = content;
+    size_t len = content != NULL ? strlen(content) : 0;
+    bool found = false;
+    if (content != NULL && text_clean(content, &len) == NULL)
+        for (char *line; (line = strsep(&rest, "\n")) != NULL;)
+            if (config_cut(line, &name, &value) == NULL && name != NULL && strcmp(name, wanted) == 0)
+                found = (size_t)snprintf(to, cap, "%s", value) < cap;
+    free(content);
+    free(path);
+    return found;
+}
+
+bool read_unit_servers(const char *config_dir, char list[SERVER_LIST_BYTES])
+{
+    return read_setting(config_dir, "mount", "pactfs-servers", list, SERVER_LIST_BYTES) &&
+           strncmp(list, FILE_PREFIX, strlen(FILE_PREFIX)) != 0;
+}
+
+/* Lists the client ports of the members in pactd.conf, for a host that runs a replica but no mount. */
+static bool read_replica_servers(const char *config_dir, char list[SERVER_LIST_BYTES])
+{
+    char ensemble[SERVER_LIST_BYTES], *rest = ensemble;
+    struct member_place place;
+    size_t len = 0;
+    if (!read_setting(config_dir, "pactd.conf", "ensemble", ensemble, sizeof ensemble))
+        return false;
+    text_tighten(ensemble, ",=");
+    for (char *entry; (entry = strsep(&rest, ",")) != NULL;) /* Each address is shorter than its entry. */
+        if (strsep(&entry, "=") != NULL && entry != NULL && member_place_read(entry, &place))
+            len += (size_t)snprintf(list + len, SERVER_LIST_BYTES - len, "%s%s:%u", len > 0 ? "," : "", place.host,
+                                    place.client_port);
+    return len > 0;
+}
+
+/* Reads the servers from the files of the configuration. A file that the user may not open is ignored. */
+static int find_configured_servers(struct tool *tool)
+{
+    char text[PATH_MAX];
+    char *path = mem_format("%s/servers", tool->config_dir);
+    const int code = server_file_read(path, tool->listed, sizeof tool->listed, text, sizeof text);
+    free(path);
+    if (code != ERR_OK && code != ERR_NO_NODE)
+        return fail("%s", text);
+    tool->uses_server_file = code == ERR_OK;
+    const bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed) ||
+                           read_replica_servers(tool->config_dir, tool->listed);
+    tool->servers = is_listed ? tool->listed : DEFAULT_SERVERS;
+    return EXIT_DONE;
 }
 
 int find_servers(struct tool *tool)
 {
+    char text[PATH_MAX];
     if (tool->servers == NULL)
         tool->servers = getenv("PACTFS_SERVERS");
-    if (tool->servers != NULL)
+    if (tool->servers == NULL)
+        return find_configured_servers(tool);
+    if (strncmp(tool->servers, FILE_PREFIX, strlen(FILE_PREFIX)) != 0)
         return EXIT_DONE;
-    FILE *file = fopen(SERVERS_FILE, "re");
-    if (file == NULL) { /* A user who may not read the file gets the default. */
-        tool->servers = DEFAULT_SERVERS;
-        return EXIT_DONE;
-    }
-    int code = read_servers(tool, file);
-    fclose(file);
-    return code;
+    if (server_file_read(strchr(tool->servers, '/'), tool->listed, sizeof tool->listed, text, sizeof text) != ERR_OK)
+        return fail("%s", text);
+    tool->servers = tool->listed;
+    return EXIT_DONE;
+}
+
+void tool_update_servers(const struct tool *tool, const char *list)
+{
+    char text[PATH_MAX];
+    char *path = mem_format("%s/servers", tool->config_dir);
+    if (tool->uses_server_file && access(path, W_OK) == 0 &&
+        server_file_update(path, list, text, sizeof text) != ERR_OK)
+        fail("warning: %s", text);
+    free(path);
 }
 
 int find_key(struct tool *tool)
 {
     char text[256] = "";
     const char *path = tool->key_path != NULL ? tool->key_path : getenv("PACTFS_KEY");
-    tool->key_is_default = path == NULL && access(KEY_FILE, R_OK) == 0;
+    snprintf(tool->default_key, sizeof tool->default_key, "%s/mount.key", tool->config_dir);
+    snprintf(tool->default_key_refusal, sizeof tool->default_key_refusal, "the key does not match: %s",
+             tool->default_key);
+    tool->key_is_default = path == NULL && access(tool->default_key, R_OK) == 0;
     if (tool->key_is_default)
-        path = KEY_FILE;
+        path = tool->default_key;
     if (path == NULL || (*path == '\0' && tool->key_path == NULL))
         return EXIT_DONE;
     if (keys_read(path, &tool->keys, text, sizeof text) == ERR_OK) {
+        tool->key_source = path;
         tool->less_keys = tool->keys;
         tool->key_file = keys_come_as_replica(&tool->less_keys, &tool->keys) ? NULL : path;
         return EXIT_DONE;
@@ -102,6 +164,6 @@ bool drop_default_key(struct tool *tool)
 const char *refusal_text(const struct tool *tool, int code)
 {
     if (code == ERR_BAD_KEY && tool->key_is_default)
-        return "the key does not match: " KEY_FILE;
+        return tool->default_key_refusal;
     return client_ready_text(&tool->keys, code);
 }

@@ -3,27 +3,41 @@
 #define PACT_PACTCTL_H
 
 #include <jansson.h>
+#include <limits.h>
 #include <signal.h>
 
 #include "fs/client/client.h"
 
-#define DEFAULT_SERVERS "127.0.0.1:7181"
+#define DEFAULT_SERVERS    "127.0.0.1:7181"
+#define DEFAULT_CONFIG_DIR "/etc/pactfs"
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 enum { READY_TIMEOUT_MS = 10000 };
 
+enum { SERVER_LIST_BYTES = 2048 }; /* HOST:PORT,… including the NUL */
+
 struct tool {
-    const char *servers;  /* HOST:PORT[,…] or embedded:DIR; NULL: not given, until tool_find */
-    const char *key_path; /* NULL: not given */
+    /* The options. */
+    const char *servers;    /* HOST:PORT[,…] or embedded:DIR; NULL until tool_find if the option is not given */
+    const char *key_path;   /* NULL if the option is not given */
+    const char *config_dir; /* DEFAULT_CONFIG_DIR unless the option is given */
     bool json;
-    const sigset_t *mask;       /* of signals, while it waits for the replicas and holds nothing; NULL: as it is */
-    bool key_is_default;        /* that of /etc/pactfs, which nobody asked for */
-    char listed[2048];          /* what /etc/pactfs/servers has */
-    char address[2048];         /* servers with embedded: resolved */
-    struct link_keys keys;      /* set by tool_find */
-    const char *key_file;       /* that they are of, if it can have others later; else NULL */
-    struct link_keys less_keys; /* of replica.key: the same as an older replica takes them */
-    struct client *client;      /* set by tool_open */
+    const sigset_t *mask; /* the signal mask while connecting; NULL leaves the mask unchanged */
+
+    /* Set by tool_find or tool_use. */
+    char address[SERVER_LIST_BYTES]; /* the servers, with embedded: resolved */
+    struct link_keys keys;
+    struct link_keys less_keys;              /* for replica.key: the form in which an older replica accepts the key */
+    const char *key_source;                  /* the file that tool_find has read the key from, or NULL */
+    const char *key_file;                    /* the same, if the client may read a new key from it; otherwise NULL */
+    char default_key[PATH_MAX];              /* the path of mount.key in config_dir */
+    char default_key_refusal[PATH_MAX + 32]; /* the message if the replicas refuse that key */
+    bool key_is_default;                     /* No option or variable has named the key. */
+    char listed[SERVER_LIST_BYTES];          /* the servers that a file in config_dir names */
+    bool uses_server_file;                   /* That file is `servers`. */
+    bool is_given;                           /* tool_use was called. */
+
+    struct client *client; /* set by the functions of connect.h */
 };
 
 /* Prints "pactctl: …" to stderr as one escaped line, and returns EXIT_FAILED or EXIT_USAGE. */
@@ -36,29 +50,17 @@ extern size_t usage_line;
 
 /* Resolves the servers and reads the key. EXIT_DONE, or the exit code after a message. */
 int tool_find(struct tool *tool);
+/* Uses these servers and this key instead of those that tool_find would find. NULL keeps the servers. */
+void tool_use(struct tool *tool, const char *servers, const struct link_keys *keys);
 /* All of a file, `most` bytes of it at most; the caller frees it. NULL: no memory. ferror tells whether it is all. */
 char *read_input(FILE *file, size_t most, size_t *len);
 
-/* tool_find, then attaches and waits for the tree. */
-int tool_open(struct tool *tool, bool observer);
-/* The same for who observes what is at `path`: with a key that does not open the whole tree he gets what it opens, as a
- * view. */
-int tool_follow(struct tool *tool, const char *path, const struct client_events *events);
-/* As tool_open, for who changes the tree, and needs no more of it than what client_subscribe asks for. `events` may be
- * NULL.
- */
-int tool_write(struct tool *tool, const struct client_events *events);
 void tool_close(struct tool *tool);
 struct moment;
-/* tool_find, then a copy of the tree at one zxid (fs/client/fetch.h), which is the caller's. `moment` may be NULL. */
-int tool_fetch(struct tool *tool, const struct moment *moment, struct state **state);
-/* The same of now, for a backup. If `stale` is not NULL and no server has a leader, the tree is that of the server
- * whose log goes furthest, and *stale becomes true. */
-int tool_fetch_backup(struct tool *tool, bool *stale, struct state **state);
-/* The same of now, and of what is at a path and below it alone: a view, for which the key need open no more. */
+/* The former names of the functions of connect.h. */
+int tool_reach(struct tool *tool);
+int tool_write(struct tool *tool, const struct client_events *events);
 int tool_fetch_below(struct tool *tool, const char *path, struct state **state);
-/* The same of what stood at a path at a moment, by a key that opens that now. *path becomes where it stands in the
- * state: that of a key which opens everything has the whole tree, others a view of this alone. */
 int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state);
 /* Submits and waits; a refusal is reported with `what` (a path …). EXIT_DONE or EXIT_FAILED. */
 int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result);
@@ -71,6 +73,12 @@ int need_version(const struct state *state, uint32_t version);
 /* Sets what no option gave: the servers, then the keys. EXIT_DONE, or the exit code after a message. */
 int find_servers(struct tool *tool);
 int find_key(struct tool *tool);
+/* Returns the text of a small file, which the caller frees. On failure returns NULL, with the reason in `text`. */
+char *read_config_file(const char *path, char *text, size_t text_len);
+/* Reads PACTFS_SERVERS from the units' environment file, CONFIG_DIR/mount. Returns false if it is not set there. */
+bool read_unit_servers(const char *config_dir, char list[SERVER_LIST_BYTES]);
+/* Writes a new list to the file `servers` if the tool's servers came from there. A failure is only a warning. */
+void tool_update_servers(const struct tool *tool, const char *list);
 /* After a BAD_KEY: whether to try again with less. With replica.key pactctl comes as the replicas' own principal, which
  * older ones do not know. Without a key, as a replica on loopback may have none; elsewhere a key is never given up: who
  * sits between could ask for that. */
@@ -85,9 +93,19 @@ struct arena;
  * the exit code after a message. message->kind is MESSAGE_STATUS_REPLY, and the message borrows from the arena; or it
  * is another, and text says why nobody answers. */
 int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
+/* The same after tool_find, without checks or messages. */
+void status_query(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
+/* Writes the servers that a client should use from now on, given the members in a status. */
+void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVER_LIST_BYTES]);
 /* Asks all servers. Copies to `newest` the one whose log goes furthest, or "" if one knows a leader or none answers.
  * EXIT_DONE, or the exit code after a message. */
 int status_find_newest(struct tool *tool, char *newest, size_t cap);
+
+/* --- backup.c --- */
+
+/* Reads a backup file, or standard input for "-". The caller frees the state. Returns EXIT_DONE, or prints a message
+ * and returns another exit code. */
+int backup_load(const char *name, struct state **state);
 
 /* --- parse.c: words to requests; all borrow from the words --- */
 
@@ -205,6 +223,7 @@ void list_commands(const char *argument, char *to, size_t cap);
 
 /* --- the commands: words[0] is the command's name; each returns an exit code --- */
 
+int command_log(struct tool *tool, int count, char **words);
 int command_keygen(struct tool *tool, int count, char **words);
 int command_status(struct tool *tool, int count, char **words);
 int command_health(struct tool *tool, int count, char **words);
@@ -236,8 +255,8 @@ int command_principals(struct tool *tool, int count, char **words);
 int command_limits(struct tool *tool, int count, char **words);
 int command_member(struct tool *tool, int count, char **words);
 
-/* For commands that stay until SIGINT, SIGTERM or SIGHUP ends them, with a closed session: before tool_open, which
- * starts threads; and then. */
+/* For commands that stay until SIGINT, SIGTERM or SIGHUP ends them, with a closed session: block_signals comes
+ * before connecting, which starts threads. */
 void block_signals(void);
 void wait_for_signal(void);
 

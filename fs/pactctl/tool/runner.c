@@ -30,6 +30,20 @@ static void add_unless_ignored(sigset_t *set, int number)
         sigaddset(set, number);
 }
 
+bool is_interrupted(void)
+{
+    const sigset_t ending = signals_to_end();
+    sigset_t pending;
+    sigpending(&pending);
+    sigandset(&pending, &pending, &ending);
+    return !sigisemptyset(&pending);
+}
+
+void pause_ms(unsigned ms)
+{
+    nanosleep(&(struct timespec){.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000}, NULL);
+}
+
 void runner_begin(struct runner *runner)
 {
     sigset_t set;

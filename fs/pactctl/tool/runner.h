@@ -23,7 +23,11 @@ struct runner {
     bool told_to_end; /* Such a signal came, even if the command handled it. */
 };
 
-/* Call it before tool_open, so that the client's threads inherit the blocked signals. */
+/* Returns whether SIGINT, SIGTERM or SIGHUP is blocked and pending. */
+bool is_interrupted(void);
+void pause_ms(unsigned ms);
+
+/* Call it before connecting, so that the client's threads inherit the blocked signals. */
 void runner_begin(struct runner *runner);
 /* Call it last, after the session is closed. If runner->signal is set, the process ends with that signal, so that a
  * shell sees it. Otherwise returns `code`. */

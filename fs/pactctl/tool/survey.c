@@ -62,24 +62,42 @@ static int check_servers(const struct tool *tool)
     return code == ERR_OK || code == ERR_UNREACHABLE ? EXIT_DONE : usage("%s", text);
 }
 
-int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len)
+void status_query(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len)
 {
     struct buffer reply = {0};
-    int code = tool_find(tool);
-    if (code == EXIT_DONE)
-        code = check_servers(tool);
-    if (code != EXIT_DONE)
-        return code;
     ask_all(tool, STATUS_QUICK_MS, &reply, arena, text, text_len);
     if (reply.len == 0)
         ask_all(tool, STATUS_PATIENT_MS, &reply, arena, text, text_len);
     if (reply.len == 0 || !decode(&reply, arena, message)) {
         *message = (struct message){0};
         if (reply.len > 0)
-            snprintf(text, text_len, "the answer is not understood");
+            snprintf(text, text_len, "the replica's answer cannot be decoded");
     }
     buffer_free(&reply);
-    return EXIT_DONE;
+}
+
+int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len)
+{
+    int code = tool_find(tool);
+    if (code == EXIT_DONE)
+        code = check_servers(tool);
+    if (code == EXIT_DONE)
+        status_query(tool, arena, message, text, text_len);
+    return code;
+}
+
+void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVER_LIST_BYTES])
+{
+    struct servers servers;
+    char text[256];
+    size_t len = 0;
+    servers_parse(&servers, tool->address, 0, text, sizeof text);
+    servers_follow(&servers, status->members, status->member_count);
+    *list = '\0';
+    for (size_t i = 0; i < servers.count && len < SERVER_LIST_BYTES; i++)
+        if (!servers.list[i].gone)
+            len += (size_t)snprintf(list + len, SERVER_LIST_BYTES - len, "%s%s", len > 0 ? "," : "",
+                                    servers.list[i].address);
 }
 
 static uint64_t own_zxid(const struct message_status *status)

@@ -1,0 +1,23 @@
+/* principals.h - the steps of `pactctl grant`, for `pactctl invite`. Each function returns EXIT_DONE, or prints a
+ * message and returns another exit code. */
+#ifndef PACT_PACTCTL_PRINCIPALS_H
+#define PACT_PACTCTL_PRINCIPALS_H
+
+#include "fs/pactctl/tool/ask.h"
+
+/* Reads NAME PATH r|rw into an OP_GRANT, which borrows the words. `command` names the command in a message. */
+int principal_parse_grant(const char *command, int count, char **words, struct request *request);
+/* Says what a valid name is, and returns EXIT_USAGE. */
+int principal_refuse_name(const char *name);
+/* Opens a session and looks up a principal. *known says whether the principal exists. */
+int principal_look_up(struct tool *tool, const char *name, bool *known, struct item_principal *info);
+/* Fails unless the path is a directory. */
+int principal_check_directory(struct tool *tool, const char *path);
+/* Submits a grant, a revoke or a rekey. */
+int principal_submit(struct tool *tool, const struct request *request, const char *name);
+/* The same with a new key, which is written to `path`. `key` is the request's field for the public key. The file is
+ * removed if the request fails. */
+int principal_submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
+                              const char *path);
+
+#endif

@@ -1,0 +1,37 @@
+/* connect.h - the two ways in which pactctl connects to the replicas: without the tree, or loading it. Most commands
+ * need no tree, because a replica answers their queries (ask.h).
+ *
+ * Both functions first call tool_find. They return EXIT_DONE, or print a message and return another exit code. */
+#ifndef PACT_CONNECT_H
+#define PACT_CONNECT_H
+
+#include "fs/pactctl/tool/pactctl.h"
+
+enum purpose {
+    FOR_QUERIES, /* No session is opened. */
+    FOR_WRITES,  /* A session is opened. The client knows the names in the root, and what it subscribes to. */
+};
+
+/* Sets tool->client. `events` may be NULL. A replica that is too old for queries or views sends the whole tree. */
+int connect_without_tree(struct tool *tool, enum purpose purpose, const struct client_events *events);
+
+struct tree_load {
+    /* The znode that the caller needs, with everything below it. The key must be able to read it. Afterwards `path`
+     * is its path in the loaded tree, which may have another root. NULL means the complete state, including sessions
+     * and principals. */
+    const char *path;
+    /* With `path`: the moment in the past. NULL or a zeroed moment means now. */
+    const struct moment *moment;
+    /* Without `path`: if this is not NULL and no server has a leader, the copy comes from the server whose log goes
+     * furthest, and *stale becomes true. */
+    bool *stale;
+    /* If this is not NULL, the tree stays in tool->client, which follows its changes and reports them here. */
+    const struct client_events *follow;
+    bool with_session; /* With `follow`: the client can also write. */
+    /* Without `follow`: the result, a copy at one zxid. The caller frees it. The connection is closed. */
+    struct state *copy;
+};
+
+int connect_and_load_tree(struct tool *tool, struct tree_load *load);
+
+#endif
