@@ -2,7 +2,7 @@
 #   unit     tests/unit/test_*.c, each a cmocka program; tests/support has what they share
 #   threads  those of them with more than one thread: ThreadSanitizer runs these
 #   scenario tests/scenario/*.txt: traces of the Zab core, played by run_scenarios (--rewrite FILE… takes what it says now)
-#   rules    tests/unit/*.sh: who may know whom, what the pure libraries may touch, the documentation
+#   rules    tests/unit/*.sh and *.py: the layers, what the pure libraries may touch, the documentation
 #   mount    tests/mount/*/*.sh (but support/): whole programs, as root. They find the programs in $PACT_BIN and the
 #            helpers built of tests/mount/*/*.c in $PACT_TESTS
 #   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
@@ -76,11 +76,12 @@ foreach(scenario ${scenarios})
   set_tests_properties(scenario.${name} PROPERTIES LABELS scenario TIMEOUT 60 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-file(GLOB rule_scripts CONFIGURE_DEPENDS unit/*.sh)
+file(GLOB rule_scripts CONFIGURE_DEPENDS unit/*.sh unit/*.py)
 foreach(script ${rule_scripts})
   get_filename_component(name ${script} NAME_WE)
   add_test(NAME rules.${name} COMMAND ${script} ${CMAKE_BINARY_DIR})
-  set_tests_properties(rules.${name} PROPERTIES LABELS rules TIMEOUT 300 SKIP_RETURN_CODE 77 ENVIRONMENT "CC=${CMAKE_C_COMPILER}")
+  set_tests_properties(rules.${name} PROPERTIES LABELS rules TIMEOUT 300 SKIP_RETURN_CODE 77
+                       ENVIRONMENT "CC=${CMAKE_C_COMPILER};PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
 
 # Helpers of the mount tests: one program for each C file.

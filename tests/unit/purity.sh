@@ -47,13 +47,10 @@ plant getenv '#include <stdlib.h>
 #include <string.h>
 unsigned long f(void) { return strlen(getenv("TZ")); }'
 
-libraries=()
-for library in "$build"/libpact_{state,zab,learner,errors,jute,zk}.a; do
-    [[ -e $library ]] && libraries+=("$library")
-done
-for needed in state learner errors jute zk; do
-    [[ " ${libraries[*]} " == *"libpact_$needed.a "* ]] || { echo "FAIL: $build/libpact_$needed.a is missing"; exit 1; }
-done
+libraries=("$build"/libpact_{state_base,state,access,apply,load,view,zab,learner,jute,zk_convert,zk_watch,zk}.a)
+# Of proto/base they may use the files that are pure too.
+ar rc "$planted/libbase.a" "$build"/CMakeFiles/pact_base.dir/proto/base/{errors,text}.c.o
+libraries+=("$planted/libbase.a")
 found=$(outside "${libraries[@]}")
 if [[ -n $found ]]; then
     for library in "${libraries[@]}"; do

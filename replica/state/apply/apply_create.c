@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "replica/state/access/inherit.h"
+#include "replica/state/apply/inherit.h"
 
 /* Puts the counter's ten digits into the name. False at the counter's end. */
 static bool number_name(struct place *place, struct bytes last, size_t at)

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "replica/state/access/inherit.h"
+#include "replica/state/apply/inherit.h"
 
 /* One end of a move: the weight that leaves one directory for another. */
 struct load {

@@ -1,4 +1,4 @@
-#include "replica/state/access/inherit.h"
+#include "replica/state/apply/inherit.h"
 
 const struct node *inherit_find_backup(const struct apply *apply, const struct node *directory, uint64_t backup_id)
 {

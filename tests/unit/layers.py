@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""Checks what each folder of the product includes, and how many files it has.
+
+A folder may include the headers of the libraries that it links in CMakeLists.txt. replica/README.md and fs/README.md
+give the reasons for that order. The test first shows that it finds planted violations.
+"""
+import collections
+import re
+import sys
+
+from libraries import ROOT, folder_of, usable_folders
+
+MOST_FILES = 30
+# These headers have only plain structs, so a folder may include them without linking the codec.
+PLAIN_HEADERS = {'proto/request.h', 'proto/query.h', 'proto/message.h'}
+# pactfs and pactctl link a whole replica, but may only start it.
+SERVER_FOLDERS = ('replica/runtime', 'replica/store', 'replica/zab', 'replica/zk')
+EMBEDDED = 'replica/runtime/embedded.h'
+# Pure folders include only system headers for types and memory.
+PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/learner')
+PURE_HEADERS = set('assert.h endian.h errno.h inttypes.h limits.h stdarg.h stdatomic.h stdbool.h stddef.h stdint.h stdio.h '
+                   'stdlib.h string.h uthash.h utlist.h xxhash.h'.split())
+USABLE = usable_folders()
+
+
+def may_include(path, header):
+    if header.endswith('.pb-c.h'):
+        return path.startswith('proto/codec')
+    if path.startswith('fs/') and header.startswith(SERVER_FOLDERS) and header != EMBEDDED:
+        return False
+    if header in PLAIN_HEADERS and not path.startswith(('proto/base/', 'replica/zab/')):
+        return True
+    if header == 'replica/zab/zab.h' and folder_of(path) == 'proto':  # The messages between replicas carry Zab's.
+        return True
+    return folder_of(header) in USABLE[folder_of(path)]
+
+
+def violations(sources):
+    """Yields a line for each violation. `sources` maps paths to their text."""
+    for folder, count in collections.Counter(map(folder_of, sources)).items():
+        if count > MOST_FILES:
+            yield f'{folder} has {count} files, more than {MOST_FILES}'
+    for path, text in sources.items():
+        if folder_of(path) not in USABLE:
+            yield f'{path} is in no library'
+            continue
+        for quote, header in re.findall(r'^\s*#\s*include\s+(["<])([^">]+)', text, re.M):
+            if quote == '"' and not may_include(path, header):
+                yield f'{path} may not include {header}'
+            if quote == '<' and path.startswith(PURE_FOLDERS) and header not in PURE_HEADERS:
+                yield f'{path} is pure, and may not include <{header}>'
+
+
+PLANTED = [
+    {'replica/state/tree.c': '#include "proto/codec.h"'},
+    {'replica/state/apply/apply.c': '  #  include <time.h>'},
+    {'replica/state/tree.c': '#include "replica/state/load/pager.h"'},
+    {'replica/zab/vote.h': '#include "replica/state/state.h"'},
+    {'replica/zk/watch/watches.c': '#include "replica/runtime/replica.h"'},
+    {'replica/runtime/core/stream.c': '#include "replica/runtime/mounts/attach.h"'},
+    {'fs/client/learner/learner.c': '#include <pthread.h>'},
+    {'fs/pactctl/main.c': '#include "replica/store/store.h"'},
+    {'fs/mount/ops/open.c': '#include "replica/runtime/embedded.h"'},
+    {'fs/mount/cache/cache.c': '#include "fs/mount/files/file.h"'},
+    {'fs/mount/ops/open.c': '#include "pact.pb-c.h"'},
+    {'replica/store/log.c': '#include "replica/state/state.h"'},
+    {'proto/base/limits.h': '#include "proto/request.h"'},
+    {'fs/new/a.c': ''},
+    {f'proto/{number}.c': '' for number in range(MOST_FILES + 1)},
+]
+for planted in PLANTED:
+    assert len(list(violations(planted))) == 1, f'a planted violation was not found: {planted}'
+assert not list(violations({'replica/state/tree.c': '#include "proto/base/errors.h"\n#include <string.h>'}))
+
+product = {str(path.relative_to(ROOT)): path.read_text()
+           for top in ('proto', 'replica', 'fs') for path in (ROOT / top).rglob('*.[ch]')}
+found = list(violations(product))
+if found:
+    sys.exit('\n'.join(found))
+print(f'layers: {len(PLANTED)} planted violations found; {len(product)} files in {len(USABLE)} folders keep the rules')
