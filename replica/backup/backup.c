@@ -69,7 +69,7 @@ struct backup_reader {
 
 static int damaged(const struct backup_reader *reader, const char *what)
 {
-    return error_say(ERR_CORRUPT, reader->text, reader->text_len, "it is damaged at offset %" PRIu64 ": %s",
+    return error_say(ERR_CORRUPT, reader->text, reader->text_len, "the backup is damaged at offset %" PRIu64 ": %s",
                      reader->offset, what);
 }
 
@@ -94,21 +94,24 @@ static int read_block(struct backup_reader *reader, size_t *len)
     struct reader in = {head, sizeof head, false};
     *len = get_u32(&in);
     if (*len > BACKUP_BLOCK_BYTES)
-        return damaged(reader, "a block is longer than any can be");
+        return damaged(reader, "a block is too long");
     code = read_exactly(reader, reader->block, *len);
     if (code != ERR_OK)
         return code;
     reader->chain = hash_bytes(reader->block, *len, reader->chain);
-    return reader->chain == get_u64(&in) ? ERR_OK : damaged(reader, "a checksum fails in what is before");
+    return reader->chain == get_u64(&in) ? ERR_OK
+                                         : damaged(reader, "the block before this offset has a wrong checksum");
 }
 
-/* Reports that the file is no backup. Files of a data directory get their own message, as they are a likely mix-up. */
+/* Reports that the file is not a backup. Files of a data directory get their own message, as they are a likely mix-up.
+ */
 static int no_backup(const struct backup_reader *reader, const uint8_t *head)
 {
     /* The store's magic follows a checksum (replica/store/format.h). */
     bool of_store = memcmp(head + MAGIC_BYTES, "PACT", 4) == 0;
-    return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len, "it is %s: `pactctl backup FILE` makes one",
-                     of_store ? "a file of a data directory, and no backup" : "no backup");
+    return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len,
+                     "no backup was found in this file%s: create one with `pactctl backup FILE`",
+                     of_store ? ", which is part of a data directory" : "");
 }
 
 static int read_file_head(struct backup_reader *reader, struct backup_info *info)
@@ -124,7 +127,8 @@ static int read_file_head(struct backup_reader *reader, struct backup_info *info
     uint32_t format = get_u32(&in);
     if (format != BACKUP_FORMAT)
         return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len,
-                         "it is a backup of format %" PRIu32 ", this program knows %d", format, BACKUP_FORMAT);
+                         "the backup has format %" PRIu32 ", but this program reads only format %d", format,
+                         BACKUP_FORMAT);
     code = read_block(reader, &len);
     if (code != ERR_OK)
         return code;
@@ -133,7 +137,7 @@ static int read_file_head(struct backup_reader *reader, struct backup_info *info
     info->nodes = get_u64(&in);
     info->taken_ns = get_i64(&in);
     get_copy(&in, info->cluster, sizeof info->cluster);
-    return in.bad || in.left > 0 ? damaged(reader, "its description has another length") : ERR_OK;
+    return in.bad || in.left > 0 ? damaged(reader, "its description has the wrong length") : ERR_OK;
 }
 
 static int read_snapshot(struct backup_reader *reader, struct snapshot_loader *loader)
@@ -145,10 +149,10 @@ static int read_snapshot(struct backup_reader *reader, struct snapshot_loader *l
             return code;
         code = loader_feed(loader, reader->block, len);
         if (code == ERR_BAD_FORMAT)
-            snprintf(reader->text, reader->text_len, "it is of a newer state version than this program knows (%d)",
-                     STATE_VERSION);
+            snprintf(reader->text, reader->text_len,
+                     "the backup has a newer state version than this program supports (%d)", STATE_VERSION);
         else if (code != ERR_OK)
-            return damaged(reader, "no such znodes can have been written");
+            return damaged(reader, "it contains an invalid record");
         if (code != ERR_OK)
             return code;
     }
@@ -159,9 +163,9 @@ static int read_state(struct backup_reader *reader, const struct backup_info *in
     struct snapshot_loader *loader = loader_new();
     int code = read_snapshot(reader, loader);
     if (code == ERR_OK && getc(reader->from) != EOF)
-        code = damaged(reader, "something follows its end");
+        code = damaged(reader, "there is data after its end");
     if (code == ERR_OK && loader_finish(loader, state) != ERR_OK)
-        code = damaged(reader, "its znodes do not fit together");
+        code = damaged(reader, "its znodes do not form a valid tree");
     if (code != ERR_OK) {
         loader_free(loader);
         return code;
@@ -170,7 +174,7 @@ static int read_state(struct backup_reader *reader, const struct backup_info *in
         return ERR_OK;
     state_free(*state);
     *state = NULL;
-    return damaged(reader, "its description is of another tree");
+    return damaged(reader, "its description does not match its tree");
 }
 
 int backup_read(FILE *from, struct backup_info *info, struct state **state, char *text, size_t text_len)

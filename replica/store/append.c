@@ -82,7 +82,7 @@ static struct part *part_begin(struct store *store, size_t segment, const struct
     struct part *part = &store->parts[store->part_count++];
     *part = (struct part){.segment = segment, .from = store->segments[segment].end, .after = store->appended};
     if (before != NULL)
-        part->at = before->at + sectors_for(before->used) * LOG_SECTOR_BYTES;
+        part->at = before->at + (size_t)(sectors_for(before->used) * LOG_SECTOR_BYTES);
     if (part->from == 1)
         part_put_record(store, part, start);
     return part;
@@ -107,7 +107,7 @@ static int next_part(struct store *store, const struct record *start, struct par
     if (store->parts[store->part_count - 1].used == 0)
         store->part_count--; /* nothing more goes into that segment */
     if (store->part_count == PARTS_MAX)
-        return store_fail(store, ERR_TOO_MANY, "too much appended since the last sync");
+        return store_fail(store, ERR_TOO_MANY, "too much was appended since the last sync");
     int code = segment < store->segment_count ? ERR_OK : segment_add_next(store);
     if (code == ERR_OK)
         code = segment_open(store, &store->segments[segment]);
@@ -130,7 +130,7 @@ static int part_for(struct store *store, size_t len, struct part **part)
     }
     *part = &store->parts[store->part_count - 1];
     if (!fits_buffer(store, *part, len))
-        return store_fail(store, ERR_TOO_MANY, "too much appended since the last sync");
+        return store_fail(store, ERR_TOO_MANY, "too much was appended since the last sync");
     return fits_segment(store, *part, len) ? ERR_OK : next_part(store, &start, part);
 }
 
@@ -144,7 +144,7 @@ int sectors_write(struct store *store, struct segment *segment, uint64_t from, c
     char name[NAME_BYTES];
     segment_name(segment->number, name);
     uint64_t offset = from * LOG_SECTOR_BYTES;
-    int rc = store->disk.write(store->disk.self, segment->file, offset, sectors, count * LOG_SECTOR_BYTES);
+    int rc = store->disk.write(store->disk.self, segment->file, offset, sectors, (size_t)count * LOG_SECTOR_BYTES);
     if (rc != 0) {
         code = disk_error(store->text, rc, name, "write at offset %llu", (unsigned long long)offset);
         return store_final(store, rc == -EFBIG ? ERR_IO : code); /* the file had its size before: it will not pass */
@@ -156,7 +156,7 @@ int sectors_write(struct store *store, struct segment *segment, uint64_t from, c
 int sectors_write_zeros(struct store *store, struct segment *segment, uint64_t from, uint64_t count)
 {
     assert(count * LOG_SECTOR_BYTES <= store->buffer_bytes);
-    memset(store->buffer, 0, count * LOG_SECTOR_BYTES);
+    memset(store->buffer, 0, (size_t)count * LOG_SECTOR_BYTES);
     return sectors_write(store, segment, from, store->buffer, count);
 }
 
@@ -213,9 +213,9 @@ int store_append(struct store *store, uint64_t zxid, struct bytes entry)
     if (code != ERR_OK)
         return code;
     if (entry.len > LIMIT_ENTRY_BYTES)
-        return store_fail(store, ERR_TOO_BIG, "an entry of %zu bytes", entry.len);
+        return store_fail(store, ERR_TOO_BIG, "an entry of %zu bytes is too large", entry.len);
     if (zxid <= store->appended)
-        return store_fail(store, ERR_INVALID, "zxid 0x%llx appended after 0x%llx", (unsigned long long)zxid,
+        return store_fail(store, ERR_INVALID, "zxid 0x%llx cannot be appended after 0x%llx", (unsigned long long)zxid,
                           (unsigned long long)store->appended);
     struct part *part;
     code = part_for(store, RECORD_HEAD_BYTES + entry.len, &part);

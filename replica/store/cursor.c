@@ -63,7 +63,7 @@ static void chunk_reserve(struct cursor *cursor, uint64_t count)
     uint64_t least = cursor->store->segment_sectors;
     if (least > cursor->chunk_sectors)
         least = cursor->chunk_sectors;
-    cursor->chunk_room = count < least ? least : count;
+    cursor->chunk_room = (size_t)(count < least ? least : count);
     cursor->chunk = sectors_alloc(cursor->chunk_room);
 }
 
@@ -76,8 +76,8 @@ int cursor_sectors(struct cursor *cursor, uint64_t sector, uint64_t count, uint8
         uint64_t left = cursor->limit - sector;
         uint64_t want = left < cursor->chunk_room ? left : cursor->chunk_room;
         struct disk *disk = &cursor->store->disk;
-        int64_t n =
-            disk->read(disk->self, cursor->file, sector * LOG_SECTOR_BYTES, cursor->chunk, want * LOG_SECTOR_BYTES);
+        int64_t n = disk->read(disk->self, cursor->file, sector * LOG_SECTOR_BYTES, cursor->chunk,
+                               (size_t)want * LOG_SECTOR_BYTES);
         cursor->chunk_from = sector;
         cursor->chunk_count = n < 0 ? 0 : want;
         if (n < 0) {
@@ -88,7 +88,7 @@ int cursor_sectors(struct cursor *cursor, uint64_t sector, uint64_t count, uint8
         }
         if ((uint64_t)n != want * LOG_SECTOR_BYTES) {
             cursor->chunk_count = 0;
-            return cursor_corrupt(cursor, sector + (uint64_t)n / LOG_SECTOR_BYTES, "the file ends here");
+            return cursor_corrupt(cursor, sector + (uint64_t)n / LOG_SECTOR_BYTES, "the file is truncated");
         }
     }
     *at = cursor->chunk + (sector - cursor->chunk_from) * LOG_SECTOR_BYTES;
@@ -100,12 +100,12 @@ static int check_first(struct cursor *cursor)
 {
     const struct stamp *stamp = &cursor->stamp;
     if (stamp->index != 0)
-        return cursor_corrupt(cursor, cursor->sector, "a batch without its beginning");
+        return cursor_corrupt(cursor, cursor->sector, "a batch lacks its first sector");
     if (stamp->batch == 0 || (cursor->batch != 0 && stamp->batch != cursor->batch))
         return cursor_corrupt(cursor, cursor->sector, "a batch is missing before this one");
     if (stamp->count == 0 || stamp->count > cursor->limit - cursor->sector ||
         stamp->count > BATCH_BYTES / LOG_SECTOR_BYTES)
-        return cursor_corrupt(cursor, cursor->sector, "a batch that is too long");
+        return cursor_corrupt(cursor, cursor->sector, "a batch has an invalid length");
     return ERR_OK;
 }
 
@@ -121,10 +121,10 @@ static int check_rest(struct cursor *cursor, const uint8_t *at, enum batch_state
             *state = BATCH_TORN;
             break;
         case SECTOR_BAD:
-            return cursor_corrupt(cursor, sector, "the checksum of the sector fails");
+            return cursor_corrupt(cursor, sector, "the sector's checksum is wrong");
         case SECTOR_WHOLE:
             if (stamp.batch != cursor->stamp.batch || stamp.index != i || stamp.count != cursor->stamp.count)
-                return cursor_corrupt(cursor, sector, "a sector of another batch");
+                return cursor_corrupt(cursor, sector, "the sector belongs to another batch");
         }
     }
     return ERR_OK;
@@ -153,7 +153,7 @@ int cursor_batch(struct cursor *cursor, enum batch_state *state)
     case SECTOR_UNWRITTEN:
         return ERR_OK;
     case SECTOR_BAD:
-        return cursor_corrupt(cursor, cursor->sector, "the checksum of the sector fails");
+        return cursor_corrupt(cursor, cursor->sector, "the sector's checksum is wrong");
     case SECTOR_WHOLE:
         break;
     }
@@ -178,7 +178,7 @@ int cursor_record(struct cursor *cursor, struct record *record)
                                 cursor->store->identity, record);
     if (used < 0)
         return cursor_corrupt(cursor, cursor->batch_sector + cursor->stream_at / STREAM_BYTES,
-                              "a malformed record, or its checksum fails");
+                              "a record is malformed, or its checksum is wrong");
     cursor->stream_at += (size_t)used;
     return ERR_OK;
 }

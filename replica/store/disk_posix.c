@@ -76,7 +76,7 @@ static void close_file(void *self, struct disk_file *file)
     free(file);
 }
 
-static int64_t size_of(void *self, struct disk_file *file)
+static int64_t file_bytes(void *self, struct disk_file *file)
 {
     (void)self;
     struct stat stat;
@@ -268,7 +268,7 @@ int disk_posix_open(const char *directory, struct disk *disk)
     *disk = (struct disk){.self = posix,
                           .open = open_file,
                           .close = close_file,
-                          .size = size_of,
+                          .size = file_bytes,
                           .read = read_at,
                           .write = write_at,
                           .allocate = allocate,

@@ -52,7 +52,7 @@ static struct epochs epochs_of(const struct page *page)
 }
 
 /* The field of the page, its lowest byte first: the id, then the members. */
-static_assert(sizeof(struct member_ids) == sizeof(uint64_t), "a member ids fills one field of the page");
+static_assert(sizeof(struct member_ids) == sizeof(uint64_t), "the member ids fill one field of the page");
 
 static uint64_t member_ids_pack(struct member_ids member_ids)
 {
@@ -90,15 +90,15 @@ static int page_accept(struct store *store, const uint8_t *bytes, bool *begun)
     struct page page;
     enum page_state state = page_check(bytes, META_MAGIC, &page);
     if (state == PAGE_BAD)
-        return store_fail(store, ERR_CORRUPT, "meta: corrupt at offset 0: the checksum fails");
+        return store_fail(store, ERR_CORRUPT, "meta: corrupt at offset 0: the checksum is wrong");
     if (state == PAGE_NEWER)
         return store_fail(store, ERR_BAD_FORMAT,
-                          "meta: the data directory is of another format than version %d, the one this program knows",
+                          "meta: the data directory has an unknown format: this program reads only version %d",
                           FORMAT_VERSION);
     if (page.field[META_SEGMENT_SECTORS] < SEGMENT_SECTORS_MIN ||
         page.field[META_SEGMENT_SECTORS] > SEGMENT_SECTORS_MAX || page.field[META_ACCEPTED] > UINT32_MAX ||
         page.field[META_CURRENT] > UINT32_MAX || page.field[META_BEGUN] > 1 || page.field[META_VOTER] > VOTER_YES)
-        return store_fail(store, ERR_CORRUPT, "meta: corrupt at offset 40: a value out of range");
+        return store_fail(store, ERR_CORRUPT, "meta: corrupt at offset 40: a value is out of range");
     memcpy(store->identity, page.identity, STORE_IDENTITY_BYTES);
     store->segment_sectors = page.field[META_SEGMENT_SECTORS];
     store->epochs = epochs_of(&page);
@@ -124,7 +124,7 @@ int meta_load(struct store *store, bool *found, bool *begun)
     if (code != ERR_OK)
         return code;
     if (size != LOG_SECTOR_BYTES)
-        return store_fail(store, ERR_CORRUPT, "meta: corrupt at offset %d: it goes on", LOG_SECTOR_BYTES);
+        return store_fail(store, ERR_CORRUPT, "meta: corrupt at offset %d: the file is too long", LOG_SECTOR_BYTES);
     *found = true;
     return page_accept(store, bytes, begun);
 }

@@ -68,7 +68,7 @@ static int next_batch(struct log_reader *reader, bool *at_end)
     enum batch_state state;
     int code = cursor_batch(cursor, &state);
     if (code == ERR_OK && state != BATCH_WHOLE)
-        code = cursor_corrupt(cursor, cursor->sector, "a part that was there is missing");
+        code = cursor_corrupt(cursor, cursor->sector, "a part of the log has disappeared");
     reader->in_batch = code == ERR_OK;
     return code;
 }

@@ -34,10 +34,10 @@ static int apply_start(struct recovery *recovery, const struct record *record)
     const struct segment *segment = segment_find(store, recovery->cursor.number);
     bool oldest = segment == store->segments;
     if (record->content.len != 0 || (record->kind != RECORD_START && record->kind != RECORD_RESTART))
-        return corrupt(recovery, "a segment without its first record");
+        return corrupt(recovery, "a segment lacks its first record");
     if (record->kind == RECORD_RESTART) {
         if (record->zxid < store->last)
-            return corrupt(recovery, "a log that restarts before its end");
+            return corrupt(recovery, "the log restarts at a zxid below its last entry");
         log_restarted(store, recovery->cursor.stamp.batch, record->zxid);
         return ERR_OK;
     }
@@ -52,7 +52,7 @@ static int apply_entry(struct recovery *recovery, const struct record *record)
 {
     struct store *store = recovery->store;
     if (record->zxid <= store->last)
-        return corrupt(recovery, "zxids that do not ascend");
+        return corrupt(recovery, "the zxids are not in ascending order");
     store->last = record->zxid;
     store->entries++;
     return ERR_OK;
@@ -67,7 +67,7 @@ static int apply_truncate(struct recovery *recovery, const struct record *record
     if (code != ERR_OK)
         return code;
     if (!first || next.kind != RECORD_PADDING || record->content.len != 0 || record->zxid >= store->last)
-        return corrupt(recovery, "a truncation that can't be");
+        return corrupt(recovery, "a truncation record is invalid");
     log_truncated(store, recovery->cursor.stamp.batch, record->zxid);
     return ERR_OK;
 }
@@ -82,7 +82,7 @@ static int apply_records(struct recovery *recovery)
         if (record.kind == RECORD_TRUNCATE)
             return apply_truncate(recovery, &record, first);
         if (record.kind != RECORD_ENTRY)
-            return corrupt(recovery, "a record of an unknown kind");
+            return corrupt(recovery, "a record has an unknown kind");
         code = apply_entry(recovery, &record);
         if (code != ERR_OK)
             return code;
@@ -125,7 +125,7 @@ static int hole(struct recovery *recovery)
     char name[NAME_BYTES];
     segment_name(recovery->end_number, name);
     return store_fail(recovery->store, ERR_CORRUPT,
-                      "%s: corrupt at offset %llu: it reads as never written, though the log goes on behind it", name,
+                      "%s: corrupt at offset %llu: the sector is blank, but the log continues after it", name,
                       (unsigned long long)(recovery->end_sector * LOG_SECTOR_BYTES));
 }
 
@@ -138,7 +138,7 @@ static int check_remainder(struct recovery *recovery, const uint8_t *at, uint64_
     if (state == SECTOR_UNWRITTEN)
         return ERR_OK;
     if (state == SECTOR_BAD)
-        return cursor_corrupt(cursor, sector, "the checksum of the sector fails");
+        return cursor_corrupt(cursor, sector, "the sector's checksum is wrong");
     if (recovery->ended || (cursor->batch != 0 && stamp.batch != cursor->batch) ||
         stamp.index != sector - recovery->end_sector || stamp.index >= stamp.count ||
         stamp.count > BATCH_BYTES / LOG_SECTOR_BYTES || (recovery->cut_count > 0 && stamp.count != cursor->stamp.count))
@@ -156,7 +156,7 @@ static int check_behind(struct recovery *recovery, const struct segment *segment
         uint64_t count = segment->sectors - from < SCAN_SECTORS ? segment->sectors - from : SCAN_SECTORS;
         uint8_t *at;
         code = cursor_sectors(&recovery->cursor, from, count, &at);
-        if (code == ERR_OK && all_zero(at, count * LOG_SECTOR_BYTES)) {
+        if (code == ERR_OK && all_zero(at, (size_t)count * LOG_SECTOR_BYTES)) {
             from += count;
             continue;
         }
@@ -199,7 +199,7 @@ static int scan_segment(struct recovery *recovery, struct segment *segment)
     }
     recovery->ended = recovery->ended || recovery->cut_count > 0 || segment->end == 1;
     if (oldest && segment->number > 1 && segment->end == 1)
-        return cursor_corrupt(cursor, 1, "it reads as never written, though segments before it were purged");
+        return cursor_corrupt(cursor, 1, "the oldest segment is blank, but earlier segments were deleted");
     return ERR_OK;
 }
 
@@ -213,7 +213,7 @@ static int cut_tail(struct recovery *recovery)
         return ERR_OK;
     char name[NAME_BYTES];
     segment_name(segment->number, name);
-    store_note(store, "%s: cut a torn tail at offset %llu: a sync that had not finished", name,
+    store_note(store, "%s: cut a torn tail at offset %llu: the last write was incomplete", name,
                (unsigned long long)recovery->cut_from * LOG_SECTOR_BYTES);
     return sectors_write_zeros(store, segment, recovery->cut_from, recovery->cut_count);
 }
@@ -240,7 +240,7 @@ static int finish(struct recovery *recovery)
     /* A truncation may reach below the start of the oldest segment, but then entries above it followed: else that
      * segment would not be the oldest. */
     if (store->last < store->base)
-        return corrupt(recovery, "the log ends before it begins");
+        return corrupt(recovery, "the log's last zxid is below its first");
     int code = cut_tail(recovery);
     if (code == ERR_OK)
         code = rewrite_last_batch(recovery);

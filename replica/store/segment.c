@@ -15,7 +15,7 @@ enum { SEGMENT_NUMBER, SEGMENT_SECTORS };
 static struct segment segment_new(uint64_t number, uint64_t sectors)
 {
     struct segment segment = {.number = number, .sectors = sectors, .end = 1};
-    segment.points = mem_array(sectors / INDEX_SECTORS + 1, sizeof *segment.points);
+    segment.points = mem_array((size_t)(sectors / INDEX_SECTORS) + 1, sizeof *segment.points);
     return segment;
 }
 
@@ -98,13 +98,15 @@ static int page_accept(struct store *store, uint64_t number, const char *name, c
     struct page page;
     enum page_state state = page_check(bytes, SEGMENT_MAGIC, &page);
     if (state == PAGE_NEWER)
-        return store_fail(store, ERR_BAD_FORMAT, "%s: of another format than version %d", name, FORMAT_VERSION);
+        return store_fail(store, ERR_BAD_FORMAT, "%s: unknown format: this program reads only version %d", name,
+                          FORMAT_VERSION);
     if (state == PAGE_BAD)
-        return store_fail(store, ERR_CORRUPT, "%s: corrupt at offset 0: the checksum fails", name);
+        return store_fail(store, ERR_CORRUPT, "%s: corrupt at offset 0: the checksum is wrong", name);
     if (memcmp(page.identity, store->identity, STORE_IDENTITY_BYTES) != 0 || page.field[SEGMENT_NUMBER] != number)
-        return store_fail(store, ERR_CORRUPT, "%s: corrupt at offset 24: it belongs to another log, or place", name);
+        return store_fail(store, ERR_CORRUPT,
+                          "%s: corrupt at offset 24: the file belongs to another log, or was renamed", name);
     if (page.field[SEGMENT_SECTORS] != store->segment_sectors)
-        return store_fail(store, ERR_CORRUPT, "%s: corrupt at offset 48: wrong size", name);
+        return store_fail(store, ERR_CORRUPT, "%s: corrupt at offset 48: the recorded size is wrong", name);
     if (size != (int64_t)(store->segment_sectors * LOG_SECTOR_BYTES))
         return store_fail(store, ERR_CORRUPT, "%s: corrupt: its size is %lld bytes instead of %llu", name,
                           (long long)size, (unsigned long long)store->segment_sectors * LOG_SECTOR_BYTES);
@@ -227,7 +229,7 @@ int preparer_start(struct store *store, bool helper)
     pthread_cond_init(&preparer->change, NULL);
     preparer->running = pthread_create(&preparer->thread, NULL, preparer_run, store) == 0;
     if (!preparer->running)
-        return store_fail(store, ERR_TOO_MANY, "can't start a thread");
+        return store_fail(store, ERR_TOO_MANY, "cannot start a thread");
     preparer_wake(store);
     return ERR_OK;
 }

@@ -40,19 +40,19 @@ static int check_page(struct source *source, uint64_t offset, const char *magic,
     if (n < 0)
         return disk_error(source->text, n, source->name, "read at offset %llu", (unsigned long long)offset);
     if (n < LOG_SECTOR_BYTES)
-        return corrupt(source, offset, "the file ends here");
+        return corrupt(source, offset, "the file is truncated");
     switch (page_check(bytes, magic, page)) {
     case PAGE_BAD:
-        return corrupt(source, offset, "the checksum fails");
+        return corrupt(source, offset, "the checksum is wrong");
     case PAGE_NEWER:
-        return error_say(ERR_BAD_FORMAT, source->text, TEXT_BYTES, "%s: of another format than version %d",
-                         source->name, FORMAT_VERSION);
+        return error_say(ERR_BAD_FORMAT, source->text, TEXT_BYTES,
+                         "%s: unknown format: this program reads only version %d", source->name, FORMAT_VERSION);
     case PAGE_WHOLE:
         break;
     }
     if (memcmp(page->identity, source->identity, STORE_IDENTITY_BYTES) != 0 ||
         page->field[SNAPSHOT_ZXID] != source->zxid)
-        return corrupt(source, offset, "it belongs to another log, or zxid");
+        return corrupt(source, offset, "the file belongs to another log, or was renamed");
     return ERR_OK;
 }
 
@@ -63,7 +63,7 @@ static int check_frame(struct source *source)
     if (size < 0)
         return disk_error(source->text, size, source->name, "size");
     if (size < 2 * LOG_SECTOR_BYTES || size % LOG_SECTOR_BYTES != 0)
-        return corrupt(source, (uint64_t)size, "the file ends here");
+        return corrupt(source, (uint64_t)size, "the file is truncated");
     struct page page;
     int code = check_page(source, 0, SNAPSHOT_MAGIC, &page);
     if (code == ERR_OK)
@@ -115,7 +115,7 @@ static int source_next(struct source *source, const uint8_t **at, uint32_t *len)
     if (n < 0)
         return disk_error(source->text, n, source->name, "read at offset %llu", (unsigned long long)source->offset);
     if ((uint64_t)n != bytes || !block_check(source->block, bytes, source->identity, source->zxid, source->index, *len))
-        return corrupt(source, source->offset, "the checksum of the block fails");
+        return corrupt(source, source->offset, "the block's checksum is wrong");
     source->offset += bytes;
     source->given += *len;
     source->index++;
@@ -166,7 +166,8 @@ int snapshot_none_left(struct store *store)
 {
     if (store->base == 0)
         return store_fail(store, ERR_NO_NODE, "there is no snapshot");
-    return store_fail(store, ERR_CORRUPT, "no whole snapshot is left that the log reaches back to (zxid 0x%llx)%s%s",
+    return store_fail(store, ERR_CORRUPT,
+                      "no whole snapshot is left to start from: the log begins after zxid 0x%llx%s%s",
                       (unsigned long long)store->base, store->notice[0] != '\0' ? "; " : "", store->notice);
 }
 

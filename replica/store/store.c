@@ -165,7 +165,7 @@ static int load_or_create(struct store *store, const struct listing *listing, bo
         return load_files(store, listing);
     bool first_only = found && listing->segment_count == 1 && listing->segments[0] == 1;
     if (listing->snapshot_count > 0 || (listing->segment_count > 0 && !first_only))
-        return store_fail(store, ERR_CORRUPT, "meta: missing, though a log or a snapshot is there");
+        return store_fail(store, ERR_CORRUPT, "meta: missing, although the directory has a log or a snapshot");
     return create(store, found);
 }
 
@@ -201,8 +201,8 @@ static void buffer_make(struct store *store)
     uint64_t sectors = PARTS_MAX * store->segment_sectors;
     if (sectors > BATCH_BYTES / LOG_SECTOR_BYTES)
         sectors = BATCH_BYTES / LOG_SECTOR_BYTES;
-    store->buffer = sectors_alloc(sectors);
-    store->buffer_bytes = sectors * LOG_SECTOR_BYTES;
+    store->buffer = sectors_alloc((size_t)sectors);
+    store->buffer_bytes = (size_t)sectors * LOG_SECTOR_BYTES;
 }
 
 static int load_store(struct store *store, bool helper)

@@ -84,7 +84,8 @@ int store_truncate(struct store *store, uint64_t zxid)
         return code;
     const struct snapshot *newest = snapshot_newest(store, 0);
     if (zxid < store->base || (newest != NULL && zxid < newest->zxid))
-        return store_fail(store, ERR_INVALID, "truncation to zxid 0x%llx, which is before the newest snapshot",
+        return store_fail(store, ERR_INVALID,
+                          "cannot truncate the log to zxid 0x%llx, which is before the newest snapshot",
                           (unsigned long long)zxid);
     struct record record = {.kind = RECORD_TRUNCATE};
     code = find_floor(store, zxid, &record.zxid);

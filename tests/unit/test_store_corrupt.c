@@ -286,7 +286,7 @@ static void test_files_missing_and_exchanged(void **state)
     simdisk_get(sim, last, 0, two, sizeof two);
     copy = simdisk_copy(sim);
     simdisk_put(copy, first, two, sizeof two);
-    expect_refused(copy, ERR_CORRUPT, "another log, or place");
+    expect_refused(copy, ERR_CORRUPT, "another log, or was renamed");
     simdisk_put(copy, first, one, 5 * SECTOR);
     expect_refused(copy, ERR_CORRUPT, "its size is");
     simdisk_put(copy, first, one, 100);
@@ -313,7 +313,7 @@ static void test_files_of_another_log(void **state)
     store_close(store);
     simdisk_get(other, "log-0000000000000001", 0, bytes, sizeof bytes);
     simdisk_put(sim, "log-0000000000000001", bytes, sizeof bytes);
-    expect_refused(sim, ERR_CORRUPT, "another log, or place");
+    expect_refused(sim, ERR_CORRUPT, "another log, or was renamed");
     simdisk_free(sim);
 
     sim = make_image();
@@ -322,7 +322,7 @@ static void test_files_of_another_log(void **state)
     simdisk_put(sim, "snapshot-0000000000000074", bytes, len);
     store = open_well(sim);
     assert_int_equal(store_snapshot_zxid(store), 115);
-    assert_non_null(strstr(store_notice(store), "another log, or zxid"));
+    assert_non_null(strstr(store_notice(store), "another log, or was renamed"));
     store_close(store);
     simdisk_free(sim);
     simdisk_free(other);
@@ -340,7 +340,7 @@ static void test_newer_format(void **state)
     for (int i = 0; i < 8; i++)
         page[i] = (uint8_t)(checksum >> (8 * i));
     simdisk_put(sim, "meta", page, SECTOR);
-    expect_refused(sim, ERR_BAD_FORMAT, "of another format than version 1");
+    expect_refused(sim, ERR_BAD_FORMAT, "this program reads only version 1");
     simdisk_free(sim);
 }
 
@@ -429,7 +429,7 @@ static void test_zeroed_sector_before_a_later_batch(void **state)
     for (uint64_t at = SECTOR; at < offset; at += SECTOR) {
         struct simdisk *sim = simdisk_copy(image);
         simdisk_patch(sim, tail_name, at, zeros, SECTOR);
-        expect_refused(sim, ERR_CORRUPT, "reads as never written, though the log goes on");
+        expect_refused(sim, ERR_CORRUPT, "the sector is blank, but the log continues");
         assert_true(offset_in(text, tail_name) <= at);
         simdisk_free(sim);
     }

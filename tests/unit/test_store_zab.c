@@ -434,7 +434,7 @@ static void test_a_vote_that_can_not_be(void **state)
     struct simdisk *sim = directory_with((struct epochs){5, 5, true}, 3);
     struct store *store;
     assert_int_equal(open_store(sim, &store), ERR_CORRUPT);
-    assert_non_null(strstr(text, "meta: corrupt at offset 40: a value out of range"));
+    assert_non_null(strstr(text, "meta: corrupt at offset 40: a value is out of range"));
     simdisk_free(sim);
 }
 
