@@ -143,7 +143,7 @@ enum zk_watcher_type {
 
 /* --- records --- */
 
-enum { ZK_PASSWORD_BYTES = 16, ZK_STAT_BYTES = 68 };
+enum { ZK_PASSWORD_BYTES = 16, ZK_STAT_BYTES = 68, ZK_REQUEST_HEADER_BYTES = 8 };
 
 struct zk_connect {
     int32_t protocol; /* any value is accepted */

@@ -16,9 +16,9 @@ static void fill_data(const struct node *node, const struct node_stat *stat, str
     struct jute_writer writer;
     do {
         writer = output_begin(scratch);
-        writer.len = stat->size;
+        writer.len = (size_t)stat->size;
     } while (!output_end(scratch, &writer));
-    data_read(node_data(node), 0, scratch->at, stat->size);
+    data_read(node_data(node), 0, scratch->at, (size_t)stat->size);
     reply->data = (struct jute_bytes){scratch->at, stat->no_data ? -1 : (int32_t)stat->size};
 }
 
@@ -87,7 +87,7 @@ static enum zk_error begin_read(const struct asking *asking, const struct zk_req
     if (quota_answers(request) && convert_path_is_valid(request->path, false))
         return quota_read(asking, request, scratch, reply);
     if (builtin_has(request->path))
-        return builtin_read(request, asking->config, scratch, reply);
+        return builtin_read(asking, request, scratch, reply);
     const struct node *node = convert_find(asking->state, request->path);
     if (!node)
         return may_see_missing(asking->state, asking->session, request->path) ? ZK_NONODE : ZK_NOAUTH;

@@ -9,7 +9,8 @@
 struct asking {
     const struct state *state;
     uint64_t session;
-    const char *config; /* the text of /zookeeper/config */
+    const char *config;   /* the text of /zookeeper/config */
+    uint64_t config_zxid; /* the entry that last changed that text */
 };
 
 /*

@@ -2,14 +2,17 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/convert/identity.h"
+#include "replica/zk/refusal.h"
 
 /* Ids that the client has already are not added, so they need no log entry. Returns false if the ids do not fit. */
 static bool grant_ids(struct zk_queue *queue, struct bytes added)
 {
     if (identity_has((struct bytes){queue->ids, queue->ids_len}, added))
         return true;
-    if (queue->ids_len + added.len > LIMIT_IDS_BYTES)
+    if (queue->ids_len + added.len > LIMIT_IDS_BYTES) {
+        refusal_log(queue, "authentication failed, because the client's ids exceed %u bytes", LIMIT_IDS_BYTES);
         return false;
+    }
     queue->ids = mem_grow(queue->ids, queue->ids_len + added.len);
     memcpy(queue->ids + queue->ids_len, added.at, added.len);
     queue->ids_len += added.len;
@@ -24,13 +27,15 @@ enum zk_error auth_add(struct call *call)
     size_t len = 0;
     if (identity_is_shown((struct bytes){queue->ids, queue->ids_len}, request->scheme))
         return ZK_OK;
-    if (!identity_add(request->scheme, request->data, queue->common->host->super, added, &len))
+    if (!identity_add(request->scheme, request->data, queue->common->host->super, added, &len)) {
+        refusal_log(queue, "authentication failed, because addAuth has an unknown scheme or overlong credentials");
         return ZK_AUTHFAILED;
+    }
     return grant_ids(queue, (struct bytes){added, len}) ? ZK_OK : ZK_AUTHFAILED;
 }
 
 enum zk_error auth_sasl(struct call *call)
 {
-    (void)call;
+    refusal_log(call->queue, "authentication failed, because the client uses SASL and this replica does not");
     return ZK_AUTHFAILED;
 }

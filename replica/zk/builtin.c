@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "replica/zk/answer.h"
-
 static const struct builtin {
     const char *path;
     const char *children[2];
@@ -49,7 +47,7 @@ static void fill_builtin_acl(struct output *scratch, struct zk_reply *reply)
     reply->acl = (struct jute_list){1, scratch->at, scratch->len};
 }
 
-enum zk_error builtin_read(const struct zk_request *request, const char *config, struct output *scratch,
+enum zk_error builtin_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
                            struct zk_reply *reply)
 {
     const struct builtin *builtin = builtin_find(request->path);
@@ -58,7 +56,8 @@ enum zk_error builtin_read(const struct zk_request *request, const char *config,
     *reply = (struct zk_reply){.op = request->op};
     reply->stat.children = reply->number = fill_builtin_names(builtin, scratch, reply);
     if (builtin->is_config) {
-        reply->data = (struct jute_bytes){config, (int32_t)strlen(config)};
+        reply->data = (struct jute_bytes){asking->config, (int32_t)strlen(asking->config)};
+        reply->stat.mzxid = (int64_t)asking->config_zxid;
         reply->stat.data_bytes = reply->data.len;
     }
     if (request->op == ZK_OP_GET_ACL)

@@ -9,15 +9,15 @@
 
 #include "proto/jute/jute.h"
 #include "proto/request.h"
-#include "replica/zk/convert/output.h"
+#include "replica/zk/answer.h"
 
 #define BUILTIN_NAME "zookeeper" /* in the root */
 enum { BUILTIN_ZNODES = 3 };     /* /zookeeper, /zookeeper/config and /zookeeper/quota */
 
 /* Whether a path is /zookeeper or below it. */
 bool builtin_has(struct jute_bytes path);
-/* Works like answer_read. `config` is the text of /zookeeper/config, which the reply borrows. */
-enum zk_error builtin_read(const struct zk_request *request, const char *config, struct output *scratch,
+/* Works like answer_read. */
+enum zk_error builtin_read(const struct asking *asking, const struct zk_request *request, struct output *scratch,
                            struct zk_reply *reply);
 /* Returns the error for a write to /zookeeper or below it. */
 enum zk_error builtin_refusal(struct jute_bytes path, enum op_kind kind);

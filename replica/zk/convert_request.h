@@ -10,7 +10,7 @@ struct conversion {
     struct bytes ids;        /* of the client */
     struct jute_reader body; /* the operations of a multi */
     struct request request;  /* borrows from the client's request and from `blocks` */
-    int32_t failed;          /* the index of the operation for which a multi was refused; 0 if the whole multi was */
+    int32_t failed;          /* 1 + the index of the operation for which a multi was refused, or else 0 */
     struct conversion_block *blocks;
     /* The last ACL list and its packed form are kept, because the operations of a multi mostly have the same list. */
     struct jute_list last_list;

@@ -9,16 +9,17 @@ struct zk_client;
 struct words_figures;
 
 /*
- * The kinds of log lines. ZK_NEWS_FAULT needs an operator. ZK_NEWS_CLIENT reports a refused client, and may be
- * frequent.
+ * The kinds of log lines. ZK_NEWS_FAULT needs an operator. ZK_NEWS_CLIENT repeats an earlier warning about a
+ * client, and may be frequent.
  */
 enum zk_news { ZK_NEWS_FAULT, ZK_NEWS_PORT, ZK_NEWS_CLIENT };
 
 /* All callbacks are called in the replica's thread, and none of them frees a client. */
 struct zk_host {
     void *arg;
-    const char *super;  /* the superuser's digest, USER:HASH, or NULL if there is no superuser */
-    const char *config; /* the text of /zookeeper/config, which lists the replicas */
+    const char *super;    /* the superuser's digest, USER:HASH, or NULL if there is no superuser */
+    const char *config;   /* the text of /zookeeper/config, which lists the replicas */
+    uint64_t config_zxid; /* the entry that last changed that text */
     /*
      * Returns the state after the last applied entry. The replica replaces the state when it receives a snapshot or
      * truncates its log, and disconnects all clients before it does so.

@@ -3,6 +3,7 @@
 
 #include "replica/zk/auth.h"
 #include "replica/zk/reads.h"
+#include "replica/zk/refusal.h"
 #include "replica/zk/reply_watches.h"
 
 /* Counts the operations of a multi or multiRead. Returns false if the request is malformed. */
@@ -26,7 +27,7 @@ static enum zk_error convert_multi(struct conversion *conversion, const struct z
     for (int32_t i = 0; jute_next_op(&body, from->op, &one); i++) {
         const enum zk_error error = convert_operation(conversion, opcode_find(one.op)->convert, &one, &ops[i]);
         if (error != ZK_OK) {
-            conversion->failed = i;
+            conversion->failed = i + 1;
             return error;
         }
     }
@@ -47,7 +48,7 @@ static void add_result(struct output *results, const struct zk_reply *reply, enu
     } while (!output_end(results, &writer));
 }
 
-/* An operation that fails does not affect the others. */
+/* An operation that fails does not affect the others. Reading stops early only if reply_fields will refuse the size. */
 static enum zk_error read_multi(struct call *call)
 {
     struct output results = {0};
@@ -55,7 +56,7 @@ static enum zk_error read_multi(struct call *call)
     size_t count;
     if (!count_operations(call->body, call->request.op, &count))
         return ZK_MARSHALLINGERROR;
-    while (jute_next_op(&call->body, call->request.op, &one.request))
+    while (results.len <= LIMIT_CLIENT_ANSWER_BYTES && jute_next_op(&call->body, call->request.op, &one.request))
         add_result(&results, &one.reply, opcode_find(one.request.op)->handle(&one));
     add_result(&results, NULL, ZK_OK);
     output_free(call->scratch);
@@ -66,6 +67,7 @@ static enum zk_error read_multi(struct call *call)
 
 static enum zk_error refuse_unknown(struct call *call)
 {
+    refusal_log(call->queue, "closing the connection, because opcode %d is not supported", call->request.op);
     call->queue->ended = true;
     return ZK_UNIMPLEMENTED;
 }

@@ -8,6 +8,7 @@
 #include "proto/base/memory.h"
 #include "replica/zk/opcodes.h"
 #include "replica/zk/plant_zk.h"
+#include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
 
 /* A request that waits. */
@@ -22,7 +23,7 @@ struct zk_item {
     size_t ids_new;      /* how many of those bytes this request added */
     enum zk_error error; /* If it is not ZK_OK, the request is answered with this error. */
     bool is_last;        /* The connection ends after the reply. */
-    int32_t failed;      /* for a multi with an error: the index of the operation that gets the error */
+    int32_t failed;      /* for a multi with an error: the index of the operation that gets the error, or -1 */
     int32_t xid;
     size_t len;
     uint8_t frame[]; /* with its header */
@@ -36,7 +37,7 @@ static enum zk_error begin_call(struct zk_queue *queue, const struct zk_item *it
     const struct zk_host *host = queue->common->host;
     struct zk_request_header header;
     *call = (struct call){.queue = queue,
-                          .asking = {host->state(host->arg), queue->session, host->config},
+                          .asking = {host->state(host->arg), queue->session, host->config, host->config_zxid},
                           .body = {.at = item->frame, .left = item->len},
                           .scratch = &queue->common->scratch,
                           .reply = {.op = item->opcode->op}};
@@ -80,7 +81,8 @@ static bool item_send(struct zk_queue *queue, struct zk_item *item)
     else if (error == ZK_OK)
         error = convert_operation(&conversion, item->opcode->convert, &call.request, &conversion.request);
     item->error = error;
-    item->failed = conversion.failed;
+    item->failed = conversion.failed - 1;
+    refusal_log_call(&call, item->failed, error);
     if (error == ZK_OK && item->number == 0) {
         item->number = ++queue->number;
         queue->writes++;
@@ -152,12 +154,16 @@ static void answer_item(struct zk_queue *queue, const struct zk_item *item)
 {
     struct call call;
     const enum zk_error decoded = begin_call(queue, item, &call);
-    enum zk_error error = item->error != ZK_OK ? item->error : decoded;
-    if (error == ZK_OK && item->opcode->kind != OPCODE_AUTH)
-        error = item->opcode->handle(&call);
-    if (error == ZK_OK)
-        reply_fields(queue, item->xid, &call.reply);
-    else if (item->opcode->op == ZK_OP_MULTI && error != ZK_MARSHALLINGERROR)
+    enum zk_error error = item->error;
+    if (error == ZK_OK) {
+        error = decoded != ZK_OK || item->opcode->kind == OPCODE_AUTH ? decoded : item->opcode->handle(&call);
+        refusal_log_call(&call, -1, error);
+    }
+    if (item->opcode->op == ZK_OP_SASL) /* Java's client reads a token even after an error, and fails if it is null. */
+        call.reply.data = (struct jute_bytes){NULL, -1};
+    if (error == ZK_OK || item->opcode->op == ZK_OP_SASL)
+        reply_fields(queue, item->xid, error, &call.reply);
+    else if (item->opcode->op == ZK_OP_MULTI)
         reply_multi_refused(queue, item->xid, call.body, item->failed, error);
     else
         reply_header(queue, item->xid, error);
@@ -244,13 +250,15 @@ static void take_credentials(struct zk_queue *queue, struct zk_item *item)
     item->kind = item->ids_new > 0 ? OPCODE_WRITE : OPCODE_READ;
 }
 
-void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
+/* Returns NULL and ends the connection if the frame has no header. */
+static struct zk_item *item_new(struct zk_queue *queue, const void *at, size_t len)
 {
     struct jute_reader reader = {.at = at, .left = len};
     struct zk_request_header header;
     if (!jute_read_request_header(&reader, &header)) {
+        refusal_log(queue, "closing the connection, because a request has no header");
         queue->ended = true;
-        return;
+        return NULL;
     }
     queue->counts.received++;
     queue->common->counts.received++;
@@ -258,9 +266,29 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
     item->opcode = opcode_find(header.op);
     item->kind = item->opcode->kind;
     item->xid = header.xid;
+    item->failed = -1;
     item->since_ms = queue->common->now_ms;
     item->len = len;
     memcpy(item->frame, at, len);
+    return item;
+}
+
+static void item_append(struct zk_queue *queue, struct zk_item *item)
+{
+    if (item->error != ZK_OK)
+        item->kind = OPCODE_READ;
+    item->ids_len = queue->ids_len;
+    DL_APPEND(queue->items, item);
+    queue->unsent = queue->unsent ? queue->unsent : item;
+    queue->count++;
+    queue->bytes += item->len;
+}
+
+void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
+{
+    struct zk_item *item = item_new(queue, at, len);
+    if (!item)
+        return;
     if (item->kind == OPCODE_AUTH)
         take_credentials(queue, item);
     if (item->kind == OPCODE_PING || (ZK_BUG(READ_AHEAD) && item->kind == OPCODE_READ)) {
@@ -270,11 +298,18 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
         free(item);
         return;
     }
-    item->ids_len = queue->ids_len;
-    DL_APPEND(queue->items, item);
-    queue->unsent = queue->unsent ? queue->unsent : item;
-    queue->count++;
-    queue->bytes += len;
+    item_append(queue, item);
+    zk_queue_go_on(queue);
+}
+
+/* No caller waits for the reply to a request with a special xid, so only a closed connection shows that error. */
+void zk_queue_refuse(struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEADER_BYTES], size_t len)
+{
+    struct zk_item *item = item_new(queue, header, ZK_REQUEST_HEADER_BYTES);
+    refusal_log(queue, "refused a request of %zu bytes; the limit is %u", len, LIMIT_ENTRY_BYTES);
+    item->error = ZK_BADARGUMENTS;
+    item->is_last = item->xid < 0;
+    item_append(queue, item);
     zk_queue_go_on(queue);
 }
 

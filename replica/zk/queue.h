@@ -15,6 +15,7 @@
 
 #include "replica/zk/convert/output.h"
 #include "replica/zk/host.h"
+#include "replica/zk/watch/moves.h"
 #include "replica/zk/watch/watches.h"
 
 /* Counters for monitoring. */
@@ -24,6 +25,14 @@ struct zk_counts {
     uint64_t total_ms, min_ms, max_ms, last_ms;
 };
 
+/* Limits the warnings for one reason of refusal. See refusal.h. */
+struct zk_warning {
+    const char *format;
+    uint64_t next_ms; /* the earliest time for another warning */
+    uint64_t skipped; /* refusals since the last warning */
+};
+enum { ZK_WARNINGS = 48 };
+
 /* What all connections have in common. */
 struct zk_common {
     const struct zk_host *host;
@@ -31,10 +40,13 @@ struct zk_common {
     struct output scratch;
     uint64_t now_ms; /* the loop's time at the start of this turn */
     struct zk_counts counts;
+    struct moves moves;
+    struct zk_warning warnings[ZK_WARNINGS];
 };
 
 struct zk_queue {
     struct zk_common *common;
+    char peer[56];          /* ADDRESS:PORT, for the log */
     uint64_t session;       /* 0 until the connection has a session */
     uint64_t number;        /* of the newest write sent */
     struct zk_item *items;  /* a utlist */
@@ -51,7 +63,8 @@ struct zk_queue {
     uint64_t last_ms;          /* the time of that answer */
     uint64_t last_zxid;        /* the zxid in that answer */
     struct output output;
-    size_t being_sent; /* bytes that left `output` and that the kernel has not taken yet */
+    size_t largest_reply; /* bytes of the largest reply that may still be unsent */
+    size_t being_sent;    /* bytes that left `output` and that the kernel has not taken yet */
 };
 
 /* Attaches the queue to a session. The next write gets `number` + 1. `ids` is copied. */
@@ -60,6 +73,8 @@ void zk_queue_free(struct zk_queue *queue);
 
 /* Queues a copy of a request frame, given without its length prefix. Pings are answered at once. */
 void zk_queue_take(struct zk_queue *queue, const void *at, size_t len);
+/* Queues an error for a request of `len` bytes, which is too large. Only its header is read. */
+void zk_queue_refuse(struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEADER_BYTES], size_t len);
 /* Returns whether the caller should stop adding requests for now. */
 bool zk_queue_is_full(const struct zk_queue *queue);
 /* Returns whether the first request can be answered now. It may have been delayed while much output was unsent. */

@@ -5,9 +5,7 @@
 /* Sets the watch that a successful read has asked for. */
 static enum zk_error leave_watch(const struct call *call, enum zk_error error, enum watch_kind kind)
 {
-    if (error == ZK_OK && call->request.watch)
-        reply_add_watch(call->queue, call->request.path, kind);
-    return error;
+    return error == ZK_OK && call->request.watch ? reply_add_watch(call->queue, call->request.path, kind) : error;
 }
 
 /* Only `exists` can watch a znode that is missing. */

@@ -5,6 +5,7 @@
 
 #include "replica/zk/answer.h"
 #include "replica/zk/plant_zk.h"
+#include "replica/zk/refusal.h"
 
 static const struct state *state_of(const struct zk_queue *queue)
 {
@@ -29,9 +30,9 @@ void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error)
     } while (!output_end(&queue->output, &writer));
 }
 
-void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_reply *reply)
+void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, const struct zk_reply *reply)
 {
-    const struct zk_reply_header header = header_of(queue, xid, ZK_OK);
+    const struct zk_reply_header header = header_of(queue, xid, error);
     struct jute_writer writer;
     do {
         writer = output_begin(&queue->output);
@@ -39,7 +40,13 @@ void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_reply *re
         jute_write_reply_header(&writer, &header);
         jute_write_reply(&writer, reply);
         jute_end_frame(&writer, frame);
-    } while (!output_end(&queue->output, &writer));
+    } while (writer.len <= LIMIT_CLIENT_ANSWER_BYTES && !output_end(&queue->output, &writer));
+    if (writer.len > LIMIT_CLIENT_ANSWER_BYTES) {
+        refusal_log(queue, "refused a read whose reply has more than %u bytes", LIMIT_CLIENT_ANSWER_BYTES);
+        reply_header(queue, xid, ZK_BADARGUMENTS);
+    } else if (writer.len > queue->largest_reply) {
+        queue->largest_reply = writer.len;
+    }
     plant_give_event(queue);
 }
 
@@ -69,12 +76,25 @@ static enum zk_error fate_of(int64_t index, int64_t failed, enum zk_error error)
     return index < failed ? ZK_OK : index == failed ? error : ZK_RUNTIMEINCONSISTENCY;
 }
 
+static bool has_operation(struct jute_reader body, int64_t index)
+{
+    struct zk_request one;
+    for (int64_t i = 0; jute_next_op(&body, ZK_OP_MULTI, &one); i++)
+        if (i == index)
+            return true;
+    return false;
+}
+
 void reply_multi_refused(struct zk_queue *queue, int32_t xid, struct jute_reader body, int64_t failed,
                          enum zk_error error)
 {
     const struct zk_reply_header header = header_of(queue, xid, ZK_OK);
     struct zk_request one;
     struct jute_writer writer;
+    if (!has_operation(body, failed)) {
+        reply_header(queue, xid, error);
+        return;
+    }
     do {
         struct jute_reader ops = body;
         writer = output_begin(&queue->output);
@@ -112,6 +132,7 @@ void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *
                   const struct result *result, const struct changes *changes)
 {
     struct zk_reply reply;
+    refusal_log_entry(queue, result->code);
     if (request->op == ZK_OP_MULTI) {
         if (result->code == ERR_OK)
             reply_multi(queue, xid, body, changes);
@@ -125,5 +146,5 @@ void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *
     }
     assert(changes->outcome_count > 0); /* A quota change may have several outcomes (quota.h). */
     answer_change(request, &changes->outcomes[changes->outcome_count - 1], &queue->common->scratch, &reply);
-    reply_fields(queue, xid, &reply);
+    reply_fields(queue, xid, ZK_OK, &reply);
 }

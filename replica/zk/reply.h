@@ -6,14 +6,17 @@
 
 /* Writes a reply with only a header, for an error or for an operation that returns no fields. */
 void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error);
-/* Writes the reply to a request that has succeeded. */
-void reply_fields(struct zk_queue *queue, int32_t xid, const struct zk_reply *reply);
+/* Writes a reply with its fields. One of more than LIMIT_CLIENT_ANSWER_BYTES is replaced by an error. */
+void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, const struct zk_reply *reply);
 /* Writes a watch event. `type` is an enum zk_event_type. */
 void reply_event(struct zk_queue *queue, int32_t type, struct bytes path, uint64_t zxid);
 /* Answers a write whose entry has just been applied. `body` has the operations of a multi. */
 void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *request, struct jute_reader body,
                   const struct result *result, const struct changes *changes);
-/* Answers a multi whose operation at index `failed` was refused with `error`. */
+/*
+ * Answers a multi whose operation at index `failed` was refused with `error`. If there is no such operation, the error
+ * goes into the header, because clients take a list of results without an error for a success.
+ */
 void reply_multi_refused(struct zk_queue *queue, int32_t xid, struct jute_reader body, int64_t failed,
                          enum zk_error error);
 

@@ -1,46 +1,45 @@
 #include "replica/zk/reply_watches.h"
 
+#include "replica/zk/builtin.h"
 #include "replica/zk/convert/convert.h"
+#include "replica/zk/quota.h"
+#include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
 #include "replica/zk/watch/visibility.h"
 #include "replica/zk/watch/watches.h"
 
-void reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned kind)
+enum zk_error reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned kind)
 {
-    if (convert_path_is_valid(path, false) &&
-        !watches_add(queue->common->watches, &queue->watcher, convert_jute(path), kind))
-        queue->ended = true;
+    if (!convert_path_is_valid(path, false) ||
+        watches_add(queue->common->watches, &queue->watcher, convert_jute(path), kind))
+        return ZK_OK;
+    refusal_log(queue,
+                "refused a watch, because watches have used up their share of the memory; this client has %u of all %u",
+                queue->watcher.count, watches_count(queue->common->watches).watches);
+    return ZK_SYSTEMERROR;
 }
 
 /* --- setWatches --- */
 
-/*
- * Returns the newest zxid at which this path may have begun to lead to another znode. All ancestors are checked,
- * because a rename updates change_zxid only on the znode that was moved.
- */
-static uint64_t placed_zxid(const struct state *state, const struct node *node)
+/* Returns the event that a client has missed on a path, or 0 if there is none. */
+static int32_t missed(struct call *call, struct jute_bytes path, enum zk_watch_list list)
 {
-    uint64_t newest = 0;
-    for (; node; node = node_parent(state, node)) {
-        struct node_stat stat;
-        node_stat(node, &stat);
-        newest = stat.change_zxid > newest ? stat.change_zxid : newest;
-    }
-    return newest;
-}
-
-/* Returns the event that a client has missed on a path since the zxid `seen`, or 0 if there is none. */
-static int32_t missed(const struct state *state, struct jute_bytes path, enum zk_watch_list list, uint64_t seen)
-{
-    const struct node *node = convert_find(state, path);
+    const struct state *state = call->asking.state;
+    const uint64_t seen = (uint64_t)call->request.seen_zxid;
+    const struct node *node = !builtin_has(path) || quota_has(path) ? convert_find(state, path) : NULL;
+    const struct zk_request exists = {.op = ZK_OP_EXISTS, .path = path};
+    struct zk_reply found;
     struct node_stat stat;
+    if (node) {
+        node_stat(node, &stat);
+        convert_stat(&stat, &found.stat);
+    } else if (!builtin_has(path) || answer_stat(&call->asking, &exists, call->scratch, &found) != ZK_OK) {
+        return list == ZK_LIST_EXIST ? 0 : ZK_EVENT_DELETED;
+    }
     if (list == ZK_LIST_EXIST)
-        return node ? ZK_EVENT_CREATED : 0;
-    if (!node)
-        return ZK_EVENT_DELETED;
-    node_stat(node, &stat);
-    const uint64_t changed = list == ZK_LIST_CHILD ? stat.pzxid : stat.mzxid;
-    if (changed <= seen && placed_zxid(state, node) <= seen)
+        return ZK_EVENT_CREATED;
+    const uint64_t changed = (uint64_t)(list == ZK_LIST_CHILD ? found.stat.pzxid : found.stat.mzxid);
+    if (changed <= seen && !(node && moves_since(&call->queue->common->moves, state, node, seen)))
         return 0;
     return list == ZK_LIST_CHILD ? ZK_EVENT_CHILDREN_CHANGED : ZK_EVENT_DATA_CHANGED;
 }
@@ -56,19 +55,18 @@ enum zk_error watch_restore(struct call *call)
     static const unsigned kinds[ZK_WATCH_LISTS] = {WATCH_DATA, WATCH_DATA, WATCH_CHILD, WATCH_PERSISTENT,
                                                    WATCH_RECURSIVE};
     const struct state *state = call->asking.state;
-    for (unsigned list = 0; list < ZK_WATCH_LISTS && !queue->ended; list++) {
+    for (unsigned list = 0; list < ZK_WATCH_LISTS; list++) {
         struct jute_list paths = request->watches[list];
         struct jute_bytes path;
-        while (jute_next_text(&paths, &path)) {
-            const int32_t event =
-                list < ZK_LIST_PERSISTENT ? missed(state, path, list, (uint64_t)request->seen_zxid) : 0;
+        while (!queue->ended && jute_next_text(&paths, &path)) {
+            const int32_t event = list < ZK_LIST_PERSISTENT ? missed(call, path, list) : 0;
             if (event && may_see_path(state, queue->session, path))
                 reply_event(queue, event, convert_jute(path), state_zxid(state));
-            else
-                reply_add_watch(queue, path, kinds[list]);
+            else if (reply_add_watch(queue, path, kinds[list]) != ZK_OK)
+                queue->ended = true; /* Clients ignore an error of setWatches, and would wait for events in vain. */
         }
     }
-    return ZK_OK;
+    return queue->ended ? ZK_SYSTEMERROR : ZK_OK;
 }
 
 /* --- the others --- */
@@ -79,8 +77,7 @@ enum zk_error watch_persistently(struct call *call)
     const bool recursive = request->kind == ZK_ADD_PERSISTENT_RECURSIVE;
     if (!convert_path_is_valid(request->path, false) || (!recursive && request->kind != ZK_ADD_PERSISTENT))
         return ZK_BADARGUMENTS;
-    reply_add_watch(call->queue, request->path, recursive ? WATCH_RECURSIVE : WATCH_PERSISTENT);
-    return ZK_OK;
+    return reply_add_watch(call->queue, request->path, recursive ? WATCH_RECURSIVE : WATCH_PERSISTENT);
 }
 
 enum zk_error watch_check(struct call *call)

@@ -6,8 +6,10 @@
 
 call_handler watch_restore, watch_persistently, watch_check, watch_cancel;
 
-/* Adds a watch of an enum watch_kind. If a limit on watches is reached, the connection ends and the client reconnects.
+/*
+ * Adds a watch of an enum watch_kind. Returns ZK_SYSTEMERROR if there is no memory for it. An invalid path needs no
+ * watch, because no znode can ever have that path.
  */
-void reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned kind);
+enum zk_error reply_add_watch(struct zk_queue *queue, struct jute_bytes path, unsigned kind);
 
 #endif

@@ -289,8 +289,9 @@ static void a_million_watches_take_little_memory(void **state)
         assert_int_equal(watches_count(watches).paths, own ? CLIENTS * EACH : EACH);
 
         struct watcher late = {0};
-        assert_false(watches_add(watches, &late, bytes("/late"), WATCH_DATA)); /* LIMIT_WATCHES */
-        assert_int_equal(watches_count(watches).watches, LIMIT_WATCHES);
+        assert_true(watches_add(watches, &late, bytes("/late"), WATCH_DATA));
+        assert_int_equal(watches_count(watches).watches, CLIENTS * EACH + 1);
+        watches_forget(watches, &late);
         size_t found = 0;
         watches_tell(watches, bytes("/services/00000/instance-007"), ZK_EVENT_DELETED, count, &found);
         assert_int_equal(found, own ? 1 : CLIENTS);
@@ -302,12 +303,31 @@ static void a_million_watches_take_little_memory(void **state)
     free(watchers);
 }
 
+static void a_client_with_many_watches_leaves_room_for_others(void **state)
+{
+    (void)state;
+    struct watches *watches = watches_new();
+    struct watcher greedy = {0}, modest = {0};
+    char path[32];
+    watches_set_limit(watches, 2 * MIB);
+    do
+        snprintf(path, sizeof path, "/%u", greedy.count);
+    while (watches_add(watches, &greedy, bytes(path), WATCH_DATA));
+    assert_in_range(greedy.count, 10000, 20000);
+    assert_true(watches_add(watches, &greedy, bytes("/0"), WATCH_CHILD)); /* An existing watch needs no memory. */
+    assert_true(watches_add(watches, &modest, bytes("/leader"), WATCH_DATA));
+    watches_forget_some(watches, &greedy, 10);
+    assert_true(watches_add(watches, &greedy, bytes(path), WATCH_DATA));
+    watches_free(watches);
+}
+
 /* Names without a watch of their own count as well: a deep path is made of many. */
 static void deep_paths_do_not_take_all_memory(void **state)
 {
     (void)state;
     struct watches *watches = watches_new();
     struct watcher one = {0};
+    watches_set_limit(watches, 16 * MIB);
     char path[LIMIT_PATH_BYTES + 1] = "/00000";
     for (size_t len = 6; len < LIMIT_PATH_BYTES; len += 2)
         memcpy(path + len, "/a", 3);
@@ -320,7 +340,7 @@ static void deep_paths_do_not_take_all_memory(void **state)
         if (!watches_add(watches, &one, (struct bytes){path, len}, WATCH_DATA))
             break;
     }
-    assert_in_range(added, LIMIT_WATCHED_NAMES / (LIMIT_PATH_BYTES / 2), 1999);
+    assert_in_range(added, 80, 140);
     assert_int_equal(watches_count(watches).watches, added);
     watches_forget(watches, &one);
     assert_true(watches_add(watches, &one, bytes("/again"), WATCH_DATA));
@@ -336,6 +356,7 @@ int main(void)
         cmocka_unit_test(recursive_watches_hear_of_all_below_but_not_of_children),
         cmocka_unit_test(random_operations_agree_with_a_table),
         cmocka_unit_test(a_million_watches_take_little_memory),
+        cmocka_unit_test(a_client_with_many_watches_leaves_room_for_others),
         cmocka_unit_test(deep_paths_do_not_take_all_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,7 @@
 
 #include "proto/codec.h"
 #include "replica/zk/convert/convert.h"
+#include "replica/zk/convert/identity.h"
 
 enum { LOG_ENTRIES = 1024, TEXT_BYTES = 65536 };
 
@@ -31,6 +32,8 @@ struct world {
     int closes;
     int32_t xid;
     char said[TEXT_BYTES];
+    char warning[1024]; /* the last one */
+    int warnings;
 };
 
 /* --- the host --- */
@@ -65,6 +68,15 @@ static bool host_is_level(void *arg, uint64_t ticket)
 {
     const struct world *world = arg;
     return ticket <= world->level;
+}
+
+static void host_tell(void *arg, enum zk_news news, const char *line)
+{
+    struct world *world = arg;
+    if (news != ZK_NEWS_FAULT)
+        return;
+    world->warnings++;
+    snprintf(world->warning, sizeof world->warning, "%s", line);
 }
 
 /* --- the log --- */
@@ -182,6 +194,7 @@ static int begin(void **arg)
     world->changes.for_clients = true;
     world->host = (struct zk_host){.arg = world,
                                    .config = "",
+                                   .tell = host_tell,
                                    .state = host_state,
                                    .propose = host_propose,
                                    .close_session = host_close,
@@ -435,6 +448,19 @@ static void test_nothing_is_done_behind_credentials_that_are_refused(void **arg)
     assert_true(world->queue.ended);
 }
 
+static void test_ids_are_shown_without_secrets(void **arg)
+{
+    static const char expected[] = "ip:127.0.0.1\0digest:bob\0digest:";
+    struct world *world = *arg;
+    uint8_t room[LIMIT_IDS_BYTES];
+    ask(world, (struct zk_request){.op = ZK_OP_AUTH, .scheme = text("digest"), .data = text("bob:secret")}, NULL);
+    ask(world, (struct zk_request){.op = ZK_OP_AUTH, .scheme = text("digest"), .data = text("password")}, NULL);
+    commit_all(world);
+    const struct bytes shown = identity_without_secrets(state_session_ids(world->state, world->session), room);
+    assert_int_equal(shown.len, sizeof expected);
+    assert_memory_equal(shown.at, expected, sizeof expected);
+}
+
 /* --- what is made --- */
 
 static bool is_container(struct world *world, const char *path)
@@ -522,6 +548,42 @@ static void test_reconfig_is_refused_and_the_client_goes_on(void **arg)
     assert_false(world->queue.ended);
 }
 
+/* --- refusals --- */
+
+static void test_a_watch_without_memory_is_an_error_and_the_client_goes_on(void **arg)
+{
+    static const int32_t ops[] = {ZK_OP_EXISTS, ZK_OP_GET_CHILDREN, ZK_OP_ADD_WATCH, ZK_OP_EXISTS};
+    struct world *world = *arg;
+    watches_set_limit(world->common.watches, 0);
+    for (size_t i = 0; i < 3; i++)
+        ask(world, (struct zk_request){.op = ops[i], .path = text(i ? "/" : "/missing"), .watch = true}, NULL);
+    only(world, ZK_OP_EXISTS);
+    assert_string_equal(heard(world, ops), "1:-1 2:-1 3:-1 4:0");
+    assert_non_null(strstr(world->warning, "refused a watch"));
+    assert_false(world->queue.ended);
+}
+
+static void test_repeated_refusals_give_few_warnings(void **arg)
+{
+    struct world *world = *arg;
+    for (int i = 0; i < 5; i++)
+        create(world, "/line\nbreak", "");
+    assert_int_equal(world->warnings, 1);
+    assert_non_null(strstr(world->warning, "/line\\012break"));
+    world->common.now_ms += 60000;
+    create(world, "no path", "");
+    assert_int_equal(world->warnings, 2);
+    assert_non_null(strstr(world->warning, "4 more"));
+}
+
+static void test_negative_versions_are_counters_that_have_wrapped(void **arg)
+{
+    (void)arg;
+    assert_int_equal(convert_version(-1), NO_VERSION_CHECK);
+    assert_int_equal(convert_version(INT32_MIN), 1ll << 31);
+    assert_int_equal(convert_version(-2), UINT32_MAX - 1);
+}
+
 /* --- paths --- */
 
 static void test_paths(void **arg)
@@ -568,6 +630,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_all_below_are_counted, begin, end),
         cmocka_unit_test_setup_teardown(test_what_was_made_is_listed_before_zookeeper, begin, end),
         cmocka_unit_test_setup_teardown(test_reconfig_is_refused_and_the_client_goes_on, begin, end),
+        cmocka_unit_test_setup_teardown(test_ids_are_shown_without_secrets, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_watch_without_memory_is_an_error_and_the_client_goes_on, begin, end),
+        cmocka_unit_test_setup_teardown(test_repeated_refusals_give_few_warnings, begin, end),
+        cmocka_unit_test(test_negative_versions_are_counters_that_have_wrapped),
         cmocka_unit_test(test_paths),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,6 +15,7 @@
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/zk/quota.h"
+#include "replica/zk/refusal.h"
 
 /* --- the commit point --- */
 
@@ -96,8 +97,21 @@ static void tell_members(struct zk *zk, const struct entry *entry)
     members_logged(zk->replica, &zxid);
     if (entry->request.kind != OP_SET_MEMBERS || zxid != state_zxid(zk->replica->state))
         return;
-    zk_status_config(zk->replica, zk->config, sizeof zk->config);
+    zk_status_config(zk);
     zk_port_new_config(zk->port, zxid);
+}
+
+/* Catches up with a state that was loaded at the start or from a snapshot, whose entries the port has not seen. */
+static void follow_jump(struct zk *zk)
+{
+    zk_status_config(zk);
+    zk_port_skip_to(zk->port, state_zxid(zk->replica->state));
+}
+
+static void note_position(struct zk *zk)
+{
+    zk->state_may_jump = false;
+    zk->zxid = state_zxid(zk->replica->state);
 }
 
 void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result)
@@ -105,6 +119,9 @@ void zk_applied(struct replica *replica, const struct entry *entry, const struct
     struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return;
+    if (zk->state_may_jump)
+        follow_jump(zk);
+    note_position(zk);
     warn_of_quota(zk);
     tell_members(zk, entry);
     if (zk_port_changed(zk->port, &zk->replica->changes)) {
@@ -131,8 +148,13 @@ static void propose(void *arg, uint64_t session, uint64_t number, const struct r
 {
     struct zk *zk = arg;
     int code = encode_request(request, &zk->request);
-    if (code != ERR_OK)
+    if (code != ERR_OK) {
+        const struct zk_link *link = zk_session_find(zk, session);
+        if (link)
+            refusal_log(zk_client_queue(link->client), "refused a write that exceeds %u bytes in the log",
+                        LIMIT_REQUEST_BYTES);
         code = encode_request(&refused_request, &zk->request);
+    }
     assert(code == ERR_OK);
     const struct peer_forward forward = {
         .session = session, .number = number, .awaited = number, .request = {zk->request.at, zk->request.len}};
@@ -200,6 +222,7 @@ void zk_send_away(struct replica *replica)
     if (!replica->zookeeper.server)
         return;
     replica->zookeeper.sends_events = false;
+    replica->zookeeper.server->state_may_jump = true;
     zk_port_send_away(replica->zookeeper.server->port);
 }
 
@@ -221,6 +244,11 @@ bool zk_run(struct replica *replica)
         return false;
     if (replica->zookeeper.sends_events)
         return true;
+    if (zk->zxid != state_zxid(replica->state))
+        follow_jump(zk);
+    note_position(zk);
+    if (replica->leader.tree_room.memory_bytes > 0)
+        zk_port_limit_watches(zk->port, replica->leader.tree_room.memory_bytes / WATCH_MEMORY_SHARE);
     if (replica->clients_resend)
         zk_resend(replica);
     if (zk->resend && replica->serving)
@@ -261,7 +289,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
     replica->changes.for_clients = true;
     zk->as = options->as;
     zk->super = options->super ? strdup(options->super) : NULL;
-    zk_status_config(replica, zk->config, sizeof zk->config);
+    zk->state_may_jump = true;
     zk->host = (struct zk_host){.arg = zk,
                                 .super = zk->super,
                                 .config = zk->config,

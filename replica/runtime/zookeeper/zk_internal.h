@@ -7,6 +7,8 @@
 
 enum { TELL_QUOTA_MS = 60000, LEVELS = 64, TURN_SESSIONS = 256 /* sessions that may begin in one turn */ };
 
+enum { WATCH_MEMORY_SHARE = 4 }; /* Watches may take a quarter of the replica's memory. */
+
 /*
  *     LINK_ASKING ──caught up with the leader──► LINK_CREATING or LINK_TAKING ──applied──► LINK_OPEN
  *
@@ -60,9 +62,11 @@ struct zk {
     struct buffer request;       /* being submitted */
     struct level levels[LEVELS]; /* answered tickets whose zxid is not applied yet */
     size_t level_count;
-    uint64_t reached; /* the newest ticket whose zxid is applied */
-    bool resend;      /* Pending requests for sessions must be repeated. */
-    bool opens_root;  /* The root's ACL list has been proposed. */
+    uint64_t reached;    /* the newest ticket whose zxid is applied */
+    bool resend;         /* Pending requests for sessions must be repeated. */
+    bool opens_root;     /* The root's ACL list has been proposed. */
+    uint64_t zxid;       /* of the state, as the port knows it */
+    bool state_may_jump; /* The state may have been replaced since then. */
     char config[2 * LIMIT_ENSEMBLE_BYTES];
     char *super;    /* as in struct replica_zookeeper */
     const char *as; /* likewise */
@@ -96,6 +100,6 @@ void zk_principal_unseat(struct zk *zk, struct zk_link *link);
 
 /* The first implements `status` of struct zk_host; the second writes the text of /zookeeper/config. */
 void zk_status_fill(void *arg, struct words_figures *figures);
-void zk_status_config(const struct replica *replica, char *to, size_t to_len);
+void zk_status_config(struct zk *zk);
 
 #endif

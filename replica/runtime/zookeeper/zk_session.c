@@ -11,6 +11,7 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/zk/refusal.h"
 
 /* --- sessions --- */
 
@@ -130,7 +131,8 @@ static void begin_session(struct zk *zk, struct zk_link *link)
 {
     const uint32_t needed = zk->as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
     if (state_version(zk->replica->state) < needed) {
-        report(REPORT_DEBUG, "a client of ZooKeeper must wait until all members know state version %" PRIu32, needed);
+        refusal_log(zk_client_queue(link->client),
+                    "the connection is refused until all members support state version %" PRIu32, needed);
         link_dismiss(zk, link);
         return;
     }
@@ -146,6 +148,11 @@ static void begin_session(struct zk *zk, struct zk_link *link)
     }
     open_root(zk);
     const bool strange = link->seen > pipeline_applied(zk->replica);
+    if (strange)
+        refusal_log(zk_client_queue(link->client),
+                    "the session is refused: the client has seen zxid 0x%" PRIx64
+                    ", which this ensemble has not reached",
+                    link->seen);
     if (strange || (link->session != 0 && !may_have_session(zk, link)))
         link_refuse(zk, link);
     else if (link->session == 0)
@@ -270,10 +277,12 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
         memcpy(link->password, connect->password.at, sizeof link->password);
     DL_APPEND(zk->asking, link);
     zk_client_set_data(client, link);
-    if (replica_is_alone(zk->replica, clock_ms()))
-        link_dismiss(zk, link);
-    else
+    if (!replica_is_alone(zk->replica, clock_ms())) {
         link->ticket = zk->host.ask_level(zk);
+        return;
+    }
+    refusal_log(zk_client_queue(client), "the connection is refused: this replica has no leader");
+    link_dismiss(zk, link);
 }
 
 void zk_session_gone(void *arg, struct zk_client *client)

@@ -88,13 +88,16 @@ void zk_figures(const struct replica *replica, struct words_figures *figures)
 /* Writes the members in ZooKeeper's format, server.ID=HOST:PORT:PORT:participant, or nothing for a single server. The
  * ports are the replica's two, because Java's client refuses equal ones. The ports for ZooKeeper's clients are left
  * out: those of other replicas are not known here, and a client that is given none keeps its addresses. */
-void zk_status_config(const struct replica *replica, char *to, size_t to_len)
+void zk_status_config(struct zk *zk)
 {
+    char *to = zk->config;
+    const size_t to_len = sizeof zk->config;
     struct membership members;
     uint64_t zxid;
     size_t len = 0;
     *to = '\0';
-    members_now(replica, &members, &zxid);
+    members_now(zk->replica, &members, &zxid);
+    zk->host.config_zxid = zxid;
     if (members.count < 2)
         return;
     for (size_t i = 0; i < members.count && len < to_len; i++) {

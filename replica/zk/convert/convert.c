@@ -48,7 +48,7 @@ const struct node *convert_find(const struct state *state, struct jute_bytes pat
 
 int64_t convert_version(int32_t version)
 {
-    return version >= NO_VERSION_CHECK ? version : (int64_t)1 << 32;
+    return version == -1 ? NO_VERSION_CHECK : (int64_t)(uint32_t)version;
 }
 
 enum zk_error convert_error(int code)

@@ -38,7 +38,7 @@ bool convert_path_of(const struct state *state, const struct node *node, char ro
 
 /* --- the rest --- */
 
-/* Converts an expected version. -1 matches any version. A lower value becomes a number that matches no version. */
+/* Converts an expected version. -1 matches any version. Other negative values are counters that have wrapped. */
 int64_t convert_version(int32_t version);
 /* Returns the ZooKeeper error for an enum error. */
 enum zk_error convert_error(int code);

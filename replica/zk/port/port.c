@@ -11,6 +11,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/port/port_internal.h"
+#include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
 #include "replica/zk/watch/events.h"
 #include "replica/zk/watch/visibility.h"
@@ -145,6 +146,7 @@ bool zk_port_changed(struct zk_port *port, const struct changes *changes)
 {
     const struct zk_host *host = port->common.host;
     const struct state *state = host->state(host->arg);
+    moves_note(&port->common.moves, state, changes);
     if (changes->count == 0 || watches_count(port->common.watches).watches == 0)
         return true;
     port->firing = events_begin(port->common.watches, state, changes, send_event, (void *)state);
@@ -164,6 +166,16 @@ void zk_port_new_config(struct zk_port *port, uint64_t zxid)
     watches_tell(port->common.watches, event.path, ZK_EVENT_DATA_CHANGED, send_news, &event);
 }
 
+void zk_port_skip_to(struct zk_port *port, uint64_t zxid)
+{
+    port->common.moves.unknown_until = zxid;
+}
+
+void zk_port_limit_watches(struct zk_port *port, uint64_t bytes)
+{
+    watches_set_limit(port->common.watches, bytes);
+}
+
 void zk_port_level(struct zk_port *port)
 {
     struct zk_client *client;
@@ -176,7 +188,11 @@ void zk_port_send_away(struct zk_port *port)
     struct zk_client *client, *next;
     stop_telling(port);
     DL_FOREACH_SAFE(port->clients, client, next)
-    zk_client_close(client);
+    {
+        if (client->is_known && !client->queue.ended && !port->closing)
+            refusal_log(&client->queue, "closing the connection, because this replica is not up to date with a leader");
+        zk_client_close(client);
+    }
 }
 
 size_t zk_port_clients(const struct zk_port *port)
@@ -201,6 +217,14 @@ void zk_client_set_active(struct zk_client *client, bool active)
     client->active = active;
 }
 
+static void give_up(struct zk_client *client)
+{
+    if (client->state == GREETING && !client->hung_up)
+        refusal_log(&client->queue, "closing the connection, because no connect request came within %d ms",
+                    PORT_PATIENCE_MS);
+    zk_client_close(client);
+}
+
 /*
  * Reports the sessions that sent something since the last tick, and closes clients past their deadline. Idle clients
  * are not visited.
@@ -212,6 +236,7 @@ static void on_tick(uv_timer_t *timer)
     uint64_t sessions[LIMIT_HEARTBEATS];
     struct zk_client *client, *next;
     size_t count = 0;
+    port->common.now_ms = uv_now(timer->loop);
     DL_FOREACH_SAFE2(port->active, client, next, active_next)
     {
         const bool limited = client->state == GREETING || client->state == ENDING || client->hung_up;
@@ -221,8 +246,8 @@ static void on_tick(uv_timer_t *timer)
         } else if (!limited) {
             zk_client_rest(client);
         }
-        if (limited && uv_now(timer->loop) >= client->give_up_ms)
-            zk_client_close(client);
+        if (limited && port->common.now_ms >= client->give_up_ms)
+            give_up(client);
         if (count == LIMIT_HEARTBEATS) {
             host->heard(host->arg, sessions, count);
             count = 0;

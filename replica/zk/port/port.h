@@ -49,6 +49,10 @@ bool zk_port_changed(struct zk_port *port, const struct changes *changes);
 bool zk_port_tell(struct zk_port *port);
 /* Notifies the watchers of /zookeeper/config that the entry at `zxid` has changed its text. */
 void zk_port_new_config(struct zk_port *port, uint64_t zxid);
+/* Reports that the state has come to this zxid without zk_port_changed, such as from a snapshot. */
+void zk_port_skip_to(struct zk_port *port, uint64_t zxid);
+/* Limits the memory of all watches: see watches_set_limit. */
+void zk_port_limit_watches(struct zk_port *port, uint64_t bytes);
 /* Schedules the clients that wait in a sync. Call it when the replica may have caught up. */
 void zk_port_level(struct zk_port *port);
 /* Closes all connections, so that their clients connect to another replica. */

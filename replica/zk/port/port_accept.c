@@ -23,6 +23,7 @@ static void name_client(struct zk_client *client)
     else
         uv_ip6_name(six, client->address, sizeof client->address);
     client->number = ntohs(at.ss_family == AF_INET ? four->sin_port : six->sin6_port);
+    snprintf(client->queue.peer, sizeof client->queue.peer, "%s:%u", client->address, client->number);
 }
 
 const char *zk_client_address(const struct zk_client *client)

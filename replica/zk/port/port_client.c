@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 #include "replica/zk/port/port_internal.h"
+#include "replica/zk/refusal.h"
 #include "replica/zk/words.h"
 
 enum {
@@ -104,14 +105,6 @@ static void set_patience(struct zk_client *client)
     zk_client_set_active(client, !client->closing);
 }
 
-static void tell_of_client(const struct zk_client *client, const char *what)
-{
-    const struct zk_host *host = client->port->common.host;
-    char text[400];
-    snprintf(text, sizeof text, "a client of ZooKeeper at %s:%u is refused: %s", client->address, client->number, what);
-    host->tell(host->arg, ZK_NEWS_CLIENT, text);
-}
-
 /* --- sending --- */
 
 static void on_written(uv_write_t *write, int status)
@@ -159,6 +152,19 @@ static size_t send_output(struct zk_client *client)
 static size_t count_unsent(const struct zk_client *client)
 {
     return client->queue.output.len + client->queue.being_sent + (client->tls ? tls_link_unsent(client->tls) : 0);
+}
+
+/* Closes a client that does not read. One large reply does not count, since the client had no time to read it. */
+static void check_unsent(struct zk_client *client)
+{
+    const size_t unsent = count_unsent(client);
+    if (unsent < client->queue.largest_reply)
+        client->queue.largest_reply = unsent;
+    if (client->closing || unsent <= LIMIT_CLIENT_UNSENT_BYTES + client->queue.largest_reply)
+        return;
+    refusal_log(&client->queue, "closing the connection, because the client has left more than %u bytes unread",
+                LIMIT_CLIENT_UNSENT_BYTES);
+    zk_client_close(client);
 }
 
 /* --- greeting --- */
@@ -210,7 +216,8 @@ static bool read_subject(struct zk_client *client)
         tls_link_subject(client->tls, &client->subject);
     if (client->subject.len <= LIMIT_SUBJECT_BYTES)
         return true;
-    tell_of_client(client, "the name in its certificate is too long");
+    refusal_log(&client->queue, "the connection is refused: the certificate's subject exceeds %u bytes",
+                LIMIT_SUBJECT_BYTES);
     return false;
 }
 
@@ -219,7 +226,10 @@ static void client_greet(struct zk_client *client, const uint8_t *at, size_t len
     const struct zk_host *host = client->port->common.host;
     struct jute_reader reader = {.at = at, .left = len};
     struct zk_connect connect;
-    if (!jute_read_connect(&reader, &connect) || !read_subject(client)) {
+    const bool is_whole = jute_read_connect(&reader, &connect);
+    if (!is_whole)
+        refusal_log(&client->queue, "the connection is refused: the connect request is malformed");
+    if (!is_whole || !read_subject(client)) {
         client->queue.ended = true;
         return;
     }
@@ -231,35 +241,59 @@ static void client_greet(struct zk_client *client, const uint8_t *at, size_t len
 
 /* --- requests --- */
 
-/* Takes the next complete frame, without its length prefix. Returns false if there is none. */
-static bool take_frame(struct zk_client *client, const uint8_t **at, size_t *len)
+/* Discards the part of an oversized request that has arrived. */
+static void skip_input(struct zk_client *client)
 {
-    const size_t left = client->input.len - client->taken;
-    if (left < 4)
-        return false;
+    const size_t left = client->input.len - client->taken, len = left < client->to_skip ? left : client->to_skip;
+    client->taken += len;
+    client->to_skip -= len;
+}
+
+/* Returns how many bytes after a frame's length are needed to serve or to refuse the frame. */
+static size_t bytes_needed(const struct zk_client *client, uint32_t length)
+{
+    if (length <= LIMIT_ENTRY_BYTES)
+        return length;
+    return client->state == CONNECTED && length <= LIMIT_CLIENT_SKIPPED_BYTES ? ZK_REQUEST_HEADER_BYTES : 0;
+}
+
+/* Serves the next frame, which has_frame has found. */
+static void take_frame(struct zk_client *client)
+{
     const uint8_t *frame = client->input.at + client->taken;
-    const int32_t length = jute_frame_length(frame);
-    if (client->state == GREETING && words_is_one(frame)) {
-        zk_client_answer_word(client, frame);
+    const uint32_t length = (uint32_t)jute_frame_length(frame);
+    const size_t needed = bytes_needed(client, length);
+    client->taken += 4 + needed;
+    if (needed == length && client->state == GREETING) {
+        client_greet(client, frame + 4, length);
+    } else if (needed == length) {
+        zk_queue_take(&client->queue, frame + 4, length);
+    } else if (needed > 0) {
+        zk_queue_refuse(&client->queue, frame + 4, length);
+        client->to_skip = length - needed;
+        skip_input(client);
+    } else {
+        if (client->state == GREETING && words_is_one(frame))
+            zk_client_answer_word(client, frame);
+        else
+            refusal_log(&client->queue, "closing the connection, because a frame claims %d bytes; the limit is %u",
+                        (int32_t)length, LIMIT_ENTRY_BYTES);
         client->queue.ended = true;
-        return false;
     }
-    if (length < 0 || length > (int32_t)LIMIT_ENTRY_BYTES) {
-        client->queue.ended = true;
-        return false;
-    }
-    if (left - 4 < (size_t)length)
-        return false;
-    *at = frame + 4;
-    *len = (size_t)length;
-    client->taken += 4 + *len;
-    return true;
 }
 
 static bool may_take(const struct zk_client *client)
 {
     return !client->queue.ended && (client->state == GREETING || client->state == CONNECTED) &&
            !zk_queue_is_full(&client->queue);
+}
+
+/* Returns whether enough of a frame has arrived, and the frame can be served now. */
+static bool has_frame(const struct zk_client *client)
+{
+    const size_t left = client->input.len - client->taken;
+    return may_take(client) && left >= 4 &&
+           left - 4 >= bytes_needed(client, (uint32_t)jute_frame_length(client->input.at + client->taken));
 }
 
 /* Discards the input that has been processed. */
@@ -284,14 +318,10 @@ static bool has_time(const struct zk_client *client, size_t count)
 /* Returns how many requests it took. */
 static size_t take_requests(struct zk_client *client)
 {
-    const uint8_t *frame;
-    size_t count = 0, len;
-    for (; has_time(client, count) && may_take(client) && take_frame(client, &frame, &len); count++) {
-        if (client->state == GREETING)
-            client_greet(client, frame, len);
-        else
-            zk_queue_take(&client->queue, frame, len);
-    }
+    size_t count = 0;
+    skip_input(client);
+    for (; has_time(client, count) && has_frame(client); count++)
+        take_frame(client);
     tidy_input(client);
     return count;
 }
@@ -357,7 +387,7 @@ void zk_client_read_tls(struct zk_client *client)
     if (state != TLS_LINK_FAILED)
         return;
     client->queue.ended = true;
-    tell_of_client(client, text);
+    refusal_log(&client->queue, "the TLS connection is refused: %s", text);
 }
 
 /*
@@ -386,14 +416,6 @@ static void client_hang_up(struct zk_client *client)
 
 /* --- a client's turn --- */
 
-/* Returns whether a complete request has arrived and can be served now. */
-static bool has_frame(const struct zk_client *client)
-{
-    const size_t left = client->input.len - client->taken;
-    return may_take(client) && left >= 4 &&
-           left - 4 >= (size_t)(uint32_t)jute_frame_length(client->input.at + client->taken);
-}
-
 static bool is_done(const struct zk_client *client)
 {
     return client->queue.ended ||
@@ -411,8 +433,7 @@ bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
     *requests += 1 + take_requests(client);
     if (!client->closing) /* The replica may have disconnected all clients meanwhile. */
         *bytes += send_output(client);
-    if (count_unsent(client) > LIMIT_CLIENT_UNSENT_BYTES)
-        zk_client_close(client);
+    check_unsent(client);
     if (client->closing)
         return false;
     set_syncs(client, zk_queue_syncs(queue));

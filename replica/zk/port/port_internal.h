@@ -37,6 +37,7 @@ struct zk_client {
     struct output subject; /* as in zk_client_subject */
     struct output input;   /* The bytes from `taken` on are not processed yet. */
     size_t taken;
+    size_t to_skip;        /* bytes of an oversized request that have yet to arrive */
     struct output sending; /* what the kernel has not taken yet, while `writing` */
     uv_write_t write;
     uv_shutdown_t shutdown;

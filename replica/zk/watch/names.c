@@ -18,6 +18,7 @@ void names_init(struct names *names)
     pool_init(&names->pool, sizeof(struct name), name_hash);
     const uint32_t root = pool_add(&names->pool, &(struct name){.text = NULL});
     assert(root == NAME_ROOT);
+    names->bytes = 0;
     names->is_listing = false;
 }
 
@@ -76,6 +77,7 @@ static uint32_t name_add(struct names *names, uint32_t parent, struct bytes text
     const uint32_t number = pool_add(
         &names->pool, &(struct name){.hash = text_hash(parent, text), .parent = parent, .next = next, .text = copy});
     name_at(names, parent)->child = number;
+    names->bytes += NAME_BYTES + text.len;
     if (next != 0)
         name_at(names, next)->prev = number;
     return number;
@@ -100,6 +102,7 @@ static void name_remove(struct names *names, uint32_t number)
         name_at(names, name->prev)->next = name->next;
     if (name->next != 0)
         name_at(names, name->next)->prev = name->prev;
+    names->bytes -= NAME_BYTES + strlen(name->text);
     free(name->text);
     name->text = NULL;
     pool_remove(&names->pool, number);
@@ -119,10 +122,6 @@ uint32_t name_need(struct names *names, struct bytes path)
     uint32_t number = NAME_ROOT;
     for (struct bytes text; name_take(&path, &text);) {
         uint32_t child = name_child(names, number, text);
-        if (child == 0 && names->pool.count > LIMIT_WATCHED_NAMES) {
-            name_release(names, number);
-            return 0;
-        }
         number = child != 0 ? child : name_add(names, number, text);
     }
     return number;

@@ -27,8 +27,12 @@ struct name {
     char *text;
 };
 
+/* The memory of a name besides its text: the record, a bucket and the allocator's overhead. */
+enum { NAME_BYTES = sizeof(struct name) + 32 };
+
 struct names {
     struct pool pool;
+    uint64_t bytes;  /* of all names but the root */
     bool is_listing; /* During a listing, name_release keeps names that have no watch. */
 };
 
@@ -44,7 +48,7 @@ bool name_take(struct bytes *path, struct bytes *text);
 /* These two return the number of a child of `parent`, or of a whole path, or 0 if the name does not exist. */
 uint32_t name_child(const struct names *names, uint32_t parent, struct bytes text);
 uint32_t name_find(const struct names *names, struct bytes path);
-/* Works like name_find, but creates missing names. Returns 0 if LIMIT_WATCHED_NAMES is reached. */
+/* Works like name_find, but creates missing names. */
 uint32_t name_need(struct names *names, struct bytes path);
 /* Removes a name and its ancestors if they are no longer needed. Call it when a name may have lost its last watch. */
 void name_release(struct names *names, uint32_t number);

@@ -31,12 +31,13 @@ struct seat {
 struct watches {
     struct names names;
     struct pool watches, seats;
+    uint64_t max_bytes;
     uint32_t paths;
     uint64_t told; /* the number of the newest event */
 };
 
 static_assert(sizeof(struct watch) == 28, "a watch is small");
-static_assert(LIMIT_WATCHED_NAMES < 1u << 28, "a name's number fits into a watch");
+static_assert(LIMIT_WATCH_BYTES / NAME_BYTES < 1u << 27, "a name's number fits into a watch");
 
 /* --- records --- */
 
@@ -69,6 +70,7 @@ static struct watcher *watcher_at(const struct watches *watches, uint32_t seat)
 struct watches *watches_new(void)
 {
     struct watches *watches = mem_new(sizeof *watches);
+    watches->max_bytes = LIMIT_WATCH_BYTES;
     names_init(&watches->names);
     pool_init(&watches->watches, sizeof(struct watch), watch_hash);
     pool_init(&watches->seats, sizeof(struct seat), seat_hash);
@@ -183,6 +185,18 @@ static void watch_set_kinds(struct watches *watches, uint32_t number, unsigned k
     }
 }
 
+void watches_set_limit(struct watches *watches, uint64_t bytes)
+{
+    watches->max_bytes = bytes < LIMIT_WATCH_BYTES ? bytes : LIMIT_WATCH_BYTES;
+}
+
+static bool has_room(const struct watches *watches, const struct watcher *watcher)
+{
+    const uint64_t each = sizeof(struct watch) + sizeof *watches->watches.buckets;
+    const uint64_t reserve = watcher->count < LIMIT_FEW_WATCHES ? 0 : watches->max_bytes / 8;
+    return watches->watches.count * each + watches->names.bytes + reserve < watches->max_bytes;
+}
+
 bool watches_add(struct watches *watches, struct watcher *watcher, struct bytes path, unsigned kinds)
 {
     assert(kinds != 0 && path.len > 0 && path.len <= LIMIT_PATH_BYTES);
@@ -191,12 +205,9 @@ bool watches_add(struct watches *watches, struct watcher *watcher, struct bytes 
         watch_set_kinds(watches, known, watch_at(watches, known)->kinds | kinds);
         return true;
     }
-    if (watches->watches.count >= LIMIT_WATCHES)
+    if (!has_room(watches, watcher))
         return false;
-    const uint32_t name = name_need(&watches->names, path);
-    if (name == 0)
-        return false;
-    watch_add(watches, watcher, name, kinds);
+    watch_add(watches, watcher, name_need(&watches->names, path), kinds);
     return true;
 }
 

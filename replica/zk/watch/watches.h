@@ -37,10 +37,15 @@ struct watcher {
 struct watches;
 struct watches *watches_new(void);
 void watches_free(struct watches *watches); /* NULL is allowed; the watchers are left as they are */
+/*
+ * Limits the memory of all watches and their names. The default and the maximum is LIMIT_WATCH_BYTES. The last eighth
+ * is reserved for watchers with fewer than LIMIT_FEW_WATCHES, so that one client cannot lock out the others.
+ */
+void watches_set_limit(struct watches *watches, uint64_t bytes);
 
 /* Paths are absolute and have at most LIMIT_PATH_BYTES. They contain no "//" and do not end in '/'. */
 
-/* Adds a watch. Returns false and changes nothing if LIMIT_WATCHES or LIMIT_WATCHED_NAMES is reached. */
+/* Adds a watch. Returns false and changes nothing if the memory for watches is used up. */
 bool watches_add(struct watches *watches, struct watcher *watcher, struct bytes path, unsigned kinds);
 /* Returns the kinds of a watcher's watch on exactly this path, or 0 if it has none. */
 unsigned watches_kinds(const struct watches *watches, const struct watcher *watcher, struct bytes path);

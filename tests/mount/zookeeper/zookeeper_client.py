@@ -13,6 +13,7 @@ MODES = {'persistent': 0, 'ephemeral': 1, 'sequential': 2, 'ephemeral_sequential
 EVENTS = {1: 'created', 2: 'deleted', 3: 'changed', 4: 'children'}
 STAT = 'czxid mzxid ctime mtime version cversion aversion owner length children pzxid'.split()
 PING, SET_WATCHES, ADD_WATCH, AUTH, CLOSE, MULTI, GET_EPHEMERALS = 11, 101, 106, 100, -11, 14, 103
+MULTI_READ, SASL, WHO_AM_I = 22, 102, 107
 
 
 def number(n): return struct.pack('>i', n)
@@ -158,6 +159,32 @@ class Client:
     def delete(self, path, version='-1'):
         self.ask(OPS['delete'], text(path) + number(int(version)))
         return 'done'
+
+    def set_large(self, path, size): return self.set(path, 'x' * int(size))
+
+    def multi(self, op, operations):
+        """Returns the reader of the results. The operations are pairs of an opcode and a body."""
+        def head(its, done): return number(its) + bytes([done]) + number(-1)
+        return self.ask(op, b''.join(head(its, 0) + body for its, body in operations) + head(-1, 1))
+
+    def create_many(self, prefix, count, size='0'):
+        """Creates the znodes in one multi. As in client libraries, the first error among the results is raised."""
+        rest = text('x' * int(size)) + OPEN + number(0)
+        reply = self.multi(MULTI, [(OPS['create'], text(prefix + str(i)) + rest) for i in range(int(count))])
+        while not (result := reply.take('i?i'))[1]:
+            if result[0] != -1:
+                reply.text()
+            elif reply.take('i')[0]:
+                raise LookupError(result[2])
+        return 'done'
+
+    def get_many(self, path, count):
+        """Reads a znode many times in one multiRead, and returns the size of the reply in MiB."""
+        return str(len(self.multi(MULTI_READ, [(OPS['get'], text(path) + b'\0')] * int(count)).frame) >> 20)
+
+    def raw(self, hexadecimal):
+        self.socket.sendall(bytes.fromhex(hexadecimal))
+        return self.closed()
 
     def event(self):
         """The next one, waited for."""

@@ -1,0 +1,99 @@
+#include "replica/zk/refusal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "proto/base/errors.h"
+#include "proto/base/text.h"
+#include "replica/zk/watch/names.h"
+
+enum { REFUSAL_MS = 10000, PATH_LOGGED_BYTES = 120, LINE_BYTES = 512 };
+
+/* Returns the record of a format, or else takes over the record that was unused for the longest time. */
+static struct zk_warning *find_warning(struct zk_common *common, const char *format)
+{
+    struct zk_warning *oldest = common->warnings;
+    for (size_t i = 0; i < ZK_WARNINGS; i++) {
+        struct zk_warning *warning = &common->warnings[i];
+        if (warning->format == format)
+            return warning;
+        oldest = warning->next_ms < oldest->next_ms ? warning : oldest;
+    }
+    *oldest = (struct zk_warning){.format = format};
+    return oldest;
+}
+
+void refusal_log(const struct zk_queue *queue, const char *format, ...)
+{
+    struct zk_common *common = queue->common;
+    struct zk_warning *warning = find_warning(common, format);
+    const bool warns = common->now_ms >= warning->next_ms;
+    char reason[LINE_BYTES], escaped[LINE_BYTES], more[64] = "", line[2 * LINE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(reason, sizeof reason, format, arguments);
+    va_end(arguments);
+    text_escape(reason, "", escaped, sizeof escaped);
+    if (warns && warning->skipped > 0)
+        snprintf(more, sizeof more, " (and %llu more since the last warning)", (unsigned long long)warning->skipped);
+    snprintf(line, sizeof line, "ZooKeeper client %s: %s%s", queue->peer, escaped, more);
+    warning->skipped = warns ? 0 : warning->skipped + 1;
+    if (warns)
+        warning->next_ms = common->now_ms + REFUSAL_MS;
+    common->host->tell(common->host->arg, warns ? ZK_NEWS_FAULT : ZK_NEWS_CLIENT, line);
+}
+
+static bool has_long_name(struct bytes path)
+{
+    for (struct bytes name; name_take(&path, &name);)
+        if (name.len > LIMIT_NAME_BYTES)
+            return true;
+    return false;
+}
+
+static void log_arguments(const struct zk_queue *queue, const struct zk_request *request, enum zk_error error)
+{
+    const struct bytes whole = convert_jute(request->path);
+    const int len = whole.len < PATH_LOGGED_BYTES ? (int)whole.len : PATH_LOGGED_BYTES;
+    const char *path = len > 0 ? whole.at : "";
+    if (error == ZK_INVALIDACL)
+        refusal_log(queue, "refused an ACL that is empty, malformed or longer than %u bytes: %.*s", LIMIT_ACL_BYTES,
+                    len, path);
+    else if (whole.len > LIMIT_PATH_BYTES)
+        refusal_log(queue, "refused a path that is longer than %u bytes: %.*s", LIMIT_PATH_BYTES, len, path);
+    else if (has_long_name(whole))
+        refusal_log(queue, "refused a name that is longer than %u bytes: %.*s", LIMIT_NAME_BYTES, len, path);
+    else if (request->data.len > (int32_t)LIMIT_DATA_BYTES)
+        refusal_log(queue, "refused data of more than %u bytes: %.*s", LIMIT_DATA_BYTES, len, path);
+    else if (request->ttl_ms > (int64_t)LIMIT_TTL_MS)
+        refusal_log(queue, "refused a TTL of more than %llu ms: %.*s", LIMIT_TTL_MS, len, path);
+    else
+        refusal_log(queue, "refused a request with an invalid or reserved path, or an invalid argument: %.*s", len,
+                    path);
+}
+
+void refusal_log_call(const struct call *call, int32_t failed, enum zk_error error)
+{
+    struct zk_request request = call->request;
+    struct jute_reader body = call->body;
+    if (error == ZK_MARSHALLINGERROR)
+        refusal_log(call->queue, "refused a malformed request with opcode %d", request.op);
+    if (error != ZK_BADARGUMENTS && error != ZK_INVALIDACL)
+        return;
+    for (int32_t i = 0; i <= failed; i++)
+        jute_next_op(&body, ZK_OP_MULTI, &request);
+    if (request.op == ZK_OP_MULTI)
+        refusal_log(call->queue, "refused a multi with more than %u operations, or with too much data",
+                    LIMIT_LARGE_MULTI);
+    else
+        log_arguments(call->queue, &request, error);
+}
+
+void refusal_log_entry(const struct zk_queue *queue, int code)
+{
+    const enum zk_error error = convert_error(code);
+    if (error == ZK_BADARGUMENTS)
+        refusal_log(queue, "refused a write: %s", error_text(code));
+    else if (error == ZK_QUOTAEXCEEDED)
+        refusal_log(queue, "refused a write for lack of room: %s", error_text(code));
+}

@@ -1,0 +1,56 @@
+#!/bin/bash
+# A ZooKeeper client that exceeds a limit gets an error, the log names the limit, and nothing is changed.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/zookeeper_clients.common
+. "$(dirname "$0")/../support/zookeeper_clients.common"
+
+logged() { check "the log says: $1" grep -q "warn .*ZooKeeper client 127.0.0.1:[0-9]*: .*$1" "$WORK/pactd.log"; }
+letters() { head -c "$1" /dev/zero | tr '\0' x; }
+
+port=$(free_ports 1)
+start_pactd --zookeeper "$port"
+begin a
+is "a client connects" new a connect "$port"
+is "a directory is created" /d a create /d
+
+echo "# multi"
+is "a multi with too many operations fails" "error -8" a create_many /d/ 16385
+logged "multi with more than 16384 operations"
+is "a multi that is too large fails" "error -8" a create_many /d/ 3 500000
+logged "request of 1500[0-9]* bytes"
+is "a multi with a long name fails" "error -8" a create_many "/d/$(letters 254)" 11
+logged "name that is longer than 255 bytes: /d/xxx"
+is "the failed multis have created nothing" 0 a stat /d children
+is "the largest multi succeeds" "done" a create_many /d/ 16384
+is "the largest multi has created its znodes" 16384 a stat /d children
+
+echo "# single requests"
+is "a long path is refused" "error -8" a create "$(printf '/%s' {1000..1900})"
+logged "path that is longer than 4096 bytes"
+is "a reserved name is refused" "error -8" a create /.pact
+logged "reserved path.*/.pact"
+is "a long ACL is refused" "error -114" a restrict /d x509 "$(letters 17000)"
+logged "ACL that is .* longer than 16384 bytes"
+is "the largest data is stored" 1 a set_large /d/0 1048576
+is "larger data is refused" "error -8" a set_large /d/0 1048577
+logged "data of more than 1048576 bytes: /d/0"
+is "a request of 20 MB is refused" "error -8" a set_large /d/0 20000000
+is "the connection is still usable, and the data is unchanged" 1 a stat /d/0 version
+
+echo "# replies"
+is "a reply of 30 MiB arrives" 30 a get_many /d/0 30
+is "a reply of 10 GiB is refused" "error -8" a get_many /d/0 10240
+logged "reply has more than"
+
+echo "# closed connections"
+is "a frame with a negative length closes the connection" closed a raw ffffffff
+logged "frame claims -1 bytes"
+is "the session continues after the bad frame" again a connect "$port"
+is "a frame without a header closes the connection" closed a raw 0000000100
+logged "request has no header"
+is "the session continues after the short frame" again a connect "$port"
+is "too many credentials are refused" "error -115" a auth digest "$(letters 4050):secret"
+logged "ids exceed 4096 bytes"
+stop_pactd
+finish
