@@ -61,6 +61,9 @@ static const char help_continued[] =
     "  --zookeeper-cert FILE         the certificate for TLS and any intermediate certificates, in PEM format\n"
     "  --zookeeper-cert-key FILE     the private key of that certificate, in PEM format\n"
     "  --zookeeper-ca FILE           require a client certificate that one of these authorities has signed\n"
+    "  --zookeeper-crl FILE          refuse client certificates that are on these revocation lists, in PEM format\n"
+    "  --zookeeper-words LIST        also answer these four-letter commands from other hosts, such as mntr,conf or *\n"
+    "  --zookeeper-ensemble NAMES    disconnect a client that expects an ensemble whose name is not in this list\n"
     "  --zookeeper-super FILE        give all permissions to the client whose digest, USER:HASH, is in FILE\n"
     "  --zookeeper-as NAME           restrict clients to the permissions of this principal of `pactctl grant`;\n"
     "                                the common name (CN) of a client certificate can select another principal\n"
@@ -97,6 +100,9 @@ static const struct setting {
                 {"zookeeper-cert", offsetof(struct raw, zookeeper_cert)},
                 {"zookeeper-cert-key", offsetof(struct raw, zookeeper_cert_key)},
                 {"zookeeper-ca", offsetof(struct raw, zookeeper_ca)},
+                {"zookeeper-crl", offsetof(struct raw, zookeeper_crl)},
+                {"zookeeper-words", offsetof(struct raw, zookeeper_words)},
+                {"zookeeper-ensemble", offsetof(struct raw, zookeeper_ensemble)},
                 {"http", offsetof(struct raw, http)},
                 {"http-locks", offsetof(struct raw, http_locks)},
                 {"first-epoch", offsetof(struct raw, first_epoch)},
@@ -146,7 +152,7 @@ static char *variable_of(const char *name)
 }
 
 /* Names a setting as the user has written it. The caller frees the result. */
-static char *origin_of(const char *name)
+static char *name_as_written(const char *name)
 {
     const size_t i = index_of(name);
     if (i < SETTINGS && configured.lines[i] > 0)
@@ -157,7 +163,7 @@ static char *origin_of(const char *name)
 void value_error(const char *name, const char *format, ...)
 {
     va_list args;
-    char *origin = origin_of(name), *prefix = mem_format("pactd: %s", origin);
+    char *origin = name_as_written(name), *prefix = mem_format("pactd: %s", origin);
     free(origin);
     va_start(args, format);
     stderr_vline(prefix, format, args);
