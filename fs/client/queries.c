@@ -68,15 +68,8 @@ void queries_known(struct queries *queries, uint32_t kinds)
     }
 }
 
-static void append_records(struct buffer *to, struct bytes from)
-{
-    to->at = mem_reserve(to->at, &to->capacity, to->len + from.len, 1);
-    if (from.len > 0)
-        memcpy(to->at + to->len, from.at, from.len);
-    to->len += from.len;
-}
-
-/* Validates all records once, so that the readers of an answer need not handle malformed ones. */
+/* Validates all records once, so that the readers of an answer need not handle malformed ones. The items of
+ * proto/audit.h are checked when they are decoded. */
 static int check(const struct buffer *records)
 {
     struct bytes rest = {records->at, records->len};
@@ -97,11 +90,12 @@ int queries_hear(struct queries *queries, const struct message_answer *part, uin
         return part->code == ERR_BUSY ? ERR_OK : ERR_NO_QUORUM;
     }
     pending->until_ms = now_ms + queries->wait_ms;
-    append_records(&pending->records, part->records);
+    buffer_append(&pending->records, part->records);
     if (pending->answer.zxid == 0)
         pending->answer.zxid = part->zxid;
+    const bool is_checked = part->code == ERR_OK && pending->asked.query.kind != QUERY_AUDIT;
     if (part->last || part->code != ERR_OK)
-        end_query(queries, pending, part->code != ERR_OK ? part->code : check(&pending->records));
+        end_query(queries, pending, is_checked ? check(&pending->records) : part->code);
     return ERR_OK;
 }
 

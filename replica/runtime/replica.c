@@ -20,6 +20,7 @@
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/key_file.h"
+#include "replica/runtime/history/audit_follow.h"
 #include "replica/runtime/history/retention.h"
 #include "replica/runtime/http/http.h"
 #include "replica/runtime/leader/leader_query.h"
@@ -104,6 +105,7 @@ static void on_tick(uv_timer_t *timer)
 /* Notifies every part that depends on the state. */
 static void on_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
+    audit_follow_applied(replica, entry, result);
     compare_applied(replica);
     views_applied(replica, entry, result);
     attach_applied(replica, entry, result);
@@ -228,6 +230,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->id = options->id;
     replica->turn = turn;
     replica->left = attach_left;
+    replica->applying = audit_follow_applying;
     replica->applied = on_applied;
     take_members(replica, options);
     members_new(replica, options);

@@ -8,6 +8,8 @@
 #include "proto/base/quantity.h"
 #include "replica/os/clock.h"
 
+#define NS_PER_S INT64_C(1000000000)
+
 bool moment_is_relative(const char *text)
 {
     return *text == '-';
@@ -26,14 +28,131 @@ static int parse_age(const char *text, int64_t *ns)
     return ERR_OK;
 }
 
+/* --- absolute times. Each take_ function advances *text only past what it accepts. --- */
+
+static bool is_digit(char letter)
+{
+    return letter >= '0' && letter <= '9';
+}
+
+static bool take_one_of(const char **text, const char *letters)
+{
+    const bool found = **text != '\0' && strchr(letters, **text) != NULL;
+    *text += found;
+    return found;
+}
+
+static bool take_number(const char **text, int digits, int most, int *number)
+{
+    *number = 0;
+    for (int i = 0; i < digits; i++) {
+        if (!is_digit((*text)[i]))
+            return false;
+        *number = *number * 10 + ((*text)[i] - '0');
+    }
+    *text += digits;
+    return *number <= most;
+}
+
+/* Returns the nanoseconds of a fraction such as ".25", or 0 if there is none. */
+static int64_t take_fraction(const char **text)
+{
+    int64_t ns = 0;
+    if ((**text != '.' && **text != ',') || !is_digit((*text)[1]))
+        return 0;
+    int64_t unit = NS_PER_S / 10;
+    for (++*text; is_digit(**text); ++*text, unit /= 10)
+        ns += unit * (**text - '0');
+    return ns;
+}
+
+static bool take_date(const char **text, struct tm *date)
+{
+    if (!take_number(text, 4, 9999, &date->tm_year) || !take_one_of(text, "-") ||
+        !take_number(text, 2, 12, &date->tm_mon) || !take_one_of(text, "-") ||
+        !take_number(text, 2, 31, &date->tm_mday))
+        return false;
+    date->tm_year -= 1900;
+    date->tm_mon--;
+    struct tm normalized = *date; /* timegm turns February 30 into a day of March. */
+    return timegm(&normalized) != -1 && normalized.tm_mon == date->tm_mon;
+}
+
+static bool take_time_of_day(const char **text, struct tm *date, int64_t *fraction_ns)
+{
+    if (!take_number(text, 2, 23, &date->tm_hour) || !take_one_of(text, ":") ||
+        !take_number(text, 2, 59, &date->tm_min))
+        return false;
+    if (!take_one_of(text, ":"))
+        return true;
+    if (!take_number(text, 2, 60, &date->tm_sec))
+        return false;
+    *fraction_ns = take_fraction(text);
+    return true;
+}
+
+/* Accepts "Z", "UTC", "+01", "+0100" and "+01:00", each with or without a blank before it. */
+static bool parse_zone(const char *text, int *east_s)
+{
+    int hours, minutes = 0;
+    take_one_of(&text, " ");
+    *east_s = 0;
+    if (strcmp(text, "Z") == 0 || strcmp(text, "z") == 0 || strcmp(text, "UTC") == 0)
+        return true;
+    const int sign = *text == '-' ? -1 : 1;
+    if (!take_one_of(&text, "+-") || !take_number(&text, 2, 23, &hours))
+        return false;
+    if ((take_one_of(&text, ":") || *text != '\0') && !take_number(&text, 2, 59, &minutes))
+        return false;
+    *east_s = sign * (hours * 3600 + minutes * 60);
+    return *text == '\0';
+}
+
+/* A moment of 0 would mean now, so the earliest time is one nanosecond after 1970 began. */
+static int set_time(int64_t seconds, int64_t fraction_ns, int64_t *ns)
+{
+    const int64_t now_ns = clock_wall_ns();
+    if (seconds > now_ns / NS_PER_S)
+        return ERR_TOO_LATE;
+    *ns = seconds > 0 ? seconds * NS_PER_S + fraction_ns : 1;
+    return *ns > now_ns ? ERR_TOO_LATE : ERR_OK;
+}
+
+static int parse_date(const char *text, int64_t *ns)
+{
+    struct tm date = {.tm_isdst = -1};
+    int64_t fraction_ns = 0;
+    int east_s;
+    if (!take_date(&text, &date) || (take_one_of(&text, "Tt ") && !take_time_of_day(&text, &date, &fraction_ns)))
+        return ERR_INVALID;
+    if (*text == '\0')
+        return set_time(mktime(&date), fraction_ns, ns);
+    return parse_zone(text, &east_s) ? set_time((int64_t)timegm(&date) - east_s, fraction_ns, ns) : ERR_INVALID;
+}
+
+static int parse_seconds(const char *text, int64_t *ns)
+{
+    char *end;
+    if (!is_digit(*text))
+        return ERR_INVALID;
+    const int64_t seconds = strtoll(text, &end, 10); /* An overflow gives a time in the future. */
+    text = end;
+    const int64_t fraction_ns = take_fraction(&text);
+    return *text == '\0' ? set_time(seconds, fraction_ns, ns) : ERR_INVALID;
+}
+
 int moment_parse(const char *text, struct moment *moment)
 {
     char *end;
     *moment = (struct moment){0};
     if (moment_is_relative(text))
         return parse_age(text + 1, &moment->ns);
-    if (*text < '0' || *text > '9')
+    if (*text == '@')
+        return parse_seconds(text + 1, &moment->ns);
+    if (!is_digit(*text))
         return ERR_INVALID;
+    if (strchr(text, '-') != NULL)
+        return parse_date(text, &moment->ns);
     errno = 0;
     moment->zxid = strtoull(text, &end, 0);
     return errno == 0 && *end == '\0' && moment->zxid != 0 ? ERR_OK : ERR_INVALID;

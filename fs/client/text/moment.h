@@ -6,8 +6,14 @@
 
 #include "proto/query.h"
 
-/* Accepts a zxid ("21474836498" or "0x500000012") or an age ("-10m", see proto/base/quantity.h). Returns ERR_OK or
- * ERR_INVALID. */
+/*
+ * Accepts these forms, and returns ERR_OK, ERR_INVALID, or ERR_TOO_LATE for a time in the future:
+ *
+ *     a zxid              21474836498, 0x500000012
+ *     an age              -10m (proto/base/quantity.h)
+ *     a date and time     2026-12-24, 2026-12-24T18:00, "2026-12-24 18:00:07.5"; local unless Z or +01:00 follows
+ *     seconds since 1970  @1798135200
+ */
 int moment_parse(const char *text, struct moment *moment);
 /* Returns whether the text is an age, which means a different moment each time it is parsed. */
 bool moment_is_relative(const char *text);

@@ -2,9 +2,11 @@
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 
-#include "fs/client/fetch.h"
 #include "fs/pactctl/tar/tar.h"
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
 
@@ -33,18 +35,19 @@ static int check_whole(const struct state *state)
     return EXIT_DONE;
 }
 
-static int write_archive(struct tool *tool, const struct moment *moment, const char *path, struct output *output)
+/* The tree comes from `backup`, or from the replicas if that is NULL. */
+static int write_archive(struct tool *tool, const char *backup, struct tree_load *load, struct output *output)
 {
-    struct state *state;
     struct tar_written written;
     char text[TEXT_BYTES];
-    const bool is_output = output->file == stdout, is_past = moment->zxid != 0 || moment->ns != 0;
-    int code = is_past ? tool_fetch_past(tool, moment, &path, &state) : tool_fetch_below(tool, path, &state);
+    const bool is_output = output->file == stdout;
+    int code = backup != NULL ? backup_load(backup, &load->copy) : connect_and_load_tree(tool, load);
     if (code != EXIT_DONE) {
         output_drop(output);
         return code;
     }
-    const struct node *top = find_or_fail(state, path);
+    struct state *state = load->copy;
+    const struct node *top = find_or_fail(state, load->path);
     if (top == NULL)
         code = EXIT_FAILED;
     else if ((code = check_whole(state)) == EXIT_DONE && !tar_write(top, output->file, &written, text, sizeof text))
@@ -60,22 +63,42 @@ static int write_archive(struct tool *tool, const struct moment *moment, const c
     return code;
 }
 
+static bool is_same_file(const char *backup, const char *archive)
+{
+    struct stat one, other;
+    return strcmp(archive, "-") != 0 &&
+           (strcmp(backup, "-") == 0 ? fstat(fileno(stdin), &one) : stat(backup, &one)) == 0 &&
+           stat(archive, &other) == 0 && one.st_dev == other.st_dev && one.st_ino == other.st_ino;
+}
+
 int command_export(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"at", required_argument, NULL, 'a'}, {0}};
+    static const struct option options[] = {
+        {"at", required_argument, NULL, 'a'}, {"from", required_argument, NULL, 'f'}, {0}};
     struct output output;
     struct moment moment = {0};
+    struct tree_load load = {0};
+    const char *backup = NULL;
+    int code = EXIT_DONE;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
         if (c == '?')
             return usage("bad option or missing value: %s", words[optind - 1]);
-        if (parse_moment(optarg, &moment) != EXIT_DONE)
-            return EXIT_USAGE;
+        if (c == 'f')
+            backup = optarg;
+        else if ((code = parse_moment(optarg, &moment)) != EXIT_DONE)
+            return code;
+        else
+            load.moment = &moment;
     }
+    if (backup != NULL && load.moment != NULL)
+        return usage("export takes either --at or --from");
     if (count - optind != 1 && count - optind != 2)
         return usage("export takes a path, and a file for the archive or - for standard output");
-    const char *path = count - optind == 2 ? words[optind] : "/";
-    int code = check_path(path);
+    if (backup != NULL && is_same_file(backup, words[count - 1]))
+        return usage("%s is the backup itself; give the archive another name", words[count - 1]);
+    load.path = count - optind == 2 ? words[optind] : "/";
+    code = check_path(load.path);
     if (code == EXIT_DONE)
         code = output_open(&output, words[count - 1]);
-    return code == EXIT_DONE ? write_archive(tool, &moment, path, &output) : code;
+    return code == EXIT_DONE ? write_archive(tool, backup, &load, &output) : code;
 }

@@ -8,8 +8,8 @@
 #include "replica/runtime/core/clocks.h"
 #include "replica/state/base/time_math.h"
 
-/* What an entry adds around its request: five numbers, a time base, and their tags. */
-enum { ENTRY_OVERHEAD_BYTES = 128 };
+/* What an entry adds around its request: five numbers, a time base, an author, and their tags. */
+enum { ENTRY_OVERHEAD_BYTES = LIMIT_ENTRY_BYTES - LIMIT_REQUEST_BYTES };
 
 /* --- a full disk --- */
 
@@ -109,6 +109,8 @@ int pipeline_propose(struct replica *replica, const struct entry *place, struct 
     if (code != ERR_OK)
         return code;
     clocks_add_base(replica, &entry);
+    if (state_version(replica->state) >= STATE_VERSION_AUTHORS) /* Older programs refuse an entry with an author. */
+        entry.author = place->author;
     code = encode_entry(&entry, request, &replica->entry);
     assert(code == ERR_OK);
     if (pipeline_append(replica, entry.zxid, (struct bytes){replica->entry.at, replica->entry.len}))
@@ -179,6 +181,7 @@ static bool apply(struct replica *replica, struct bytes bytes)
         return false;
     }
     const uint64_t from_ns = clock_ns();
+    replica->applying(replica, &entry);
     state_watch(replica->state, subscriptions_touches(replica->mounts.subscriptions));
     state_apply(replica->state, &entry, &result, &replica->changes);
     note_times(replica, &entry, from_ns);

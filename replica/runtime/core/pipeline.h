@@ -4,9 +4,9 @@
 
 #include "replica/runtime/core/runtime.h"
 
-/* On the leader, gives a request its zxid and appends it. `place` has session, number and awaited (all 0 for the
- * replicas' own requests). Returns ERR_OK, ERR_NO_QUORUM (this replica does not lead), ERR_TOO_BIG, ERR_NO_SPACE, or
- * ERR_IO (the replica ends). */
+/* On the leader, gives a request its zxid and appends it. `place` has session, number, awaited and author (all 0 for
+ * the replicas' own requests). Returns ERR_OK, ERR_NO_QUORUM (this replica does not lead), ERR_TOO_BIG, ERR_NO_SPACE,
+ * or ERR_IO (the replica ends). */
 int pipeline_propose(struct replica *replica, const struct entry *place, struct bytes request);
 /* Proposes a request of the replicas themselves. A follower forwards it to the leader. */
 int pipeline_propose_own(struct replica *replica, const struct request *request);

@@ -72,12 +72,13 @@ struct attachment {
     uint64_t level_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
     uint64_t applied;    /* by the mount, as its last heartbeat said */
     struct stream stream;
-    struct subscriber *subscriber; /* a view's subscriptions; NULL if `stream` sends the client everything */
-    uint64_t due_zxid;             /* the position that a view waits for */
-    bool rests;                    /* It is idle, and in replica->mounts.idle. */
-    bool reads;                    /* It is a read-only view, attached while there is no leader. */
-    struct past *past;             /* the earlier state that is being built for it, or sent to it */
-    struct pending_query *queries; /* a utlist: queries.h */
+    struct subscriber *subscriber;   /* a view's subscriptions; NULL if `stream` sends the client everything */
+    uint64_t due_zxid;               /* the position that a view waits for */
+    bool rests;                      /* It is idle, and in replica->mounts.idle. */
+    bool reads;                      /* It is a read-only view, attached while there is no leader. */
+    struct past *past;               /* the earlier state that is being built for it, or sent to it */
+    struct pending_query *queries;   /* a utlist: queries.h */
+    struct audit_follower *follower; /* gathers changes between its queries (audit_follow.h); or NULL */
 };
 
 /* Records whether a member's state equals the leader's (compare.h). */
@@ -182,8 +183,9 @@ struct tree_room {
 /* The part of struct replica for replica/runtime/history: snapshots and earlier states. */
 struct history_part {
     struct checkpoint checkpoint;
-    char *data_directory; /* for the scratch file of past.h */
-    bool has_past;        /* an older state is built or sent (past.h) */
+    char *data_directory;             /* for the scratch file of past.h */
+    bool has_past;                    /* an older state is built or sent (past.h) */
+    struct audit_follower *followers; /* a utlist: audit_follow.h */
 };
 
 /* The part of struct replica for replica/runtime/leader: what only a leader does, and the queries that wait for the
@@ -301,7 +303,8 @@ struct replica {
     void (*turn)(struct replica *replica); /* runs one turn of the loop */
     /* Runs when an attachment leaves, and drops its pending queries and unsent data. */
     void (*left)(struct replica *replica, struct attachment *attachment);
-    /* After each apply. */
+    /* These two run before and after each entry is applied. */
+    void (*applying)(struct replica *replica, const struct entry *entry);
     void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result);
     uv_loop_t loop;
     uv_poll_t poll, mesh_poll;

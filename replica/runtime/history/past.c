@@ -10,6 +10,7 @@
 #include "replica/os/process_memory.h"
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/history/audit_page.h"
 #include "replica/runtime/history/past_scratch.h"
 #include "replica/state/load/excerpt.h"
 
@@ -21,6 +22,7 @@ enum {
 
 /* What the worker does with a slice. */
 enum phase {
+    SEEKING,  /* Nothing: the loop looks for the snapshot to begin with, and tries one for each slice. */
     LOADING,  /* An empty slice ends the snapshot. */
     APPLYING, /* An empty slice ends the entries. */
     AGAIN,    /* The excerpt needs a second pass. */
@@ -38,7 +40,14 @@ struct past {
     bool working;       /* The worker owns the fields below. */
     int code;
     enum phase phase;
-    struct moment until; /* The zxid is never 0. */
+    struct moment until;     /* The zxid is never 0. */
+    struct moment start;     /* The snapshot must not be later than this. An `ns` of 0 accepts any time. */
+    struct audit_page *page; /* NULL unless the query is a QUERY_AUDIT */
+    struct moment since;     /* The page has the entries after since.zxid, from the stamp since.ns on. */
+    uint64_t too_new;        /* the last snapshot that was passed over for its stamp; 0: none */
+    bool is_cut;             /* The history does not reach back to `since`. */
+    uint32_t gathered;       /* entries */
+    struct changes changes;
     struct scratch *scratch;
     struct excerpt *excerpt;        /* NULL if the whole state is being built, or after building */
     struct snapshot_loader *loader; /* of a whole state */
@@ -79,14 +88,38 @@ static int load_whole(struct past *past)
 
 static int load_slice(struct past *past)
 {
-    if (past->slice_len == 0)
-        past->phase = APPLYING;
-    return past->excerpt ? excerpt_load(past->excerpt, (struct bytes){past->slice, past->slice_len}) : load_whole(past);
+    const int code =
+        past->excerpt ? excerpt_load(past->excerpt, (struct bytes){past->slice, past->slice_len}) : load_whole(past);
+    if (past->slice_len > 0 || code != ERR_OK)
+        return code;
+    past->phase = APPLYING;
+    if (past->is_cut) {
+        audit_page_end(past->page)->oldest = excerpt_zxid(past->excerpt);
+        audit_page_end(past->page)->oldest_ns = state_date_ns(excerpt_state(past->excerpt));
+    }
+    return ERR_OK;
+}
+
+static int gather_entry(struct past *past, const struct entry *entry, size_t len)
+{
+    const struct audit_budget budget = {LIMIT_AUDIT_PAGE_BYTES, UINT64_MAX};
+    const struct state *state = excerpt_state(past->excerpt);
+    struct result result;
+    audit_page_before(past->page, state, entry);
+    const int code = excerpt_replay(past->excerpt, entry, len, &result, &past->changes);
+    if (code != ERR_OK)
+        return code;
+    audit_page_after(past->page, state, entry, &result, &past->changes, budget);
+    if (++past->gathered == LIMIT_AUDIT_PAGE_ENTRIES)
+        audit_page_stop(past->page);
+    return excerpt_error(past->excerpt);
 }
 
 static int replay_entry(struct past *past, const struct entry *entry, size_t len)
 {
     struct result result;
+    if (past->page && entry->zxid > past->since.zxid && entry->stamp_ns >= past->since.ns)
+        return gather_entry(past, entry, len);
     if (past->excerpt)
         return excerpt_apply(past->excerpt, entry, len);
     state_apply(past->state, entry, &result, NULL);
@@ -106,8 +139,23 @@ static void free_excerpt(struct past *past)
     past->scratch = NULL;
 }
 
+static int end_page(struct past *past)
+{
+    struct audit_end *end = audit_page_end(past->page);
+    if (past->gathered == 0) {
+        end->zxid = zxid_reached(past);
+        end->skip = 0;
+    }
+    end->newest = past->until.zxid;
+    past->phase = BUILT;
+    free_excerpt(past);
+    return ERR_OK;
+}
+
 static int end_entries(struct past *past)
 {
+    if (past->page)
+        return end_page(past);
     past->until = (struct moment){.zxid = zxid_reached(past)};
     if (past->until.zxid == 0)
         return ERR_TOO_EARLY; /* No entry existed at that moment. */
@@ -133,6 +181,8 @@ static int apply_slice(struct past *past)
             return end_entries(past);
         if (code == ERR_OK)
             code = replay_entry(past, &entry, len);
+        if (code == ERR_OK && past->page && audit_page_is_full(past->page))
+            return end_entries(past);
     }
     return code;
 }
@@ -140,16 +190,19 @@ static int apply_slice(struct past *past)
 static void work_on_slice(uv_work_t *request)
 {
     struct past *past = request->data;
-    past->code = past->phase == LOADING ? load_slice(past) : apply_slice(past);
+    if (past->phase != SEEKING)
+        past->code = past->phase == LOADING ? load_slice(past) : apply_slice(past);
 }
 
 /* Each worker has a malloc arena of its own, which would keep the freed memory without malloc_trim. */
 static void work_on_freeing(uv_work_t *request)
 {
     struct past *past = request->data;
-    const bool trims =
-        past->code == ERR_TOO_BIG || past->loaded + (past->state ? memory_of(past->state) : 0) > TRIMS_BYTES;
+    const bool trims = past->code == ERR_TOO_BIG || past->page ||
+                       past->loaded + (past->state ? memory_of(past->state) : 0) > TRIMS_BYTES;
     free_excerpt(past);
+    audit_page_free(past->page);
+    changes_free(&past->changes);
     loader_free(past->loader);
     state_free(past->state);
     arena_free(past->arena);
@@ -177,7 +230,9 @@ static int read_entries(struct past *past)
         memcpy(past->slice + past->slice_len + sizeof entry.len, entry.at, entry.len);
         past->slice_len += sizeof entry.len + entry.len;
     }
-    return code == ERR_NO_NODE ? ERR_TOO_EARLY : code;
+    if (code == ERR_NO_NODE)
+        return past->page ? ERR_BUSY : ERR_TOO_EARLY;
+    return code;
 }
 
 static void close_readers(struct past *past)
@@ -188,26 +243,53 @@ static void close_readers(struct past *past)
     past->log = NULL;
 }
 
-/* Opens the newest snapshot that is not after the requested moment, and reads its first slice. The slice is empty if
- * the log has everything from the start instead. */
-static int begin_pass(struct past *past)
+/* No snapshot is old enough for a page, so it begins at the oldest. That one is found by passing over all of them. */
+static int seek_oldest(struct past *past)
 {
-    past->phase = LOADING;
-    for (uint64_t before = past->until.zxid + 1;; before = snapshot_reader_zxid(past->snapshot)) {
-        int64_t stamp_ns;
-        close_readers(past);
-        past->slice_len = 0;
-        int code = snapshot_reader_open(past->replica->store, before, &past->snapshot);
-        if (code == ERR_CORRUPT && !store_has_bad_snapshot(past->replica->store, before))
-            return ERR_TOO_EARLY; /* No snapshot is old enough, and the log was cut. */
-        if (code != ERR_OK)
-            return code == ERR_NO_NODE ? ERR_OK : code;
-        code = snapshot_reader_next(past->snapshot, past->slice, SLICE_BYTES, &past->slice_len);
-        if (code == ERR_OK && !snapshot_stamp((struct bytes){past->slice, past->slice_len}, &stamp_ns))
-            code = ERR_CORRUPT;
-        if (code != ERR_OK || past->until.ns == 0 || stamp_ns <= past->until.ns)
-            return code;
+    if (past->is_cut)
+        return ERR_BUSY; /* It has just been purged. */
+    if (past->too_new) {
+        past->start = (struct moment){.zxid = past->too_new};
+        past->is_cut = true;
+    } else if (past->start.zxid < past->until.zxid) {
+        past->start = (struct moment){.zxid = past->until.zxid, .ns = 1};
+    } else {
+        return ERR_TOO_EARLY;
     }
+    return ERR_OK;
+}
+
+/*
+ * Opens the newest snapshot that is not after past->start.zxid, and reads its first slice. The slice is empty if the
+ * log has everything from the start instead. If the snapshot's time is too late, the next call tries the one before it.
+ */
+static int seek_snapshot(struct past *past)
+{
+    const uint64_t before = past->start.zxid + 1;
+    int64_t stamp_ns = 0;
+    close_readers(past);
+    past->phase = SEEKING;
+    past->slice_len = 0;
+    int code = snapshot_reader_open(past->replica->store, before, &past->snapshot);
+    if (code == ERR_CORRUPT && !store_has_bad_snapshot(past->replica->store, before))
+        return past->page ? seek_oldest(past) : ERR_TOO_EARLY; /* No snapshot is old enough, and the log was cut. */
+    if (code == ERR_NO_NODE) {
+        past->phase = LOADING;
+        return ERR_OK;
+    }
+    if (code == ERR_OK)
+        code = snapshot_reader_next(past->snapshot, past->slice, SLICE_BYTES, &past->slice_len);
+    if (code != ERR_OK)
+        return code;
+    if (!snapshot_stamp((struct bytes){past->slice, past->slice_len}, &stamp_ns))
+        return ERR_CORRUPT;
+    if (past->start.ns == 0 || stamp_ns <= past->start.ns) {
+        past->phase = LOADING;
+    } else {
+        past->too_new = snapshot_reader_zxid(past->snapshot);
+        past->start.zxid = past->too_new - 1;
+    }
+    return ERR_OK;
 }
 
 static int read_slice(struct past *past)
@@ -218,7 +300,10 @@ static int read_slice(struct past *past)
     case APPLYING:
         return read_entries(past);
     case AGAIN:
-        return begin_pass(past);
+        past->start = past->until;
+        return seek_snapshot(past);
+    case SEEKING:
+        return seek_snapshot(past);
     default:
         return ERR_OK;
     }
@@ -265,7 +350,7 @@ static void after_slice(uv_work_t *request, int status)
 static void report_refusal(const struct past *past)
 {
     char text[256];
-    if (past->code == ERR_TOO_EARLY ||
+    if (past->code == ERR_TOO_EARLY || past->code == ERR_BUSY ||
         (past->code == ERR_TOO_BIG && past->max_answer != 0 && past->max_answer < past->max_memory / 4))
         return;
     past_explain(past, past->code, text, sizeof text);
@@ -295,35 +380,63 @@ static uint64_t memory_to_spare(void)
     return limit.bytes > used + PAST_FIXED_BYTES ? (limit.bytes - used - PAST_FIXED_BYTES) / 2 : 0;
 }
 
-int past_open(struct replica *replica, const struct query *query, struct past **opened)
+static struct past *new_past(struct replica *replica, const struct query *query)
 {
-    const uint64_t applied = pipeline_applied(replica);
-    if (replica->history.has_past)
-        return ERR_TOO_MANY;
     struct past *past = mem_new(sizeof *past);
     past->replica = replica;
     past->path = (struct bytes){mem_copy(query->at.path.at, query->at.path.len), query->at.path.len};
     past->max_memory = memory_to_spare();
     past->max_answer = query->max_bytes;
+    past->slice = mem_alloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
+    past->arena = arena_new();
+    if (query->kind != QUERY_STATE) {
+        past->scratch = past_scratch_new(replica->history.data_directory, &past->closed);
+        past->excerpt = excerpt_new(
+            &(struct excerpt_options){.path = query->at.path,
+                                      .depth = query->depth,
+                                      .max_answer = query->max_bytes,
+                                      .max_memory = past->max_memory,
+                                      .spare_content = query->kind == QUERY_PAST ? PAST_SPARE_CONTENT_BYTES : 0,
+                                      .sweep_bytes = PAST_SWEEP_BYTES,
+                                      .scratch = past->scratch});
+    }
+    return past;
+}
+
+static void start_past(struct past *past)
+{
+    past->replica->history.has_past = true;
+    past->code = past->max_memory == 0 ? ERR_TOO_BIG : seek_snapshot(past);
+    go_on(past);
+}
+
+int past_open(struct replica *replica, const struct query *query, struct past **opened)
+{
+    const uint64_t applied = pipeline_applied(replica);
+    if (replica->history.has_past)
+        return ERR_TOO_MANY;
+    struct past *past = *opened = new_past(replica, query);
     past->until = (struct moment){query->moment.zxid, clocks_stamp_at(replica, query->moment.ns)};
     if (past->until.zxid == 0 || past->until.zxid > applied)
         past->until.zxid = applied;
-    past->slice = mem_alloc(SLICE_BYTES + sizeof(size_t) + LIMIT_ENTRY_BYTES);
-    past->arena = arena_new();
-    if (query->kind == QUERY_PAST) {
-        past->scratch = past_scratch_new(replica->history.data_directory, &past->closed);
-        past->excerpt = excerpt_new(&(struct excerpt_options){.path = query->at.path,
-                                                              .depth = query->depth,
-                                                              .max_answer = query->max_bytes,
-                                                              .max_memory = past->max_memory,
-                                                              .spare_content = PAST_SPARE_CONTENT_BYTES,
-                                                              .sweep_bytes = PAST_SWEEP_BYTES,
-                                                              .scratch = past->scratch});
+    past->start = past->until;
+    start_past(past);
+    return ERR_OK;
+}
+
+int past_open_audit(struct replica *replica, uint64_t principal, const struct query *query, struct past **opened)
+{
+    if (replica->history.has_past)
+        return ERR_TOO_MANY;
+    struct past *past = *opened = new_past(replica, query);
+    past->page = audit_page_new(replica->state, principal, query);
+    past->until = (struct moment){.zxid = pipeline_applied(replica)};
+    past->since = past->start = (struct moment){.zxid = query->moment.zxid};
+    if (query->moment.zxid == 0 && query->moment.ns != 0) {
+        past->since.ns = clocks_stamp_at(replica, query->moment.ns);
+        past->start = (struct moment){past->until.zxid, past->since.ns > 1 ? past->since.ns - 1 : 1};
     }
-    replica->history.has_past = true;
-    *opened = past;
-    past->code = past->max_memory == 0 ? ERR_TOO_BIG : begin_pass(past);
-    go_on(past);
+    start_past(past);
     return ERR_OK;
 }
 
@@ -358,6 +471,11 @@ struct bytes past_asked_path(const struct past *past)
 struct state *past_state(struct past *past)
 {
     return past->state;
+}
+
+struct audit_page *past_page(struct past *past)
+{
+    return past->page;
 }
 
 void past_close(struct past *past)

@@ -31,7 +31,8 @@ static int propose_refused(struct replica *replica, const struct entry *place)
 static void propose(struct replica *replica, const struct peer_forward *from, struct live_session *session,
                     bool acceptable)
 {
-    struct entry place = {.session = session->id, .number = from->number, .awaited = from->awaited};
+    struct entry place = {
+        .session = session->id, .number = from->number, .awaited = from->awaited, .author = from->author};
     int code = acceptable ? pipeline_propose(replica, &place, from->request) : ERR_INVALID;
     if (code == ERR_INVALID || code == ERR_TOO_BIG)
         code = propose_refused(replica, &place);

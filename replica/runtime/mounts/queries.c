@@ -7,20 +7,23 @@
 #include "proto/base/memory.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/history/audit_follow.h"
 #include "replica/runtime/history/past.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/view/query_result.h"
 
-enum { ALIVE_MS = 1000 }; /* A client that waits for an earlier state gets a keepalive this often. */
+/* A client that waits for an earlier state gets a keepalive this often, and one that follows gets an empty page. */
+enum { ALIVE_MS = 1000 };
 
 struct pending_query {
     struct pending_query *prev, *next;
     uint64_t id;                 /* the client's */
     uint64_t level_zxid;         /* must be applied before the query is answered; 0: not known yet */
     struct query_cursor *cursor; /* NULL: not begun */
-    struct past *past;           /* the earlier state for a QUERY_PAST; NULL: not begun */
-    uint64_t moved_ms;           /* when a part was last sent */
-    struct query query;          /* at.path borrows from `path` */
+    struct past *past;           /* the earlier state for a QUERY_PAST, or the replay for a QUERY_AUDIT; or NULL */
+    struct audit_page *page; /* the answer to a QUERY_AUDIT once it is ready; it belongs to `past` or to the follower */
+    uint64_t moved_ms;       /* when a part was last sent */
+    struct query query;      /* at.path borrows from `path` */
     char path[];
 };
 
@@ -34,8 +37,16 @@ static void refuse_query(struct replica *replica, struct attachment *attachment,
     send_part(replica, attachment, &(struct message_answer){.id = id, .code = code, .last = true});
 }
 
+static void end_follower(struct attachment *attachment)
+{
+    audit_follow_end(attachment->replica, attachment->follower);
+    attachment->follower = NULL;
+}
+
 static void forget(struct attachment *attachment, struct pending_query *pending)
 {
+    if (pending->page) /* The page was not read to its end, so the follower's next page would not continue it. */
+        end_follower(attachment);
     if (pending->cursor)
         query_end(pending->cursor);
     past_close(pending->past);
@@ -47,6 +58,7 @@ void pending_queries_forget(struct attachment *attachment)
 {
     while (attachment->queries)
         forget(attachment, attachment->queries);
+    end_follower(attachment);
 }
 
 static void level_query(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
@@ -92,7 +104,7 @@ void pending_queries_send_away(struct replica *replica, struct attachment *attac
     }
 }
 
-/* Returns whether the tree has reached the inquiry's zxid and contains only entries known to be committed. */
+/* Returns whether the tree has reached the query's zxid and contains only entries known to be committed. */
 static bool can_answer(const struct replica *replica, const struct pending_query *pending)
 {
     uint64_t applied = pipeline_applied(replica);
@@ -128,12 +140,51 @@ static int check_unmoved(const struct replica *replica, const struct attachment 
     return code;
 }
 
+/* The root is open to every key, which then gets the changes within its grants. */
+static int check_audit(struct replica *replica, const struct attachment *attachment, const struct query *query)
+{
+    int code = query->at.id == ROOT_ID ? ERR_OK : ERR_INVALID;
+    if (code == ERR_OK && query->at.path.len > 0)
+        free((void *)(uintptr_t)query_past_path(replica->state, attachment->principal, query, &code).at);
+    return code == ERR_OK && query->moment.zxid > pipeline_applied(replica) ? ERR_TOO_LATE : code;
+}
+
+/* A follower begins at the entry at which the replay will end. */
+static int begin_replay(struct replica *replica, struct attachment *attachment, struct pending_query *pending)
+{
+    const struct query *query = &pending->query;
+    end_follower(attachment);
+    int code = check_audit(replica, attachment, query);
+    if (code != ERR_OK || replica->history.has_past)
+        return code;
+    if (query->follows)
+        code = audit_follow_begin(replica, attachment->principal, query, &attachment->follower);
+    return code == ERR_OK ? past_open_audit(replica, attachment->principal, query, &pending->past) : code;
+}
+
+/* Works like has_state for a QUERY_AUDIT. */
+static bool has_page(struct replica *replica, struct attachment *attachment, struct pending_query *pending, int *code)
+{
+    struct audit_page *live = pending->past ? NULL : audit_follow_page(replica, attachment->follower, &pending->query);
+    if (live) {
+        if (!audit_page_is_empty(live) || clock_ms() - pending->moved_ms >= ALIVE_MS)
+            pending->page = live;
+        return pending->page != NULL;
+    }
+    if (!pending->past)
+        *code = begin_replay(replica, attachment, pending);
+    if (pending->past && past_is_over(pending->past, code) && *code == ERR_OK)
+        pending->page = past_page(pending->past);
+    return pending->page != NULL;
+}
+
 /* Returns whether the state that the query is about is available. If not, *code is ERR_OK while it may still come, or
  * says why it never will. */
-static bool has_state(struct replica *replica, const struct attachment *attachment, struct pending_query *pending,
-                      int *code)
+static bool has_state(struct replica *replica, struct attachment *attachment, struct pending_query *pending, int *code)
 {
     *code = ERR_OK;
+    if (pending->query.kind == QUERY_AUDIT)
+        return pending->page || has_page(replica, attachment, pending, code);
     if (pending->query.kind != QUERY_PAST || pending->cursor)
         return true;
     if (!pending->past)
@@ -173,8 +224,8 @@ static bool await_state(struct replica *replica, struct attachment *attachment, 
 
 /* --- answering --- */
 
-static struct query_cursor *begin_telling(struct replica *replica, const struct attachment *attachment,
-                                          const struct pending_query *pending, int *code)
+static struct query_cursor *begin_cursor(struct replica *replica, const struct attachment *attachment,
+                                         const struct pending_query *pending, int *code)
 {
     const struct query *query = &pending->query;
     if (!pending->past)
@@ -182,14 +233,32 @@ static struct query_cursor *begin_telling(struct replica *replica, const struct 
     return query_begin_past(past_state(pending->past), replica->state, attachment->principal, query, code);
 }
 
+static void read_cursor(struct replica *replica, const struct attachment *attachment, struct pending_query *pending,
+                        struct message_answer *part)
+{
+    part->zxid = state_zxid(pending->past ? past_state(pending->past) : replica->state);
+    if (!pending->cursor)
+        pending->cursor = begin_cursor(replica, attachment, pending, &part->code);
+    if (pending->cursor)
+        part->code = query_read(pending->cursor, replica->scratch, LIMIT_ANSWER_BYTES, &part->records.len, &part->last);
+}
+
+static void read_page(struct replica *replica, struct pending_query *pending, struct message_answer *part)
+{
+    part->zxid = state_zxid(replica->state);
+    part->code = audit_page_read(pending->page, replica->state, replica->scratch, LIMIT_ANSWER_BYTES,
+                                 &part->records.len, &part->last);
+    if (part->last)
+        pending->page = NULL;
+}
+
 static void answer_next(struct replica *replica, struct attachment *attachment, struct pending_query *pending)
 {
-    const struct state *state = pending->past ? past_state(pending->past) : replica->state;
-    struct message_answer part = {.id = pending->id, .zxid = state_zxid(state), .last = true};
-    if (!pending->cursor)
-        pending->cursor = begin_telling(replica, attachment, pending, &part.code);
-    if (pending->cursor)
-        part.code = query_read(pending->cursor, replica->scratch, LIMIT_ANSWER_BYTES, &part.records.len, &part.last);
+    struct message_answer part = {.id = pending->id, .last = true};
+    if (pending->page)
+        read_page(replica, pending, &part);
+    else
+        read_cursor(replica, attachment, pending, &part);
     part.records.at = replica->scratch;
     part.last |= part.code != ERR_OK;
     pending->moved_ms = clock_ms();
@@ -210,7 +279,7 @@ bool pending_queries_pump(struct replica *replica, struct attachment *attachment
         answer_next(replica, attachment, pending);
         return attachment->queries != NULL;
     }
-    if (pending->cursor && clock_ms() - pending->moved_ms > SNAPSHOT_STALL_MS)
+    if ((pending->cursor || pending->page) && clock_ms() - pending->moved_ms > SNAPSHOT_STALL_MS)
         attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the client does not take its answer");
     return false;
 }

@@ -7,7 +7,8 @@
  * acknowledged. A client that asks for much, or reads nothing, therefore costs only LIMIT_QUERIES paths and one znode's
  * data.
  *
- * A QUERY_PAST waits before ANSWERING until the state of that moment has been built (past.h), one at a time.
+ * A QUERY_PAST waits before ANSWERING until the state of that moment has been built (past.h), one at a time. A
+ * QUERY_AUDIT waits in the same way for its page, unless a follower has gathered the page (audit_follow.h).
  */
 #ifndef PACT_QUERIES_H
 #define PACT_QUERIES_H

@@ -1,0 +1,153 @@
+/* log: lists who changed what. The replica answers in pages, and each query goes on where the last page ended. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "fs/client/text/moment.h"
+#include "fs/pactctl/commands/log_print.h"
+#include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
+#include "proto/base/memory.h"
+#include "replica/os/signals.h"
+
+struct listing {
+    struct tool *tool;
+    const char *path;
+    struct query query;
+    struct arena *arena;
+    uint64_t newest; /* Without --follow, the list ends at the entry that was the newest when it began. */
+    bool is_done;
+};
+
+static void end_page(struct listing *listing, const struct audit_end *end)
+{
+    struct query *query = &listing->query;
+    if (listing->newest == 0)
+        listing->newest = end->newest;
+    if (end->oldest != 0 && (query->moment.zxid != 0 || query->moment.ns != 0)) {
+        char time[TIME_TEXT_BYTES];
+        time_text(end->oldest_ns, time);
+        fflush(stdout);
+        fail("the history does not go back so far: changes up to zxid 0x%" PRIx64 " (%s) are missing; see --history in "
+             "pactd(8)",
+             end->oldest, time);
+    }
+    query->moment = (struct moment){.zxid = end->zxid};
+    query->skip = end->skip;
+    listing->is_done = !query->follows && end->zxid >= listing->newest;
+}
+
+static int print_page(struct listing *listing, struct bytes items)
+{
+    for (struct audit_item item;;) {
+        arena_reset(listing->arena);
+        if (decode_audit_item(&items, listing->arena, &item) != ERR_OK)
+            return ERR_CORRUPT;
+        if (item.is_end) {
+            end_page(listing, &item.end);
+            return ERR_OK;
+        }
+        if (listing->tool->json)
+            log_print_json(&item.change);
+        else
+            log_print_line(&item.change);
+    }
+}
+
+static int fail_to_list(const struct listing *listing, int code)
+{
+    if (code == ERR_NOT_SUPPORTED)
+        return fail("%s: the replica is too old to list changes", listing->tool->address);
+    if (code == ERR_TOO_LATE)
+        return fail("zxid 0x%" PRIx64 " is in the future", listing->query.moment.zxid);
+    if (code == ERR_TOO_MANY)
+        return fail("%s: too many clients follow the log on this replica", listing->tool->address);
+    if (code == ERR_TOO_BIG)
+        return fail("%s: the replica has too little free memory to read its history", listing->tool->address);
+    if (code == ERR_CORRUPT || code == ERR_IO || code == ERR_NO_SPACE || code == ERR_TOO_EARLY)
+        return fail("the history cannot be read: %s", error_text(code));
+    return fail_to_ask(listing->tool, listing->path, code);
+}
+
+static bool is_outage(int code)
+{
+    return code == ERR_NO_QUORUM || code == ERR_UNREACHABLE || code == ERR_OUTCOME_UNKNOWN;
+}
+
+static int list_changes(struct listing *listing)
+{
+    bool is_waiting = false;
+    while (!listing->is_done && fflush(stdout) == 0 && !ferror(stdout)) {
+        struct reply reply = {0};
+        int code = ask(listing->tool, &listing->query, &reply);
+        if (code == ERR_OK)
+            code = print_page(listing, reply.left);
+        reply_free(&reply);
+        if (code != ERR_OK && !(listing->query.follows && is_outage(code)))
+            return fail_to_list(listing, code);
+        if (code != ERR_OK && !is_waiting)
+            fail("%s: %s; waiting for the replicas", listing->tool->address, refusal_text(listing->tool, code));
+        is_waiting = code != ERR_OK;
+    }
+    return EXIT_DONE; /* The caller reports an error of the output. */
+}
+
+static void on_signal(int number)
+{
+    (void)number;
+    _exit(EXIT_DONE);
+}
+
+/* A signal is the normal end of --follow. There is no session to close, and each page has been flushed. */
+static void exit_on_signals(void)
+{
+    const sigset_t signals = signals_to_end();
+    for (int number = 1; number < NSIG; number++)
+        if (sigismember(&signals, number) == 1)
+            sigaction(number, &(struct sigaction){.sa_handler = on_signal}, NULL);
+}
+
+/* "--since 10m" can only mean ten minutes ago. */
+static int parse_since(const char *text, struct moment *moment)
+{
+    char *age = mem_format("-%s", text);
+    const bool is_age = text[strspn(text, "0123456789")] != '\0' && moment_parse(age, moment) == ERR_OK;
+    free(age);
+    return is_age ? EXIT_DONE : parse_moment(text, moment);
+}
+
+int command_log(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {
+        {"since", required_argument, NULL, 'S'}, {"follow", no_argument, NULL, 'F'}, {0}};
+    struct listing listing = {.tool = tool, .query = {.kind = QUERY_AUDIT}};
+    bool is_recursive = false;
+    int code = EXIT_DONE;
+    for (int c; code == EXIT_DONE && (c = getopt_long(count, words, "+r", options, NULL)) != -1;) {
+        if (c == '?')
+            return usage("bad option or missing value: %s", words[optind - 1]);
+        is_recursive |= c == 'r';
+        listing.query.follows |= c == 'F';
+        if (c == 'S')
+            code = parse_since(optarg, &listing.query.moment);
+    }
+    if (code != EXIT_DONE)
+        return code;
+    if (count - optind > 1)
+        return usage("log takes one path at most");
+    listing.path = optind < count ? words[optind] : "/";
+    listing.query.at = where_of(listing.path);
+    listing.query.depth = is_recursive || optind == count ? QUERY_ALL_BELOW : 1;
+    if (listing.query.follows)
+        exit_on_signals();
+    code = check_path(listing.path);
+    if (code == EXIT_DONE)
+        code = connect_without_tree(tool, FOR_QUERIES, NULL);
+    if (code != EXIT_DONE)
+        return code;
+    listing.arena = arena_new();
+    code = list_changes(&listing);
+    arena_free(listing.arena);
+    return code;
+}

@@ -1,0 +1,130 @@
+/* Describes the changes of principals, members and limits. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "proto/base/quantity.h"
+#include "replica/runtime/history/audit_internal.h"
+#include "replica/state/base/membership.h"
+
+enum { DETAIL_BYTES = LIMIT_ENSEMBLE_BYTES };
+
+static bool asks_for_everything(const struct audit_page *page)
+{
+    return page->path.len == 0 && page->depth == QUERY_ALL_BELOW;
+}
+
+/* A grant gives access to the whole subtree, so it concerns the paths below its directory too. */
+static bool set_directory(struct audit_page *page, const struct state *state, struct where at,
+                          struct audit_change *change)
+{
+    int code;
+    const struct node *node = at.id ? state_find(state, at, &code) : NULL;
+    struct audit_name *name = &page->names[0];
+    if (!node)
+        return asks_for_everything(page);
+    audit_name_of_node(name, state, node);
+    change->path = (struct bytes){name->path.at, name->path.len};
+    change->kind = KIND_DIRECTORY;
+    const uint32_t common = audit_name_common(name, page->path);
+    return common == name->depth || (common == page->path_depth && name->depth - common <= page->depth);
+}
+
+static void describe_grant(const struct op_grant *op, char detail[DETAIL_BYTES])
+{
+    const char *rights = op->write ? "rw" : "r";
+    if (op->fixed)
+        snprintf(detail, DETAIL_BYTES, "%s as %" PRIu32 ":%" PRIu32, rights, op->uid, op->gid);
+    else
+        snprintf(detail, DETAIL_BYTES, "%s", rights);
+}
+
+static void describe_member_request(const struct op_set_members *op, char detail[DETAIL_BYTES])
+{
+    const int len = (int)op->place.len;
+    const char *place = len ? op->place.at : "";
+    if (op->change == MEMBER_REMOVE)
+        snprintf(detail, DETAIL_BYTES, "remove %" PRIu32, op->id);
+    else
+        snprintf(detail, DETAIL_BYTES, "%s %" PRIu32 "=%.*s%s", op->change == MEMBER_ADD ? "add" : "replace", op->id,
+                 len, place, op->observes ? " observer" : "");
+}
+
+/* Returns false if the entry only confirms the list. */
+static bool describe_member_list(const struct state *state, char detail[DETAIL_BYTES])
+{
+    struct membership members;
+    uint64_t zxid;
+    const struct bytes list = state_membership(state, &zxid);
+    if (zxid != state_zxid(state) || membership_read(list, &members) != ERR_OK)
+        return false;
+    size_t len = 0;
+    for (size_t i = 0; i < members.count && len < DETAIL_BYTES; i++) {
+        const struct listed *member = &members.list[i];
+        const char *vote = member->vote == MEMBER_JOINS      ? "/joining"
+                           : member->vote == MEMBER_OBSERVES ? "/observer"
+                                                             : "";
+        len +=
+            (size_t)snprintf(detail + len, DETAIL_BYTES - len, "%s%" PRIu32 "=%s:%u:%u%s", i ? "," : "now ", member->id,
+                             member->place.host, member->place.peer_port, member->place.client_port, vote);
+    }
+    return true;
+}
+
+/* Returns whether the request changes a principal in a way that the query asks for. */
+static bool describe_principal(struct audit_page *page, const struct state *state, const struct entry *entry,
+                               struct audit_change *change, char detail[DETAIL_BYTES])
+{
+    const struct request *request = &entry->request;
+    if (request->kind == OP_GRANT) {
+        change->event = AUDIT_GRANTED;
+        change->subject = request->grant.name;
+        describe_grant(&request->grant, detail);
+        return set_directory(page, state, request->grant.at, change);
+    }
+    if (request->kind == OP_REVOKE) {
+        change->event = AUDIT_REVOKED;
+        change->subject = request->revoke.name;
+        return set_directory(page, state, request->revoke.at, change);
+    }
+    change->event = AUDIT_REKEYED;
+    change->subject = request->rekey.name;
+    snprintf(detail, DETAIL_BYTES, "%s", request->rekey.key.len ? "new key" : "old key ended");
+    return entry->session && asks_for_everything(page);
+}
+
+/* Returns whether the request changes the members or an operator's limit. */
+static bool describe_ensemble(const struct state *state, const struct entry *entry, struct audit_change *change,
+                              char detail[DETAIL_BYTES])
+{
+    const struct request *request = &entry->request;
+    char size[SIZE_TEXT_BYTES];
+    if (request->kind == OP_SET_LIMITS) {
+        const uint64_t bytes = request->set_limits.tree_bytes;
+        change->event = AUDIT_LIMITS;
+        snprintf(detail, DETAIL_BYTES, "tree=%s", bytes ? size_text(bytes, size) : "default");
+        return request->set_limits.mask & LIMITS_TREE;
+    }
+    change->event = AUDIT_MEMBERS;
+    if (!entry->session)
+        return describe_member_list(state, detail);
+    describe_member_request(&request->set_members, detail);
+    return true;
+}
+
+void audit_add_ensemble_change(struct audit_page *page, const struct state *state, const struct entry *entry)
+{
+    const enum op_kind kind = entry->request.kind;
+    const bool of_principal =
+        (kind == OP_GRANT || kind == OP_REVOKE || kind == OP_REKEY) && page->reach != REACH_GRANTS;
+    const bool of_ensemble =
+        (kind == OP_SET_MEMBERS || kind == OP_SET_LIMITS) && page->reach == REACH_FULL && asks_for_everything(page);
+    if (!of_principal && !of_ensemble)
+        return;
+    char detail[DETAIL_BYTES] = "";
+    struct audit_item item = {.change = audit_origin_change(&page->origin, state, entry)};
+    if (!(of_principal ? describe_principal(page, state, entry, &item.change, detail)
+                       : describe_ensemble(state, entry, &item.change, detail)))
+        return;
+    item.change.detail = bytes_of_text(detail);
+    encode_audit_item(&item, &page->items);
+}
