@@ -34,6 +34,7 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/fdtable.h"
@@ -384,6 +385,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .files = files_new(),
         .routes = routes_new(),
         .origins = origins_new(),
+        .orphans = orphans_new(),
         .contents = contents_new(),
         .fdtables = fdtables_new(),
         .handles = handles_new(options->handover),
@@ -484,6 +486,7 @@ void mount_stop(struct mount *mount)
     writeback_free(mount->writeback);
     files_free(mount->files);
     origins_free(mount->origins);
+    orphans_free(mount->orphans);
     routes_free(mount->routes);
     contents_free(mount->contents);
     backlog_close(&serving->backlog);

@@ -14,6 +14,7 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
@@ -72,6 +73,7 @@ static void on_replaced(void *arg)
     inodes_follow_all(mount);
     routes_changed(mount, NULL);
     cache_replaced(mount->cache);
+    orphans_replaced(mount);
     backlog_replaced(backlog_of(arg));
 }
 
@@ -84,6 +86,7 @@ static void on_tree_changes(void *arg, const struct changes *changes)
     drop_changed_pages(mount, changes);
     owners_changed(mount, changes);
     locks_changed(mount->locks, changes);
+    orphans_changed(mount, changes);
     unused_changed(mount, changes);
     backlog_announce(backlog_of(arg), changes, false);
 }
@@ -108,6 +111,7 @@ static void on_idle(void *arg)
         outage_look(&serving->outage, mount->client);
     if (!ghosts || !ghosts_caught_up(ghosts))
         return;
+    orphans_sweep(mount);
     contents_drop(mount);
     unused_unsubscribe(mount);
 }

@@ -1,0 +1,25 @@
+/* orphans.h - new files that no open file will commit.
+ *
+ * A new file is invisible to other hosts until a handle commits it, and is removed if its last writer gives up. But a
+ * create can take effect after its caller got an error, such as ETIMEDOUT. The file then has no handle. Without this
+ * module it would stay until the session ends: visible on this host only, and blocking its name on all others.
+ *
+ * The functions run in the client thread, except where they say otherwise. */
+#ifndef PACT_ORPHANS_H
+#define PACT_ORPHANS_H
+
+#include "fs/mount/base/mount.h"
+
+struct orphans *orphans_new(void);
+void orphans_free(struct orphans *orphans);
+
+/* Watches a file until it is committed or removed. Any thread may call this. */
+void orphans_watch(struct orphans *orphans, uint64_t id);
+/* Watches the uncommitted files that this mount's session has created in an entry. */
+void orphans_changed(struct mount *mount, const struct changes *changes);
+/* Watches the uncommitted files of a view that has just been loaded. */
+void orphans_replaced(struct mount *mount);
+/* Removes or commits each watched file that was not open at two sweeps in a row. Call it when the client is idle. */
+void orphans_sweep(struct mount *mount);
+
+#endif

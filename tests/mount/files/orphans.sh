@@ -1,0 +1,44 @@
+#!/bin/bash
+# A new file that is left without a writer does not stay as a file that only one host sees, and that blocks its name.
+. "$(dirname "$0")/../support/lib.sh"
+
+A=$WORK/a B=$WORK/b
+start_pactd
+start_mount "$A" -o op_timeout=1s,session_timeout=60s
+start_mount "$B" -o commit=1h,session_timeout=60s
+mkdir "$A/d"
+
+# The stopped replica receives the requests, and applies them when it continues.
+create_late() { # NAME
+    kill -STOP "$PACTD_PID"
+    not touch "$A/d/$1" 2>"$WORK/error" && grep -q 'timed out' "$WORK/error"
+}
+same_names() { sync "$A" "$B" && [[ $(ls "$A/d") == "$(ls "$B/d")" ]]; }
+is_free() { (set -o noclobber && echo new >"$B/d/$1"); }
+
+ls "$A/d" >/dev/null
+check "a create times out while the replica is stopped" create_late late
+kill -CONT "$PACTD_PID"
+PATIENCE=20 check "both hosts come to list the same names" eventually same_names
+check "another host can create the name of the create that timed out" is_free late
+
+if needs resent_calls; then
+    check "a second create times out" create_late inherited
+    kill -9 "$(worker_of "$(mount_pid "$A")")"
+    kill -CONT "$PACTD_PID"
+    PATIENCE=20 check "both hosts list the same names under a new worker" eventually same_names
+    check "another host can create the name that the previous worker left" is_free inherited
+fi
+
+exec {writer}>"$B/d/shared"
+python3 -c 'import os, sys; os.close(os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT))' "$A/d/shared" {writer}>&-
+PATIENCE=20 check "a new file that a second host has opened and closed is committed" eventually ctl stat /d/shared
+echo content >&"$writer"
+exec {writer}>&-
+has_content() { [[ $(<"$A/d/shared") == content ]]; }
+check "the first host's writes to that file arrive" eventually has_content
+
+stop_mount "$A"
+stop_mount "$B"
+stop_pactd
+finish
