@@ -45,6 +45,8 @@ struct client_events {
     void (*state)(void *arg, enum client_state state, uint64_t session);
     /* All replicas refuse it for good (see client_wait_ready): told once, until one takes it again. As `state`. */
     void (*refused)(void *arg, int code);
+    /* The ensemble's members have changed, and the client now uses `servers` (HOST:PORT,…; borrowed). As `state`. */
+    void (*members)(void *arg, const char *servers);
     /* Progress while a snapshot or a view is copied: znodes so far and in all. Of a view the total is 0: unknown. */
     void (*progress)(void *arg, uint64_t nodes, uint64_t of);
 };

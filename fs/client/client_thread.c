@@ -192,6 +192,11 @@ static void follow_members(struct client *client, const struct message_status *s
         return;
     client->members_zxid = status->members_zxid;
     servers_follow(&client->servers, status->members, status->member_count);
+    if (client->events.members != NULL) {
+        char list[SERVER_LIST_BYTES];
+        servers_print(&client->servers, list);
+        client->events.members(client->events.arg, list);
+    }
     if (client->will == NULL)
         return;
     client->will->members_zxid = 0; /* while it is written */

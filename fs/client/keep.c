@@ -163,7 +163,8 @@ void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *ask
     bool keeps_root = false;
     for (size_t i = 0; i < keeps->count; i++) {
         struct keep *keep = &keeps->list[i];
-        keep->id = keep->was = keep->way_count = keep->content = 0;
+        keep->id = keep->was = keep->content = 0;
+        keep->way_count = 0;
         keeps_root |= trimmed(keep->path).len == 0;
     }
     keeps_follow(keeps, view, asks);

@@ -82,6 +82,15 @@ void servers_follow(struct servers *servers, const struct message_member *member
     *servers = next;
 }
 
+void servers_print(const struct servers *servers, char to[SERVER_LIST_BYTES])
+{
+    char *end = to;
+    *end = '\0';
+    for (size_t i = 0; i < servers->count; i++)
+        if (!servers->list[i].gone)
+            end = stpcpy(end == to ? end : stpcpy(end, ","), servers->list[i].address);
+}
+
 static void forget_gone(struct servers *servers)
 {
     if (!servers_current(servers)->gone || servers->count == 1)

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+enum { SERVER_LIST_BYTES = LIMIT_SERVERS * SERVER_ADDRESS_BYTES };
+
 /* HOST:PORT[,…] or inproc:NAME[,…]; `seed` picks the first. ERR_OK, or text says what is wrong: ERR_INVALID (no
  * address, or too many) or ERR_UNREACHABLE (the name server knows none of the hosts). If it does not know one of
  * several, that is as if the host were down: ERR_OK, and text says which. */
@@ -18,6 +20,8 @@ struct server_entry *servers_current(struct servers *servers);
 /* Takes the members that a status lists in place of those that are known: only if none of these is among them, as
  * behind NAT, they stay as well. The current one stays until it is left. */
 void servers_follow(struct servers *servers, const struct message_member *members, size_t count);
+/* Writes the servers that are members as HOST:PORT,… */
+void servers_print(const struct servers *servers, char to[SERVER_LIST_BYTES]);
 /* On to the next one that may be tried at now_ms, or the one that may be tried first. */
 void servers_next(struct servers *servers, uint64_t now_ms);
 

@@ -27,16 +27,16 @@ static int complain(const char *text)
 
 /* The absolute path of an existing directory. A mount there whose daemon has died is left where it is until ours takes
  * its place: nothing is to be seen, or written, below it. */
-static const char *find_mountpoint(const char *given)
+static const char *find_mountpoint(const char *given, struct stat *attributes)
 {
     static char path[PATH_MAX];
-    struct stat stat_of;
+    *attributes = (struct stat){.st_mode = 0755, .st_uid = geteuid(), .st_gid = getegid()};
     bool dead = mount_is_dead(given);
-    if (!realpath(given, path) || (!dead && stat(path, &stat_of))) {
+    if (!realpath(given, path) || (!dead && stat(path, attributes))) {
         stderr_line("pactfs", "%s: %s", given, strerror(errno));
         return NULL;
     }
-    if (!dead && !S_ISDIR(stat_of.st_mode)) {
+    if (!dead && !S_ISDIR(attributes->st_mode)) {
         stderr_line("pactfs", "%s: %s", given, strerror(ENOTDIR));
         return NULL;
     }
@@ -65,7 +65,8 @@ static int go_to_background(void)
     signals_mask_end(SIG_UNBLOCK); /* waiting can be broken off: then the child gives up as well */
     if (read(ends[0], &ready, 1) == 1)
         _exit(0);
-    _exit(waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : 1);
+    const bool has_status = waitpid(child, &status, 0) == child && WIFEXITED(status) && WEXITSTATUS(status);
+    _exit(has_status ? WEXITSTATUS(status) : STATUS_FAILED);
 }
 
 int main(int argc, char **argv)
@@ -78,8 +79,8 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* to an embedded replica a limit on the size of files is a full disk */
     sigprocmask(SIG_BLOCK, &signals, NULL);
-    options.mount.mountpoint = find_mountpoint(options.mountpoint);
+    options.mount.mountpoint = find_mountpoint(options.mountpoint, &options.mount.covered);
     if (!options.mount.mountpoint)
-        return 1;
+        return status_of_failed_start(&options);
     return supervise(&options, options.foreground ? -1 : go_to_background());
 }

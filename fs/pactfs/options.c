@@ -1,5 +1,6 @@
 #include "fs/pactfs/options.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <limits.h>
@@ -8,12 +9,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
+#include "fs/client/server_file.h"
 #include "fs/client/servers.h"
 #include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "replica/net/port.h"
+#include "replica/os/service.h"
 #include "replica/os/stderr_line.h"
 
 /* What the options point into lives as long as the process, however many -o there are. */
@@ -29,7 +33,8 @@ static const char help[] =
     "Usage: pactfs SERVERS MOUNTPOINT [-f] [-o OPTION,...]\n"
     "\n"
     "Mounts the tree that SERVERS store. The command returns as soon as the mount answers.\n"
-    "  SERVERS            HOST:CLIENTPORT[,...], or embedded:DIR to run a replica inside this process\n"
+    "  SERVERS            HOST:CLIENTPORT[,...], or file:PATH to read that list from a file,\n"
+    "                     or embedded:DIR to run a replica inside this process\n"
     "  -f                 stay in the foreground and log to stderr instead of syslog\n"
     "  --help             print this text\n"
     "  --version          print the version\n"
@@ -48,7 +53,8 @@ static const char help[] =
     "                         ephemeral node when the session is lost\n"
     "  templates=off          treat tokens in names, such as {seq}, as ordinary text\n"
     "  ro                     mount read-only\n"
-    "  bg                     if no replica answers within op_timeout, mount anyway and wait in the background\n"
+    "  bg                     if no replica answers within op_timeout, stay mounted and wait in the background\n"
+    "  wait                   mount at once, and return when a replica answers, however long that takes\n"
     "Options of mount(8) that need no support from the filesystem, such as noexec, noatime and _netdev, work too.\n"
     "\n"
     "Options after -o that need embedded:DIR:\n"
@@ -56,7 +62,8 @@ static const char help[] =
     "  history=TIME           keep at least this much history for .pact/at, as far as history_size allows\n"
     "  history_size=SIZE      use at most this much disk space for the history (default 1G)\n"
     "\n"
-    "Exit status: 0 after umount or SIGTERM, 1 if pactfs cannot mount or continue, 2 for an invalid option or value.\n";
+    "Exit status: 0 after umount or SIGTERM, 1 if pactfs cannot mount or continue, 2 for an invalid option or value.\n"
+    "With -o wait, 3 if the start has failed and would fail again, as with a key that the replicas refuse.\n";
 
 __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const char *format, ...)
 {
@@ -64,7 +71,7 @@ __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const ch
     va_start(args, format);
     stderr_vline("pactfs", format, args);
     va_end(args);
-    exit(2);
+    exit(STATUS_USAGE);
 }
 
 /* `ps` shows the original, as it is or as options_set_title changes it. */
@@ -257,8 +264,8 @@ static void read_option(struct options *options, char *option)
         options->mount.read_only = true;
         return;
     }
-    if (!strcmp(option, "bg")) {
-        options->mount.patient = true;
+    if (!strcmp(option, "bg") || !strcmp(option, "wait")) {
+        options->mount.patience = *option == 'b' ? MOUNT_IN_BACKGROUND : MOUNT_WAITS;
         return;
     }
     if (read_standard(&options->mount, option))
@@ -299,7 +306,36 @@ static void check_servers(const char *servers, bool patient)
     if (code != ERR_OK && !(code == ERR_UNREACHABLE && patient))
         usage_error("%s", text);
     if (*text)
-        stderr_line("pactfs", "%s", text);
+        stderr_log(LOG_WARNING, "pactfs", "%s", text);
+}
+
+static const char *read_server_file(const char *path)
+{
+    char list[SERVER_LIST_BYTES], text[512];
+    if (server_file_read(path, list, sizeof list, text, sizeof text) != ERR_OK)
+        usage_error("%s", text);
+    return kept_copy(list);
+}
+
+/* Reads SERVERS. "file:7181" is the address of a host that is named "file". */
+static void read_servers(struct options *options, char *servers)
+{
+    options->mount.name = options->servers = options->addresses = servers;
+    options->mount.embedded = !strncmp(servers, "embedded:", strlen("embedded:"));
+    if (options->mount.embedded) {
+        const char *directory = servers + strlen("embedded:");
+        if (!*directory)
+            usage_error("embedded: needs a directory");
+        options->directory = absolute(directory);
+        return;
+    }
+    if (!strncmp(servers, "file:", strlen("file:")) && !isdigit((unsigned char)servers[strlen("file:")])) {
+        options->server_file = absolute(servers + strlen("file:"));
+        options->addresses = read_server_file(options->server_file);
+    } else {
+        text_tighten(servers, ",");
+    }
+    check_servers(options->addresses, options->mount.patience != MOUNT_GIVES_UP);
 }
 
 /* Where the command line stands, for options_set_title. */
@@ -328,23 +364,15 @@ void options_read(int argc, char **argv, struct options *options)
         } else if (option == 'o') {
             read_list(options, optarg);
         } else {
-            exit(2); /* getopt has said it */
+            exit(STATUS_USAGE); /* getopt has printed the message. */
         }
     }
+    options->foreground |= service_is_main();
     options->mount.background = !options->foreground;
     if (argc - optind != 2)
         usage_error("usage: pactfs SERVERS MOUNTPOINT [-f] [-o OPTION,...] (see --help)");
-    char *servers = kept_copy(argv[optind]);
-    options->servers = servers;
+    read_servers(options, kept_copy(argv[optind]));
     options->mountpoint = kept_copy(argv[optind + 1]);
-    options->mount.name = options->servers;
-    if (strncmp(servers, "embedded:", 9)) {
-        text_tighten(servers, ",");
-        check_servers(servers, options->mount.patient);
-    } else if (!options->servers[9])
-        usage_error("embedded: needs a directory");
-    else
-        options->directory = absolute(options->servers + 9);
     const char *key_file = options->mount.key_file;
     if (options->directory && key_file)
         usage_error("key=%s: an embedded replica makes its own", key_file);

@@ -5,14 +5,28 @@
 #include "fs/mount/session/start.h"
 #include "replica/runtime/embedded.h"
 
+enum {
+    STATUS_FAILED = 1,
+    STATUS_USAGE = 2,
+    STATUS_PERMANENT = 3, /* Only with -o wait: the start has failed, and would fail again. */
+};
+
 struct options {
     const char *servers;             /* as given; shown as the device */
+    const char *server_file;         /* of file:PATH, absolute; or NULL */
+    const char *addresses;           /* the remote servers, as given or from that file */
     const char *directory;           /* of embedded:DIR, absolute; NULL: servers are remote */
     struct embedded_options replica; /* of embedded:DIR */
     bool foreground;
     struct mount_options mount; /* servers, keys and mountpoint are filled in later */
     const char *mountpoint;     /* as given */
 };
+
+/* Returns the exit status of a start that has failed, and would fail again. */
+static inline int status_of_failed_start(const struct options *options)
+{
+    return options->mount.patience == MOUNT_WAITS ? STATUS_PERMANENT : STATUS_FAILED;
+}
 
 /* What `ps` shows of a process from now on: a word, the mountpoint and the servers. */
 void options_set_title(const struct options *options, const char *word);

@@ -15,8 +15,9 @@
  *  state      the worker …                    then
  *  starting   asks for the mount              it is mounted, once and for all
  *             says that the mount answers     serving; whoever waits for the start is told
- *             says that it waits (-o bg)      it is mounted; whoever waits for the start is told; as starting anew
- *             ends, or is killed, unmounted   the end, with its status, or 1
+ *             says that it waits (-o bg)      whoever waits for the start is told; as starting anew
+ *             is killed, mounted early        starting, with another
+ *             ends, or is killed otherwise    the end, with its status, or 1; the mount is removed
  *  serving    is killed, or crashes           starting anew, with another
  *             was told to end, not by us      it is killed
  *             ends                            the end, with its status
@@ -24,7 +25,7 @@
  *             ends: it cannot go on           the end, with its status: the mount stays, dead
  *             is still waiting, unmounted     the end, with 0: it is killed
  *  all        has crashed too often           the end, with 1: the mount stays, dead
- *             a signal came to end            the worker is told; one that is only starting anew is killed */
+ *             a signal came to end            the worker is told; one that waits for replicas is killed */
 #include "fs/pactfs/supervisor.h"
 
 #include <errno.h>
@@ -47,6 +48,8 @@
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
 #include "replica/os/clock.h"
+#include "replica/os/service.h"
+#include "replica/os/stderr_line.h"
 
 enum {
     CRASHES = 5, /* within … */
@@ -65,11 +68,29 @@ struct supervisor {
     int control; /* the socket to it */
     int thread;  /* a pidfd on its first thread; -1: this kernel has none, and the end of the socket tells */
     bool answers, ending;
-    bool waits;                   /* the mount is there, and no worker has had its tree yet */
+    bool started;                 /* A worker has said that the mount answers, or that it waits in the background. */
     int said;                     /* the status with which it said that it ends; -1: it has not */
     uint64_t crashes_ms[CRASHES]; /* the last ones, in a ring */
     size_t crashes;
 };
+
+/* Returns whether programs have the mount, or had it. */
+static bool is_in_use(const struct supervisor *supervisor)
+{
+    return supervisor->started || handover_left(supervisor->options->mount.handover);
+}
+
+/* Returns whether the mount outlives a worker that is killed. */
+static bool is_kept(const struct supervisor *supervisor)
+{
+    return is_in_use(supervisor) || (supervisor->attached && mount_is_early(&supervisor->options->mount));
+}
+
+/* Returns whether the worker may wait for replicas without limit. It then notices neither signals nor an unmount. */
+static bool may_wait(const struct supervisor *supervisor)
+{
+    return !supervisor->answers && is_kept(supervisor);
+}
 
 /* --- a worker's beginning --- */
 
@@ -102,6 +123,7 @@ static bool start_worker(struct supervisor *supervisor)
     supervisor->control = ends[0];
     supervisor->answers = false;
     supervisor->said = -1;
+    supervisor->options->mount.in_use = is_in_use(supervisor);
     fflush(NULL);
     supervisor->worker = fork();
     if (supervisor->worker == 0)
@@ -129,6 +151,13 @@ static void send_device(const struct supervisor *supervisor, char word, int devi
     sendmsg(supervisor->control, &message, MSG_NOSIGNAL);
 }
 
+/* A command that goes to the background is not the service, although it may have inherited the service's socket. */
+static void notify_status(const struct supervisor *supervisor, const char *text)
+{
+    if (supervisor->options->foreground)
+        service_notify(text);
+}
+
 static void attach(struct supervisor *supervisor)
 {
     struct mount_options *mount = &supervisor->options->mount;
@@ -136,11 +165,21 @@ static void attach(struct supervisor *supervisor)
         supervisor->attached = mount_attach(mount);
     mount->device = supervisor->attached ? mount_attached_device(supervisor->attached) : -1;
     send_device(supervisor, supervisor->attached ? SAY_ATTACH : SAY_NO, mount->device);
+    if (supervisor->attached && mount_is_early(mount)) {
+        mount_alert_covered(mount->mountpoint);
+        notify_status(supervisor, "STATUS=waiting for a replica");
+    }
 }
 
 /* False: whoever started us waits no more. */
 static bool tell_ready(struct supervisor *supervisor)
 {
+    if (supervisor->started)
+        return true;
+    supervisor->started = true;
+    if (!mount_is_early(&supervisor->options->mount))
+        mount_alert_covered(supervisor->options->mount.mountpoint);
+    notify_status(supervisor, "READY=1");
     if (supervisor->ready < 0)
         return true;
     leave_terminal();
@@ -150,21 +189,10 @@ static bool tell_ready(struct supervisor *supervisor)
     return waited_for;
 }
 
-/* Whether programs have the mount, or had it. */
-static bool is_in_use(const struct supervisor *supervisor)
-{
-    return supervisor->waits || handover_left(supervisor->options->mount.handover);
-}
-
-static bool starts_anew(const struct supervisor *supervisor)
-{
-    return !supervisor->answers && is_in_use(supervisor);
-}
-
 static void end_worker(struct supervisor *supervisor)
 {
     supervisor->ending = true;
-    kill(supervisor->worker, starts_anew(supervisor) ? SIGKILL : SIGTERM);
+    kill(supervisor->worker, may_wait(supervisor) ? SIGKILL : SIGTERM);
 }
 
 /* Workers before this one that the kernel has let go. */
@@ -211,7 +239,8 @@ static bool hear(struct supervisor *supervisor)
     if (word == SAY_TOLD)
         end_told(supervisor);
     supervisor->answers |= word == SAY_ANSWERS;
-    supervisor->waits |= word == SAY_WAITS;
+    if (word == SAY_ANSWERS)
+        notify_status(supervisor, "STATUS=");
     if ((word == SAY_ANSWERS || word == SAY_WAITS) && !tell_ready(supervisor))
         end_worker(supervisor);
     return true;
@@ -237,10 +266,10 @@ static int reap(struct supervisor *supervisor)
     return supervisor->said >= 0 ? supervisor->said << 8 : SIGKILL;
 }
 
-/* A worker that serves sees itself that the mount is gone; one that starts anew may wait for replicas, however long. */
+/* A worker that serves sees itself that the mount is gone. */
 static int device_to_watch(const struct supervisor *supervisor)
 {
-    return starts_anew(supervisor) && !supervisor->ending ? supervisor->options->mount.device : -1;
+    return may_wait(supervisor) && !supervisor->ending ? supervisor->options->mount.device : -1;
 }
 
 static int wait_for_worker(struct supervisor *supervisor)
@@ -248,13 +277,15 @@ static int wait_for_worker(struct supervisor *supervisor)
     struct pollfd fds[] = {{.fd = supervisor->signals, .events = POLLIN},
                            {.fd = supervisor->control, .events = POLLIN},
                            {.fd = supervisor->thread, .events = POLLIN},
+                           {.fd = -1},
                            {.fd = -1}};
     do {
         take_signals(supervisor);
         fds[3].fd = device_to_watch(supervisor);
-        if (poll(fds, 4, -1) < 0 && errno != EINTR)
+        fds[4].fd = supervisor->ending ? -1 : supervisor->ready; /* It fails when the starting command is killed. */
+        if (poll(fds, 5, -1) < 0 && errno != EINTR)
             break;
-        if (fds[3].revents & POLLERR)
+        if ((fds[3].revents | fds[4].revents) & POLLERR)
             end_worker(supervisor);
     } while (hear(supervisor) && !(fds[2].revents & POLLIN));
     close(supervisor->control);
@@ -287,17 +318,17 @@ static const char *signal_name(int signal)
 static bool goes_on(struct supervisor *supervisor, int status)
 {
     const struct handover *handover = supervisor->options->mount.handover;
-    if (!WIFSIGNALED(status) || supervisor->ending || !is_in_use(supervisor))
+    if (!WIFSIGNALED(status) || supervisor->ending || !is_kept(supervisor))
         return false;
     int signal = WTERMSIG(status);
-    log_line("the worker was ended by SIG%s", signal_name(signal));
-    if (handover_left(handover) && !handover->resumable) {
-        log_line("this kernel cannot send calls again (Linux 6.9 can): the mount has ended");
+    log_at(LOG_ERR, "the worker was ended by SIG%s", signal_name(signal));
+    if (atomic_load(&handover->init_len) && !handover->resumable) {
+        log_at(LOG_ERR, "this kernel cannot send calls again (Linux 6.9 can): the mount has ended");
         return false;
     }
     if (!crashes_too_often(supervisor, signal))
         return true;
-    log_line("%d crashes within %d s: the mount has ended", CRASHES, CRASHES_MS / 1000);
+    log_at(LOG_ERR, "%d crashes within %d s: the mount has ended", CRASHES, CRASHES_MS / 1000);
     return false;
 }
 
@@ -316,20 +347,20 @@ int supervise(struct options *options, int ready)
     options->mount.device = -1;
     options->mount.handover = handover_new();
     if (!options->mount.handover || supervisor.signals < 0) {
-        fprintf(stderr, "pactfs: %s\n", strerror(errno));
+        stderr_line("pactfs", "cannot start: %s", strerror(errno));
         return 1;
     }
     do {
         if (!start_worker(&supervisor)) {
-            log_line("cannot start a worker: %s", strerror(errno));
+            log_at(LOG_ERR, "cannot start a worker: %s", strerror(errno));
             break;
         }
         status = wait_for_worker(&supervisor);
     } while (goes_on(&supervisor, status));
     bool killed = WIFSIGNALED(status), served = is_in_use(&supervisor);
     bool cannot_go_on = served && !supervisor.ending && (killed || !supervisor.answers);
-    if (killed && !supervisor.ending && !served)
-        fprintf(stderr, "pactfs: the worker was ended by SIG%s\n", signal_name(WTERMSIG(status)));
+    if (killed && !supervisor.ending && !is_kept(&supervisor))
+        stderr_line("pactfs", "the worker was ended by SIG%s", signal_name(WTERMSIG(status)));
     if (supervisor.attached)
         mount_detach(supervisor.attached, &options->mount, cannot_go_on);
     return killed ? !supervisor.ending : WEXITSTATUS(status);

@@ -10,11 +10,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/client/server_file.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
 #include "replica/os/descriptors.h"
-#include "replica/os/stderr_line.h"
 #include "replica/runtime/embedded.h"
 
 enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };
@@ -22,12 +22,6 @@ enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };
 static _Atomic int failure; /* why the embedded replica ended */
 static int supervisor;      /* the socket */
 static bool waits;          /* the mount is there, and replicas are waited for in the background */
-
-static int complain_of_worker(const char *text)
-{
-    stderr_line("pactfs", "%s", text);
-    return 1;
-}
 
 /* --- signals: blocked in every thread, waited for in the main one --- */
 
@@ -111,9 +105,9 @@ static void go_on_waiting(void *arg)
 static bool say_answers(const struct options *options, bool again)
 {
     if (again)
-        log_line("a new worker goes on with the mount at %s", options->mount.mountpoint);
+        log_at(LOG_NOTICE, "a new worker goes on with the mount at %s", options->mount.mountpoint);
     else if (options->foreground || waits)
-        log_line("the mount answers at %s", options->mount.mountpoint);
+        log_at(LOG_INFO, "the mount answers at %s", options->mount.mountpoint);
     if (!options->foreground && !again && !waits)
         leave_terminal();
     return say(SAY_ANSWERS);
@@ -127,7 +121,6 @@ static int start_embedded(struct options *options, struct embedded **embedded, c
     static char address[256];
     struct timespec wait = {.tv_nsec = BUSY_WAIT_MS * 1000000L};
     int code, tries = BUSY_TRIES;
-    options->mount.embedded = true;
     options->mount.servers = address;
     while ((code = embedded_start(options->directory, &options->replica, on_failed, NULL, embedded, address,
                                   sizeof address, &options->mount.keys, text, text_len)) == ERR_BUSY &&
@@ -138,8 +131,23 @@ static int start_embedded(struct options *options, struct embedded **embedded, c
 
 static int find_servers(struct options *options, struct embedded **embedded, char *text, size_t text_len)
 {
-    options->mount.servers = options->servers;
+    options->mount.servers = options->addresses;
     return options->directory ? start_embedded(options, embedded, text, text_len) : ERR_OK;
+}
+
+/* The next start of the mount must find a member that still exists. */
+static void update_server_file(void *arg, const char *servers)
+{
+    const struct options *options = arg;
+    char text[512];
+    if (server_file_update(options->server_file, servers, text, sizeof text) != ERR_OK)
+        log_line("the members have changed, but the list of servers cannot be updated: %s", text);
+}
+
+static int status_of_start(const struct options *options, int code)
+{
+    const bool passes = code == ERR_TOO_MANY || code == ERR_BUSY || code == ERR_UNREACHABLE || code == ERR_NO_QUORUM;
+    return passes || options->mount.in_use ? STATUS_FAILED : status_of_failed_start(options);
 }
 
 int work(struct options *options, int control)
@@ -147,10 +155,11 @@ int work(struct options *options, int control)
     struct embedded *embedded = NULL;
     struct mount *mount = NULL;
     char text[512] = "";
-    bool again = options->mount.device >= 0;
+    bool again = options->mount.in_use;
     supervisor = control;
     options->mount.ended = on_ended;
     options->mount.waits = go_on_waiting;
+    options->mount.members = options->server_file ? update_server_file : NULL;
     options->mount.arg = options;
     options->mount.attach = ask_for_device;
     int code = descriptors_allow(text, sizeof text);
@@ -158,20 +167,18 @@ int work(struct options *options, int control)
         code = find_servers(options, &embedded, text, sizeof text);
     if (code == ERR_OK)
         code = mount_start(&options->mount, &mount, text, sizeof text);
-    if (code != ERR_OK && (again || waits))
-        log_line("%s", *text ? text : error_text(code));
-    else if (code != ERR_OK)
-        complain_of_worker(*text ? text : error_text(code));
+    if (code != ERR_OK)
+        log_at(LOG_ERR, "%s", *text ? text : error_text(code));
     if (code == ERR_OK && say_answers(options, again))
         wait_for_end();
     int failed = atomic_load(&failure);
     if (failed)
-        log_line("the embedded replica has ended: %s", error_text(failed));
+        log_at(LOG_ERR, "the embedded replica has ended: %s", error_text(failed));
     if (mount)
         mount_stop(mount);
     if (embedded)
         embedded_stop(embedded);
-    char end[] = {SAY_ENDS, code != ERR_OK || failed};
+    char end[] = {SAY_ENDS, (char)(code != ERR_OK ? status_of_start(options, code) : failed ? STATUS_FAILED : 0)};
     if (send(supervisor, end, sizeof end, MSG_NOSIGNAL) < 0)
         log_line("the supervisor has gone: %s", strerror(errno));
     return end[1];

@@ -6,7 +6,7 @@
 
 /* What worker and supervisor say to each other, a byte each. */
 enum {
-    SAY_ATTACH = 'A',  /* the worker: the tree is there, mount now; answered by the same with the descriptor, or … */
+    SAY_ATTACH = 'A',  /* the worker: mount now; answered by the same with the descriptor, or … */
     SAY_NO = 'N',      /* … the supervisor: it cannot be mounted; why has been said */
     SAY_ENDS = 'E',    /* the worker, with its status as a second byte: it ends by itself */
     SAY_ANSWERS = 'M', /* the worker: the mount answers */

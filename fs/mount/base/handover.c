@@ -23,7 +23,7 @@ _Atomic uint64_t *handover_add_ghost(struct handover *handover, pid_t tid)
 
 bool handover_left(const struct handover *handover)
 {
-    return handover && atomic_load(&handover->init_len);
+    return handover && atomic_load(&handover->init_len) && !atomic_load(&handover->early);
 }
 
 /* Other threads open and close meanwhile. An fh is never reused, so a copy that mixes two descriptions is detected and

@@ -13,6 +13,7 @@
  *   fenced              who lost something under an earlier session
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
  *   retries             threads whose call the kernel is expected to repeat
+ *   refused             directories in which systemd got ENOENT because no replica answered
  *   known               a bit for each inode that the kernel has looked up: it may be watched */
 #ifndef PACT_HANDOVER_H
 #define PACT_HANDOVER_H
@@ -28,6 +29,7 @@ enum {
     HANDOVER_OWNED = 65536,
     HANDOVER_GHOSTS = 1024, /* This counts the ghost threads of all workers that the kernel still holds. */
     HANDOVER_RETRIES = 1024,
+    HANDOVER_REFUSED = 256,
 };
 #define HANDOVER_KNOWN_IDS  (1ull << 32) /* higher ids are assumed to be known */
 #define HANDOVER_KNOWN_PAGE 32768u       /* The number of ids whose bits fit into one page of memory. */
@@ -89,6 +91,7 @@ struct handover {
     bool resumable;          /* The kernel can resend calls. */
     bool epochs;             /* the kernel can forget all names at once */
     _Atomic size_t init_len; /* 0 until the kernel has sent INIT. */
+    _Atomic bool early;      /* The kernel has been served, but never from a tree (session/early.h). */
     _Atomic uint64_t last_handle;
     struct handover_handle handles[LIMIT_HANDLES]; /* at fh % LIMIT_HANDLES */
     struct handover_owned owned[HANDOVER_OWNED];
@@ -100,6 +103,8 @@ struct handover {
     /* The process in the upper half and the thread in the lower. 0 in a free slot. */
     _Atomic uint64_t ghosts[HANDOVER_GHOSTS];
     _Atomic uint64_t retries[HANDOVER_RETRIES]; /* See fs/mount/ops/common/retry.c. 0 in a free slot. */
+    _Atomic uint64_t refused[HANDOVER_REFUSED]; /* See fs/mount/events/path_units.c. 0 in a free slot. */
+    _Atomic bool has_refused;
     _Atomic uint64_t last_past;
     struct handover_past pasts[LIMIT_PASTS];
     _Atomic uint64_t announced; /* All changes up to this zxid have been announced. */
@@ -113,7 +118,7 @@ struct handover {
 /* Maps a handover that all processes forked from this one share. Only written pages take memory. Returns NULL if there
  * is no memory. */
 struct handover *handover_new(void);
-/* Returns whether a worker has served the mount, so that there is state to take over. */
+/* Returns whether a worker has served a tree, so that there is state to take over. */
 bool handover_left(const struct handover *handover);
 /* Visits a copy of each open description until a visit returns true. Returns whether one did. */
 bool handover_each_handle(const struct handover *handover,

@@ -23,7 +23,10 @@ struct timespec inode_time(int64_t ns)
     int64_t second = 1000000000, rest = ns % second;
     if (rest < 0)
         rest += second;
-    return (struct timespec){.tv_sec = ns / second - (ns % second < 0), .tv_nsec = rest};
+    int64_t seconds = ns / second - (ns % second < 0);
+    if (seconds != (time_t)seconds) /* A 32-bit time_t ends in 2038. */
+        seconds = seconds < 0 ? INT32_MIN : INT32_MAX;
+    return (struct timespec){.tv_sec = (time_t)seconds, .tv_nsec = (long)rest};
 }
 
 /* 64-bit nanoseconds cover the years 1677 to 2262. A time outside is clamped to the last whole second inside, as the

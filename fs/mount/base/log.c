@@ -4,10 +4,10 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <syslog.h>
 #include <unistd.h>
 
 #include "proto/base/text.h"
+#include "replica/os/stderr_line.h"
 
 static _Atomic bool syslogging;
 
@@ -27,16 +27,17 @@ bool log_leave_standard(void)
     return null >= 0;
 }
 
-void log_line(const char *format, ...)
+void log_at(int level, const char *format, ...)
 {
     char text[512], line[TEXT_ESCAPED_BYTES * sizeof text];
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    text_escape(text, "", line, sizeof line);
-    if (syslogging)
-        syslog(LOG_WARNING, "%s", line);
-    else
-        fprintf(stderr, "pactfs: %s\n", line);
+    if (syslogging) {
+        text_escape(text, "", line, sizeof line);
+        syslog(level, "%s", line);
+    } else {
+        stderr_log(level, "pactfs", "%s", text);
+    }
 }

@@ -3,12 +3,15 @@
 #define PACT_LOG_H
 
 #include <stdbool.h>
+#include <syslog.h>
 
 /* Sends all further lines to syslog. */
 void log_to_syslog(const char *name);
 /* Redirects descriptors 0, 1 and 2 to /dev/null in this thread's descriptor table, so that a parent that reads our
  * output to its end does not wait for us. Returns false on failure. */
 bool log_leave_standard(void);
-void log_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Logs a line at a level of syslog(3), such as LOG_INFO. The level reaches the journal in the foreground too. */
+void log_at(int level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define log_line(...) log_at(LOG_WARNING, __VA_ARGS__)
 
 #endif

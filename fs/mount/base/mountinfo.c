@@ -37,7 +37,7 @@ static void unescape_octal(char *text)
     *to = 0;
 }
 
-/* A line begins with "36 35 98:0 /root /mountpoint". */
+/* A line begins with "36 35 98:0 /root /mountpoint". After " - " come the type and the source. */
 static bool parse_mount(struct mountinfo *table)
 {
     unsigned major_number, minor_number;
@@ -48,8 +48,13 @@ static bool parse_mount(struct mountinfo *table)
     table->device = makedev(major_number, minor_number);
     table->root = strtok_r(table->text + at, " ", &save);
     table->point = strtok_r(NULL, " ", &save);
-    if (!table->root || !table->point)
+    char *type = table->point ? strstr(save, " - ") : NULL;
+    char *source = type ? strchr(type + strlen(" - "), ' ') : NULL;
+    if (!table->root || !source)
         return false;
+    table->source = source + 1;
+    table->source[strcspn(table->source, " ")] = 0;
+    unescape_octal(table->source);
     unescape_octal(table->root);
     unescape_octal(table->point);
     return true;

@@ -11,7 +11,7 @@ struct mountinfo {
     FILE *file; /* NULL: the table cannot be read, and has no lines */
     long long id, parent;
     dev_t device;
-    char *root, *point; /* without escapes; valid until the next line */
+    char *root, *point, *source; /* without escapes; valid until the next line */
     char *text;
     size_t room;
 };

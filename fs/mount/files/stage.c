@@ -103,7 +103,7 @@ int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
 
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
 {
-    uint8_t *at = mem_alloc(stage->bytes + 1);
+    uint8_t *at = mem_alloc((size_t)stage->bytes + 1);
     size_t count = 0;
     uint64_t size = stage->low; /* after the edits so far, if truncated */
     *bytes = at;
@@ -111,7 +111,7 @@ size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = stage->low};
     for (size_t i = 0; i < stage->count; i++) {
         const struct range *range = &stage->ranges[i];
-        size_t len = range->end - range->offset;
+        size_t len = (size_t)(range->end - range->offset);
         size_t got = data_read(stage->view, range->offset, at, len);
         assert(got == len);
         edits[count++] = (struct edit){EDIT_PUT, range->offset, {at, len}};

@@ -129,8 +129,9 @@ static int punch_hole(struct handle *handle, uint64_t size, uint64_t offset, uin
         end = size;
     if (offset >= end)
         return ERR_OK;
-    void *zeros = mem_new(end - offset);
-    int code = handle_write(handle, offset, zeros, end - offset);
+    const size_t len = (size_t)(end - offset);
+    void *zeros = mem_new(len);
+    int code = handle_write(handle, offset, zeros, len);
     free(zeros);
     return code;
 }

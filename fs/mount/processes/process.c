@@ -73,6 +73,16 @@ bool process_read(pid_t tid, struct process *process)
     return known;
 }
 
+/* The kernel turns a fatal signal into a pending SIGKILL, unless the signal makes a core dump. */
+bool process_survives(pid_t tid)
+{
+    char *text = read_proc_file(tid, "status");
+    const char *at = text ? strstr(text, "\nSigPnd:") : NULL;
+    const bool survives = at && !(strtoull(at + strlen("\nSigPnd:"), NULL, 16) & 1u << (SIGKILL - 1));
+    free(text);
+    return survives;
+}
+
 /* Calls `visit` for each supplementary group of a thread until it returns true. Returns whether it did. */
 static bool find_group(pid_t tid, bool (*visit)(void *arg, gid_t gid), void *arg)
 {

@@ -36,6 +36,9 @@ size_t process_file(pid_t pid, const char *name, char *to, size_t cap);
 /* Writes a process's command name, for display, without a NUL. Returns its length. */
 size_t process_command(pid_t pid, char to[LIMIT_COMMAND_BYTES]);
 
+/* Returns whether the thread exists and has no fatal signal pending. */
+bool process_survives(pid_t tid);
+
 /* Returns whether gid is one of the thread's supplementary groups. */
 bool process_in_group(pid_t tid, gid_t gid);
 

@@ -4,7 +4,9 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/fuse.h>
+#include <linux/magic.h>
 #include <poll.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -178,6 +180,18 @@ bool mount_is_dead(const char *mountpoint)
     return statfs(mountpoint, &statfs_of) && (errno == ENOTCONN || errno == ECONNABORTED);
 }
 
+static bool is_placeholder(const char *mountpoint)
+{
+    struct mountinfo table;
+    bool found = false;
+    mountinfo_open(&table, 0);
+    while (mountinfo_next(&table))
+        if (!strcmp(table.point, mountpoint))
+            found = !strcmp(table.source, MOUNT_PLACEHOLDER); /* The last one is on top. */
+    mountinfo_close(&table);
+    return found;
+}
+
 /* Detaches a dead mount. Without root, only the setuid fusermount3 may do that. */
 static void detach_dead(const char *mountpoint)
 {
@@ -189,8 +203,8 @@ static void detach_dead(const char *mountpoint)
         waitpid(child, NULL, 0);
 }
 
-/* Mounts in place of a dead mount. If the kernel cannot mount beneath it, the underlying directory shows for a
- * moment. */
+/* Mounts in place of a dead mount or a placeholder. If the kernel cannot mount beneath it, the underlying directory
+ * shows for a moment. */
 static int mount_over_dead(struct fuse_session *session, const struct mount_options *options)
 {
     int device = geteuid() == 0 ? replace_dead_mount(options) : -1;
@@ -219,7 +233,7 @@ struct fuse_session *mount_attach(const struct mount_options *options)
     struct fuse_session *session = attach_session(options, NULL);
     if (!session)
         return NULL;
-    bool dead = mount_is_dead(options->mountpoint);
+    bool dead = mount_is_dead(options->mountpoint) || (geteuid() == 0 && is_placeholder(options->mountpoint));
     if (!(dead ? mount_over_dead(session, options) : fuse_session_mount(session, options->mountpoint))) {
         options->handover->device = attach_device(options->mountpoint);
         if (forbid_symlinks(options))
@@ -228,6 +242,22 @@ struct fuse_session *mount_attach(const struct mount_options *options)
     }
     fuse_session_destroy(session);
     return NULL;
+}
+
+/* A clone of the parent's mount has no mounts inside, so it shows the covered directory. On another FUSE file system,
+ * which may be a pactfs, the change of the times could wait or reach other hosts. */
+void mount_alert_covered(const char *mountpoint)
+{
+    const char *name = strrchr(mountpoint, '/') + 1;
+    char parent[PATH_MAX];
+    struct statfs below;
+    snprintf(parent, sizeof parent, "%.*s", (int)(name - mountpoint), mountpoint);
+    const int clone = open_tree(AT_FDCWD, parent, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+    if (clone < 0)
+        return;
+    if (!fstatfs(clone, &below) && below.f_type != FUSE_SUPER_MAGIC)
+        utimensat(clone, name, NULL, AT_SYMLINK_NOFOLLOW);
+    close(clone);
 }
 
 int mount_attached_device(struct fuse_session *attached)

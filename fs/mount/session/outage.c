@@ -24,11 +24,11 @@ static void on_status(void *arg, const struct message_status *status)
     outage->explained = true;
 }
 
-void outage_look(struct outage *outage, struct client *client)
+void outage_look(struct outage *outage, struct client *client, bool has_tree)
 {
     if (outage->connected && outage->since_ms) {
-        log_line("a leader answers again after %.1f s: writes are accepted",
-                 (double)(clock_ms() - outage->since_ms) / 1000);
+        log_at(LOG_INFO, "a leader answers again after %.1f s: writes are accepted",
+               (double)(clock_ms() - outage->since_ms) / 1000);
         *outage = (struct outage){.connected = true};
     }
     if (outage->connected || outage->explained || client_writable(client) != ERR_NO_QUORUM)
@@ -36,7 +36,8 @@ void outage_look(struct outage *outage, struct client *client)
     const uint64_t now_ms = clock_ms();
     if (!outage->since_ms) {
         outage->since_ms = now_ms;
-        log_line("writes fail with \"Read-only file system\": no replica that has a leader and a majority answers");
+        if (has_tree) /* Until then writes wait. */
+            log_line("writes fail with \"Read-only file system\": no replica that has a leader and a majority answers");
     }
     if (now_ms - outage->asked_ms >= ASK_EVERY_MS) {
         outage->asked_ms = now_ms;

@@ -15,6 +15,6 @@ struct outage {
 };
 
 /* Call it at each turn of the client. It logs at most four lines for one outage. `outage` must outlive the client. */
-void outage_look(struct outage *outage, struct client *client);
+void outage_look(struct outage *outage, struct client *client, bool has_tree);
 
 #endif

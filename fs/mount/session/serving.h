@@ -4,6 +4,7 @@
 
 #include "fs/mount/base/mount.h"
 #include "fs/mount/session/backlog.h"
+#include "fs/mount/session/early.h"
 #include "fs/mount/session/outage.h"
 #include "fs/mount/session/readers.h"
 #include "fs/mount/session/start.h"
@@ -15,10 +16,14 @@ struct serving {
     struct readers readers;
     struct backlog backlog;
     struct outage outage;
-    _Atomic int device; /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
+    int device; /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
     bool looping;
-    bool early; /* It was mounted before the tree had arrived. */
-    bool stays; /* Taking over an existing mount has failed, so the supervisor leaves it dead. */
+    struct early *early; /* NULL unless the mount was served before the tree had arrived. */
+    bool replays_init;   /* A previous worker has answered INIT. */
+    /* The mount serves, or has begun to wait. Until then the starting command reports problems itself. */
+    _Atomic bool in_use;
+    bool backgrounded; /* options->waits has been called. */
+    bool stays;        /* The start of a mount that is in use has failed, so the supervisor leaves it dead. */
     _Atomic bool stopping;
 };
 

@@ -1,6 +1,7 @@
 /* Starts and stops a mount. The order at start is: client, tree, FUSE session, its loop in a thread, first answer,
- * ghosts. The order at stop is: ghosts (while the mount still answers), the mountpoint, the loop, the session with the
- * replicas, and last the kernel's descriptor, which the session's final results still need. */
+ * ghosts. With -o bg or -o wait the FUSE session comes first. The order at stop is: ghosts (while the mount still
+ * answers), the mountpoint, the loop, the session with the replicas, and last the kernel's descriptor, which the
+ * session's final results still need. */
 #include "fs/mount/session/start.h"
 
 #include <errno.h>
@@ -16,6 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/client/servers.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/cache/cache.h"
@@ -46,6 +48,7 @@
 #include "fs/mount/session/resend.h"
 #include "fs/mount/session/serving.h"
 #include "proto/base/memory.h"
+#include "proto/codec.h"
 #include "replica/os/clock.h"
 
 enum {
@@ -53,6 +56,9 @@ enum {
     WAKE_MS = 10,
     INIT_LOOKS = 10000, /* Each takes 1 ms. The kernel sends INIT as soon as it has mounted. */
     EMBEDDED_START_MS = 60000,
+    PROBE_MS = 1000,
+    REFUSAL_PAUSE_MS = 500,
+    FINAL_REFUSALS = 10,
 };
 
 /* --- the FUSE session --- */
@@ -62,7 +68,7 @@ enum {
 static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
 {
     struct mount *mount = userdata;
-    if (!mount->init_patched && handover_left(mount->handover) && mount->resumed) {
+    if (!mount->init_patched && ((struct serving *)mount)->replays_init) {
         mount->init_patched = true;
         return (ssize_t)iov[0].iov_len + (ssize_t)iov[1].iov_len;
     }
@@ -78,8 +84,11 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
 static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
 {
     struct serving *serving = userdata;
-    readers_await(&serving->readers, fd);
-    ssize_t got = resume_receive(fd, at, len, userdata);
+    ssize_t got = (ssize_t)early_take(serving->early, at, len);
+    if (!got) {
+        readers_await(&serving->readers, fd);
+        got = resume_receive(fd, at, len, userdata);
+    }
     if (got >= (ssize_t)sizeof(struct fuse_in_header))
         readers_received(&serving->readers, ((const struct fuse_in_header *)at)->pid);
     if (got > 0)
@@ -116,7 +125,22 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
     if (error)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s: %s", mount->mountpoint,
                          strerror(error));
-    return mount->resumed ? resume_init(mount) : ERR_OK;
+    serving->replays_init = atomic_load(&mount->handover->init_len);
+    return serving->replays_init ? resume_init(mount) : ERR_OK;
+}
+
+/* Mounts before the tree has arrived, so that nothing is written to the directory below. */
+static int start_early(struct serving *serving, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    atomic_store(&mount->handover->early, true);
+    const int code = open_session(serving, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    if (serving->replays_init)
+        resume_resend(mount);
+    serving->early = early_start(mount, &serving->options->covered);
+    return serving->early ? ERR_OK : error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
 }
 
 /* SIGUSR2 only interrupts the loop's wait. */
@@ -167,37 +191,61 @@ static int wait_a_while(struct serving *serving, char *text, size_t text_len)
     return code;
 }
 
-/* With -o bg, mounts before the tree has arrived, so that nothing is written to the directory below. */
-static int mount_early(struct serving *serving, char *text, size_t text_len)
+/* Returns whether each of the servers can be reached, even if it refuses us. */
+static bool all_servers_answer(const struct mount_options *options)
 {
-    char why[512];
-    snprintf(why, sizeof why, "%s", text);
-    int code = attach_mount(serving, text, text_len);
-    if (code != ERR_OK)
-        return code;
-    serving->early = true;
-    log_line("%s; the mount at %s waits", why, serving->options->mountpoint);
-    serving->options->waits(serving->options->arg);
-    return ERR_OK;
+    struct servers servers;
+    struct buffer reply = {0};
+    char text[256];
+    bool all = servers_parse(&servers, options->servers, 0, text, sizeof text) == ERR_OK;
+    for (size_t i = 0; all && i < servers.count; i++) {
+        const int code = client_status(servers.list[i].address, &options->keys, PROBE_MS, &reply, text, sizeof text);
+        all = code != ERR_UNREACHABLE;
+    }
+    buffer_free(&reply);
+    return all;
+}
+
+/* Returns whether waiting may mend the error. With -o wait a refusal is final only if no server is missing: a replica
+ * that was down when the key was issued refuses the key until it has caught up with the others. */
+static bool may_pass(const struct mount_options *options, int code)
+{
+    if (code == ERR_UNREACHABLE || code == ERR_NO_QUORUM)
+        return true;
+    return options->patience == MOUNT_WAITS && (code == ERR_TOO_MANY || !all_servers_answer(options));
+}
+
+/* Waits for the tree as long as that may help. A missing server may have come up just after the client was refused, so
+ * the client gets time to try that server before a refusal counts. */
+static int wait_unless_refused(struct serving *serving, char *text, size_t text_len)
+{
+    int code;
+    for (unsigned refusals = 0; (code = wait_a_while(serving, text, text_len)) != ERR_OK;) {
+        refusals = may_pass(serving->options, code) ? 0 : refusals + 1;
+        if (refusals > FINAL_REFUSALS)
+            break;
+        nanosleep(&(struct timespec){.tv_nsec = REFUSAL_PAUSE_MS * 1000000L}, NULL);
+    }
+    return code;
 }
 
 /* Waits for the tree. If programs already use the mount, their calls wait as long as the outage lasts. An embedded
  * replica is the exception, since only this process could end its outage. */
 static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
 {
-    bool there = serving->device >= 0;
-    int code = wait_a_while(serving, text, text_len);
-    if (code == ERR_OK || serving->options->embedded)
+    const struct mount_options *options = serving->options;
+    const int code = wait_a_while(serving, text, text_len);
+    if (code == ERR_OK || options->embedded)
         return code;
-    if (there) {
-        log_line("%s; the mount at %s waits", text, serving->options->mountpoint);
-    } else {
-        bool passes = code == ERR_UNREACHABLE || code == ERR_NO_QUORUM;
-        if (serving->options->patient && passes)
-            code = mount_early(serving, text, text_len);
-        if (code != ERR_OK)
-            return code;
-    }
+    if (!options->in_use && !(serving->early && may_pass(options, code)))
+        return code;
+    log_line("%s; the mount at %s waits", text, options->mountpoint);
+    atomic_store(&serving->in_use, true);
+    if (!options->in_use && options->patience == MOUNT_WAITS)
+        return wait_unless_refused(serving, text, text_len);
+    serving->backgrounded = !options->in_use;
+    if (serving->backgrounded)
+        options->waits(options->arg);
     client_await_ready(serving->mount.client);
     return ERR_OK;
 }
@@ -329,6 +377,9 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     struct sigaction wake = {.sa_handler = on_wake};
     struct ghosts *ghosts;
     sigaction(SIGUSR2, &wake, NULL);
+    early_stop(serving->early);
+    atomic_store(&mount->handover->early, false);
+    atomic_store(&serving->in_use, true);
     mount->device = mount->handover->device;
     if (mount->resumed) {
         /* This precedes all answers, because the kernel's cache is from the previous worker. */
@@ -428,11 +479,14 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     struct serving *serving = mem_new(sizeof *serving);
     serving->options = options;
     serving->device = options->device;
+    serving->in_use = options->in_use;
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
     bool left = handover_left(options->handover);
     uint64_t session = atomic_load(&options->handover->client.session);
     if (code == ERR_OK && !left)
         fence_previous(&serving->mount);
+    if (code == ERR_OK && !left && mount_is_early(options))
+        code = start_early(serving, text, text_len);
     if (code == ERR_OK)
         code = open_client(serving, text, text_len);
     if (code == ERR_OK && options->embedded && geteuid())
@@ -443,11 +497,11 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
         code = find_root(serving, text, text_len);
     if (code == ERR_OK && left)
         take_over(&serving->mount, session);
-    if (code == ERR_OK)
+    if (code == ERR_OK && !serving->early)
         code = open_session(serving, text, text_len);
     if (code == ERR_OK)
         code = start_loop(serving, text, text_len);
-    serving->stays = code != ERR_OK && (left || serving->early);
+    serving->stays = code != ERR_OK && (options->in_use || serving->backgrounded);
     if (code != ERR_OK)
         mount_stop(&serving->mount);
     else
@@ -462,6 +516,7 @@ void mount_stop(struct mount *mount)
     struct serving *serving = (struct serving *)mount;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     atomic_store(&serving->stopping, true);
+    early_stop(serving->early);
     writeback_stop(mount->writeback);
     if (ghosts)
         ghosts_stop(ghosts);
@@ -493,6 +548,7 @@ void mount_stop(struct mount *mount)
     fdtables_free(mount->fdtables);
     templates_free(mount->templates);
     backups_free(mount->backups);
+    early_free(serving->early);
     free(mount->resumed);
     record_close(mount->record, true);
     owners_free(mount->owners);

@@ -2,12 +2,24 @@
 #ifndef PACT_START_H
 #define PACT_START_H
 
+#include <sys/stat.h>
+
 #include "replica/net/link/link.h"
 
 struct mount;
 
 enum { MOUNT_FLAGS = 16, MOUNT_KEPT = 16 };
 #define MOUNT_NOSYMFOLLOW "nosymfollow"
+
+/* The source of a mount that only keeps programs out of the mountpoint until pactfs starts. */
+#define MOUNT_PLACEHOLDER "pactfs-placeholder"
+
+/* What the start does while no replica answers. With the last two, the mount is made at once. */
+enum mount_patience {
+    MOUNT_GIVES_UP,      /* It fails after op_timeout. */
+    MOUNT_IN_BACKGROUND, /* -o bg: it calls `waits` after op_timeout, and goes on waiting. */
+    MOUNT_WAITS,         /* -o wait: it waits without limit. */
+};
 
 struct mount_options {
     const char *name;       /* what `mount` and `df` show as the device */
@@ -28,24 +40,37 @@ struct mount_options {
     bool embedded; /* The replica runs in this process, so the mount waits longer for it to start. */
     /* Above this many bytes, the mount drops cached znodes that are not in use. 0 means the default. */
     uint64_t memory;
-    int lost;                 /* The signal for fenced processes, or 0. */
-    bool patient;             /* If no replica answers within op_timeout, mount anyway and wait without limit. */
-    void (*waits)(void *arg); /* called when that wait begins */
+    int lost; /* The signal for fenced processes, or 0. */
+    enum mount_patience patience;
+    struct stat covered;      /* The attributes of the directory below the mount. */
+    bool in_use;              /* A previous worker has reported the mount as started. */
+    void (*waits)(void *arg); /* See MOUNT_IN_BACKGROUND. */
+    /* Called in the client thread with the list of servers when the ensemble's members have changed. May be NULL. */
+    void (*members)(void *arg, const char *servers);
     void (*ended)(void *arg); /* Called in another thread when the mount is unmounted from outside. */
     void *arg;
     struct handover *handover; /* The state that a dead worker has left, and that this one leaves to the next. */
     int device; /* The descriptor of /dev/fuse, which another process keeps. If it is -1, `attach` provides it. */
-    /* Called once the tree has arrived. It has that process run mount_attach, and returns the descriptor or -1. */
+    /* Has that process run mount_attach, and returns the descriptor or -1. */
     int (*attach)(void);
 };
+
+/* Returns whether the mount is made and served before the tree has arrived. */
+static inline bool mount_is_early(const struct mount_options *options)
+{
+    return options->patience != MOUNT_GIVES_UP && !options->embedded;
+}
 
 /* Returns whether the daemon of the mount at this path has died. `stat` would not tell: the kernel may still answer
  * it. */
 bool mount_is_dead(const char *mountpoint);
-/* Mounts without serving; the kernel's calls wait for a worker. A dead mount at that path is replaced. Returns NULL on
- * failure, after libfuse has printed why. */
+/* Mounts without serving; the kernel's calls wait for a worker. A dead mount or a placeholder at that path is replaced.
+ * Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *mount_attach(const struct mount_options *options);
 int mount_attached_device(struct fuse_session *attached);
+/* Raises IN_ATTRIB on the directory below the mount. Mounting raises no event, so a watcher that came earlier, such as
+ * a .path unit of systemd, would go on watching that directory. Does nothing without root. */
+void mount_alert_covered(const char *mountpoint);
 /* Closes the descriptor and unmounts, if nobody else has. With `keep` the mount stays, dead, so that the directory
  * below stays hidden. */
 void mount_detach(struct fuse_session *attached, const struct mount_options *options, bool keep);

@@ -9,6 +9,7 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/events/path_units.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/route.h"
@@ -107,8 +108,10 @@ static void on_idle(void *arg)
     struct mount *mount = &serving->mount;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     backlog_idle(backlog_of(arg));
-    if (serving->device >= 0 && !mount->read_only)
-        outage_look(&serving->outage, mount->client);
+    if (serving->in_use && !mount->read_only)
+        outage_look(&serving->outage, mount->client, ghosts);
+    if (ghosts && serving->outage.connected)
+        path_units_notify(mount, ghosts);
     if (!ghosts || !ghosts_caught_up(ghosts))
         return;
     orphans_sweep(mount);
@@ -196,18 +199,25 @@ static bool is_unreadable(const char *key_file, char *text, size_t text_len)
     return unreadable;
 }
 
-/* Logs that no replica accepts the mount. Before it is mounted, the error goes to whoever starts it instead. */
+/* Logs that no replica accepts the mount. During the start, the error goes to whoever starts it instead. */
 static void on_refused_mount(void *arg, int code)
 {
     const struct serving *serving = arg;
     char wrong[512];
-    if (serving->device < 0)
+    if (!serving->in_use)
         return;
     if (code == ERR_BAD_KEY && is_unreadable(serving->options->key_file, wrong, sizeof wrong))
-        log_line("no replica takes this mount: %s, and its file cannot be used: %s", error_text(code), wrong);
+        log_at(LOG_ERR, "no replica takes this mount: %s, and its file cannot be used: %s", error_text(code), wrong);
     else
-        log_line("no replica takes this mount: %s%s", error_text(code),
-                 code == ERR_OTHER_CLUSTER ? " (unmounted and mounted again it shows what they have)" : "");
+        log_at(LOG_ERR, "no replica takes this mount: %s%s", error_text(code),
+               code == ERR_OTHER_CLUSTER ? " (unmounted and mounted again it shows what they have)" : "");
+}
+
+static void on_members(void *arg, const char *servers)
+{
+    const struct mount_options *options = ((struct serving *)arg)->options;
+    if (options->members)
+        options->members(options->arg, servers);
 }
 
 /* Logs one line a second while a big tree is being copied whole. */
@@ -223,7 +233,7 @@ static void on_progress(void *arg, uint64_t nodes, uint64_t of)
     if (now_s == said_s)
         return;
     said_s = now_s;
-    log_line("copying the tree: %llu of %llu znodes", (unsigned long long)nodes, (unsigned long long)of);
+    log_at(LOG_INFO, "copying the tree: %llu of %llu znodes", (unsigned long long)nodes, (unsigned long long)of);
 }
 
 struct client_events told_events(struct serving *serving)
@@ -238,5 +248,6 @@ struct client_events told_events(struct serving *serving)
                                   .resync = on_resync,
                                   .state = on_session_state,
                                   .refused = on_refused_mount,
+                                  .members = on_members,
                                   .progress = on_progress};
 }

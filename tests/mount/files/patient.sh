@@ -1,5 +1,5 @@
 #!/bin/bash
-# -o bg: without a replica the mount is there after op_timeout, and all calls to it wait until one answers.
+# -o bg: without a replica the mount command returns after op_timeout, and calls to the mount wait until one answers.
 # In a mount namespace of its own, for /etc/hosts.
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -8,7 +8,7 @@ mkdir "$mnt"
 begin() { timeout 60 "$pactfs" "$1" "$mnt" -o "bg,op_timeout=1s" >"$WORK/out" 2>&1; }
 supervisor_at() { pgrep -f -x -- "$pactfs .* $mnt .*"; }
 worker_at() { pgrep -f -- "^pactfs-worker $mnt "; }
-is_mounted() { grep -q " $mnt fuse.pactfs " /proc/mounts; } # it is not asked: that waits as well
+is_mounted() { grep -q " $mnt fuse.pactfs " /proc/mounts; }
 is_gone() { ! is_mounted && ! supervisor_at && ! worker_at; }
 
 start_pactd
@@ -20,7 +20,7 @@ check "and says that it waits" grep -qx "pactfs: $SERVERS: no replica can be rea
 check "it is mounted" is_mounted
 mkdir "$mnt/waited" &
 waits=$!
-check "a call waits" eventually waits_in $waits fuse
+check "a call waits" eventually waits_in $waits request_wait_answer
 if needs resent_calls; then
     killed=$(worker_at)
     kill -9 "$killed"

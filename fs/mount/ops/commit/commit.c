@@ -485,8 +485,8 @@ static void finish_due(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
     if (code != ERR_OK)
-        log_line("what was written to inode %llu, which is still open, is lost: %s",
-                 (unsigned long long)call->handle->ino, error_text(code));
+        log_at(LOG_ERR, "the data written to inode %llu, which is still open, is lost: %s",
+               (unsigned long long)call->handle->ino, error_text(code));
     handle_unref(call->handle);
 }
 

@@ -132,8 +132,8 @@ static void finish_release(struct call *call, const struct result *result)
 {
     int code = commit_end(call, result);
     if (code != ERR_OK)
-        log_line("a write at the last close of inode %llu was not done: %s", (unsigned long long)call->handle->ino,
-                 error_text(code));
+        log_at(LOG_ERR, "the data written to inode %llu is lost, because its commit at the last close failed: %s",
+               (unsigned long long)call->handle->ino, error_text(code));
     handle_unref(call->handle);
     end_release(call->closed, call->req);
 }

@@ -18,6 +18,7 @@ struct call {
      * once. */
     void (*finish)(struct call *call, const struct result *result);
     void (*again)(struct call *call); /* Continues the call once what it waited for is there (hold.h). */
+    uint64_t awaited;                 /* The znode that it waits for, or 0. */
     bool interruptible;               /* a signal withdraws the request as long as it is unsent */
 
     /* The fields below are for `finish`. `name`, `copy` and `stage` are freed with the call. */

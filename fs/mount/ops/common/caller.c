@@ -59,6 +59,13 @@ static bool has_path(const struct system_call *call)
     case SYS_fchownat:
     case SYS_linkat:
     case SYS_truncate:
+#ifdef SYS_truncate64 /* 32-bit architectures */
+    case SYS_truncate64:
+#endif
+#ifdef SYS_chown32
+    case SYS_chown32:
+    case SYS_lchown32:
+#endif
     case SYS_setxattr:
     case SYS_lsetxattr:
     case SYS_removexattr:
@@ -66,6 +73,9 @@ static bool has_path(const struct system_call *call)
         return true;
 #ifdef SYS_futimesat
     case SYS_futimesat:
+#endif
+#ifdef SYS_utimensat_time64
+    case SYS_utimensat_time64:
 #endif
     case SYS_utimensat: /* futimens(3) passes no path */
         return call->arguments[1] != 0;
@@ -77,9 +87,42 @@ static bool has_path(const struct system_call *call)
     }
 }
 
+static bool makes_name(const struct system_call *call)
+{
+    switch (call->number) {
+#ifdef SYS_mkdir
+    case SYS_mkdir:
+    case SYS_mknod:
+    case SYS_symlink:
+    case SYS_link:
+#endif
+    case SYS_mkdirat:
+    case SYS_mknodat:
+    case SYS_symlinkat:
+    case SYS_linkat:
+    case SYS_bind:
+        return true;
+    default:
+        return false;
+    }
+}
+
 /* A 32-bit program on a 64-bit kernel has other numbers for its calls. It is recognised by its low stack address. */
+static bool read_native_call(pid_t tid, struct system_call *call)
+{
+    return read_call(tid, call) && (sizeof(long) == sizeof(uint32_t) || call->stack > UINT32_MAX);
+}
+
+enum caller_retry caller_retry(pid_t tid)
+{
+    struct system_call call;
+    if (!read_native_call(tid, &call))
+        return CALLER_UNKNOWN;
+    return makes_name(&call) ? CALLER_FAILS : CALLER_RETRIES;
+}
+
 bool caller_follows_path(pid_t tid)
 {
     struct system_call call;
-    return read_call(tid, &call) && (sizeof(long) == sizeof(uint32_t) || call.stack > UINT32_MAX) && has_path(&call);
+    return read_native_call(tid, &call) && has_path(&call);
 }

@@ -10,4 +10,12 @@
  * If the scheduler has not yet put the thread to sleep, this waits some milliseconds for that. */
 bool caller_follows_path(pid_t tid);
 
+/* What the kernel does if a LOOKUP of the thread's system call is answered with ESTALE. */
+enum caller_retry {
+    CALLER_UNKNOWN, /* The system call cannot be seen. */
+    CALLER_RETRIES, /* The kernel follows the path again. */
+    CALLER_FAILS,   /* The call makes a name, as mkdir does, and fails if the lookup of that name fails. */
+};
+enum caller_retry caller_retry(pid_t tid);
+
 #endif

@@ -1,4 +1,5 @@
 #include "fs/mount/ops/common/subscribe.h"
+#include "fs/mount/events/path_units.h"
 
 bool view_lacks(struct mount *mount, uint64_t id, enum need need)
 {
@@ -13,10 +14,14 @@ bool view_lacks(struct mount *mount, uint64_t id, enum need need)
 
 static void finish_hold(struct call *call, const struct result *result)
 {
-    if (result->code != ERR_OK)
-        reply_code(call->req, result->code);
-    else
+    if (result->code == ERR_OK) {
         call->again(call);
+    } else if (result->code == ERR_OUTCOME_UNKNOWN && path_units_is_systemd(fuse_req_ctx(call->req)->pid)) {
+        path_units_refused(call->mount, call->awaited);
+        reply_code(call->req, ERR_NO_NODE);
+    } else {
+        reply_code(call->req, result->code);
+    }
 }
 
 struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call))
@@ -28,5 +33,6 @@ struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call))
 
 void subscribe_submit(struct call *call, uint64_t id, enum need need)
 {
+    call->awaited = id;
     call_hold(call, need == NEED_NAMES ? SUBSCRIBE_NAMES : SUBSCRIBE_SUMS, id);
 }

@@ -1,0 +1,54 @@
+#include "fs/mount/events/path_units.h"
+
+#include <string.h>
+
+#include "fs/mount/base/handover.h"
+#include "fs/mount/events/ghost.h"
+#include "fs/mount/processes/process.h"
+
+#define MOUNT_ROOT UINT64_MAX /* Stands for the root in handover.refused, where 0 marks a free slot. */
+
+bool path_units_is_systemd(pid_t tid)
+{
+    char command[LIMIT_COMMAND_BYTES];
+    const size_t len = process_command(tid, command);
+    return len == strlen("systemd") && !memcmp(command, "systemd", len);
+}
+
+void path_units_refused(struct mount *mount, uint64_t directory)
+{
+    const uint64_t id = directory ? directory : MOUNT_ROOT;
+    for (size_t i = 0; i < HANDOVER_REFUSED; i++) {
+        uint64_t found = 0;
+        if (atomic_compare_exchange_strong(&mount->handover->refused[i], &found, id) || found == id)
+            break;
+    }
+    atomic_store(&mount->handover->has_refused, true);
+}
+
+/* If the refused call was the check for read permission on the directory, systemd watches only the parent. */
+static void add_directory(const struct mount *mount, const struct state *state, uint64_t id, struct changes *changes)
+{
+    const struct node *node = state_node(state, id);
+    if (node)
+        changes_add(changes, CHANGE_ATTR, node);
+    if (node && id != mount->root && node_parent(state, node))
+        changes_add(changes, CHANGE_ATTR, node_parent(state, node));
+}
+
+void path_units_notify(struct mount *mount, struct ghosts *ghosts)
+{
+    struct changes changes = {0};
+    if (!atomic_exchange(&mount->handover->has_refused, false))
+        return;
+    const struct state *state = client_lock(mount->client);
+    for (size_t i = 0; i < HANDOVER_REFUSED; i++) {
+        const uint64_t id = atomic_exchange(&mount->handover->refused[i], 0);
+        if (id)
+            add_directory(mount, state, id == MOUNT_ROOT ? mount->root : id, &changes);
+    }
+    client_unlock(mount->client);
+    ghosts_announce(ghosts, &changes);
+    ghosts_begin(ghosts);
+    changes_free(&changes);
+}
