@@ -98,6 +98,8 @@ static const int forbidden[] = {
 
 void privileges_forbid(void)
 {
+    /* At this level libseccomp uses prctl. systemd before 254 kills a unit of @system-service that calls seccomp. */
+    seccomp_api_set(1);
     scmp_filter_ctx filter = sanitized ? NULL : seccomp_init(SCMP_ACT_ALLOW);
     if (filter == NULL)
         return;

@@ -104,6 +104,10 @@ start_pactd
 check "a replica that cannot start is never ready" test "$(supervised "$WORK/second" --ensemble $one 2>/dev/null)" = 'status 1'
 stop_pactd
 
+# The unit's SystemCallFilter=@system-service does not allow this call.
+ASAN_OPTIONS=detect_leaks=0 strace -qq -e trace=seccomp -o "$WORK/calls" "${valid[@]}" >/dev/null || fail "strace does not run pactd"
+check "pactd does not call seccomp(2)" not grep seccomp "$WORK/calls"
+
 journal=$(stat -c %d:%i "$WORK/pactd.log")
 JOURNAL_STREAM=$journal start_pactd
 stop_pactd
