@@ -69,8 +69,6 @@ printf '#!/bin/sh\nexec podman "$@"\n' >"$WORK/bin/docker"
 printf '#!/bin/sh\nexec podman-compose --podman-run-args=--pid=host "$@"\n' >"$WORK/bin/docker-compose" # passes over `pid:`
 chmod +x "$WORK/bin"/*
 export PATH=$WORK/bin:$PATH
-E=$(sed -n 's/^\$ E=//p' README.md)
-export E
 
 # page N: the section's Nth block of commands
 page() {

@@ -1,0 +1,100 @@
+# Three replicas. They reach each other through the Services of addresses.yaml.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: pactd
+spec:
+  serviceName: pactd
+  replicas: 3
+  ordinals: { start: 1 } # The pod pactd-1 finds its name in PACTD_ENSEMBLE, and so becomes replica 1.
+  podManagementPolicy: Parallel # The first replica cannot become ready alone.
+  minReadySeconds: 5
+  selector:
+    matchLabels: { app.kubernetes.io/name: pactd }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: pactd }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: pactd }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 718
+        runAsGroup: 718
+        fsGroup: 718
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: pactd
+          image: pactfs
+          command: [pactd]
+          env:
+            - name: PACTD_ENSEMBLE
+              value: 1=pactd-1:7281:7181,2=pactd-2:7281:7181,3=pactd-3:7281:7181
+            - { name: PACTD_DATA, value: /var/lib/pactfs/data }
+            - { name: PACTD_KEY, value: /etc/pactfs/replica.key }
+            - { name: PACTD_LISTEN, value: 0.0.0.0 }
+            - { name: PACTD_SILENCE, value: "1000" } # A busy node can keep a pod waiting for longer than the default.
+            - { name: PACTD_HISTORY, value: 24h }
+            - { name: PACTD_HTTP, value: "0.0.0.0:7381" }
+            - { name: PACTD_ZOOKEEPER, value: "0.0.0.0:2181" }
+            - { name: PACTD_ZOOKEEPER_PLAIN, value: "yes" }
+            - { name: PACTFS_KEY, value: /etc/pactfs/replica.key } # for pactctl in kubectl exec
+          ports:
+            - { name: mounts, containerPort: 7181 }
+            - { name: peers, containerPort: 7281 }
+            - { name: zookeeper, containerPort: 2181 }
+            - { name: http, containerPort: 7381 }
+          # A restart mends neither a lost majority nor a full disk, so only readiness depends on those.
+          startupProbe:
+            httpGet: { path: /metrics, port: http }
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /metrics, port: http }
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /ready, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests: { cpu: 100m, memory: 256Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/pactfs }
+            - { name: key, mountPath: /etc/pactfs, readOnly: true }
+      volumes:
+        - name: key
+          secret:
+            secretName: pactfs-keys
+            defaultMode: 0440
+            items: [{ key: replica.key, path: replica.key }]
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 4Gi }
+---
+# Draining nodes never takes the majority away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: pactd
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: pactd }
