@@ -9,6 +9,7 @@
 
 #include "fs/pactctl/archive/import_tar.h"
 #include "fs/pactctl/archive/import_trial.h"
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/zookeeper/zk_files.h"
 #include "fs/pactctl/zookeeper/zk_live.h"
@@ -325,7 +326,7 @@ static int import_run(struct import *import)
     if (code == EXIT_DONE)
         code = check_all(import);
     if (code == EXIT_DONE && !import->only_look)
-        code = tool_write(import->tool, NULL);
+        code = connect_without_tree(import->tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE && !import->only_look)
         code = check_place(import);
     if (code == EXIT_DONE && !import->only_look) {

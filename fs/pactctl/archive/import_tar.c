@@ -9,6 +9,7 @@
 
 #include "fs/pactctl/archive/import_trial.h"
 #include "fs/pactctl/tar/tar.h"
+#include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 #include "replica/os/stderr_line.h"
 
@@ -156,7 +157,7 @@ static int try_and_send(struct tar_job *job)
 
 static int send_archive(struct tar_job *job)
 {
-    int code = tool_write(job->tool, NULL);
+    int code = connect_without_tree(job->tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
     code = TRY_AGAIN;
