@@ -19,6 +19,7 @@
 #ifndef PACT_STATE_INTERNAL_H
 #define PACT_STATE_INTERNAL_H
 
+#include "replica/state/ancestry.h"
 #include "replica/state/base/blob.h"
 #include "replica/state/base/hook.h"
 #include "replica/state/base/path.h"
@@ -89,7 +90,7 @@ struct more {
     struct more_attr attr;
     struct node *node;
     struct hook owned, unborn; /* in its sessions' lists */
-    struct branch due;         /* in state.due, by id; else its key is 0 */
+    struct branch due;         /* in state.due (expiry.c); else its key is 0 */
 };
 
 /* Of what is no directory. */
@@ -204,7 +205,7 @@ struct state {
     struct treap accounts; /* of those principals that have sessions */
     struct node *root;
     struct hook sessions; /* all, by id */
-    struct treap due;     /* znodes with a TTL and containers, by id */
+    struct treap due;     /* znodes with a TTL and containers: expiry.c */
     uint64_t unborn;      /* how many files are in their sessions' lists of unborn ones */
     struct treap named;   /* znodes that took a further name's place, by the id of that */
     uint64_t zxid;
@@ -225,6 +226,7 @@ struct state {
     uint64_t tree_bytes; /* not kept in a view */
     struct tree_limit tree_limit;
     struct journal journal;
+    struct ancestry ancestry; /* empty between entries */
     struct snapshot_cursor *cursors[LIMIT_SNAPSHOT_CURSORS];
     struct touches *touches; /* filled by each entry; NULL: nobody wants to know */
     bool view;               /* a part of another state, kept by its records: view.h … */
@@ -279,6 +281,8 @@ struct node *tree_node(const struct state *state, uint64_t id);  /* a znode */
 struct node *tree_child(const struct state *state, const struct node *parent, struct bytes name);
 /* As state_find, without the const. What a path leads to is the name. */
 struct node *tree_find(const struct state *state, struct where at, int *code);
+/* The same from a name, for a path that has passed path_check. */
+struct node *tree_find_below(const struct state *state, struct node *node, struct bytes path, int *code);
 /* Returns the last name on the path that exists, by which a name that is not there is judged; NULL if none does. */
 const struct node *tree_nearest(const struct state *state, struct where at);
 /* Makes a new node known, or a known one unknown; places it below a parent, or takes it from there. Journalled. */
@@ -306,7 +310,6 @@ void tree_enter(struct state *state, struct node *node, struct node *before);
 void tree_leave(struct state *state, struct node *node);
 /* For the loader: as the last child, by the hash of its name there. False: there is another of that name. */
 bool tree_adopt(struct state *state, struct node *node, struct node *parent, uint64_t hash);
-void tree_add_weight(struct node *directory, int64_t bytes, int64_t nodes);
 
 /* --- journal.c: see invariant 2 --- */
 
@@ -316,21 +319,28 @@ void journal_commit(struct state *state);
 void journal_rollback(struct state *state);
 void journal_free(struct journal *journal);
 
-/* --- lifetime.c: who goes with a session, what may become due, who took a further name's place --- */
+/* --- lifetime.c: what ends with a session, and what took over a hard link's name --- */
 
 /* Around each change of ephemeral_owner, unborn_of, ttl_ms, container and name_id. */
 void lifetime_unindex(struct state *state, struct node *node);
 void lifetime_index(struct state *state, struct node *node);
-/* TTLs have stood still for so long. */
-void lifetime_go_on(struct state *state, int64_t stood_ns);
 void lifetime_forget(struct state *state, struct node *node); /* it is no longer part of the tree */
 /* ERR_OK if a znode of this kind and these children may get this lifetime from that session. */
 int lifetime_check(const struct lifetime *lifetime, const struct node *node, uint64_t session);
 
+/* --- expiry.c: the znodes that may expire --- */
+
+/* Call this after a change of a znode's TTL, of its container flag, or of whether it has children. */
+void expiry_index(struct state *state, struct node *node);
+void expiry_forget(struct state *state, struct node *node);
+/* Moves the deadlines of all TTLs. The journal must be empty. */
+void expiry_postpone(struct state *state, int64_t by_ns);
+
 /* --- quota.c --- */
 
 /* Whether a directory and those above it, up to but not including `stop` (NULL: all), allow this growth. */
-int quota_check(const struct node *directory, const struct node *stop, int64_t bytes, int64_t nodes);
+int quota_check(struct state *state, const struct node *directory, const struct node *stop, int64_t bytes,
+                int64_t nodes);
 /* Whether a directory has more than a quota would allow. */
 bool quota_below_use(const struct node *directory, const struct op_set_quota *quota);
 
@@ -357,6 +367,8 @@ struct session *session_find_nonce(const struct state *state, const uint8_t *non
 struct session *session_new(struct state *state, const struct session_info *info); /* not yet in the digest */
 /* Returns the account that such a session belongs to; NULL: it would be the first. */
 struct account *session_account(const struct state *state, const struct session_info *info);
+/* Moves a session that has no locks to the account of another principal. */
+void session_set_principal(struct state *state, struct session *session, uint64_t principal);
 void session_sort(struct state *state); /* by id: new ones are so by themselves, those of a snapshot not */
 void session_remove(struct state *state, struct session *session); /* owns nothing any more */
 void session_free(struct session *session);
@@ -394,12 +406,14 @@ struct principal_info principal_built_in(uint64_t id);
 
 /* --- grant.c: what a principal's grants allow; a `who` may be one that was revoked: it has none --- */
 
-/* Whether any of `perms` is allowed, by grants and modes. */
-bool grant_allows(const struct principal_info *who, const struct node *node, unsigned perms);
+/* Whether any of `perms` is allowed, by grants and modes. `ancestry` is as in struct actor. */
+bool grant_allows(const struct principal_info *who, const struct node *node, unsigned perms, struct ancestry *ancestry);
 /* Whether a znode stands in a granted directory, or is one, by any of its names; its own mode is not asked. */
-const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write);
-bool grant_reaches(const struct principal_info *who, const struct node *node, bool write);
-bool grant_reaches_name(const struct principal_info *who, const struct node *name); /* by this name alone */
+const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write,
+                               struct ancestry *ancestry);
+bool grant_reaches(const struct principal_info *who, const struct node *node, bool write, struct ancestry *ancestry);
+/* Works like grant_reaches to read, but by this name alone. */
+bool grant_reaches_name(const struct principal_info *who, const struct node *name, struct ancestry *ancestry);
 bool grant_is_whole(const struct principal_info *who);
 /* Of a name in another state: its modes let it be read, and reached from a granted directory or from the root. */
 bool grant_modes_allow(const struct principal_info *who, const struct node *name);
@@ -442,6 +456,7 @@ struct actor {
     const struct session *client;        /* a ZooKeeper client's session; NULL: no ACL list holds him back */
     const struct principal_info *limits; /* his principal's; NULL: it may do everything */
     bool name_rights;                    /* the state has STATE_VERSION_NAME_RIGHTS */
+    struct ancestry *ancestry;           /* the state's, if the actor sent the entry being applied; else NULL */
 };
 struct actor access_actor(const struct state *state, const struct session *session, uint64_t principal);
 /* Returns whether the actor has any of `perms`. All checks of rights end here. */
@@ -489,7 +504,7 @@ int request_check_all(const struct request *request, uint32_t *failed);
 /* Parts of requests that snapshots hold as well: */
 int target_check(struct bytes target); /* of a symlink */
 int host_check(struct bytes host);
-int timeout_check(uint32_t timeout_ms);
+int timeout_check(uint32_t timeout_ms, bool client); /* A ZooKeeper client may have a longer timeout. */
 int xattr_name_check(struct bytes name);
 int set_member_check(const struct op_set_member *op);
 int principal_name_check(struct bytes name);

@@ -100,6 +100,7 @@ static void admit(struct state *state, struct node *node)
     assert(node_touched_zxid(node) == state->zxid);
     node->attr.touch = 0;
     node_trim(node);
+    expiry_index(state, node);
     state->nodes_sum += digest_node(node);
     state->tree_bytes += node_cost(node);
 }
@@ -107,6 +108,7 @@ static void admit(struct state *state, struct node *node)
 void journal_commit(struct state *state)
 {
     struct journal *journal = &state->journal;
+    ancestry_flush(state);
     if (state->touches != NULL)
         touches_note_nodes(state);
     retire_images(state);
@@ -176,7 +178,7 @@ static void undo(struct state *state, struct step *step)
         tree_enter(state, node, step->next);
         break;
     case STEP_ACCOUNT:
-        tree_add_weight(node, -step->delta.bytes, -step->delta.nodes);
+        ancestry_add_weight(state, node, -step->delta.bytes, -step->delta.nodes);
         break;
     }
 }
@@ -186,6 +188,7 @@ void journal_rollback(struct state *state)
     struct journal *journal = &state->journal;
     while (journal->step_count > 0)
         undo(state, &journal->steps[--journal->step_count]);
+    ancestry_flush(state);
     empty(journal);
 }
 

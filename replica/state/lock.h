@@ -22,6 +22,8 @@
 #include "proto/base/memory.h"
 #include "replica/state/internal.h"
 
+struct lock_cover;
+
 struct lock {
     struct hook order;   /* among its znode's holders or waiters */
     struct hook kept;    /* of a holder: the waiters that are known to wait for it; of a waiter: its place there */
@@ -145,7 +147,8 @@ void lock_reach_forget(struct lock_reach *reach);
 const struct lock *lock_blocker(const struct state *state, const struct lock *lock);
 /* The same of one that waits, again and again: it stays with the holder that was found to be in its way, until that one
  * leaves. */
-bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach);
+bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach,
+                const struct lock_cover *cover);
 /* Whether the owner would wait for itself, if this one, not in the table yet, waited. From version 5 on: for what is
  * held, each by the next, as Linux has it. No other circle lasts: one that goes through the queue has in it one who is
  * kept by an earlier waiter only, who waits for him; so he is not (lock_blocker). */

@@ -124,6 +124,17 @@ struct session *session_new(struct state *state, const struct session_info *info
     return session;
 }
 
+void session_set_principal(struct state *state, struct session *session, uint64_t principal)
+{
+    assert(session->info.locks == 0);
+    if (--session->account->sessions == 0) {
+        treap_remove(&state->accounts, &session->account->by_key);
+        free(session->account);
+    }
+    session->info.principal = principal;
+    session->account = join_account(state, &session->info);
+}
+
 void session_free(struct session *session)
 {
     for (uint32_t i = 0; i < session->kept; i++)

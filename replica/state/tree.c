@@ -61,33 +61,34 @@ struct node *tree_child(const struct state *state, const struct node *parent, st
     return node == NULL && state->pager != NULL ? state->page_in_child(state->pager, parent, name) : node;
 }
 
-struct node *tree_find(const struct state *state, struct where at, int *code)
+struct node *tree_find_below(const struct state *state, struct node *node, struct bytes path, int *code)
 {
-    *code = path_check(at.path);
-    if (*code != ERR_OK)
-        return NULL;
-    struct node *node = tree_node(state, at.id);
     struct bytes component;
-    while (node != NULL && path_next(&at.path, &component)) {
+    while (node != NULL && path_next(&path, &component)) {
         if (!node_is_directory(node)) {
             *code = ERR_NOT_DIR;
             return NULL;
         }
         node = tree_child(state, node, component);
     }
-    if (node == NULL)
-        *code = ERR_NO_NODE;
+    *code = node == NULL ? ERR_NO_NODE : ERR_OK;
     return node;
+}
+
+struct node *tree_find(const struct state *state, struct where at, int *code)
+{
+    *code = path_check(at.path);
+    return *code == ERR_OK ? tree_find_below(state, tree_node(state, at.id), at.path, code) : NULL;
 }
 
 const struct node *tree_nearest(const struct state *state, struct where at)
 {
-    int code;
-    const struct node *node = tree_find(state, at, &code);
-    while (node == NULL && at.path.len > 0) {
-        struct bytes last;
-        path_split(at.path, &at.path, &last);
-        node = tree_find(state, at, &code);
+    const struct node *node = tree_node(state, at.id);
+    for (struct bytes name; node != NULL && node_is_directory(node) && path_next(&at.path, &name);) {
+        const struct node *child = tree_child(state, node, name);
+        if (child == NULL)
+            break;
+        node = child;
     }
     return node;
 }
@@ -145,6 +146,7 @@ bool tree_adopt(struct state *state, struct node *node, struct node *parent, uin
 void tree_leave(struct state *state, struct node *node)
 {
     struct directory *parent = node_directory(node->parent);
+    ancestry_before_change(state, node);
     walk_leave(state, node);
     table_remove(&state->by_name, &node->by_name);
     remove_sibling(parent, node);
@@ -228,14 +230,6 @@ void tree_unlink(struct state *state, struct node *node)
         parent->attr.reach = 0;
 }
 
-void tree_add_weight(struct node *directory, int64_t bytes, int64_t nodes)
-{
-    for (struct node *node = directory; node != NULL; node = node->parent) {
-        node_directory(node)->subtree_bytes += (uint64_t)bytes;
-        node_directory(node)->subtree_nodes += (uint64_t)nodes;
-    }
-}
-
 void tree_account(struct state *state, struct node *directory, int64_t bytes, int64_t nodes)
 {
     if (bytes == 0 && nodes == 0)
@@ -243,7 +237,7 @@ void tree_account(struct state *state, struct node *directory, int64_t bytes, in
     struct step *step = journal_step(state, STEP_ACCOUNT, directory);
     step->delta.bytes = bytes;
     step->delta.nodes = nodes;
-    tree_add_weight(directory, bytes, nodes);
+    ancestry_add_weight(state, directory, bytes, nodes);
 }
 
 void tree_weight(const struct node *node, int64_t *bytes, int64_t *nodes)
@@ -270,6 +264,8 @@ uint32_t tree_depth(const struct node *node)
 
 const struct node *tree_common(const struct node *a, const struct node *b)
 {
+    if (a == b)
+        return a;
     uint32_t depth_a = tree_depth(a), depth_b = tree_depth(b);
     for (; depth_a > depth_b; depth_a--)
         a = a->parent;

@@ -15,7 +15,10 @@ static int final_name(struct model *model, struct model_node *parent, struct byt
         *name = model_copy(model, last);
         return ERR_OK;
     }
-    for (*sequence = parent->s.sequence; *sequence <= LIMIT_SEQUENCE; ++*sequence) {
+    const uint32_t changes = parent->s.cversion + (uint32_t)model_children(model, parent->s.id) + 1;
+    const bool counts_all = model->version >= 13 && model->session != 0 && model->sessions[model->session].ids != 0;
+    *sequence = counts_all && changes / 2 > parent->s.sequence ? changes / 2 : parent->s.sequence;
+    for (; *sequence <= LIMIT_SEQUENCE; ++*sequence) {
         char text[LIMIT_NAME_BYTES + 1];
         int at = (int)lifetime->sequence_at;
         int len = snprintf(text, sizeof text, "%.*s%010llu%.*s", at, (const char *)last.at,

@@ -187,7 +187,6 @@ static void test_a_later_mount_key_is_valid(void **unused)
     (void)unused;
     uint64_t sessions[ASKERS];
     struct story *story = world_new(sessions);
-    story_version(story, STATE_VERSION_NEXT_MOUNT_KEY);
     assert_int_equal(record_end(story), ERR_INVALID);
     assert_int_equal(story_rekey(story, "mount", world_key(REVOKED)), ERR_OK);
     assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_OK);

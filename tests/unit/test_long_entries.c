@@ -1,7 +1,7 @@
 /* What it shows: entries that could hold a replica's loop for long are split into steps, or take linear time.
  *
  * How: steps are counted. Processor time is compared with that of a plain entry of the same size, so that the limits
- * hold in every build. */
+ * hold in every build. With PACT_FULL_SIZE=1 the tests take the largest sizes; use an optimised build for that. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,15 +9,22 @@
 
 #include <cmocka.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "proto/base/number.h"
 #include "replica/zk/convert/convert_acl.h"
 #include "replica/zk/watch/events.h"
 #include "tests/support/state_client.h"
 #include "tests/support/timed.h"
 
 enum { OPS = 1000, ACL_ITEMS = 1000, NAME_BYTES = 32, MANY = 2 * LIMIT_CLOSE_NAMES };
+
+static int sized(int quick, int full)
+{
+    return getenv("PACT_FULL_SIZE") != NULL ? full : quick;
+}
 
 static double processor_ms(void)
 {
@@ -255,6 +262,199 @@ static void a_write_does_not_hash_the_holes_of_its_file(void **arg)
     assert_timed(sparse_ms < 20 * short_ms);
 }
 
+/* --- many locks --- */
+
+/* Returns the time of an unlock that grants all waiters. Their ranges are disjoint and in no order. */
+static double grant_waiters(struct story *story, uint64_t waiters, bool exclusive, bool one_owner)
+{
+    enum { STRIDE = 1021 };
+    struct op_lock lock = {.id = ROOT_ID, .space = LOCK_POSIX, .exclusive = true, .wait = true, .end = UINT64_MAX};
+    struct request unlock = {.kind = OP_UNLOCK, .unlock = {.id = ROOT_ID, .scope = UNLOCK_HANDLE}};
+    apply(story, &(struct request){.kind = OP_LOCK, .lock = lock}, ERR_OK);
+    lock.exclusive = exclusive;
+    lock.handle = 1;
+    double queue_ms = 0;
+    for (uint64_t i = 0; i < waiters; i++) {
+        lock.owner = one_owner ? 1 : i + 1;
+        lock.start = lock.end = 2 * (i * STRIDE % waiters);
+        queue_ms = apply(story, &(struct request){.kind = OP_LOCK, .lock = lock}, ERR_LOCK_WAITS);
+    }
+    const double unlock_ms = apply(story, &unlock, ERR_OK);
+    assert_int_equal(story->changes.count, 1 + waiters);
+    unlock.unlock.handle = 1;
+    print_message("%d waiters (%s, %s): the last one queued in %.1f ms, all granted in %.1f ms\n", (int)waiters,
+                  exclusive ? "exclusive" : "shared", one_owner ? "one owner" : "an owner each", queue_ms, unlock_ms);
+    assert_timed(queue_ms < 2 * unlock_ms);
+    apply(story, &unlock, ERR_OK);
+    return unlock_ms;
+}
+
+/* Shared locks of different owners need no search of the holders, so they are the measure. */
+static void waiters_for_disjoint_ranges_are_granted_quickly(void **arg)
+{
+    const uint64_t waiters = (uint64_t)sized(LIMIT_NODE_LOCKS / 2, LIMIT_NODE_LOCKS - 1);
+    const double shared_ms = grant_waiters(*arg, waiters, false, false);
+    const double exclusive_ms = grant_waiters(*arg, waiters, true, false);
+    const double one_owner_ms = grant_waiters(*arg, waiters, true, true);
+    assert_timed(exclusive_ms < 8 * shared_ms);
+    assert_timed(one_owner_ms < 8 * shared_ms);
+}
+
+/* --- many ACL lists --- */
+
+/* Makes znodes whose lists all differ. Only the last item of a list admits the client 10.0.0.1. */
+static void make_guarded(struct story *story, const char *prefix, int count, int items, bool networks)
+{
+    uint8_t acl[LIMIT_ACL_BYTES];
+    char name[NAME_BYTES];
+    size_t common = 0;
+    for (int i = 2; i < items; i++) {
+        snprintf(name, sizeof name, networks ? "9.%d.%d.0/24" : "u%d.%d", i % 100, i / 100);
+        if (common + 2 * NAME_BYTES < sizeof acl)
+            acl_add(acl, &common, ACL_ALL, bytes_of_text(networks ? "ip" : "sasl"), bytes_of_text(name));
+    }
+    story->session = 0;
+    for (int i = 0; i < count; i++) {
+        size_t len = common;
+        assert_true(acl_add(acl, &len, ACL_ALL, bytes_of_text("sasl"), bytes_of_text(numbered(name, "", i))));
+        assert_true(acl_add(acl, &len, ACL_ALL, bytes_of_text("ip"), bytes_of_text("10.0.0.0/8")));
+        const struct request create = client_create(numbered(name, prefix, i), "x", (struct bytes){acl, len});
+        apply(story, &create, ERR_OK);
+    }
+}
+
+/* Returns the time of a client's multi that checks each znode 8 times, in turn, and then deletes them all. */
+static double check_guarded(struct story *story, uint64_t client, const char *prefix, int count)
+{
+    static struct request ops[LIMIT_LARGE_MULTI];
+    static char names[LIMIT_LARGE_MULTI][NAME_BYTES];
+    const int checks = (int)number_min(8 * (uint64_t)count, LIMIT_LARGE_MULTI);
+    story->session = client;
+    for (int i = 0; i < checks; i++)
+        ops[i] = (struct request){.kind = OP_CHECK,
+                                  .check = {.at = story_at(numbered(names[i], prefix, i % count)), .version = 0}};
+    const double check_ms = apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, (size_t)checks}}, ERR_OK);
+    for (int i = 0; i < count; i++)
+        ops[i] = (struct request){.kind = OP_DELETE, .delete = {.at = story_at(names[i]), .version = 0}};
+    const double delete_ms = apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, (size_t)count}}, ERR_OK);
+    print_message("%d lists of %s: %d checks %.1f ms, deletions %.1f ms\n", count, prefix + strlen("d/"), checks,
+                  check_ms, delete_ms);
+    return check_ms;
+}
+
+static void distinct_long_acls_cost_a_multi_little(void **arg)
+{
+    struct story *story = *arg;
+    const int count = sized(256, 2048);
+    const uint64_t client = client_session(story, 2, "ip:10.0.0.1");
+    story->session = 0;
+    assert_int_equal(client_make(story, "d", NULL), ERR_OK);
+    make_guarded(story, "d/two", count, 2, false);
+    const double short_ms = check_guarded(story, client, "d/two", count);
+    make_guarded(story, "d/users", count, ACL_ITEMS, false);
+    const double users_ms = check_guarded(story, client, "d/users", count);
+    make_guarded(story, "d/networks", count, ACL_ITEMS, true);
+    const double networks_ms = check_guarded(story, client, "d/networks", count);
+    assert_timed(users_ms < 4 * short_ms && networks_ms < 4 * short_ms);
+}
+
+/* --- deep directories --- */
+
+enum { DEPTH = 2000, PATH_OPS = LIMIT_REQUEST_BYTES / (2 * DEPTH) };
+
+/* Makes a chain of directories that are all called "d", and returns the id of the last. */
+static uint64_t make_deep(struct story *story)
+{
+    uint64_t id = ROOT_ID;
+    for (int i = 0; i < DEPTH; i++, id = story->result.id) {
+        const struct op_create create = {.at = {id, {"d", 1}}, .kind = KIND_DIRECTORY, .mode = 0777};
+        apply(story, &(struct request){.kind = OP_CREATE, .create = create}, ERR_OK);
+    }
+    return id;
+}
+
+static double repeat(struct story *story, uint64_t session, struct request op, size_t count, int expected)
+{
+    static struct request ops[LIMIT_MULTI_OPS + 1];
+    for (size_t i = 0; i < count; i++)
+        ops[i] = op;
+    story->session = session;
+    return apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, count}}, expected);
+}
+
+static struct request create_in(struct where directory)
+{
+    return (struct request){.kind = OP_CREATE,
+                            .create = {.at = directory, .kind = KIND_FILE, .lifetime = {.sequential = true}}};
+}
+
+/* Opens a session whose key may write below "d". */
+static uint64_t open_team_session(struct story *story)
+{
+    static const uint8_t key[PRINCIPAL_KEY_BYTES] = "the key of a team";
+    const struct op_grant grant = {.name = {"team", 4}, .at = story_at("d"), .write = true, .key = {key, sizeof key}};
+    apply(story, &(struct request){.kind = OP_GRANT, .grant = grant}, ERR_OK);
+    const struct op_create_session open = {.nonce = {3}, .timeout_ms = 10000, .principal = story->result.zxid};
+    story->session = 0;
+    apply(story, &(struct request){.kind = OP_CREATE_SESSION, .create_session = open}, ERR_OK);
+    return story->result.id;
+}
+
+static void a_deep_directory_costs_a_multi_little(void **arg)
+{
+    static char path[2 * DEPTH];
+    struct story *story = *arg;
+    const uint64_t admin = story->session, client = client_session(story, 2, "ip:10.0.0.1");
+    story->session = admin;
+    story_version(story, STATE_VERSION_MULTI_LIMIT);
+    const struct request by_id = create_in((struct where){make_deep(story), {"", 0}});
+    const uint64_t team = open_team_session(story);
+    for (size_t i = 0; i < sizeof path; i++)
+        path[i] = i % 2 == 0 ? 'd' : '/';
+    const struct request by_path = create_in((struct where){ROOT_ID, {path, sizeof path}});
+    const double flat_ms = repeat(story, admin, create_in(story_at("")), LIMIT_MULTI_OPS, ERR_OK);
+    const double path_ms = repeat(story, client, by_path, PATH_OPS, ERR_OK);
+    const double admin_ms = repeat(story, admin, by_id, LIMIT_MULTI_OPS, ERR_OK);
+    const double team_ms = repeat(story, team, by_id, LIMIT_MULTI_OPS, ERR_OK);
+    repeat(story, team, by_id, LIMIT_MULTI_OPS + 1, ERR_TOO_BIG);
+    const struct op_check absent = {
+        .at = {by_id.create.at.id, {path, sizeof path - 1}}, .version = NO_VERSION_CHECK, .must_not_exist = true};
+    const double absent_ms = repeat(story, team, (struct request){.kind = OP_CHECK, .check = absent}, PATH_OPS, ERR_OK);
+    assert_int_equal(state_nodes(story->state), 1 + DEPTH + PATH_OPS + 3 * LIMIT_MULTI_OPS);
+    print_message("%u creates: flat %.1f ms, at depth %d %.1f ms, with a granted key %.1f ms\n", LIMIT_MULTI_OPS,
+                  flat_ms, DEPTH, admin_ms, team_ms);
+    print_message("%d paths of that depth: creates %.1f ms, checks of absent ones %.1f ms\n", PATH_OPS, path_ms,
+                  absent_ms);
+    assert_timed(admin_ms < 10 * flat_ms && team_ms < 10 * flat_ms);
+    assert_timed(path_ms < 20 * flat_ms && absent_ms < 20 * flat_ms);
+}
+
+/* --- the search for expired znodes --- */
+
+static double search_expired(struct story *story, int64_t now_ns, size_t expected)
+{
+    struct op_delete found = {0};
+    size_t count = 0;
+    const double from_ms = processor_ms();
+    while (state_next_due(story->state, now_ns, found.at.id, &found))
+        count++;
+    assert_int_equal(count, expected);
+    return processor_ms() - from_ms;
+}
+
+static void the_search_visits_only_what_expires(void **arg)
+{
+    const int64_t second_ns = 1000000000;
+    const int count = sized(20 * OPS, 200 * OPS);
+    struct story *story = *arg;
+    make_files(story, "late", count, (struct lifetime){.ttl_ms = 60000});
+    make_files(story, "soon", 10, (struct lifetime){.ttl_ms = 1000});
+    const double few_ms = search_expired(story, state_stamp_ns(story->state) + second_ns, 10);
+    const double all_ms = search_expired(story, state_stamp_ns(story->state) + 60 * second_ns, (size_t)count + 10);
+    print_message("%d znodes with a TTL: 10 expired ones are found in %.3f ms\n", count, few_ms);
+    assert_timed(few_ms < all_ms / 50);
+}
+
 #define STORY_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -267,6 +467,10 @@ int main(void)
         STORY_TEST(a_long_acl_costs_a_multi_little),
         STORY_TEST(old_znodes_with_a_ttl_come_back_quickly),
         STORY_TEST(a_write_does_not_hash_the_holes_of_its_file),
+        STORY_TEST(waiters_for_disjoint_ranges_are_granted_quickly),
+        STORY_TEST(distinct_long_acls_cost_a_multi_little),
+        STORY_TEST(a_deep_directory_costs_a_multi_little),
+        STORY_TEST(the_search_visits_only_what_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -362,19 +362,23 @@ static void test_ephemerals_of_one_session_are_shown(void **arg)
 
 static const int64_t MS = 1000000; /* ns */
 
-/* The names of what is due, in order; deletes them as the leader would if `carry_out`. */
+/* The names of what is due, in the order of their ids; deletes them as the leader would if `carry_out`. */
 static const char *due(struct story *story, int64_t now_ns, bool carry_out)
 {
+    enum { IDS = 64 };
     static char names[512];
+    char found[IDS][16] = {{0}};
     names[0] = '\0';
     struct request request = {.kind = OP_DELETE};
     for (uint64_t after = 0; state_next_due(story->state, now_ns, after, &request.delete);) {
         after = request.delete.at.id;
-        strcat(names, names[0] == '\0' ? "" : " ");
-        strcat(names, node_name(state_node(story->state, after)).at);
+        assert_true(after < IDS && found[after][0] == '\0');
+        snprintf(found[after], sizeof *found, "%s", (const char *)node_name(state_node(story->state, after)).at);
         if (carry_out)
             assert_int_equal(story_apply(story, request), ERR_OK);
     }
+    for (size_t id = 0; id < IDS; id++)
+        strcat(strcat(names, names[0] != '\0' && found[id][0] != '\0' ? " " : ""), found[id]);
     return names;
 }
 
@@ -437,9 +441,9 @@ static void test_a_deletion_never_hits_what_has_changed(void **arg)
     story_make_as(story, "c", KIND_DIRECTORY, (struct lifetime){.container = true});
     story_make(story, "c/x", KIND_FILE);
     story_delete(story, "c/x");
-    assert_true(state_next_due(story->state, INT64_MAX, 0, &used.delete));
-    assert_true(state_next_due(story->state, INT64_MAX, used.delete.at.id, &left.delete));
-    assert_false(state_next_due(story->state, INT64_MAX, left.delete.at.id, &(struct op_delete){0}));
+    assert_true(state_next_due(story->state, INT64_MAX, 0, &left.delete));
+    assert_true(state_next_due(story->state, INT64_MAX, left.delete.at.id, &used.delete));
+    assert_false(state_next_due(story->state, INT64_MAX, used.delete.at.id, &(struct op_delete){0}));
     story_write(story, "f", "still needed");
     story_make(story, "c/y", KIND_FILE);
     story_delete(story, "c/y");

@@ -27,9 +27,17 @@ static bool is_plain_client(const struct actor *actor)
  */
 static bool others_may_reach(const struct actor *actor, const struct node *directory)
 {
+    struct ancestry *ancestry = actor->ancestry;
     for (; directory != NULL; directory = directory->parent) {
-        const bool by_mode = node_acl(directory).len == 0 || (actor->name_rights && directory->parent == NULL);
-        if ((directory->attr.mode & OTHERS_SEARCH) == 0 && by_mode)
+        if (ancestry != NULL && directory == ancestry->pivot) {
+            if (!ancestry->others.known)
+                ancestry->others.reach =
+                    others_may_reach(&(struct actor){.name_rights = actor->name_rights}, directory);
+            ancestry->others.known = true;
+            return ancestry->others.reach;
+        }
+        if ((directory->attr.mode & OTHERS_SEARCH) == 0 &&
+            (node_acl(directory).len == 0 || (actor->name_rights && directory->parent == NULL)))
             return false;
     }
     return true;
@@ -104,14 +112,14 @@ struct actor access_actor(const struct state *state, const struct session *sessi
 
 bool access_authorize(const struct actor *actor, const struct node *node, unsigned perms)
 {
-    if (actor->limits != NULL && !grant_allows(actor->limits, node, perms))
+    if (actor->limits != NULL && !grant_allows(actor->limits, node, perms, actor->ancestry))
         return false;
     return !is_plain_client(actor) || client_may(actor, node, perms);
 }
 
 bool access_authorize_name(const struct actor *actor, const struct node *name)
 {
-    if (actor->limits != NULL && !grant_reaches_name(actor->limits, name))
+    if (actor->limits != NULL && !grant_reaches_name(actor->limits, name, actor->ancestry))
         return false;
     return node_target(name)->attr.links == 0 || !is_plain_client(actor) || is_clients_name(name) ||
            others_may_reach(actor, name->parent);
@@ -158,7 +166,7 @@ bool access_enters(const struct state *state, const struct node *directory, uint
 bool access_reaches(const struct state *state, const struct node *node, uint64_t session)
 {
     const struct actor actor = actor_of(state, session);
-    return actor.limits == NULL || grant_reaches_name(actor.limits, node);
+    return actor.limits == NULL || grant_reaches_name(actor.limits, node, NULL);
 }
 
 bool principal_may(const struct state *state, uint64_t principal, const struct node *node, unsigned perms)
@@ -175,7 +183,7 @@ bool principal_may_read(const struct state *state, uint64_t principal, const str
 bool principal_reaches_name(const struct state *state, uint64_t principal, const struct node *name)
 {
     const struct principal_info *limits = limits_of(state, principal);
-    return limits == NULL || grant_reaches_name(limits, name);
+    return limits == NULL || grant_reaches_name(limits, name, NULL);
 }
 
 const struct node *principal_first_name(const struct state *state, uint64_t principal, const struct node *node)
@@ -220,7 +228,7 @@ const struct node *principal_next_grant(const struct state *state, uint64_t prin
 const struct node *principal_grant(const struct state *state, uint64_t principal, const struct node *node, bool write)
 {
     const struct principal_info *limits = limits_of(state, principal);
-    return limits == NULL ? state->root : grant_above(limits, node, write);
+    return limits == NULL ? state->root : grant_above(limits, node, write, NULL);
 }
 
 bool principal_may_all(const struct state *state, uint64_t principal)
@@ -252,7 +260,7 @@ bool change_allows(const struct state *state, const struct change *change, uint6
     const struct session *client = actor.client;
     const struct lost_access *access = change->access;
     const struct node *parent = tree_node(state, change->parent);
-    if (actor.limits != NULL && (parent == NULL || !grant_reaches(actor.limits, parent, false)))
+    if (actor.limits != NULL && (parent == NULL || !grant_reaches(actor.limits, parent, false, NULL)))
         return false;
     if (client == NULL || access == NULL || ids_are_super(client->ids))
         return client == NULL || access != NULL;

@@ -51,42 +51,50 @@ static bool is_granted(const struct principal_info *who, uint64_t id, bool write
  * Returns the nearest granted directory at or above a name. Returns NULL if there is none, or if the principal may not
  * search a directory between the two.
  */
-static const struct node *find_grant(const struct principal_info *who, const struct node *name, bool write)
+static const struct node *find_grant(const struct principal_info *who, const struct node *name, bool write,
+                                     struct ancestry *ancestry)
 {
     for (const struct node *at = name; at != NULL; at = at->parent) {
         if (at != name && (mode_for(who, at) & MODE_SEARCH) == 0)
             return NULL;
         if (is_granted(who, at->id, write))
             return at;
+        if (ancestry == NULL || at != ancestry->pivot)
+            continue;
+        if (!ancestry->grants[write].known)
+            ancestry->grants[write].above = find_grant(who, at, write, NULL);
+        ancestry->grants[write].known = true;
+        return ancestry->grants[write].above;
     }
     return NULL;
 }
 
-const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write)
+const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write,
+                               struct ancestry *ancestry)
 {
     const struct node *grant = NULL;
     for (const struct node *name = node_target(node); name != NULL && grant == NULL; name = node_next_name(name))
-        grant = find_grant(who, name, write);
+        grant = find_grant(who, name, write, ancestry);
     return grant;
 }
 
-bool grant_reaches(const struct principal_info *who, const struct node *node, bool write)
+bool grant_reaches(const struct principal_info *who, const struct node *node, bool write, struct ancestry *ancestry)
 {
-    return grant_above(who, node, write) != NULL;
+    return grant_above(who, node, write, ancestry) != NULL;
 }
 
-bool grant_reaches_name(const struct principal_info *who, const struct node *name)
+bool grant_reaches_name(const struct principal_info *who, const struct node *name, struct ancestry *ancestry)
 {
-    return find_grant(who, name, false) != NULL;
+    return find_grant(who, name, false, ancestry) != NULL;
 }
 
-bool grant_allows(const struct principal_info *who, const struct node *name, unsigned perms)
+bool grant_allows(const struct principal_info *who, const struct node *name, unsigned perms, struct ancestry *ancestry)
 {
     const struct node *node = node_target(name);
     perms &= perms_by_mode(who, node);
-    if ((perms & ACL_READ) != 0 && grant_reaches(who, node, false))
+    if ((perms & ACL_READ) != 0 && grant_reaches(who, node, false, ancestry))
         return true;
-    return (perms & ~(unsigned)ACL_READ) != 0 && grant_reaches(who, node, true);
+    return (perms & ~(unsigned)ACL_READ) != 0 && grant_reaches(who, node, true, ancestry);
 }
 
 bool grant_is_whole(const struct principal_info *who)

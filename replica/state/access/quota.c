@@ -6,8 +6,17 @@ static bool over(uint64_t used, uint64_t own, int64_t growth, uint64_t max)
     return max != 0 && used - own + (uint64_t)growth > max;
 }
 
-int quota_check(const struct node *directory, const struct node *stop, int64_t bytes, int64_t nodes)
+int quota_check(struct state *state, const struct node *directory, const struct node *stop, int64_t bytes,
+                int64_t nodes)
 {
+    if (directory == stop)
+        return ERR_OK;
+    const struct node *pivot = ancestry_pivot(state, stop == NULL ? directory : NULL);
+    if (pivot != NULL) {
+        if ((bytes > 0 && bytes > state->ancestry.room_bytes) || (nodes > 0 && nodes > state->ancestry.room_nodes))
+            return ERR_QUOTA;
+        stop = pivot->parent;
+    }
     for (const struct node *node = directory; node != stop; node = node->parent) {
         const struct directory *above = node_directory(node);
         if ((bytes > 0 && over(above->subtree_bytes, data_size(node->attr.data), bytes, above->attr.max_bytes)) ||

@@ -13,6 +13,7 @@ void apply_changed(struct apply *apply, struct node *node)
         node->attr.change_zxid = apply->state->zxid;
         node = node_target(node);
     }
+    ancestry_before_change(apply->state, node);
     journal_touch(apply->state, node);
     node->attr.change_zxid = apply->state->zxid;
     node->attr.ctime_ns = apply->now_ns;
@@ -72,7 +73,7 @@ static bool is_in_reach(const struct apply *apply, const struct node *node, stru
     const struct actor *actor = &apply->actor;
     if (actor->name_rights && at.path.len > 0)
         return access_authorize_name(actor, node);
-    return actor->limits == NULL || grant_reaches(actor->limits, node, false);
+    return actor->limits == NULL || grant_reaches(actor->limits, node, false, actor->ancestry);
 }
 
 /* Of a path that leads nowhere, whether the last znode on it is within reach: else nobody may know that it does. */
@@ -84,7 +85,9 @@ static bool may_know(const struct apply *apply, struct where at)
 
 struct node *apply_find(struct apply *apply, struct where at, int *code)
 {
-    struct node *node = tree_find(apply->state, at, code);
+    struct node *node = ancestry_find(apply->state, at, code);
+    if (node != NULL && (apply->actor.limits != NULL || apply->client != NULL))
+        ancestry_pivot(apply->state, node->parent); /* The checks of rights end at the pivot. */
     if (!(node != NULL ? is_in_reach(apply, node, at) : may_know(apply, at))) {
         *code = ERR_ACCESS;
         return NULL;
@@ -165,6 +168,7 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
         return;
     }
     apply.actor = access_actor(state, session, session->info.principal);
+    apply.actor.ancestry = &state->ancestry;
     apply.client = apply.actor.client;
     apply.reshapes = apply.client != NULL;
     carry_out(&apply);

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "replica/state/apply/inherit.h"
 
 /* Puts the counter's ten digits into the name. False at the counter's end. */
@@ -22,16 +23,25 @@ static struct bytes place_name(const struct place *place)
     return (struct bytes){place->name, place->name_len};
 }
 
+/* ZooKeeper numbers a sequential name by the count of all children that were ever created. cversion counts creations
+ * and deletions, so the count follows from it. The root of an imported tree is one short, as ZooKeeper's own is. */
+static uint64_t first_number(const struct apply *apply, const struct directory *parent)
+{
+    if (apply->client == NULL || apply->state->version < STATE_VERSION_CLIENT_SEQUENCE)
+        return parent->attr.sequence;
+    return number_max(parent->attr.sequence, (uint32_t)(parent->attr.cversion + parent->children + 1) / 2);
+}
+
 /* The next number whose name is free: a name that someone made by hand would else block the counter for good. Each
  * such name is passed once, as the counter then is beyond it. */
-static int find_number(const struct state *state, struct bytes last, size_t at, struct place *place)
+static int find_number(const struct apply *apply, struct bytes last, size_t at, struct place *place)
 {
     place->sequential = true;
-    place->sequence = node_directory(place->parent)->attr.sequence;
+    place->sequence = first_number(apply, node_directory(place->parent));
     do {
         if (!number_name(place, last, at))
             return ERR_SEQUENCE_END;
-    } while (tree_child(state, place->parent, place_name(place)) != NULL);
+    } while (tree_child(apply->state, place->parent, place_name(place)) != NULL);
     place->existing = NULL;
     return ERR_OK;
 }
@@ -64,7 +74,7 @@ int apply_find_place(struct apply *apply, struct where at, const struct lifetime
     if (code != ERR_OK)
         return code;
     if (lifetime->sequential)
-        return find_number(apply->state, last, lifetime->sequence_at, place);
+        return find_number(apply, last, lifetime->sequence_at, place);
     memcpy(place->name, last.at, last.len);
     place->name_len = last.len;
     place->existing = tree_child(apply->state, place->parent, last);
@@ -111,11 +121,11 @@ static int may_create(struct apply *apply, const struct op_create *op, const str
         return ERR_EPHEMERAL_PARENT;
     if ((op->unborn || op->lifetime.ephemeral) && apply->entry->session == 0)
         return ERR_NO_SESSION;
-    if (tree_depth(parent) + 1 > LIMIT_DEPTH)
+    if (ancestry_depth(apply->state, parent) + 1 > LIMIT_DEPTH)
         return ERR_NAME_TOO_LONG;
     if (apply->state->next_id > LIMIT_NODE_ID)
         return ERR_NO_SPACE;
-    return quota_check(parent, NULL, (int64_t)op->data.len, 1);
+    return quota_check(apply->state, parent, NULL, (int64_t)op->data.len, 1);
 }
 
 static struct node *make(struct apply *apply, const struct op_create *op, enum node_kind kind)

@@ -26,7 +26,7 @@ static struct node *find_owned(const struct apply *apply, struct where at)
     int code;
     const uint64_t session = apply->entry->session;
     const bool may_own = apply->actor.name_rights && session_find(apply->state, session)->info.ephemerals > 0;
-    struct node *name = may_own ? tree_find(apply->state, at, &code) : NULL;
+    struct node *name = may_own ? ancestry_find(apply->state, at, &code) : NULL;
     const struct more *more = name == NULL ? NULL : node_target(name)->more;
     return more != NULL && (more->attr.ephemeral_owner == session || more->attr.unborn_of == session) ? name : NULL;
 }

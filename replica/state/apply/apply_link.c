@@ -71,13 +71,13 @@ static int may_link(struct apply *apply, const struct node *node, const struct p
         return ERR_EXISTS;
     if (place->parent->more->attr.ephemeral_owner != 0)
         return ERR_EPHEMERAL_PARENT;
-    if (tree_depth(place->parent) + 1 > LIMIT_DEPTH)
+    if (ancestry_depth(apply->state, place->parent) + 1 > LIMIT_DEPTH)
         return ERR_NAME_TOO_LONG;
     if (node->attr.links + 1u >= LIMIT_FILE_NAMES)
         return ERR_TOO_MANY_NAMES;
     if (apply->state->next_id > LIMIT_NODE_ID)
         return ERR_NO_SPACE;
-    return quota_check(place->parent, NULL, 0, 1);
+    return quota_check(apply->state, place->parent, NULL, 0, 1);
 }
 
 /* Records a new hard link as a change. to_parent and to_name give the oldest name of the znode. */

@@ -5,6 +5,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/access/share.h"
+#include "replica/state/apply/lock_cover.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/lock.h"
 
@@ -82,30 +83,33 @@ static void merge(struct state *state, struct lock *lock)
 /* --- granting --- */
 
 /* Makes a lock, not in the table, a holder. */
-static void take(struct apply *apply, struct lock *lock)
+static void take(struct apply *apply, struct lock *lock, struct lock_cover *cover)
 {
-    clear_range(apply->state, lock->locked, lock);
-    merge(apply->state, lock);
+    if (!lock_cover_isolates(cover, lock)) {
+        clear_range(apply->state, lock->locked, lock);
+        merge(apply->state, lock);
+    }
     lock->granted_zxid = apply->state->zxid;
     lock->since_ns = apply->now_ns;
     lock_enter(apply->state, lock);
+    lock_cover_note(cover, lock);
 }
 
 /* One round through the queue. True: somebody was granted; a lock that took the place of a stronger one may let others
  * in that came earlier. */
-static bool grant_round(struct apply *apply, struct locked *locked)
+static bool grant_round(struct apply *apply, struct locked *locked, struct lock_cover *cover)
 {
     bool any = false;
     struct lock_reach reach = {0};
     for (struct lock *lock = lock_first(&locked->waiters), *next; lock != NULL; lock = next) {
         next = lock_next(&locked->waiters, lock);
-        if (lock_waits(apply->state, lock, &reach) || (STATE_BUG(LAST_FIRST) && next != NULL))
+        if (lock_waits(apply->state, lock, &reach, cover) || (STATE_BUG(LAST_FIRST) && next != NULL))
             continue;
         lock_reach_forget(&reach);
         lock_leave(apply->state, lock);
         if (STATE_BUG(GRANTED_TWICE) && lock->handle != 0)
             plant_wait_again(apply->state, part_of(lock, lock->start, lock->end));
-        take(apply, lock);
+        take(apply, lock, cover);
         note(apply, locked, lock);
         any = true;
     }
@@ -116,9 +120,11 @@ static bool grant_round(struct apply *apply, struct locked *locked)
 /* The locks of a znode have changed: tells, grants what waits no more for anybody, and ends what is empty. */
 static void settle(struct apply *apply, struct locked *locked)
 {
+    struct lock_cover cover = {0};
     note(apply, locked, NULL);
-    while (grant_round(apply, locked))
+    while (grant_round(apply, locked, &cover))
         ;
+    lock_cover_free(&cover);
     locked_trim(apply->state, locked);
 }
 
@@ -126,8 +132,9 @@ static void settle(struct apply *apply, struct locked *locked)
 static bool grantable(const struct apply *apply, const struct locked *locked)
 {
     struct lock_reach reach = {0};
+    const struct lock_cover no_cover = {0};
     struct lock *lock = lock_first(&locked->waiters);
-    while (lock != NULL && lock_waits(apply->state, lock, &reach))
+    while (lock != NULL && lock_waits(apply->state, lock, &reach, &no_cover))
         lock = lock_next(&locked->waiters, lock);
     lock_reach_forget(&reach);
     return lock != NULL;
@@ -188,7 +195,9 @@ static int join_queue(struct apply *apply, const struct op_lock *op)
 static int hold(struct apply *apply, const struct op_lock *op)
 {
     struct lock *lock = lock_made(apply, op);
-    take(apply, lock);
+    struct lock_cover cover = {0};
+    take(apply, lock, &cover);
+    lock_cover_free(&cover);
     settle(apply, lock->locked);
     return ERR_OK;
 }
@@ -207,7 +216,7 @@ static int target_ok(const struct apply *apply, uint64_t id, bool exclusive)
         return ERR_NO_SESSION;
     if (node == NULL)
         return was_deleted(apply->state, id) ? ERR_OK : ERR_NO_NODE;
-    if (apply->actor.limits != NULL && !grant_reaches(apply->actor.limits, node, exclusive))
+    if (apply->actor.limits != NULL && !grant_reaches(apply->actor.limits, node, exclusive, NULL))
         return ERR_ACCESS;
     return node->attr.kind == KIND_SYMLINK ? ERR_INVALID : ERR_OK;
 }

@@ -16,14 +16,18 @@ static struct load load_of(const struct node *node)
 }
 
 /* Whether `into` can take `gain` in place of `loss`, which comes from a directory below `common`. */
-static int fits(const struct node *into, const struct node *common, const struct node *gain, const struct node *loss)
+static int fits(struct state *state, const struct node *into, const struct node *common, const struct node *gain,
+                const struct node *loss)
 {
+    ancestry_before_change(state, gain);
+    if (loss != NULL)
+        ancestry_before_change(state, loss);
     struct load more = load_of(gain), less = load_of(loss);
     if (into->more->attr.ephemeral_owner != 0)
         return ERR_EPHEMERAL_PARENT;
-    if (tree_depth(into) + 1 + tree_reach(gain) > LIMIT_DEPTH)
+    if (ancestry_depth(state, into) + 1 + tree_reach(gain) > LIMIT_DEPTH)
         return ERR_NAME_TOO_LONG;
-    return quota_check(into, common, more.bytes - less.bytes, more.nodes - less.nodes);
+    return quota_check(state, into, common, more.bytes - less.bytes, more.nodes - less.nodes);
 }
 
 /* Completes a CHANGE_RENAME once the znode is where it goes. */
@@ -88,14 +92,14 @@ static int may_move(struct apply *apply, const struct node *node, const struct o
     bool onto_itself = same_znode(node, place->existing);
     if (place->existing != NULL && op->flag == RENAME_NO_REPLACE)
         return ERR_EXISTS;
-    if (tree_within(place->parent, node))
+    if (node_is_directory(node) && tree_within(place->parent, node))
         return ERR_INVALID; /* into itself */
     int code = place->existing == NULL || onto_itself ? ERR_OK : may_replace(node, place->existing);
     if (code == ERR_OK)
         code = lifetime_check(&op->lifetime, node_target(node), apply->entry->session);
     if (code != ERR_OK || onto_itself)
         return code;
-    return fits(place->parent, tree_common(node->parent, place->parent), node, place->existing);
+    return fits(apply->state, place->parent, tree_common(node->parent, place->parent), node, place->existing);
 }
 
 static bool sets_lifetime(const struct lifetime *lifetime)
@@ -156,15 +160,15 @@ static struct place place_of_name(const struct node *node)
     return place;
 }
 
-static int may_swap(const struct node *a, const struct node *b)
+static int may_swap(struct state *state, const struct node *a, const struct node *b)
 {
     if (a->parent == NULL || b->parent == NULL)
         return ERR_BUSY;
     if (tree_within(a, b) || tree_within(b, a))
         return ERR_INVALID;
     const struct node *common = tree_common(a->parent, b->parent);
-    int code = fits(b->parent, common, a, b);
-    return code == ERR_OK ? fits(a->parent, common, b, a) : code;
+    int code = fits(state, b->parent, common, a, b);
+    return code == ERR_OK ? fits(state, a->parent, common, b, a) : code;
 }
 
 /* Each directory loses a name and gets one. */
@@ -189,7 +193,7 @@ static int rename_swap(struct apply *apply, struct node *a, const struct op_rena
     apply->result->id = node_target(a)->id;
     if (same_znode(a, b))
         return ERR_OK;
-    code = may_swap(a, b);
+    code = may_swap(apply->state, a, b);
     if (code != ERR_OK)
         return code;
     struct place place_a = place_of_name(a), place_b = place_of_name(b);

@@ -99,6 +99,18 @@ static bool join_ids(uint8_t to[LIMIT_IDS_BYTES], size_t *len, struct bytes more
     return true;
 }
 
+/* A session with ephemerals stays with its principal, because the ephemerals could lie outside the other's grants. */
+static int may_change_principal(const struct state *state, const struct session *session, uint64_t principal)
+{
+    struct session_info info = session->info;
+    info.principal = principal;
+    if (principal <= PRINCIPAL_REPLICA || principal_find(state, principal) == NULL || session->info.ephemerals > 0)
+        return ERR_ACCESS;
+    const struct account *account = session_account(state, &info);
+    const uint64_t own = account == NULL ? 0 : account->sessions;
+    return share_allows(SHARE_LIMITED, own, state->sessions_by_id.count - 1, LIMIT_SESSIONS) ? ERR_OK : ERR_TOO_MANY;
+}
+
 int apply_add_id(struct apply *apply, const struct op_add_id *op)
 {
     struct session *session = session_find(apply->state, apply->entry->session);
@@ -107,7 +119,13 @@ int apply_add_id(struct apply *apply, const struct op_add_id *op)
     memcpy(ids, session->ids->bytes, len);
     if (!join_ids(ids, &len, op->ids))
         return ERR_TOO_BIG;
+    const bool moves = op->principal != 0 && op->principal != session->info.principal;
+    const int code = moves ? may_change_principal(apply->state, session, op->principal) : ERR_OK;
+    if (code != ERR_OK)
+        return code;
     session_before_change(apply->state, session);
+    if (moves)
+        session_set_principal(apply->state, session, op->principal);
     blob_unref(session->ids);
     session->ids = ids_blob_new((struct bytes){ids, len});
     session_after_change(apply->state, session);

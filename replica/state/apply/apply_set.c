@@ -70,7 +70,7 @@ static struct node *suit_data(struct apply *apply, struct node *node, const stru
 static int replace_data(struct apply *apply, struct node *node, struct data *data, bool dropped)
 {
     int64_t growth = (int64_t)data_size(data) - (int64_t)data_size(node->attr.data);
-    int code = quota_check(node->parent, NULL, growth, 0);
+    int code = quota_check(apply->state, node->parent, NULL, growth, 0);
     if (code == ERR_OK) {
         node = suit_data(apply, node, data);
         code = node == NULL ? ERR_NO_SPACE : ERR_OK;
@@ -235,8 +235,9 @@ int apply_set_quota(struct apply *apply, const struct op_set_quota *op)
     if (code != ERR_OK)
         return code;
     if (apply->actor.limits != NULL &&
-        (node->parent == NULL || !grant_reaches(apply->actor.limits, node->parent, true)))
+        (node->parent == NULL || !grant_reaches(apply->actor.limits, node->parent, true, NULL)))
         return ERR_ACCESS; /* it is what others allow whoever was granted this directory */
+    ancestry_flush(apply->state);
     if (apply->state->version >= STATE_VERSION_LOCKS && quota_below_use(node, op))
         return ERR_QUOTA;
     apply_changed(apply, node);

@@ -30,7 +30,8 @@ static void inherit_lifetime(struct apply *apply, struct node *file, const struc
     struct more_attr *more = &node_need_more(file)->attr;
     more->ephemeral_owner = inheritance->ephemeral_owner;
     more->ttl_ms = inheritance->ttl_ms;
-    more->ttl_from_ns = inheritance->ttl_ms > 0 ? apply->now_ns : 0;
+    const bool by_stamp = apply->state->version >= STATE_VERSION_INHERITED_TTL;
+    more->ttl_from_ns = inheritance->ttl_ms == 0 ? 0 : by_stamp ? apply->state->stamp_ns : apply->now_ns;
     lifetime_index(apply->state, file);
 }
 

@@ -5,8 +5,21 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/lock_cover.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/lock.h"
+
+struct lock_list {
+    const struct lock **at;
+    size_t count;
+};
+
+/* The holders or the waiters of one znode that can still lead a search somewhere, in their order. Locks of owners that
+ * were reached drop out, so a search through a long queue does not read the whole queue for each waiter. */
+struct candidates {
+    struct branch by_list;
+    struct lock_list others, targets; /* `targets` has the locks of the search's target. */
+};
 
 struct search {
     const struct state *state;
@@ -17,6 +30,7 @@ struct search {
     bool *reached;                     /* by lock_owner.at */
     const struct lock_owner **pending; /* reached, what they wait for has not been looked at */
     size_t pending_count;
+    struct treap candidates; /* by twice the znode's id, plus 1 for the waiters */
 };
 
 static void search_begin(struct search *search, const struct state *state, const struct lock_owner *target)
@@ -29,6 +43,13 @@ static void search_begin(struct search *search, const struct state *state, const
 
 static void search_end(struct search *search)
 {
+    for (struct branch *branch; (branch = search->candidates.top) != NULL;) {
+        struct candidates *candidates = CONTAINER_OF(branch, struct candidates, by_list);
+        treap_remove(&search->candidates, branch);
+        free((void *)candidates->others.at);
+        free((void *)candidates->targets.at);
+        free(candidates);
+    }
     free(search->reached);
     free((void *)search->pending);
 }
@@ -65,38 +86,68 @@ static struct lock *first_holder(const struct locked *locked, const struct lock 
     return lock->exclusive || locked->exclusive > 0 ? lock_first(&locked->holders) : NULL;
 }
 
-/* Goes on from the holders that conflict with a lock. True: the target is one of them. */
-static bool follow_holders(struct search *search, const struct lock *lock)
+static struct candidates *candidates_of(struct search *search, const struct locked *locked, bool waiters)
 {
-    const struct locked *locked = lock->locked;
-    for (const struct lock *other = first_holder(locked, lock); other != NULL;
-         other = lock_next(&locked->holders, other)) {
-        if (!lock_conflicts(other, lock))
-            continue;
-        if (other->whose == search->target)
-            return true;
-        reach_owner(search, other->whose);
+    const uint64_t key = 2 * locked->by_id.key + waiters;
+    const struct hook *list = waiters ? &locked->waiters : &locked->holders;
+    struct branch *known = treap_find(&search->candidates, key);
+    if (known != NULL)
+        return CONTAINER_OF(known, struct candidates, by_list);
+    struct candidates *candidates = mem_new(sizeof *candidates);
+    candidates->by_list.key = key;
+    candidates->others.at = mem_alloc((locked->count + 1) * sizeof(struct lock *));
+    candidates->targets.at = mem_alloc((locked->count + 1) * sizeof(struct lock *));
+    for (const struct lock *lock = lock_first(list); lock != NULL; lock = lock_next(list, lock)) {
+        struct lock_list *to = lock->whose == search->target ? &candidates->targets : &candidates->others;
+        to->at[to->count++] = lock;
     }
+    treap_insert(&search->candidates, &candidates->by_list);
+    return candidates;
+}
+
+/* Returns whether a lock has to wait for another. An earlier waiter is overtaken if it waits only for what the owner
+ * `overtaker` holds (lock_blocker). `overtaker` may be NULL. */
+static bool is_behind(const struct search *search, const struct lock *lock, const struct lock *other,
+                      const struct lock_owner *overtaker)
+{
+    if (!lock_conflicts(other, lock))
+        return false;
+    return other->granted_zxid != 0 ||
+           (lock_before(other, lock) &&
+            !(overtaker != NULL && holds_here(overtaker, lock->locked, other) && waits_once(search, other->whose)));
+}
+
+/* Reaches the owners of the candidates that a lock has to wait for. Returns true if the target is one of them. */
+static bool follow(struct search *search, const struct lock *lock, struct candidates *candidates,
+                   const struct lock_owner *overtaker)
+{
+    struct lock_list *others = &candidates->others;
+    size_t kept = 0;
+    for (size_t i = 0; i < candidates->targets.count && lock->whose != search->target; i++)
+        if (is_behind(search, lock, candidates->targets.at[i], overtaker))
+            return true;
+    for (size_t i = 0; i < others->count; i++) {
+        const struct lock *other = others->at[i];
+        if (is_behind(search, lock, other, overtaker))
+            reach_owner(search, other->whose);
+        if (!search->reached[other->whose->at])
+            others->at[kept++] = other;
+    }
+    others->count = kept;
     return false;
 }
 
-/* The same of those that wait and were there before a lock of `owner`. One that waits for what that owner holds, and
- * for nothing else, is overtaken (lock_blocker). */
+static bool follow_holders(struct search *search, const struct lock *lock)
+{
+    return first_holder(lock->locked, lock) != NULL &&
+           follow(search, lock, candidates_of(search, lock->locked, false), NULL);
+}
+
 static bool follow_waiters(struct search *search, const struct lock *lock, const struct lock_owner *owner)
 {
-    const struct locked *locked = lock->locked;
-    bool overtakes =
-        search->state->version >= STATE_VERSION_DEADLOCKS && !search->whole && holds_here(owner, locked, NULL);
-    for (const struct lock *other = lock_first(&locked->waiters); other != NULL && other != lock;
-         other = lock_next(&locked->waiters, other)) {
-        if (!lock_conflicts(other, lock) ||
-            (overtakes && holds_here(owner, locked, other) && waits_once(search, other->whose)))
-            continue;
-        if (other->whose == search->target)
-            return true;
-        reach_owner(search, other->whose);
-    }
-    return false;
+    const bool overtakes =
+        search->state->version >= STATE_VERSION_DEADLOCKS && !search->whole && holds_here(owner, lock->locked, NULL);
+    return follow(search, lock, candidates_of(search, lock->locked, true), overtakes ? owner : NULL);
 }
 
 static bool search_run(struct search *search)
@@ -142,8 +193,9 @@ static void search_all(const struct state *state, const struct lock_owner *from,
     search_begin(&search, state, NULL);
     reach_owner(&search, from);
     search_run(&search);
-    free((void *)search.pending);
     *reach = (struct lock_reach){from, search.reached};
+    search.reached = NULL;
+    search_end(&search);
 }
 
 /* Whether one owner waits for another. Many ask in a row whether the same one waits for them: the readers behind a
@@ -198,11 +250,12 @@ const struct lock *lock_blocker(const struct state *state, const struct lock *lo
     return other;
 }
 
-bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach)
+bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach,
+                const struct lock_cover *cover)
 {
     if (!hook_alone(&waiter->kept))
         return true;
-    struct lock *holder = blocking_holder(waiter->locked, waiter);
+    struct lock *holder = lock_cover_admits(cover, waiter) ? NULL : blocking_holder(waiter->locked, waiter);
     if (holder == NULL)
         return blocking_waiter(state, waiter, reach) != NULL;
     hook_insert(&waiter->kept, &holder->kept);

@@ -20,9 +20,10 @@ int host_check(struct bytes host)
     return host.len > LIMIT_HOST_BYTES || has_nul(host) ? ERR_INVALID : ERR_OK;
 }
 
-int timeout_check(uint32_t timeout_ms)
+int timeout_check(uint32_t timeout_ms, bool client)
 {
-    bool within = timeout_ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && timeout_ms <= LIMIT_SESSION_TIMEOUT_MAX_MS;
+    const uint32_t max_ms = client ? LIMIT_CLIENT_TIMEOUT_MAX_MS : LIMIT_SESSION_TIMEOUT_MAX_MS;
+    bool within = timeout_ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && timeout_ms <= max_ms;
     return within ? ERR_OK : ERR_INVALID;
 }
 
@@ -179,7 +180,7 @@ static int set_acl_check(const struct op_set_acl *op)
 
 static int create_session_check(const struct op_create_session *op)
 {
-    int code = timeout_check(op->timeout_ms);
+    int code = timeout_check(op->timeout_ms, op->ids.len > 0);
     if (code == ERR_OK)
         code = host_check(op->host);
     return code == ERR_OK ? ids_check(op->ids) : code;
@@ -189,7 +190,7 @@ static int take_session_check(const struct op_take_session *op)
 {
     if (op->session == 0 || op->ids.len == 0)
         return ERR_INVALID;
-    int code = timeout_check(op->timeout_ms);
+    int code = timeout_check(op->timeout_ms, op->ids.len > 0);
     return code == ERR_OK ? ids_check(op->ids) : code;
 }
 

@@ -79,9 +79,21 @@ static uint32_t of_restore(const struct request *request)
 static uint32_t of_session(const struct request *request)
 {
     const struct op_create_session *op = &request->create_session;
+    if (op->timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS)
+        return STATE_VERSION_CLIENT_SESSIONS;
     if (op->principal != PRINCIPAL_MOUNT)
         return op->ids.len > 0 ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_PRINCIPALS;
     return op->ids.len > 0 ? STATE_VERSION_CLIENTS : 0;
+}
+
+static uint32_t of_take(const struct request *request)
+{
+    return request->take_session.timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS ? STATE_VERSION_CLIENT_SESSIONS : 0;
+}
+
+static uint32_t of_add_id(const struct request *request)
+{
+    return request->add_id.principal != 0 ? STATE_VERSION_CLIENT_SESSIONS : 0;
 }
 
 static uint32_t of_multi(const struct request *request)
@@ -202,7 +214,7 @@ static int on_set_state_version(struct apply *apply, const struct request *reque
 static int on_set_cluster(struct apply *apply, const struct request *request)
 {
     if (apply->state->version >= STATE_VERSION_BACKUPS)
-        lifetime_go_on(apply->state, (int64_t)((uint64_t)apply->state->stamp_ns - (uint64_t)apply->before_ns));
+        expiry_postpone(apply->state, (int64_t)((uint64_t)apply->state->stamp_ns - (uint64_t)apply->before_ns));
     memcpy(apply->state->cluster, request->set_cluster.id, sizeof request->set_cluster.id);
     return ERR_OK;
 }
@@ -221,13 +233,20 @@ static int handle(struct apply *apply, const struct request *request)
     if (code != ERR_OK || type->multi != IN_MULTI || apply->changes == NULL || !apply->changes->for_clients)
         return code;
     const bool none = request->kind == OP_DELETE || request->kind == OP_CHECK;
-    changes_add_outcome(apply->changes, none ? NULL : tree_node(apply->state, result->id),
-                        (struct bytes){result->name, result->name_len});
+    const struct node *node = none ? NULL : tree_node(apply->state, result->id);
+    if (node != NULL && node_children(node) > 0)
+        ancestry_flush(apply->state); /* The outcome has the directory's sums. */
+    changes_add_outcome(apply->changes, node, (struct bytes){result->name, result->name_len});
     return ERR_OK;
 }
 
+/* The paths of a ZooKeeper client begin at the root, so the size of its request bounds the levels that it can walk.
+ * Other sessions name a directory of any depth by its id. */
 static int on_multi(struct apply *apply, const struct request *request)
 {
+    if (request->multi.count > LIMIT_MULTI_OPS && (sender_of(apply) & (ADMIN | TEAM)) != 0 &&
+        apply->state->version >= STATE_VERSION_MULTI_LIMIT)
+        return ERR_TOO_BIG;
     for (size_t i = 0; i < request->multi.count; i++) {
         const int code = handle(apply, &request->multi.ops[i]);
         if (code != ERR_OK) {
@@ -263,8 +282,8 @@ static const struct request_type types[] = {
     [OP_LINK] = {STATE_VERSION_LINKS, NATIVE, IN_MULTI, on_link, NULL, NULL},
     [OP_SET_ACL] = {STATE_VERSION_CLIENTS, ANYONE, IN_MULTI, on_set_acl, NULL, NULL},
     [OP_RESTORE] = {STATE_VERSION_CLIENTS, NATIVE, IN_MULTI, on_restore, of_restore, NULL},
-    [OP_TAKE_SESSION] = {STATE_VERSION_CLIENTS, REPLICA, ALONE, on_take_session, NULL, NULL},
-    [OP_ADD_ID] = {STATE_VERSION_CLIENTS, CLIENT, ALONE, on_add_id, NULL, NULL},
+    [OP_TAKE_SESSION] = {STATE_VERSION_CLIENTS, REPLICA, ALONE, on_take_session, of_take, NULL},
+    [OP_ADD_ID] = {STATE_VERSION_CLIENTS, CLIENT, ALONE, on_add_id, of_add_id, NULL},
     [OP_GRANT] = {STATE_VERSION_PRINCIPALS, ADMIN, ALONE, on_grant, NULL, NULL},
     [OP_REVOKE] = {STATE_VERSION_PRINCIPALS, ADMIN, ALONE, on_revoke, NULL, NULL},
     [OP_REKEY] = {STATE_VERSION_PRINCIPALS, REPLICA | ADMIN, ALONE, on_rekey, NULL, permits_rekey},

@@ -68,7 +68,7 @@ static uint16_t tag_of(uint32_t hash)
 
 /* --- building --- */
 
-static uint8_t size_of(const struct network *network)
+static uint8_t size_number(const struct network *network)
 {
     return (uint8_t)(network->len == ADDRESS_V4_BYTES ? network->bits : FIRST_V6_SIZE + network->bits);
 }
@@ -82,8 +82,8 @@ struct blob *acl_blob_new(struct bytes acl)
     if (acl.len == 0)
         return NULL;
     for (struct bytes rest = acl; acl_next(&rest, &item); slot_count += SLOTS_PER_ITEM)
-        if (id_network(item.id, &network) && memchr(sizes, size_of(&network), size_count) == NULL)
-            sizes[size_count++] = size_of(&network);
+        if (id_network(item.id, &network) && memchr(sizes, size_number(&network), size_count) == NULL)
+            sizes[size_count++] = size_number(&network);
     struct blob *blob = blob_new_with_index(acl, sizeof(struct acl_index) + slot_count * sizeof(uint16_t) + size_count);
     struct acl_index *index = blob_index(blob);
     index->slot_count = (uint16_t)slot_count;

@@ -33,28 +33,37 @@ void path_split(struct bytes path, struct bytes *before, struct bytes *last)
     *last = part(path, len + 1, path.len - len - 1);
 }
 
-int name_check(struct bytes name)
+/* Checks all but the characters of a name. */
+static int shape_check(const char *at, size_t len)
 {
-    if (name.len == 0 || bytes_equal(name, (struct bytes){".", 1}) || bytes_equal(name, (struct bytes){"..", 2}))
+    if (len == 0 || (len <= 2 && at[0] == '.' && at[len - 1] == '.'))
         return ERR_INVALID;
-    if (name.len > LIMIT_NAME_BYTES)
-        return ERR_NAME_TOO_LONG;
-    if (memchr(name.at, '/', name.len) != NULL || memchr(name.at, 0, name.len) != NULL)
-        return ERR_INVALID;
-    return ERR_OK;
+    return len > LIMIT_NAME_BYTES ? ERR_NAME_TOO_LONG : ERR_OK;
 }
 
+int name_check(struct bytes name)
+{
+    const int code = shape_check(name.at, name.len);
+    if (code != ERR_OK)
+        return code;
+    return memchr(name.at, '/', name.len) != NULL || memchr(name.at, 0, name.len) != NULL ? ERR_INVALID : ERR_OK;
+}
+
+/* A path can have thousands of short names, so one loop over its bytes is much faster than name_check for each. */
 int path_check(struct bytes path)
 {
+    const char *at = path.at;
     if (path.len > LIMIT_PATH_BYTES)
         return ERR_NAME_TOO_LONG;
-    if (path.len > 0 && ((const char *)path.at)[path.len - 1] == '/')
+    if (path.len > 0 && at[path.len - 1] == '/')
         return ERR_INVALID;
-    struct bytes component;
-    while (path_next(&path, &component)) {
-        int code = name_check(component);
-        if (code != ERR_OK)
-            return code;
+    for (size_t start = 0, end = 0; start < path.len; start = ++end) {
+        bool has_nul = false;
+        for (; end < path.len && at[end] != '/'; end++)
+            has_nul |= at[end] == '\0';
+        const int code = shape_check(at + start, end - start);
+        if (code != ERR_OK || has_nul)
+            return code != ERR_OK ? code : ERR_INVALID;
     }
     return ERR_OK;
 }

@@ -293,7 +293,7 @@ int record_read_session(struct bytes from, struct state *state)
     uint32_t results = get_u32(&in);
     ids = get_bytes(&in, ids_len);
     bool bad = in.bad || client != (ids.len > 0) || ids_check(ids) != ERR_OK || host_check(host) != ERR_OK ||
-               timeout_check(info.timeout_ms) != ERR_OK;
+               timeout_check(info.timeout_ms, client && state->version >= STATE_VERSION_CLIENT_SESSIONS) != ERR_OK;
     if (bad || info.id == 0 || info.id >= state->next_session || info.last_number > COUNTER_MAX ||
         state->sessions_by_id.count >= SHARE_TOTAL(LIMIT_SESSIONS) || session_find(state, info.id) != NULL ||
         session_find_nonce(state, info.nonce) != NULL || (client && state->version < STATE_VERSION_CLIENTS) ||
