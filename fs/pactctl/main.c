@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "replica/os/descriptors.h"
 #include "replica/os/signals.h"
@@ -17,6 +18,18 @@ struct command {
 };
 
 static const struct command commands[] = {
+    {"init", command_init, "", "[--no-start] ADDRESS",
+     "Create a cluster: make its keys, start its first replica and mount /mnt/pact.\n"
+     "ADDRESS is this host's, as HOST or HOST:PEERPORT:CLIENTPORT.\n"
+     "--no-start  only write the files, and print the commands that start the programs"},
+    {"invite", command_invite, "", "[--replica | --grant NAME PATH r|rw]",
+     "Print an invitation with which another host can mount the tree. It contains a key.\n"
+     "--replica  also make the host a member\n"
+     "--grant    give the host the key of the principal NAME, with access to PATH only"},
+    {"join", command_join, "", "[--no-start] [--address ADDRESS] -",
+     "Read an invitation from standard input, join its cluster and mount /mnt/pact.\n"
+     "--no-start         only write the files, and print the commands that start the programs\n"
+     "--address ADDRESS  set the address of a new member; by default it is detected"},
     {"keygen", command_keygen, "", "[--after FILE] DIR",
      "Create replica.key and mount.key in DIR. DIR is created if it is missing.\n"
      "--after FILE  create successors of the replica.key in FILE, which stays valid"},
@@ -52,10 +65,11 @@ static const struct command commands[] = {
     {"txn", command_txn, "", "FILE",
      "Run the create, set, rm and check lines of FILE as one transaction.\n"
      "If FILE is -, read the lines from standard input."},
-    {"export", command_export, "", "[--at ZXID|-10m] [PATH] FILE",
+    {"export", command_export, "", "[--at WHEN | --from BACKUP] [PATH] FILE",
      "Write a directory and everything below it to a tar archive.\n"
      "If FILE is -, write to standard output.\n"
-     "--at  export the state after a zxid, or at a relative time such as -10m"},
+     "--at WHEN      export the state after a zxid, or at a time such as -10m or 2026-12-24T18:00\n"
+     "--from BACKUP  read the directory from a backup instead of from the replicas"},
     {"import", command_import, "fna:", "[-f] [-n] [-a FILE] SOURCE [PATH]",
      "Copy znodes from SOURCE. SOURCE is a tar archive (- for standard input), the\n"
      "directory version-2 of a stopped ZooKeeper, or HOST:PORT of a running one.\n"
@@ -71,6 +85,12 @@ static const struct command commands[] = {
      "Print a line, or run COMMAND, for each change to PATH or its children.\n"
      "Stop when PATH itself is deleted or replaced.\n"
      "-r  watch the whole subtree"},
+    {"log", command_log, "r", "[-r] [--since WHEN] [--follow] [PATH]",
+     "List who changed PATH or its children, with the newest change last.\n"
+     "Without PATH, list all changes, including those of grants and members.\n"
+     "-r            list the changes of the whole subtree\n"
+     "--since WHEN  begin after a zxid, or at a time such as -10m or 2026-12-24T18:00\n"
+     "--follow      wait for further changes"},
     {"sync", command_sync, "", "", "Wait until every transaction committed before the call is visible."},
     {"sessions", command_sessions, "", "", "List the sessions of connected clients."},
     {"locks", command_locks, "", "", "List the holders of locks, and the processes that wait for locks."},
@@ -184,7 +204,7 @@ static const struct option options[] = {
     {0},
 };
 
-/* True: it was all that was asked for. */
+/* Returns true if the option, such as --help, leaves nothing more to do. */
 static bool take_option(struct tool *tool, const struct command *command, int c)
 {
     switch (c) {
@@ -209,8 +229,8 @@ static bool take_option(struct tool *tool, const struct command *command, int c)
     }
 }
 
-/* Reads the option at words[0], or several letters in one. Returns how many words it has. *own: they are the command's
- * to read, or to refuse. *done: it was all that was asked for. */
+/* Reads the option at words[0], which may combine several letters, and returns how many words it has. Sets *own if the
+ * command must read or refuse the option. Sets *done if nothing more is left to do. */
 static int read_option(struct tool *tool, const struct command *command, char **words, bool *own, bool *done)
 {
     static char program[] = "pactctl";
@@ -229,9 +249,8 @@ static int read_option(struct tool *tool, const struct command *command, char **
     return optind - 1;
 }
 
-/* Brings a command's words into the order in which it reads them: its own options, then the rest. Those of every
- * command are taken out. What is data, a command to run, or follows "--", is no option, whatever it looks like. True:
- * nothing is left to do. */
+/* Moves the command's own options before its arguments, and takes out the options that all commands share. A value, a
+ * command to run and the words after "--" are never options. Returns true if nothing is left to do. */
 static bool arrange_words(struct tool *tool, const struct command *command, int *count, char **words)
 {
     bool takes_value = strstr(command->arguments, "VALUE") != NULL, own, done = false;

@@ -40,7 +40,7 @@ static int read_node(struct editing *editing)
         editing->before.len = item.node.data.len;
         editing->before.at = mem_copy(item.node.data.at, item.node.data.len);
         if (item.node.stat.kind == KIND_SYMLINK)
-            code = fail("%s is a symbolic link: edit what it leads to", editing->path);
+            code = fail("%s is a symbolic link: edit its target", editing->path);
     }
     reply_free(&reply);
     return code;

@@ -20,7 +20,7 @@ static int parse_limit(const char *word, struct op_set_limits *op)
 {
     static const char tree[] = "tree=";
     if (strncmp(word, tree, strlen(tree)) != 0)
-        return usage("limits: %s is no limit: give tree=SIZE or tree=default", word);
+        return usage("limits: %s is not a limit; give tree=SIZE or tree=default", word);
     if (op->mask & LIMITS_TREE)
         return usage("limits: tree is given twice");
     op->mask |= LIMITS_TREE;
@@ -121,7 +121,7 @@ static void print_limits_text(const struct message_status *status)
     for (size_t i = 0; i < status->member_count; i++) {
         const struct message_member *member = &status->members[i];
         if (member->tree_room_bytes == 0)
-            printf("member %-2u has not told its memory\n", member->id);
+            printf("member %-2u has not reported its memory\n", member->id);
         else
             printf("member %-2u has memory for a tree of %s\n", member->id, size_text(member->tree_room_bytes, size));
     }

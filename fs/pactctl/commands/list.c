@@ -33,7 +33,7 @@ static void add_listed(struct listing *listing, const struct listed *listed)
     listing->list[listing->count++] = *listed;
 }
 
-/* Skips files whose creation is not committed yet (unborn files), because only their own host sees them. */
+/* Skips files whose creation is not committed yet, because only their own host sees them. */
 static void read_listing(struct listing *listing, struct reply *reply, uint64_t top)
 {
     size_t above = 0; /* The index of the previous znode, or of a directory above it. */

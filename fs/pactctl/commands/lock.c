@@ -203,7 +203,7 @@ static int tell_refusal(const struct lock_call *call, int code)
     if (code == ERR_INTERRUPTED) /* locked_run_close ends the process with the same signal. */
         return EXIT_FAILED;
     if (code == ERR_NOT_SUPPORTED)
-        return fail("%s is a symbolic link: lock what it leads to", call->locked.path);
+        return fail("%s is a symbolic link: lock its target", call->locked.path);
     return fail("%s: %s", call->locked.path, error_text(code));
 }
 

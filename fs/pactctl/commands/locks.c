@@ -1,4 +1,4 @@
-/* locks: who holds and who waits, in the whole tree. */
+/* locks: lists the holders of all locks, and the processes that wait for them. */
 #include <stdio.h>
 #include <string.h>
 

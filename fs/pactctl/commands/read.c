@@ -87,7 +87,7 @@ int command_stat(struct tool *tool, int count, char **words)
     return code == EXIT_DONE ? each_path(tool, words[1], stat_path) : code;
 }
 
-/* `path`: NULL, if it is known to who asked. */
+/* `path` is NULL if the user has named the znode without wildcards. */
 static void print_data(const struct tool *tool, struct bytes data, const char *path)
 {
     if (!tool->json) {

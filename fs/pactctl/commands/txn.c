@@ -38,7 +38,7 @@ static int add_line(struct txn *txn, char *line, size_t number)
     if (code != EXIT_DONE)
         return code;
     if (txn->ops[at].kind == OP_CREATE && txn->ops[at].create.lifetime.ephemeral)
-        return usage("create -e: it would be gone with this command, at once");
+        return usage("create -e: it would be gone with this command, so a txn cannot create an ephemeral znode");
     txn->lines[at] = line;
     txn->line_numbers[at] = number;
     txn->count++;
@@ -213,7 +213,7 @@ static void print_committed(struct tool *tool, struct txn *txn, uint64_t zxid)
 {
     bool known = learn_made(tool, txn, zxid);
     if (!known)
-        fail("the names that were made could not be learnt: the link broke meanwhile");
+        fail("the created paths are unknown, because the connection broke before the reply arrived");
     json_t *list = tool->json && known ? json_array() : NULL;
     if (!tool->json)
         printf("%zu done at zxid 0x%llx\n", txn->count, (unsigned long long)zxid);
@@ -262,7 +262,7 @@ int command_txn(struct tool *tool, int count, char **words)
     if (file == NULL)
         return fail("%s: %s", words[1], strerror(errno));
     struct txn *txn = calloc(1, sizeof *txn);
-    int code = txn == NULL ? fail("no memory") : read_file(txn, file, words[1]);
+    int code = txn == NULL ? fail("out of memory") : read_file(txn, file, words[1]);
     if (code == EXIT_DONE && txn->count == 0)
         code = usage("%s has no operation", words[1]);
     if (code == EXIT_DONE)

@@ -202,11 +202,11 @@ static void on_resync(void *arg, const struct state *before)
     on_changes(arg, &changes);
     changes_free(&changes);
     if (has_more && !is_known)
-        fail("%s: names have come and gone while it was connected anew, and are not told", watch->path);
+        fail("%s: names have come and gone during a reconnect; these changes cannot be reported", watch->path);
 }
 
-/* What a key opens no more has gone, to who has only that key. Otherwise the client goes on trying: there may be
- * another key in the file soon. */
+/* If the key has lost its access, the watched znodes are reported as deleted. After any other refusal the client keeps
+ * trying, because the key file may soon have another key. */
 static void tell_refusal(void *arg, int code)
 {
     struct watch *watch = arg;
@@ -223,7 +223,7 @@ static void tell_refusal(void *arg, int code)
     if (is_gone)
         on_changes(arg, &changes);
     else
-        fail("%s: nothing is told for now: %s", watch->path, refusal_text(watch->tool, code));
+        fail("%s: changes cannot be reported for now: %s", watch->path, refusal_text(watch->tool, code));
     changes_free(&changes);
     state_free(nothing);
 }

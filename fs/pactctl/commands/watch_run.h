@@ -7,7 +7,7 @@
 
 struct watch_run;
 
-struct watch_run *watch_run_new(struct tool *tool, char *const *command); /* Call it before tool_open. */
+struct watch_run *watch_run_new(struct tool *tool, char *const *command); /* Call it before connecting. */
 /* The client thread calls watch_run_note for each change, and watch_run_finish when no more will come. `event` must be
  * a static string. The paths are copied. */
 void watch_run_note(struct watch_run *run, uint64_t zxid, const char *event, const char *path, const char *to);

@@ -91,7 +91,7 @@ static int hold(struct tool *tool, const char *path, const _Atomic bool *lost)
     wait_for_signal();
     bool gone = atomic_load(lost); /* closing the session ends it as well, and that is no loss */
     tool_close(tool);
-    return gone ? fail("%s: the session was lost, and the znode with it", path) : EXIT_DONE;
+    return gone ? fail("%s: the session was lost, so the znode is deleted", path) : EXIT_DONE;
 }
 
 static int create(struct tool *tool, const struct request *request, const char *path, bool parents)

@@ -190,7 +190,7 @@ int ask_past(struct tool *tool, const char *path, const struct moment *moment, s
     if (code == ERR_TOO_EARLY)
         return fail("the log does not go back so far");
     if (code == ERR_TOO_BIG)
-        return fail("%s: too much to be shown at once for the replica's memory; a directory further down may do", path);
+        return fail("%s: too much to be shown at once, given the replica's memory; try a subdirectory", path);
     if (code == ERR_CORRUPT || code == ERR_IO || code == ERR_NO_SPACE)
         return fail("the past cannot be read: %s", error_text(code));
     return fail_to_ask(tool, path, code);

@@ -309,22 +309,7 @@ int tool_call(struct tool *tool, const struct request *request, const char *what
     return fail("%s: %s", what, error_text(result->code));
 }
 
-int tool_reach(struct tool *tool)
-{
-    return connect_without_tree(tool, FOR_QUERIES, NULL);
-}
-
 int tool_write(struct tool *tool, const struct client_events *events)
 {
     return connect_without_tree(tool, FOR_WRITES, events);
-}
-
-int tool_fetch_below(struct tool *tool, const char *path, struct state **state)
-{
-    return fetch_below(tool, path, state);
-}
-
-int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
-{
-    return fetch_past(tool, moment, path, state);
 }

@@ -61,20 +61,34 @@ bool read_unit_servers(const char *config_dir, char list[SERVER_LIST_BYTES])
            strncmp(list, FILE_PREFIX, strlen(FILE_PREFIX)) != 0;
 }
 
-/* Lists the client ports of the members in pactd.conf, for a host that runs a replica but no mount. */
-static bool read_replica_servers(const char *config_dir, char list[SERVER_LIST_BYTES])
+size_t find_own_member(const char *id_text, char *ensemble, uint32_t *id, struct member_place *place)
 {
-    char ensemble[SERVER_LIST_BYTES], *rest = ensemble;
-    struct member_place place;
-    size_t len = 0;
-    if (!read_setting(config_dir, "pactd.conf", "ensemble", ensemble, sizeof ensemble))
-        return false;
+    int64_t own_id = 0, entry_id;
+    size_t count = 0;
+    *id = 0;
     text_tighten(ensemble, ",=");
-    for (char *entry; (entry = strsep(&rest, ",")) != NULL;) /* Each address is shorter than its entry. */
-        if (strsep(&entry, "=") != NULL && entry != NULL && member_place_read(entry, &place))
-            len += (size_t)snprintf(list + len, SERVER_LIST_BYTES - len, "%s%s:%u", len > 0 ? "," : "", place.host,
-                                    place.client_port);
-    return len > 0;
+    const bool is_id = parse_number(id_text, &own_id) && own_id <= LIMIT_REPLICA_ID;
+    for (char *entry; (entry = strsep(&ensemble, ",")) != NULL; count++)
+        if (parse_number(strsep(&entry, "="), &entry_id) && is_id && entry_id == own_id && entry != NULL &&
+            member_place_read(entry, place))
+            *id = (uint32_t)own_id;
+    return count;
+}
+
+/* Finds the address of this host's replica, for a host that has no mount. A replica that listens elsewhere, as in a
+ * container, is left to the default address. */
+static bool read_own_replica(const char *config_dir, char address[SERVER_LIST_BYTES])
+{
+    char id_text[16], ensemble[LIMIT_ENSEMBLE_BYTES];
+    struct member_place place;
+    uint32_t id = 0;
+    if (!read_setting(config_dir, "pactd.conf", "listen", ensemble, sizeof ensemble) &&
+        read_setting(config_dir, "pactd.conf", "id", id_text, sizeof id_text) &&
+        read_setting(config_dir, "pactd.conf", "ensemble", ensemble, sizeof ensemble))
+        find_own_member(id_text, ensemble, &id, &place);
+    if (id != 0)
+        snprintf(address, SERVER_LIST_BYTES, "%s:%u", place.host, place.client_port);
+    return id != 0 && address_is_here(address);
 }
 
 /* Reads the servers from the files of the configuration. A file that the user may not open is ignored. */
@@ -88,7 +102,7 @@ static int find_configured_servers(struct tool *tool)
         return fail("%s", text);
     tool->uses_server_file = code == ERR_OK;
     const bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed) ||
-                           read_replica_servers(tool->config_dir, tool->listed);
+                           read_own_replica(tool->config_dir, tool->listed);
     tool->servers = is_listed ? tool->listed : DEFAULT_SERVERS;
     return EXIT_DONE;
 }

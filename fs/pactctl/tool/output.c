@@ -65,7 +65,7 @@ int output_open(struct output *output, const char *name)
     signal(SIGXFSZ, SIG_IGN); /* Exceeding the file size limit then fails like any other write. */
     if (strcmp(name, "-") == 0) {
         output->file = stdout;
-        return isatty(STDOUT_FILENO) ? usage("standard output is a terminal: it takes no such file") : EXIT_DONE;
+        return isatty(STDOUT_FILENO) ? usage("standard output is a terminal; redirect it, or name a file") : EXIT_DONE;
     }
     bool exists = stat(name, &there) == 0;
     if (exists && !S_ISREG(there.st_mode))

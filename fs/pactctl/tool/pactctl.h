@@ -1,4 +1,5 @@
-/* pactctl.h - what the commands of pactctl share. */
+/* pactctl.h - what the commands of pactctl share. A function that returns an exit code prints a message first, unless
+ * the code is EXIT_DONE. */
 #ifndef PACT_PACTCTL_H
 #define PACT_PACTCTL_H
 
@@ -43,7 +44,7 @@ struct tool {
 /* Prints "pactctl: …" to stderr as one escaped line, and returns EXIT_FAILED or EXIT_USAGE. */
 int fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* The line of a file whose words are being looked at, which usage() names; 0: they are the call's own. */
+/* The number of the input line that usage() names, or 0 for the command line. */
 extern size_t usage_line;
 
 /* --- connect.c --- */
@@ -52,20 +53,17 @@ extern size_t usage_line;
 int tool_find(struct tool *tool);
 /* Uses these servers and this key instead of those that tool_find would find. NULL keeps the servers. */
 void tool_use(struct tool *tool, const char *servers, const struct link_keys *keys);
-/* All of a file, `most` bytes of it at most; the caller frees it. NULL: no memory. ferror tells whether it is all. */
+/* Reads at most `most` bytes into a buffer that the caller frees. Returns NULL if memory runs out. Check ferror. */
 char *read_input(FILE *file, size_t most, size_t *len);
 
 void tool_close(struct tool *tool);
 struct moment;
 /* The former names of the functions of connect.h. */
-int tool_reach(struct tool *tool);
 int tool_write(struct tool *tool, const struct client_events *events);
-int tool_fetch_below(struct tool *tool, const char *path, struct state **state);
-int tool_fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state);
-/* Submits and waits; a refusal is reported with `what` (a path …). EXIT_DONE or EXIT_FAILED. */
+/* Submits a request and waits. A refusal is reported with `what`, such as a path. Returns an exit code. */
 int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result);
 
-/* EXIT_DONE, or says that something in the ensemble is too old for what this state version began. */
+/* Fails with a message if the ensemble has not reached this state version. Returns an exit code. */
 int need_version(const struct state *state, uint32_t version);
 
 /* --- defaults.c --- */
@@ -77,21 +75,25 @@ int find_key(struct tool *tool);
 char *read_config_file(const char *path, char *text, size_t text_len);
 /* Reads PACTFS_SERVERS from the units' environment file, CONFIG_DIR/mount. Returns false if it is not set there. */
 bool read_unit_servers(const char *config_dir, char list[SERVER_LIST_BYTES]);
+struct member_place;
+/* Finds a replica's entry in the `ensemble` of its pactd.conf, which is modified. *id is 0 if there is no such entry.
+ * Returns the number of entries. */
+size_t find_own_member(const char *id_text, char *ensemble, uint32_t *id, struct member_place *place);
 /* Writes a new list to the file `servers` if the tool's servers came from there. A failure is only a warning. */
 void tool_update_servers(const struct tool *tool, const char *list);
-/* After a BAD_KEY: whether to try again with less. With replica.key pactctl comes as the replicas' own principal, which
- * older ones do not know. Without a key, as a replica on loopback may have none; elsewhere a key is never given up: who
- * sits between could ask for that. */
+/* Call it after ERR_BAD_KEY. Returns true if it has switched to a weaker key, with which the caller should try again.
+ * Older replicas accept replica.key only in the role of mount.key. A replica on loopback may need no key at all. The
+ * key is never dropped for other addresses, because an attacker on the network could provoke that. */
 bool drop_default_key(struct tool *tool);
-/* Why the replicas refuse, in words. */
+/* Explains why the replicas have refused the connection. */
 const char *refusal_text(const struct tool *tool, int code);
 
 /* --- survey.c --- */
 
 struct arena;
-/* tool_find, then asks the servers until one answers that knows a leader, else takes the first answer. EXIT_DONE, or
- * the exit code after a message. message->kind is MESSAGE_STATUS_REPLY, and the message borrows from the arena; or it
- * is another, and text says why nobody answers. */
+/* Calls tool_find, then asks the servers until one knows a leader. If none does, the first answer is used. If a server
+ * has answered, message->kind is MESSAGE_STATUS_REPLY and the message borrows from the arena. Otherwise `text` has the
+ * reason. Returns an exit code. */
 int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
 /* The same after tool_find, without checks or messages. */
 void status_query(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
@@ -113,17 +115,16 @@ enum { DIRECTORY_MODE = 0755, FILE_MODE = 0644 };
 /* "/a/b" → below the root. */
 struct where where_of(const char *path);
 struct where parent_of(struct where at); /* that of the root is the root */
-/* Of PATH [--] COMMAND…, the command; NULL: there is none. */
+/* Returns the command of PATH [--] COMMAND…, or NULL if there is none. */
 char **command_behind(char **words);
-/* EXIT_USAGE, said: it is empty, as of a variable that is not set. */
+/* Refuses an empty path, which usually comes from an unset shell variable. Returns an exit code. */
 int check_path(const char *path);
-/* The words of a create, set, rm or check (words[0] is the command). EXIT_DONE, or EXIT_USAGE after a message.
- * *parents: the directories above are to be made (create -p); NULL: that is refused. `edits` has room for 2. A value of
- * "-" is given back as it is. */
+/* Parses a create, set, rm or check; words[0] is the command. `edits` has room for two. *parents is set by create -p,
+ * which is refused if `parents` is NULL. A value of "-" is returned unchanged. Returns an exit code. */
 int parse_request(int count, char **words, struct request *request, struct edit *edits, bool *parents);
-/* Of a path's last name. */
+/* Returns the length of the path's last name. */
 uint32_t last_name_bytes(struct where at);
-/* "-10m": so long ago; or a zxid. EXIT_DONE, or EXIT_USAGE after a message. */
+/* Parses a zxid or a time. Returns an exit code. */
 int parse_moment(const char *text, struct moment *moment);
 bool parse_number(const char *text, int64_t *number); /* 0 … INT64_MAX */
 enum { TIME_TEXT_BYTES = 40 };
@@ -132,7 +133,7 @@ void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
 
 /* --- parents.c --- */
 
-/* Makes the directories on the way and the last one, unless they are there. ERR_OK, or why not. */
+/* Creates a directory and its missing parents. Returns ERR_OK, also if it exists, or an error code. */
 int make_directories(struct tool *tool, struct where at);
 /* The same for a lock or an election, which may use the reserve of a full tree. */
 int make_lock_directories(struct tool *tool, struct where at);
@@ -148,22 +149,22 @@ int words_split(char *line, char **words);
 
 /* --- path.c: paths of znodes --- */
 
-/* A path that is found from its last name up. It can be longer than the LIMIT_PATH_BYTES that a request may name:
- * LIMIT_DEPTH names of LIMIT_NAME_BYTES. Begins as {0}. */
+/* A path that is built from its last name upwards. It can be longer than LIMIT_PATH_BYTES, up to LIMIT_DEPTH names of
+ * LIMIT_NAME_BYTES. Initialise it to {0}. */
 struct path {
-    char *room; /* it stands at the end, from `start` on */
+    char *room; /* The text is at the end of this buffer, from `start` on. */
     size_t start, capacity;
 };
 void path_prepend(struct path *path, const char *name);
-/* The text, "/" if it has no name; the caller frees it. The path is gone. */
+/* Returns the text, which the caller frees, and releases the path. A path without names is "/". */
 char *path_take(struct path *path);
-/* Of a znode, from the root; the caller frees it. */
+/* Returns the znode's path from the root. The caller frees it. */
 char *path_of(const struct state *state, const struct node *node);
-/* What a create made: the path asked for, with the name that came of it; the caller frees it. */
+/* Returns the requested path with the name that the create has produced. The caller frees it. */
 char *created_path(struct where at, const char *name);
-/* A text of any length through one of the functions of fs/client/text/escape.h. */
+/* Prints a text of any length through one of the functions of fs/client/text/escape.h. */
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap));
-/* A line, and " -> " with another path unless that is NULL: what would break a line or steer a terminal as \ooo. */
+/* Prints an escaped path as a line. If `to` is not NULL, " -> " and that path follow. */
 void print_path(const char *path, const char *to);
 /* The znode or NULL after a message. */
 const struct node *find_or_fail(const struct state *state, const char *path);
@@ -173,14 +174,14 @@ const struct node *find_or_fail(const struct state *state, const char *path);
 struct paths {
     char **list;
     size_t count;
-    bool by_pattern; /* the path had wildcards, and is none itself */
+    bool by_pattern; /* The paths are the matches of a wildcard. */
 };
-/* The znodes that a path with wildcards means, in order of name; any other path as it is. EXIT_DONE, or the exit code
- * after a message: nothing matches. free_paths in any case. */
+/* Lists the znodes that match the wildcards, sorted by name, and fails if none does. A path without wildcards is
+ * returned unchanged. Returns an exit code. Call free_paths even after a failure. */
 int expand_path(struct tool *tool, const char *path, struct paths *paths);
 void free_paths(struct paths *paths);
-/* The names in a directory that the pattern means, in order, or all if it is NULL; of what is none there are none.
- * ERR_OK, or why nobody answers. free_paths in any case. */
+/* Lists the names in a directory that match `pattern`, or all names if it is NULL, sorted. The list is empty if the
+ * path is not a directory. Returns ERR_OK or an error code. Call free_paths even after a failure. */
 int list_names(struct tool *tool, const char *path, const char *pattern, struct paths *names);
 bool has_name(const struct paths *names, const char *name);
 /* Calls `visit` for each. EXIT_DONE, or the last other exit code. */
@@ -190,8 +191,8 @@ int each_path(struct tool *tool, const char *path, int (*visit)(struct tool *too
 
 struct progress {
     const char *what;
-    uint64_t after_ms; /* work that is done by then shows none */
-    uint64_t due_ms;   /* this and the next begin as 0 */
+    uint64_t after_ms; /* Work that ends sooner shows no progress. */
+    uint64_t due_ms;   /* This field and the next start as 0. */
     bool shown;
 };
 void progress_show(struct progress *progress, uint64_t done, uint64_t of);
@@ -203,7 +204,7 @@ const char *kind_name(enum node_kind kind);
 
 /* --- json.c --- */
 
-/* A JSON string of any bytes, UTF-8 or not: it is for json_print alone. */
+/* Makes a JSON string of any bytes, even invalid UTF-8. Only json_print can print it. */
 json_t *json_text(const void *at, size_t len);
 /* Prints the object on one line, flushes, releases it. Beside each key whose string, or array of strings, is not all
  * UTF-8 it adds KEY_base64 with the true bytes. */
@@ -211,14 +212,14 @@ void json_print(json_t *object);
 
 /* --- write.c --- */
 
-/* What was done, for who asks for JSON; people need no word of it. */
+/* With --json, prints the path and the zxid of a change. Otherwise prints nothing. */
 void print_done(const struct tool *tool, const char *path, uint64_t zxid);
-/* Deletes a znode with all below it; of the root, what is below it. *zxid: of the last deletion; may be NULL. */
+/* Deletes a subtree; the root itself stays. *zxid, unless it is NULL, gets the zxid of the last deletion. */
 int delete_tree(struct tool *tool, const char *path, uint64_t *zxid);
 
 /* --- main.c --- */
 
-/* The names of the commands whose arguments have this word, a blank before each. */
+/* Lists the commands whose arguments contain this word, each after a blank. */
 void list_commands(const char *argument, char *to, size_t cap);
 
 /* --- the commands: words[0] is the command's name; each returns an exit code --- */

@@ -181,7 +181,10 @@ int parse_request(int count, char **words, struct request *request, struct edit 
 
 int parse_moment(const char *text, struct moment *moment)
 {
-    return moment_parse(text, moment) == ERR_OK ? EXIT_DONE : usage("not a zxid, nor a time as -10m: %s", text);
+    const int code = moment_parse(text, moment);
+    if (code == ERR_TOO_LATE)
+        return fail("%s is in the future", text);
+    return code == ERR_OK ? EXIT_DONE : usage("not a zxid or a time, such as -10m or 2026-12-24T18:00: %s", text);
 }
 
 void time_text(int64_t ns, char text[TIME_TEXT_BYTES])

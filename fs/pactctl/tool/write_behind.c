@@ -10,9 +10,9 @@
 #include "proto/base/memory.h"
 
 enum {
-    REST_FACTOR = 2,       /* A rest is this many times as long as the work before it, … */
+    REST_FACTOR = 2,       /* A pause is this many times as long as the work before it, … */
     REST_MAX_NS = 5000000, /* … but no longer than this. */
-    WINDOWS_WITH_REST = 8  /* A thread that rests is preempted less often, so one preemption counts for this many. */
+    WINDOWS_WITH_REST = 8  /* A thread that pauses is preempted less often, so one preemption counts for this many. */
 };
 
 struct behind {
@@ -24,7 +24,7 @@ struct behind {
     unsigned rests_due;
 };
 
-/* Rests if others have wanted this processor lately. A low priority would not leave them the disk, and could starve
+/* Pauses if others have wanted this processor lately. A low priority would not leave them the disk, and could starve
  * this thread on a busy host. */
 static void give_way(struct behind *behind)
 {

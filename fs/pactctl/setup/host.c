@@ -1,0 +1,148 @@
+#include "fs/pactctl/setup/host.h"
+
+#include <mntent.h>
+
+#include "fs/client/server_file.h"
+#include "proto/base/memory.h"
+#include "replica/os/signals.h"
+
+#define REPLICA_UNIT "pactd.service"
+#define MOUNT_UNIT   "pactfs@mnt-pact.service"
+#define FIXED_UNIT   "pactfs.service" /* It also mounts MOUNT_POINT. A host that was set up by hand may use it. */
+
+enum { MOST_COMMANDS = 3 };
+
+int host_open(struct host *host, struct tool *tool, bool no_start)
+{
+    *host = (struct host){.tool = tool, .replica_unit.name = REPLICA_UNIT, .mount_unit.name = MOUNT_UNIT};
+    signals_mask_end(SIG_BLOCK);
+    signal(SIGPIPE, SIG_IGN); /* A lost ssh connection must not end the process halfway. */
+    signal(SIGXFSZ, SIG_IGN);
+    const int code = config_dir_open(&host->dir, tool->config_dir);
+    if (code != EXIT_DONE)
+        return code;
+    host->has_systemd = host->dir.is_default && systemd_is_running();
+    host->starts = host->has_systemd && !no_start;
+    if (host->starts && unit_is_enabled(FIXED_UNIT))
+        host->mount_unit.name = FIXED_UNIT;
+    return replica_config_read(&host->dir, &host->replica);
+}
+
+bool host_has(const struct host *host, enum config_file file)
+{
+    return host->dir.files[file].old != NULL;
+}
+
+/* Reads the table of mounts, because a stat of the directory could wait for a mount that does not answer. */
+static bool is_mounted(const char *path)
+{
+    bool found = false;
+    FILE *table = setmntent("/proc/self/mounts", "re");
+    if (table == NULL)
+        return false;
+    for (const struct mntent *entry; !found && (entry = getmntent(table)) != NULL;)
+        found = strcmp(entry->mnt_dir, path) == 0;
+    endmntent(table);
+    return found;
+}
+
+int host_check_units(const struct host *host, bool with_new_replica)
+{
+    if (!host->starts)
+        return EXIT_DONE;
+    if (with_new_replica && unit_is_active(REPLICA_UNIT))
+        return fail(REPLICA_UNIT " is already running with another configuration; stop it first");
+    if (is_mounted(MOUNT_POINT) && !(host_has(host, FILE_MOUNT_KEY) && unit_is_active(host->mount_unit.name)))
+        return fail(MOUNT_POINT " is already mounted; unmount it first, or use --no-start");
+    return EXIT_DONE;
+}
+
+int host_stage_servers(struct host *host, const char *list)
+{
+    char *content = server_file_format(list);
+    const int code = config_dir_stage(&host->dir, FILE_SERVERS, content);
+    free(content);
+    return code;
+}
+
+/* --- the report --- */
+
+/* Returns the path as one word of a shell. The caller frees it. */
+static char *quote_for_shell(const char *path)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
+    if (path[strspn(path, plain)] == '\0')
+        return mem_text(path);
+    char *quoted = mem_alloc(4 * strlen(path) + sizeof "''"), *to = stpcpy(quoted, "'");
+    for (; *path != '\0'; path++)
+        to = *path == '\'' ? stpcpy(to, "'\\''") : mempcpy(to, path, 1);
+    memcpy(to, "'", sizeof "'");
+    return quoted;
+}
+
+/* Returns the number of commands. The caller frees each. */
+static size_t list_start_commands(const struct host *host, bool with_replica, char *commands[MOST_COMMANDS])
+{
+    size_t count = 0;
+    if (host->starts)
+        return 0;
+    if (host->has_systemd) {
+        if (with_replica)
+            commands[count++] = mem_text("systemctl enable --now " REPLICA_UNIT);
+        commands[count++] = mem_text("systemctl enable --now " MOUNT_UNIT);
+        return count;
+    }
+    char *dir = quote_for_shell(host->dir.path);
+    if (with_replica)
+        commands[count++] = mem_format("pactd --config %s/pactd.conf &", dir);
+    commands[count++] = mem_text("mkdir -p " MOUNT_POINT);
+    commands[count++] = mem_format("pactfs -o key=%s/mount.key file:%s/servers " MOUNT_POINT, dir, dir);
+    free(dir);
+    return count;
+}
+
+void host_report(const struct host *host, const char *summary, bool with_replica)
+{
+    char *commands[MOST_COMMANDS];
+    const size_t count = list_start_commands(host, with_replica, commands);
+    if (host->tool->json) {
+        json_t *list = json_array();
+        for (size_t i = 0; i < count; i++)
+            json_array_append_new(list, json_text(commands[i], strlen(commands[i])));
+        json_print(json_pack("{s:o,s:o,s:b,s:o}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)), "id",
+                             with_replica ? json_integer(host->replica.id) : json_null(), "started", (int)host->starts,
+                             "commands", list));
+    } else if (host->starts) {
+        printf("%s The tree is mounted at " MOUNT_POINT ".\n", summary);
+    } else { /* The sentence is a comment, so that a shell can run the whole output. */
+        printf("# %s Start it with:\n", summary);
+        for (size_t i = 0; i < count; i++)
+            puts(commands[i]);
+    }
+    for (size_t i = 0; i < count; i++)
+        free(commands[i]);
+}
+
+/* --- the end --- */
+
+void host_undo(struct host *host)
+{
+    const bool has_started_replica = host->replica_unit.is_started_by_us;
+    const bool is_mount_stopped = unit_undo(&host->mount_unit);
+    if (!unit_undo(&host->replica_unit) || !is_mount_stopped) {
+        fail("a unit could not be stopped, so %s is kept; run the command again to finish", host->dir.path);
+        return;
+    }
+    if (has_started_replica && !host->replica.is_configured)
+        replica_config_delete_new_data(&host->replica);
+    config_dir_undo(&host->dir);
+}
+
+int host_close(struct host *host, int code)
+{
+    tool_close(host->tool);
+    config_dir_close(&host->dir);
+    if (code != EXIT_DONE)
+        signals_mask_end(SIG_UNBLOCK);
+    return code;
+}

@@ -1,0 +1,40 @@
+/* host.h - the steps that init and join share: inspecting this host, starting its programs, and undoing a setup that
+ * has failed.
+ *
+ * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
+#ifndef PACT_HOST_H
+#define PACT_HOST_H
+
+#include "fs/pactctl/setup/replica_config.h"
+#include "fs/pactctl/setup/units.h"
+#include "fs/pactctl/tool/pactctl.h"
+
+#define MOUNT_POINT "/mnt/pact"
+
+struct host {
+    struct tool *tool;
+    struct config_dir dir;
+    struct replica_config replica;
+    bool has_systemd; /* systemd runs, and its units read this configuration directory. */
+    bool starts;      /* pactctl starts the units. Otherwise it prints the commands. */
+    struct unit replica_unit, mount_unit;
+};
+
+/* Locks and reads the configuration directory. From here on, SIGINT, SIGTERM and SIGHUP stay pending until host_close,
+ * so that the setup can be undone. Call host_close even after a failure. */
+int host_open(struct host *host, struct tool *tool, bool no_start);
+/* Returns whether the configuration directory had this file when it was opened. */
+bool host_has(const struct host *host, enum config_file file);
+/* Fails if a unit that is about to be started cannot take over its job. */
+int host_check_units(const struct host *host, bool with_new_replica);
+/* Stages the file `servers` with this comma-separated list. */
+int host_stage_servers(struct host *host, const char *list);
+/* Prints the result: `summary` is one sentence. Unless host->starts, it also prints the commands that start the mount
+ * and, if `with_replica`, the replica. */
+void host_report(const struct host *host, const char *summary, bool with_replica);
+/* Stops what was started, and restores the files. */
+void host_undo(struct host *host);
+/* Releases the directory and returns `code`. If a signal is pending after a failure, the process ends with it. */
+int host_close(struct host *host, int code);
+
+#endif

@@ -1,0 +1,319 @@
+/* join: makes this host a client, and perhaps a member, of the cluster that an invitation names.
+ *
+ * A new member is entered in the ensemble's list before any file is written. The entry reserves its id against another
+ * join, and has no vote until the replica has caught up. If pactctl is killed, the next join finds the entry by its
+ * address and continues. */
+#include <getopt.h>
+#include <unistd.h>
+
+#include "fs/client/server_file.h"
+#include "fs/pactctl/commands/member.h"
+#include "fs/pactctl/setup/cluster.h"
+#include "fs/pactctl/setup/host.h"
+#include "fs/pactctl/setup/invitation.h"
+#include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/setup/setup.h"
+#include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/runner.h"
+#include "proto/base/memory.h"
+#include "replica/net/port.h"
+
+struct join {
+    struct host host;
+    struct invitation invitation;
+    struct link_keys mount_keys, replica_keys; /* replica_keys is present if the host is invited as a replica. */
+    struct member_place place;                 /* from --address; the host is empty without that option */
+    struct cluster cluster;
+    bool has_added_member;
+};
+
+/* --- the invitation --- */
+
+static int read_invitation(struct join *join)
+{
+    char input[INVITATION_BYTES];
+    struct invitation *invitation = &join->invitation;
+    struct servers servers;
+    size_t len = 0;
+    if (!isatty(STDIN_FILENO))
+        len = fread(input, 1, sizeof input, stdin);
+    else if (fputs("Paste the invitation: ", stderr) != EOF && fgets(input, sizeof input, stdin) != NULL)
+        len = strlen(input);
+    if (ferror(stdin))
+        return fail("cannot read the invitation: %s", strerror(errno));
+    const char *wrong = invitation_decode(input, len, invitation);
+    if (wrong != NULL)
+        return fail("%s", wrong);
+    const bool as_replica = *invitation->replica_key != '\0';
+    if (keys_parse(invitation->mount_key, &join->mount_keys) != ERR_OK || join->mount_keys.replica ||
+        (as_replica &&
+         (keys_parse(invitation->replica_key, &join->replica_keys) != ERR_OK || !join->replica_keys.replica)))
+        return fail("the invitation has an invalid key");
+    if (servers_parse(&servers, invitation->servers, 0, input, sizeof input) != ERR_OK)
+        return fail("the servers of the invitation cannot be used: %s", input);
+    return EXIT_DONE;
+}
+
+/* Asks the cluster with each key. The tool keeps the stronger one. */
+static int ask_cluster(struct join *join)
+{
+    char text[SERVER_LIST_BYTES];
+    struct tool *tool = join->host.tool;
+    tool_use(tool, join->invitation.servers, &join->mount_keys);
+    int code = cluster_ask(tool, &join->cluster, text, sizeof text);
+    if (code == ERR_OK && join->replica_keys.present) {
+        tool_use(tool, join->invitation.servers, &join->replica_keys);
+        code = cluster_ask(tool, &join->cluster, text, sizeof text);
+    }
+    return code == ERR_OK ? EXIT_DONE : fail("cannot join the cluster of the invitation: %s", text);
+}
+
+/* --- what the host already has --- */
+
+static int check_key(const struct join *join, enum config_file file, const struct link_keys *invited)
+{
+    const char *path = join->host.dir.files[file].path;
+    char text[PATH_MAX];
+    struct link_keys own;
+    if (!host_has(&join->host, file))
+        return EXIT_DONE;
+    if (keys_read(path, &own, text, sizeof text) != ERR_OK)
+        return fail("%s", text);
+    const uint8_t *cluster_key = (invited->present ? invited : &join->mount_keys)->public_key;
+    if (memcmp(own.public_key, cluster_key, LINK_KEY_BYTES) != 0)
+        return fail("%s belongs to another cluster; join does not overwrite it", path);
+    if (invited->present && !keys_equal(&own, invited))
+        return fail("%s is another key of this cluster; delete it first to use the key of the invitation", path);
+    return EXIT_DONE;
+}
+
+static bool have_common_server(const char *list, const char *other)
+{
+    char *padded = mem_format(",%s,", other), *copy = mem_text(list), *rest = copy;
+    bool found = false;
+    for (const char *server; !found && (server = strsep(&rest, ",")) != NULL;) {
+        char *wanted = mem_format(",%s,", server);
+        found = strstr(padded, wanted) != NULL;
+        free(wanted);
+    }
+    free(copy);
+    free(padded);
+    return found;
+}
+
+/* A key identifies the host's cluster. On a host without a key, only the addresses can. */
+static int check_same_cluster(const struct join *join)
+{
+    const struct host *host = &join->host;
+    const char *servers_path = host->dir.files[FILE_SERVERS].path;
+    char list[SERVER_LIST_BYTES], text[PATH_MAX];
+    int code = check_key(join, FILE_REPLICA_KEY, &join->replica_keys);
+    if (code == EXIT_DONE)
+        code = check_key(join, FILE_MOUNT_KEY, &join->mount_keys);
+    if (code != EXIT_DONE)
+        return code;
+    if (host->replica.is_configured && (!host_has(host, FILE_REPLICA_KEY) || host->replica.id == 0))
+        return fail("%s configures another replica; join does not overwrite it", host->dir.files[FILE_PACTD_CONF].path);
+    if (host_has(host, FILE_MOUNT_KEY) || host_has(host, FILE_REPLICA_KEY))
+        return EXIT_DONE;
+    if (server_file_read(servers_path, list, sizeof list, text, sizeof text) == ERR_OK &&
+        !have_common_server(list, join->invitation.servers))
+        return fail("%s names another cluster; join does not overwrite it", servers_path);
+    if (read_unit_servers(host->dir.path, list) && !have_common_server(list, join->invitation.servers))
+        return fail("%s/mount names another cluster; join does not overwrite it", host->dir.path);
+    return EXIT_DONE;
+}
+
+/* --- becoming a member --- */
+
+static const struct cluster_member *find_by_address(const struct cluster *cluster, const struct member_place *place)
+{
+    for (size_t i = 0; i < cluster->count; i++)
+        if (strcmp(cluster->members[i].address, place_client_address(place).text) == 0)
+            return &cluster->members[i];
+    return NULL;
+}
+
+/* Enters the replica in the list under the next free id. Another join may take an id first. */
+static int add_member(struct join *join)
+{
+    struct replica_config *replica = &join->host.replica;
+    uint32_t highest = 0;
+    int code = ERR_EXISTS;
+    for (size_t i = 0; i < join->cluster.count; i++)
+        highest = join->cluster.members[i].id > highest ? join->cluster.members[i].id : highest;
+    for (uint32_t i = 0; i <= LIMIT_ENSEMBLE && code == ERR_EXISTS; i++) {
+        replica->id = (highest + i) % LIMIT_REPLICA_ID + 1;
+        code = member_request(join->host.tool, MEMBER_ADD, replica->id, &replica->place);
+    }
+    join->has_added_member = code == ERR_OK;
+    if (code == ERR_OK)
+        return EXIT_DONE;
+    return fail("cannot add a replica at %s: %s", place_text(&replica->place).text,
+                member_error_text(MEMBER_ADD, code));
+}
+
+static int choose_place(struct join *join)
+{
+    struct replica_config *replica = &join->host.replica;
+    if (replica->has_data)
+        return fail("%s already has the data of a replica; join does not overwrite it", replica->data);
+    replica->place = join->place;
+    int code = *join->place.host != '\0' ? EXIT_DONE : place_towards(join->cluster.answered, &replica->place);
+    if (code == EXIT_DONE)
+        code = place_check(&replica->place, replica->listen);
+    if (code == EXIT_DONE && address_is_loopback(place_client_address(&replica->place).text) &&
+        !place_is_aliased_to_loopback(&replica->place) && !address_is_here(join->cluster.answered))
+        return fail("%s: the other members cannot reach a loopback address", replica->place.host);
+    return code;
+}
+
+/* Finds or creates the entry of a new replica, and stages its pactd.conf. */
+static int register_replica(struct join *join)
+{
+    struct replica_config *replica = &join->host.replica;
+    struct membership members;
+    int code = choose_place(join);
+    if (code != EXIT_DONE)
+        return code;
+    const struct cluster_member *known = find_by_address(&join->cluster, &replica->place);
+    if (known != NULL && known->is_reachable)
+        return fail("replica %u is already running at %s", known->id, known->address);
+    if (known != NULL) /* An earlier join was killed, or the host was installed anew. */
+        replica->id = known->id;
+    code = connect_without_tree(join->host.tool, FOR_WRITES, NULL);
+    if (code == EXIT_DONE && known == NULL)
+        code = add_member(join);
+    if (code == EXIT_DONE)
+        code = member_list(join->host.tool, &members);
+    if (code != EXIT_DONE)
+        return code;
+    const struct listed *own = membership_find(&members, replica->id);
+    if (own == NULL || !member_is_same_place(&own->place, &replica->place))
+        return fail("the cluster already lists %s as replica %u; run pactctl member remove %u first",
+                    place_client_address(&replica->place).text, replica->id, replica->id);
+    if (known == NULL && strlen(join->cluster.servers) + SERVER_ADDRESS_BYTES < sizeof join->cluster.servers)
+        sprintf(strchr(join->cluster.servers, '\0'), ",%s", place_client_address(&replica->place).text);
+    return replica_config_stage(&join->host.dir, replica, &members);
+}
+
+/* Checks a replica that an earlier join has configured. */
+static int check_registered(const struct join *join)
+{
+    const struct replica_config *replica = &join->host.replica;
+    const struct cluster_member *known = find_by_address(&join->cluster, &replica->place);
+    if (*join->place.host != '\0' && !member_is_same_place(&join->place, &replica->place))
+        return fail("this host is already replica %u, at %s", replica->id, place_text(&replica->place).text);
+    if (known == NULL || known->id != replica->id)
+        return fail("replica %u is no longer a member; to join anew, stop it and delete %s and its data in %s",
+                    replica->id, join->host.dir.files[FILE_PACTD_CONF].path, replica->data);
+    return EXIT_DONE;
+}
+
+/* --- the steps --- */
+
+static int stage_key(struct host *host, enum config_file file, const char *content)
+{
+    return *content == '\0' || host_has(host, file) ? EXIT_DONE : config_dir_stage(&host->dir, file, content);
+}
+
+static int write_files(struct join *join)
+{
+    struct host *host = &join->host;
+    int code = stage_key(host, FILE_MOUNT_KEY, join->invitation.mount_key);
+    if (code == EXIT_DONE)
+        code = stage_key(host, FILE_REPLICA_KEY, join->invitation.replica_key);
+    if (code == EXIT_DONE && join->replica_keys.present)
+        code = host->replica.is_configured ? check_registered(join) : register_replica(join);
+    if (code == EXIT_DONE && !host_has(host, FILE_SERVERS))
+        code = host_stage_servers(host, join->cluster.servers);
+    if (code == EXIT_DONE && is_interrupted())
+        code = fail("interrupted");
+    return code == EXIT_DONE ? config_dir_commit(&host->dir) : code;
+}
+
+/* The mount starts first, because its failure is easy to undo while the replica has no vote. */
+static int start(struct join *join)
+{
+    struct host *host = &join->host;
+    int code = unit_start(&host->mount_unit);
+    if (code != EXIT_DONE || !join->replica_keys.present)
+        return code;
+    code = unit_start(&host->replica_unit);
+    if (code == EXIT_DONE && host->tool->client == NULL)
+        code = connect_without_tree(host->tool, FOR_WRITES, NULL);
+    return code == EXIT_DONE ? member_await(host->tool, host->replica.id, &host->replica.place) : code;
+}
+
+/* The member is removed before its replica stops, because the ensemble may already need its vote. */
+static void undo(struct join *join)
+{
+    struct host *host = &join->host;
+    const int code =
+        join->has_added_member ? member_request(host->tool, MEMBER_REMOVE, host->replica.id, NULL) : ERR_OK;
+    if (code == ERR_OK || code == ERR_NO_NODE)
+        host_undo(host);
+    else
+        fail("replica %u stays in the list of members (%s); run the command again to finish", host->replica.id,
+             member_error_text(MEMBER_REMOVE, code));
+}
+
+static void report(const struct join *join)
+{
+    const struct host *host = &join->host;
+    const bool is_pair = join->cluster.count + join->has_added_member == 2;
+    char *summary =
+        !join->replica_keys.present
+            ? mem_format("This host is a client of the cluster at %s.", join->cluster.servers)
+            : mem_format("This host is replica %u, at %s.%s", host->replica.id, place_text(&host->replica.place).text,
+                         is_pair ? " Add a third: two members stop if either fails." : "");
+    host_report(host, summary, join->replica_keys.present);
+    free(summary);
+}
+
+static int run_join(struct join *join)
+{
+    struct host *host = &join->host;
+    char text[PATH_MAX];
+    int code = check_same_cluster(join);
+    if (code == EXIT_DONE)
+        code = host_check_units(host, join->replica_keys.present && !host->replica.is_configured);
+    if (code == EXIT_DONE)
+        code = ask_cluster(join);
+    if (code == EXIT_DONE)
+        code = write_files(join);
+    if (code == EXIT_DONE &&
+        server_file_update(host->dir.files[FILE_SERVERS].path, join->cluster.servers, text, sizeof text) != ERR_OK)
+        code = fail("%s", text);
+    if (code == EXIT_DONE && host->starts)
+        code = start(join);
+    if (code == EXIT_DONE)
+        report(join);
+    else
+        undo(join);
+    return code;
+}
+
+/* No message quotes an argument that could be a misplaced invitation, because error output often ends up in logs. */
+int command_join(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {
+        {"no-start", no_argument, NULL, 'n'}, {"address", required_argument, NULL, 'a'}, {0}};
+    struct join join = {0};
+    bool no_start = false;
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1; no_start |= c == 'n') {
+        if (c == '?')
+            return usage("join: bad option or value; see pactctl help join");
+        if (c == 'a' && place_parse(optarg, &join.place) != EXIT_DONE)
+            return EXIT_USAGE;
+    }
+    if (count - optind != 1 || strcmp(words[optind], "-") != 0)
+        return usage("join takes - and reads the invitation from standard input, because others can see arguments");
+    int code = read_invitation(&join);
+    if (code != EXIT_DONE)
+        return code;
+    if (*join.place.host != '\0' && !join.replica_keys.present)
+        return usage("join: --address needs an invitation from pactctl invite --replica");
+    code = host_open(&join.host, tool, no_start);
+    return host_close(&join.host, code == EXIT_DONE ? run_join(&join) : code);
+}

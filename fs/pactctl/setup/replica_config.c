@@ -1,0 +1,124 @@
+#include "fs/pactctl/setup/replica_config.h"
+
+#include <dirent.h>
+#include <unistd.h>
+
+#include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/tool/pactctl.h"
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
+#include "replica/os/config.h"
+
+#define DEFAULT_DATA "/var/lib/pactfs"
+
+/* --- the data directory --- */
+
+/* Other names are not the replica's: the quickstart, for example, has a subdirectory there. */
+static bool is_replica_file(const char *name)
+{
+    static const char *const prefixes[] = {"meta", "log-", "snapshot-"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return false;
+}
+
+static int inspect_data(struct replica_config *config)
+{
+    DIR *directory = opendir(config->data);
+    if (directory == NULL)
+        return errno == ENOENT ? EXIT_DONE : fail("%s: %s", config->data, strerror(errno));
+    config->has_data_directory = true;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+        config->has_data |= is_replica_file(entry->d_name);
+    closedir(directory);
+    return EXIT_DONE;
+}
+
+void replica_config_delete_new_data(const struct replica_config *config)
+{
+    DIR *directory = config->has_data ? NULL : opendir(config->data);
+    if (directory == NULL)
+        return;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+        if (is_replica_file(entry->d_name))
+            unlinkat(dirfd(directory), entry->d_name, 0);
+    closedir(directory);
+    if (!config->has_data_directory)
+        rmdir(config->data);
+}
+
+/* --- pactd.conf --- */
+
+static int read_settings(const char *path, char *text, struct replica_config *config)
+{
+    char *id = NULL, *ensemble = NULL, *name, *value;
+    size_t len = strlen(text), number = 0;
+    const char *wrong = text_clean(text, &len);
+    if (wrong != NULL)
+        return fail("%s: %s", path, wrong);
+    for (char *line; (line = strsep(&text, "\n")) != NULL;) {
+        number++;
+        if ((wrong = config_cut(line, &name, &value)) != NULL)
+            return fail("%s:%zu: %s", path, number, wrong);
+        if (name == NULL)
+            continue;
+        if (strcmp(name, "id") == 0)
+            id = value;
+        else if (strcmp(name, "ensemble") == 0)
+            ensemble = value;
+        else if (strcmp(name, "key") == 0)
+            config->is_configured = true;
+        else if (strcmp(name, "listen") == 0)
+            snprintf(config->listen, sizeof config->listen, "%s", value);
+        else if (strcmp(name, "data") == 0)
+            config->sets_data = snprintf(config->data, sizeof config->data, "%s", value) > 0;
+    }
+    config->is_configured |= id != NULL || ensemble != NULL;
+    if (id != NULL && ensemble != NULL)
+        config->member_count = find_own_member(id, ensemble, &config->id, &config->place);
+    return EXIT_DONE;
+}
+
+int replica_config_read(const struct config_dir *dir, struct replica_config *config)
+{
+    const char *old = dir->files[FILE_PACTD_CONF].old;
+    *config = (struct replica_config){.data = DEFAULT_DATA};
+    if (!dir->is_default) /* Several such directories on one host must not share their data. */
+        snprintf(config->data, sizeof config->data, "%s/data", dir->path);
+    char *text = mem_text(old != NULL ? old : "");
+    const int code = read_settings(dir->files[FILE_PACTD_CONF].path, text, config);
+    free(text);
+    return code == EXIT_DONE ? inspect_data(config) : code;
+}
+
+static void print_path_setting(FILE *to, const char *name, const char *path)
+{
+    const char *quote = strpbrk(path, " #;'") != NULL ? "\"" : "";
+    fprintf(to, "%s = %s%s%s\n", name, quote, path, quote);
+}
+
+int replica_config_stage(struct config_dir *dir, const struct replica_config *config, const struct membership *members)
+{
+    const char *old = dir->files[FILE_PACTD_CONF].old;
+    char *text = NULL;
+    size_t len;
+    FILE *to = mem_check(open_memstream(&text, &len));
+    fputs(old != NULL ? old : "# The replica of this host. pactd(8) describes each line.\nhistory = 24h\n", to);
+    fprintf(to, "\n# pactctl has added these lines. The ensemble itself records later changes of its members.\n");
+    fprintf(to, "id = %u\nensemble = ", config->id);
+    for (size_t i = 0; i < members->count; i++) {
+        const struct listed *member = &members->list[i];
+        fprintf(to, "%s%u=%s", i > 0 ? "," : "", member->id, place_text(&member->place).text);
+    }
+    fputc('\n', to);
+    print_path_setting(to, "key", dir->files[FILE_REPLICA_KEY].path);
+    if (!config->sets_data)
+        print_path_setting(to, "data", config->data);
+    if (*config->listen == '\0' && place_is_aliased_to_loopback(&config->place))
+        fputs("listen = 0.0.0.0\n", to);
+    fclose(to);
+    const int code = config_dir_stage(dir, FILE_PACTD_CONF, mem_check(text));
+    free(text);
+    return code;
+}

@@ -1,0 +1,28 @@
+/* replica_config.h - this host's replica, as pactd.conf and its data directory describe it. */
+#ifndef PACT_REPLICA_CONFIG_H
+#define PACT_REPLICA_CONFIG_H
+
+#include "fs/pactctl/setup/config_dir.h"
+#include "replica/state/base/membership.h"
+
+struct replica_config {
+    bool is_configured;             /* pactd.conf sets id, ensemble or key. */
+    uint32_t id;                    /* 0 unless `ensemble` has an entry for this replica's id */
+    struct member_place place;      /* that entry */
+    size_t member_count;            /* the entries in `ensemble` */
+    char listen[MEMBER_HOST_BYTES]; /* empty if it is not set */
+    char data[PATH_MAX];            /* as pactd.conf sets it, or else the default */
+    bool sets_data;
+    bool has_data;           /* A replica has written to the data directory. */
+    bool has_data_directory; /* The directory exists. */
+};
+
+/* Reads pactd.conf, which may be missing. Returns EXIT_DONE, or prints a message and returns EXIT_FAILED. */
+int replica_config_read(const struct config_dir *dir, struct replica_config *config);
+/* Stages pactd.conf: its old text, followed by the settings for config->id in this list of members. Returns an exit
+ * code, as above. */
+int replica_config_stage(struct config_dir *dir, const struct replica_config *config, const struct membership *members);
+/* Deletes the files that a replica has written since replica_config_read, provided that there were none before. */
+void replica_config_delete_new_data(const struct replica_config *config);
+
+#endif

@@ -1,0 +1,124 @@
+#include "fs/pactctl/setup/units.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "fs/pactctl/tool/pactctl.h"
+#include "fs/pactctl/tool/runner.h"
+#include "replica/os/clock.h"
+
+enum { SYSTEMCTL_MS = 120000, POLL_MS = 50, OUTPUT_BYTES = 512 };
+
+struct call {
+    const char *verb, *unit;
+    bool now;                  /* Pass --now. */
+    bool is_interruptible;     /* A signal that asks pactctl to exit ends the wait. */
+    char output[OUTPUT_BYTES]; /* After a failure: the first line that systemctl printed, or the reason. */
+};
+
+bool systemd_is_running(void)
+{
+    return access("/run/systemd/system", F_OK) == 0; /* as sd_booted(3) does */
+}
+
+/* Starts systemctl with its output on `output`. Returns 0 or an errno. */
+static int spawn(const struct call *call, int output, pid_t *pid)
+{
+    const char *arguments[] = {
+        "systemctl", call->verb, "--quiet", call->now ? "--now" : call->unit, call->now ? call->unit : NULL, NULL};
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
+    sigset_t none;
+    sigemptyset(&none);
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO);
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+    const int error = posix_spawnp(pid, arguments[0], &actions, &attributes, (char *const *)arguments, environ);
+    posix_spawnattr_destroy(&attributes);
+    posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+/* Collects the output until systemctl closes it. Returns NULL then, and otherwise why the wait has ended. */
+static const char *collect(struct call *call, int fd)
+{
+    const uint64_t until_ms = clock_boot_ms() + SYSTEMCTL_MS;
+    for (char part[OUTPUT_BYTES]; clock_boot_ms() < until_ms;) {
+        if (call->is_interruptible && is_interrupted())
+            return "interrupted";
+        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, POLL_MS) <= 0)
+            continue;
+        const ssize_t len = read(fd, part, sizeof part);
+        if (len <= 0)
+            return NULL;
+        const size_t used = strlen(call->output);
+        snprintf(call->output + used, sizeof call->output - used, "%.*s", (int)len, part);
+    }
+    return "it was not ready within two minutes";
+}
+
+/* Returns whether systemctl has succeeded. */
+static bool systemctl(struct call *call)
+{
+    int ends[2], status = -1;
+    pid_t pid = 0;
+    signal(SIGCHLD, SIG_DFL); /* If SIGCHLD were ignored, the kernel would keep no exit status. */
+    int error = pipe2(ends, O_CLOEXEC) == 0 ? 0 : errno;
+    if (error == 0) {
+        error = spawn(call, ends[1], &pid);
+        close(ends[1]);
+        const char *reason = error == 0 ? collect(call, ends[0]) : NULL;
+        if (reason != NULL) {
+            kill(pid, SIGKILL);
+            snprintf(call->output, sizeof call->output, "%s", reason);
+        }
+        close(ends[0]);
+    }
+    if (error != 0)
+        snprintf(call->output, sizeof call->output, "systemctl: %s", strerror(error));
+    else
+        waitpid(pid, &status, 0);
+    call->output[strcspn(call->output, "\n")] = '\0';
+    return status == 0;
+}
+
+bool unit_is_active(const char *name)
+{
+    return systemctl(&(struct call){.verb = "is-active", .unit = name});
+}
+
+bool unit_is_enabled(const char *name)
+{
+    return systemctl(&(struct call){.verb = "is-enabled", .unit = name});
+}
+
+int unit_start(struct unit *unit)
+{
+    struct call call = {.verb = "enable", .unit = unit->name, .now = true, .is_interruptible = true};
+    unit->is_enabled_by_us = !unit_is_enabled(unit->name);
+    unit->is_started_by_us = !unit_is_active(unit->name);
+    if (systemctl(&call))
+        return EXIT_DONE;
+    return fail("cannot start %s (see journalctl -u %s): %s", unit->name, unit->name,
+                *call.output != '\0' ? call.output : "systemctl has failed");
+}
+
+bool unit_undo(struct unit *unit)
+{
+    const bool is_stopped = !unit->is_started_by_us || systemctl(&(struct call){.verb = "stop", .unit = unit->name}) ||
+                            !unit_is_active(unit->name);
+    if (unit->is_started_by_us)
+        systemctl(&(struct call){.verb = "reset-failed", .unit = unit->name});
+    if (unit->is_enabled_by_us)
+        systemctl(&(struct call){.verb = "disable", .unit = unit->name});
+    unit->is_enabled_by_us = unit->is_started_by_us = false;
+    return is_stopped;
+}
