@@ -193,7 +193,7 @@ static void follow_members(struct client *client, const struct message_status *s
     client->members_zxid = status->members_zxid;
     servers_follow(&client->servers, status->members, status->member_count);
     if (client->events.members != NULL) {
-        char list[SERVER_LIST_BYTES];
+        char list[SERVERS_TEXT_BYTES];
         servers_print(&client->servers, list);
         client->events.members(client->events.arg, list);
     }

@@ -82,7 +82,7 @@ void servers_follow(struct servers *servers, const struct message_member *member
     *servers = next;
 }
 
-void servers_print(const struct servers *servers, char to[SERVER_LIST_BYTES])
+void servers_print(const struct servers *servers, char to[SERVERS_TEXT_BYTES])
 {
     char *end = to;
     *end = '\0';

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SERVER_LIST_BYTES = LIMIT_SERVERS * SERVER_ADDRESS_BYTES };
+enum { SERVERS_TEXT_BYTES = LIMIT_SERVERS * SERVER_ADDRESS_BYTES };
 
 /* HOST:PORT[,…] or inproc:NAME[,…]; `seed` picks the first. ERR_OK, or text says what is wrong: ERR_INVALID (no
  * address, or too many) or ERR_UNREACHABLE (the name server knows none of the hosts). If it does not know one of
@@ -21,7 +21,7 @@ struct server_entry *servers_current(struct servers *servers);
  * behind NAT, they stay as well. The current one stays until it is left. */
 void servers_follow(struct servers *servers, const struct message_member *members, size_t count);
 /* Writes the servers that are members as HOST:PORT,… */
-void servers_print(const struct servers *servers, char to[SERVER_LIST_BYTES]);
+void servers_print(const struct servers *servers, char to[SERVERS_TEXT_BYTES]);
 /* On to the next one that may be tried at now_ms, or the one that may be tried first. */
 void servers_next(struct servers *servers, uint64_t now_ms);
 
