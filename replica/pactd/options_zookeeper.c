@@ -5,9 +5,13 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
 #include "replica/net/port.h"
 #include "replica/pactd/options_internal.h"
+#include "replica/zk/policy.h"
 #include "replica/zk/port/port_tls.h"
+#include "replica/zk/words.h"
 
 /* The host defaults to the one at which this replica listens. */
 static void take_address(const struct options *options, const char *name, const char *spec, char to[HOST_PORT_BYTES])
@@ -35,18 +39,21 @@ static void take_plain(const struct raw *raw, struct options *options)
 /* Refuses certificates without --zookeeper-tls, because the operator might assume that the plain port is encrypted. */
 static void refuse_unused(const struct raw *raw)
 {
-    static const char unused[] = "it is for --zookeeper-tls, which is missing";
+    static const char unused[] = "this option is for --zookeeper-tls, which is missing";
     if (raw->zookeeper_cert)
         value_error("zookeeper-cert", unused);
     if (raw->zookeeper_cert_key)
         value_error("zookeeper-cert-key", unused);
     if (raw->zookeeper_ca)
         value_error("zookeeper-ca", unused);
+    if (raw->zookeeper_crl)
+        value_error("zookeeper-crl", unused);
 }
 
 static void take_tls(const struct raw *raw, struct options *options)
 {
-    const struct port_tls_files files = {raw->zookeeper_cert, raw->zookeeper_cert_key, raw->zookeeper_ca};
+    const struct port_tls_files files = {raw->zookeeper_cert, raw->zookeeper_cert_key, raw->zookeeper_ca,
+                                         raw->zookeeper_crl};
     char text[512];
     if (!raw->zookeeper_tls) {
         refuse_unused(raw);
@@ -55,7 +62,9 @@ static void take_tls(const struct raw *raw, struct options *options)
     take_address(options, "zookeeper-tls", raw->zookeeper_tls, options->zookeeper_tls);
     options->zookeeper_tls_follows = !strchr(raw->zookeeper_tls, ':');
     if (!files.certificate || !files.key)
-        value_error("zookeeper-tls", "it needs --zookeeper-cert and --zookeeper-cert-key");
+        value_error("zookeeper-tls", "this option needs --zookeeper-cert and --zookeeper-cert-key");
+    if (files.revoked && !files.authorities)
+        value_error("zookeeper-crl", "this option needs --zookeeper-ca");
     if (port_tls_open(&files, &options->tls, text, sizeof text) != ERR_OK)
         value_error("zookeeper-tls", "%s", text);
 }
@@ -67,10 +76,10 @@ static void take_zookeeper_timeouts(const char *spec, struct options *options)
     const char *dash = strchr(spec, '-');
     snprintf(low, sizeof low, "%.*s", dash ? (int)(dash - spec) : 0, spec);
     if (!dash ||
-        !number_parse(low, LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS, &options->zookeeper_min_ms) ||
-        !number_parse(dash + 1, options->zookeeper_min_ms, LIMIT_SESSION_TIMEOUT_MAX_MS, &options->zookeeper_max_ms))
+        !number_parse(low, LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_CLIENT_TIMEOUT_MAX_MS, &options->zookeeper_min_ms) ||
+        !number_parse(dash + 1, options->zookeeper_min_ms, LIMIT_CLIENT_TIMEOUT_MAX_MS, &options->zookeeper_max_ms))
         value_error("zookeeper-timeouts", "not MIN-MAX in milliseconds, from %u to %u: %s",
-                    LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS, spec);
+                    LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_CLIENT_TIMEOUT_MAX_MS, spec);
 }
 
 /* The file has one line, in the format of ZooKeeper's superDigest. */
@@ -89,11 +98,55 @@ static void take_zookeeper_super(const char *path, struct options *options)
         value_error("zookeeper-super", "%s: its first line is not USER:HASH", path);
 }
 
+/* Returns a copy of a list without the blanks around its items, or NULL if the option is not given. */
+static char *take_list(const char *name, const char *value)
+{
+    if (!value)
+        return NULL;
+    char *list = mem_text(value);
+    text_tighten(list, ",");
+    if (!*list)
+        value_error(name, "the list is empty");
+    return list;
+}
+
+static void check_words(const char *list)
+{
+    for (size_t len; list && *list; list += len + (list[len] == ',')) {
+        len = strcspn(list, ",");
+        if (len == 4 ? !words_is_one(list) : !bytes_are((struct bytes){list, len}, "*"))
+            value_error("zookeeper-words", "\"%.*s\" is not a four-letter command", (int)len, list);
+    }
+}
+
+static void take_policy(const struct raw *raw, struct options *options)
+{
+    struct zk_policy *policy = options->zookeeper_policy = mem_new(sizeof *policy);
+    policy->words = take_list("zookeeper-words", raw->zookeeper_words);
+    check_words(policy->words);
+    policy->ensembles = take_list("zookeeper-ensemble", raw->zookeeper_ensemble);
+}
+
+void options_free_zookeeper(struct options *options);
+void options_free_zookeeper(struct options *options)
+{
+    struct zk_policy *policy = options->zookeeper_policy;
+    port_tls_close(options->tls);
+    options->tls = NULL;
+    if (!policy)
+        return;
+    free(policy->words);
+    free(policy->ensembles);
+    free(policy);
+    options->zookeeper_policy = NULL;
+}
+
 void options_take_zookeeper(const struct raw *raw, struct options *options)
 {
     options->zookeeper_plain = take_flag("zookeeper-plain", raw->zookeeper_plain);
     take_plain(raw, options);
     take_tls(raw, options);
+    take_policy(raw, options);
     if (raw->zookeeper_as && (strcmp(raw->zookeeper_as, "mount") == 0 || strcmp(raw->zookeeper_as, "replica") == 0))
         value_error("zookeeper-as", "%s is not a principal of `pactctl grant`", raw->zookeeper_as);
     options->zookeeper_as = raw->zookeeper_as;

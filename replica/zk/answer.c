@@ -55,7 +55,7 @@ static void fill_children(const struct node *node, const struct node_stat *stat,
 static void fill_acl(const struct asking *asking, const struct node *node, const struct node_stat *stat,
                      struct output *scratch, struct zk_reply *reply)
 {
-    const bool hide = !access_allows(asking->state, node, asking->session, ACL_ADMIN);
+    const bool hide = !viewer_may(asking->state, &asking->viewer, node, ACL_ADMIN);
     const unsigned others =
         (stat->mode & 04 ? ACL_READ : 0) | (stat->mode & 02 ? ACL_WRITE | ACL_CREATE | ACL_DELETE : 0);
     uint8_t made[LIMIT_ACL_BYTES];
@@ -90,8 +90,8 @@ static enum zk_error begin_read(const struct asking *asking, const struct zk_req
         return builtin_read(asking, request, scratch, reply);
     const struct node *node = convert_find(asking->state, request->path);
     if (!node)
-        return may_see_missing(asking->state, asking->session, request->path) ? ZK_NONODE : ZK_NOAUTH;
-    if (!access_allows(asking->state, node, asking->session, perms))
+        return may_see_missing(asking->state, &asking->viewer, request->path) ? ZK_NONODE : ZK_NOAUTH;
+    if (!viewer_may(asking->state, &asking->viewer, node, perms))
         return ZK_NOAUTH;
     found->node = node;
     node_stat(node, &found->stat);
@@ -179,16 +179,16 @@ void answer_ephemerals(const struct asking *asking, const struct zk_request *req
                        struct zk_reply *reply)
 {
     struct session_info info = {0};
-    state_session(asking->state, asking->session, &info);
+    state_session(asking->state, asking->viewer.session, &info);
     struct ephemerals ephemerals = {asking->state, info.principal, convert_jute(request->path), scratch, reply};
     scratch->len = 0;
     *reply = (struct zk_reply){.op = request->op};
-    state_each_ephemeral(asking->state, asking->session, add_ephemeral, &ephemerals);
+    state_each_ephemeral(asking->state, asking->viewer.session, add_ephemeral, &ephemerals);
 }
 
 void answer_identity(const struct asking *asking, struct output *scratch, struct zk_reply *reply)
 {
-    const struct bytes all = state_session_ids(asking->state, asking->session);
+    const struct bytes all = asking->viewer.ids;
     struct jute_writer writer;
     scratch->len = 0;
     *reply = (struct zk_reply){.op = ZK_OP_WHO_AM_I};

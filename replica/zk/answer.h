@@ -4,11 +4,12 @@
 
 #include "replica/zk/convert/convert.h"
 #include "replica/zk/convert/output.h"
+#include "replica/zk/watch/visibility.h"
 
-/* The context of a read: the state to read, and the session that reads it. */
+/* The context of a read: the state to read, and the client that reads it. */
 struct asking {
     const struct state *state;
-    uint64_t session;
+    struct viewer viewer;
     const char *config;   /* the text of /zookeeper/config */
     uint64_t config_zxid; /* the entry that last changed that text */
 };

@@ -19,12 +19,26 @@ static bool grant_ids(struct zk_queue *queue, struct bytes added)
     return true;
 }
 
+/* As in ZooKeeper, a client of another ensemble gets no reply, so that it tries the next address in its list. */
+static enum zk_error check_ensemble(struct zk_queue *queue, struct bytes name)
+{
+    const char *names = queue->common->host->policy.ensembles;
+    if (!names || name.len == 0 || policy_lists(names, name))
+        return ZK_OK;
+    refusal_log(queue, "closing the connection, because the client expects the ensemble \"%.*s\"", (int)name.len,
+                (const char *)name.at);
+    queue->ended = true;
+    return ZK_AUTHFAILED;
+}
+
 enum zk_error auth_add(struct call *call)
 {
     struct zk_queue *queue = call->queue;
     const struct zk_request *request = &call->request;
     uint8_t added[LIMIT_IDS_BYTES];
     size_t len = 0;
+    if (bytes_are(convert_jute(request->scheme), "ensemble"))
+        return check_ensemble(queue, convert_jute(request->data));
     if (identity_is_shown((struct bytes){queue->ids, queue->ids_len}, request->scheme))
         return ZK_OK;
     if (!identity_add(request->scheme, request->data, queue->common->host->super, added, &len)) {

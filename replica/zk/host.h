@@ -3,6 +3,7 @@
 #define PACT_ZK_HOST_H
 
 #include "replica/state/state.h"
+#include "replica/zk/policy.h"
 
 struct zk_connect;
 struct zk_client;
@@ -17,12 +18,13 @@ enum zk_news { ZK_NEWS_FAULT, ZK_NEWS_PORT, ZK_NEWS_CLIENT };
 /* All callbacks are called in the replica's thread, and none of them frees a client. */
 struct zk_host {
     void *arg;
-    const char *super;    /* the superuser's digest, USER:HASH, or NULL if there is no superuser */
-    const char *config;   /* the text of /zookeeper/config, which lists the replicas */
-    uint64_t config_zxid; /* the entry that last changed that text */
+    struct zk_policy policy; /* Its pointers are borrowed. */
+    const char *super;       /* the superuser's digest, USER:HASH, or NULL if there is no superuser */
+    const char *config;      /* the text of /zookeeper/config, which lists the replicas */
+    uint64_t config_zxid;    /* the entry that last changed that text */
     /*
      * Returns the state after the last applied entry. The replica replaces the state when it receives a snapshot or
-     * truncates its log, and disconnects all clients before it does so.
+     * truncates its log, and disconnects the clients before they can read the new one.
      */
     const struct state *(*state)(void *arg);
     /*

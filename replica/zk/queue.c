@@ -35,9 +35,10 @@ struct zk_item {
 static enum zk_error begin_call(struct zk_queue *queue, const struct zk_item *item, struct call *call)
 {
     const struct zk_host *host = queue->common->host;
+    const struct viewer viewer = {queue->session, {queue->ids, item->ids_len}, queue->is_read_only, queue->principal};
     struct zk_request_header header;
     *call = (struct call){.queue = queue,
-                          .asking = {host->state(host->arg), queue->session, host->config, host->config_zxid},
+                          .asking = {host->state(host->arg), viewer, host->config, host->config_zxid},
                           .body = {.at = item->frame, .left = item->len},
                           .scratch = &queue->common->scratch,
                           .reply = {.op = item->opcode->op}};
@@ -267,14 +268,26 @@ static struct zk_item *item_new(struct zk_queue *queue, const void *at, size_t l
     item->kind = item->opcode->kind;
     item->xid = header.xid;
     item->failed = -1;
+    item->ids_len = queue->ids_len;
     item->since_ms = queue->common->now_ms;
     item->len = len;
     memcpy(item->frame, at, len);
     return item;
 }
 
+/* Without a leader, a closeSession only ends the connection. A session that the ensemble knows will expire. */
+static void do_without_leader(struct zk_item *item)
+{
+    if (item->opcode->kind == OPCODE_WRITE || item->opcode->kind == OPCODE_SYNC)
+        item->error = ZK_NOTREADONLY;
+    item->is_last |= item->kind == OPCODE_CLOSE;
+    item->kind = OPCODE_READ;
+}
+
 static void item_append(struct zk_queue *queue, struct zk_item *item)
 {
+    if (queue->is_read_only)
+        do_without_leader(item);
     if (item->error != ZK_OK)
         item->kind = OPCODE_READ;
     item->ids_len = queue->ids_len;

@@ -53,9 +53,11 @@ struct zk_queue {
     struct zk_item *unsent; /* the first item that was not yet considered for sending, or NULL */
     size_t count, bytes, writes;
     size_t reads_between;
-    bool resend;  /* The writes in flight must be sent again before anything else. */
-    bool ended;   /* The connection closes once the output is sent. */
-    uint8_t *ids; /* the client's ids, including those whose entries are still in flight */
+    bool resend;        /* The writes in flight must be sent again before anything else. */
+    bool ended;         /* The connection closes once the output is sent. */
+    bool is_read_only;  /* The replica has no leader. Writes are refused, and new ids are not logged. */
+    uint64_t principal; /* for which the client acts */
+    uint8_t *ids;       /* the client's ids, including those whose entries are still in flight */
     size_t ids_len;
     struct watcher watcher; /* Its `owner` is the owner of the queue. */
     struct zk_counts counts;

@@ -144,7 +144,7 @@ enum zk_error quota_read(const struct asking *asking, const struct zk_request *r
     const struct jute_bytes path = part == QUOTA_DIRECTORY ? request->path : path_above(request->path);
     const struct node *node = convert_find(asking->state, of), *directory = convert_find(asking->state, path);
     const struct node *own = limits_of(asking->state, directory);
-    if (!may_see_path(asking->state, asking->session, of))
+    if (!may_see_path(asking->state, &asking->viewer, of))
         return ZK_NOAUTH;
     if (node)
         node_stat(node, &stat);

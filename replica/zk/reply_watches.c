@@ -54,14 +54,13 @@ enum zk_error watch_restore(struct call *call)
     const struct zk_request *request = &call->request;
     static const unsigned kinds[ZK_WATCH_LISTS] = {WATCH_DATA, WATCH_DATA, WATCH_CHILD, WATCH_PERSISTENT,
                                                    WATCH_RECURSIVE};
-    const struct state *state = call->asking.state;
     for (unsigned list = 0; list < ZK_WATCH_LISTS; list++) {
         struct jute_list paths = request->watches[list];
         struct jute_bytes path;
         while (!queue->ended && jute_next_text(&paths, &path)) {
             const int32_t event = list < ZK_LIST_PERSISTENT ? missed(call, path, list) : 0;
-            if (event && may_see_path(state, queue->session, path))
-                reply_event(queue, event, convert_jute(path), state_zxid(state));
+            if (event && may_see_path(call->asking.state, &call->asking.viewer, path))
+                reply_event(queue, event, convert_jute(path), state_zxid(call->asking.state));
             else if (reply_add_watch(queue, path, kinds[list]) != ZK_OK)
                 queue->ended = true; /* Clients ignore an error of setWatches, and would wait for events in vain. */
         }

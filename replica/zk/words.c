@@ -211,7 +211,7 @@ bool words_is_one(const void *four)
     return is_word(four, "ruok") || is_word(four, "isro") || word_find(four) != NULL;
 }
 
-void words_answer(const void *four, bool is_local, const struct words_figures *figures,
+void words_answer(const void *four, bool is_trusted, const struct words_figures *figures,
                   void (*add)(void *to, const void *at, size_t len), void *to)
 {
     const struct answer answer = {figures, add, to};
@@ -219,8 +219,8 @@ void words_answer(const void *four, bool is_local, const struct words_figures *f
     if (is_word(four, "ruok")) /* ruok and isro always answer, and without a newline. */
         say(&answer, "imok");
     else if (is_word(four, "isro"))
-        say(&answer, figures->is_serving ? "rw" : "null");
-    else if (word == NULL || word->answer == NULL || (!is_local && !word->is_for_all))
+        say(&answer, figures->is_serving ? "rw" : figures->is_read_only ? "ro" : "null");
+    else if (word == NULL || word->answer == NULL || (!is_trusted && !word->is_for_all))
         say(&answer, "%.4s is not executed because it is not in the whitelist.\n", (const char *)four);
     else if (!figures->is_serving)
         say(&answer, "This ZooKeeper instance is not currently serving requests\n");

@@ -31,8 +31,9 @@ struct words_client {
 };
 
 struct words_figures {
-    bool is_serving;  /* If false, most commands only answer that the server is not serving. */
-    const char *mode; /* leader, follower, standalone */
+    bool is_serving;   /* If false, most commands only answer that the server is not serving. */
+    bool is_read_only; /* The replica is not serving, except to clients that accept read-only mode. */
+    const char *mode;  /* leader, follower, standalone */
     uint64_t zxid;
     uint64_t received, sent; /* frames of clients */
     uint64_t connections, outstanding;
@@ -63,10 +64,10 @@ struct words_figures {
 bool words_is_one(const void *four);
 
 /*
- * Passes the answer to `add` in pieces. The connection ends afterwards. Unless `is_local` is set, only srvr, ruok, isro
- * and envi are answered, because the other commands reveal who is connected or take long.
+ * Passes the answer to `add` in pieces. The connection ends afterwards. Unless `is_trusted` is set, only srvr, ruok,
+ * isro and envi are answered, because the other commands reveal who is connected or take long.
  */
-void words_answer(const void *four, bool is_local, const struct words_figures *figures,
+void words_answer(const void *four, bool is_trusted, const struct words_figures *figures,
                   void (*add)(void *to, const void *at, size_t len), void *to);
 
 /* Visits the numeric metrics of `mntr`. Their names lack the prefix "zk_", as in ZooKeeper's Prometheus listener. */

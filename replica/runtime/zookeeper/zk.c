@@ -14,6 +14,7 @@
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/zk/port/port_tls.h"
 #include "replica/zk/quota.h"
 #include "replica/zk/refusal.h"
 
@@ -119,6 +120,7 @@ void zk_applied(struct replica *replica, const struct entry *entry, const struct
     struct zk *zk = replica->zookeeper.server;
     if (!zk)
         return;
+    zk_sessions_dismiss_guests(zk);
     if (zk->state_may_jump)
         follow_jump(zk);
     note_position(zk);
@@ -244,6 +246,8 @@ bool zk_run(struct replica *replica)
         return false;
     if (replica->zookeeper.sends_events)
         return true;
+    if (zk->has_guests && (zk->zxid != state_zxid(replica->state) || !zk_is_read_only(zk)))
+        zk_sessions_dismiss_guests(zk);
     if (zk->zxid != state_zxid(replica->state))
         follow_jump(zk);
     note_position(zk);
@@ -304,6 +308,11 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .status = zk_status_fill,
                                 .tell = on_news,
                                 .wake = on_wake};
+    if (options->policy)
+        zk->host.policy = *options->policy;
+    replica->zookeeper.features = ZOOKEEPER_PORT;
+    if (options->tls_address && port_tls_checks_clients(options->tls))
+        replica->zookeeper.features |= ZOOKEEPER_X509;
     replica->zookeeper.server = zk;
     zk->port = zk_port_new(&replica->loop, &zk->host);
     const int code = listen_for_clients(zk, options->address, NULL, text, text_len);

@@ -12,9 +12,10 @@ enum { WATCH_MEMORY_SHARE = 4 }; /* Watches may take a quarter of the replica's 
 /*
  *     LINK_ASKING ──caught up with the leader──► LINK_CREATING or LINK_TAKING ──applied──► LINK_OPEN
  *
+ * Without a leader, a link goes from LINK_ASKING to LINK_READ_ONLY if its client accepts that.
  * In LINK_ENDED the link has no session, and its client has yet to hang up.
  */
-enum link_stage { LINK_ASKING, LINK_CREATING, LINK_TAKING, LINK_OPEN, LINK_ENDED };
+enum link_stage { LINK_ASKING, LINK_CREATING, LINK_TAKING, LINK_OPEN, LINK_READ_ONLY, LINK_ENDED };
 
 /* The connections of one principal. */
 struct zk_seats {
@@ -64,6 +65,7 @@ struct zk {
     size_t level_count;
     uint64_t reached;    /* the newest ticket whose zxid is applied */
     bool resend;         /* Pending requests for sessions must be repeated. */
+    bool has_guests;     /* Some links may be LINK_READ_ONLY. */
     bool opens_root;     /* The root's ACL list has been proposed. */
     uint64_t zxid;       /* of the state, as the port knows it */
     bool state_may_jump; /* The state may have been replaced since then. */
@@ -84,6 +86,10 @@ struct zk_link *zk_session_find(const struct zk *zk, uint64_t session);
 bool zk_sessions_begin(struct zk *zk);
 /* Repeats the requests to create or take over sessions, whose entries may have been lost. */
 void zk_sessions_ask_again(struct zk *zk);
+/* Returns whether clients that accept read-only mode are served in that mode now. */
+bool zk_is_read_only(const struct zk *zk);
+/* Disconnects the clients in read-only mode. Call it before the state changes for them. They get no events. */
+void zk_sessions_dismiss_guests(struct zk *zk);
 /* Runs after each apply, and handles sessions that were created, taken over or closed. */
 void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct result *result);
 

@@ -9,6 +9,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/zk/refusal.h"
@@ -125,27 +126,37 @@ static void open_root(struct zk *zk)
     zk->opens_root = pipeline_propose_own(zk->replica, &request) == ERR_OK;
 }
 
+static uint32_t version_for_clients(const struct zk *zk)
+{
+    return zk->as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
+}
+
+/* Finds the client's principal and counts the connection for it. Returns false after dismissing the client. */
+static bool admit(struct zk *zk, struct zk_link *link)
+{
+    if (state_version(zk->replica->state) < version_for_clients(zk))
+        refusal_log(zk_client_queue(link->client),
+                    "the connection is refused until all members support state version %" PRIu32,
+                    version_for_clients(zk));
+    else if (!zk_principal(zk, link, &link->principal))
+        replica_denied(zk->replica, "a client of ZooKeeper", "there is no principal for which it could act");
+    else if (!zk_principal_seat(zk, link))
+        replica_denied(zk->replica, "a client of ZooKeeper", "its principal has its share of the connections");
+    else
+        return true;
+    link_dismiss(zk, link);
+    return false;
+}
+
 /* Runs once this replica has applied all that was committed when the client connected. A client that has seen more
  * comes from another history: it is told that its session has expired, and starts anew here. */
 static void begin_session(struct zk *zk, struct zk_link *link)
 {
-    const uint32_t needed = zk->as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
-    if (state_version(zk->replica->state) < needed) {
-        refusal_log(zk_client_queue(link->client),
-                    "the connection is refused until all members support state version %" PRIu32, needed);
-        link_dismiss(zk, link);
+    if (!admit(zk, link))
         return;
-    }
-    if (!zk_principal(zk, link, &link->principal)) {
-        replica_denied(zk->replica, "a client of ZooKeeper", "there is no principal for which it could act");
-        link_dismiss(zk, link);
-        return;
-    }
-    if (!zk_principal_seat(zk, link)) {
-        replica_denied(zk->replica, "a client of ZooKeeper", "its principal has its share of the connections");
-        link_dismiss(zk, link);
-        return;
-    }
+    if (state_version(zk->replica->state) < STATE_VERSION_CLIENT_SESSIONS &&
+        link->timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS)
+        link->timeout_ms = LIMIT_SESSION_TIMEOUT_MAX_MS;
     open_root(zk);
     const bool strange = link->seen > pipeline_applied(zk->replica);
     if (strange)
@@ -173,6 +184,57 @@ bool zk_sessions_begin(struct zk *zk)
     return may_begin(zk);
 }
 
+/* --- read-only mode --- */
+
+/* A session that begins in read-only mode has this bit. Real ids count up from 1, so a leader treats it as expired. */
+#define GUEST_SESSION (UINT64_C(1) << 62)
+
+bool zk_is_read_only(const struct zk *zk)
+{
+    const struct replica *replica = zk->replica;
+    return replica_is_alone(replica, clock_ms()) && !members_left(replica) &&
+           state_version(replica->state) >= version_for_clients(zk);
+}
+
+/* Only a leader can say that a session has expired, so a client with an unknown session is told nothing. */
+static void begin_read_only(struct zk *zk, struct zk_link *link)
+{
+    uint8_t ids[LIMIT_IDS_BYTES];
+    if (!admit(zk, link))
+        return;
+    if (link->session == 0)
+        link->session = GUEST_SESSION | link->taker >> 2;
+    if (link->seen > state_zxid(zk->replica->state) ||
+        (!(link->session & GUEST_SESSION) && !may_have_session(zk, link))) {
+        refusal_log(
+            zk_client_queue(link->client),
+            "read-only mode is refused: this replica lacks the client's session or data that the client has seen");
+        link_dismiss(zk, link);
+        return;
+    }
+    link_move(zk, link, LINK_READ_ONLY);
+    zk->has_guests = true;
+    zk_client_welcome(link->client, &(struct zk_welcome){.session = link->session,
+                                                         .timeout_ms = link->timeout_ms,
+                                                         .password = link->password,
+                                                         .ids = write_ids(link, ids),
+                                                         .principal = link->principal,
+                                                         .is_read_only = true});
+}
+
+void zk_sessions_dismiss_guests(struct zk *zk)
+{
+    struct zk_link *link, *next;
+    if (!zk->has_guests)
+        return;
+    zk->has_guests = false;
+    DL_FOREACH_SAFE(zk->waiting, link, next)
+    {
+        if (link->stage == LINK_READ_ONLY)
+            link_dismiss(zk, link);
+    }
+}
+
 /* --- after apply --- */
 
 static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
@@ -192,6 +254,7 @@ static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
                                                          .number = info.last_number,
                                                          .timeout_ms = info.timeout_ms,
                                                          .password = link->password,
+                                                         .principal = info.principal,
                                                          .ids = state_session_ids(zk->replica->state, session)});
 }
 
@@ -279,10 +342,12 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
     zk_client_set_data(client, link);
     if (!replica_is_alone(zk->replica, clock_ms())) {
         link->ticket = zk->host.ask_level(zk);
-        return;
+    } else if (connect->read_only && zk_is_read_only(zk)) {
+        begin_read_only(zk, link);
+    } else {
+        refusal_log(zk_client_queue(client), "the connection is refused: this replica has no leader");
+        link_dismiss(zk, link);
     }
-    refusal_log(zk_client_queue(client), "the connection is refused: this replica has no leader");
-    link_dismiss(zk, link);
 }
 
 void zk_session_gone(void *arg, struct zk_client *client)

@@ -74,6 +74,7 @@ void zk_status_fill(void *arg, struct words_figures *figures)
 {
     const struct zk *zk = arg;
     fill_figures(zk->replica, figures);
+    figures->is_read_only = zk_is_read_only(zk);
     figures->min_timeout_ms = zk->timeout_min_ms;
     figures->max_timeout_ms = zk->timeout_max_ms;
 }

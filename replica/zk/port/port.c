@@ -189,7 +189,9 @@ void zk_port_send_away(struct zk_port *port)
     stop_telling(port);
     DL_FOREACH_SAFE(port->clients, client, next)
     {
-        if (client->is_known && !client->queue.ended && !port->closing)
+        if (!port->closing && (!client->is_known || client->queue.is_read_only))
+            continue;
+        if (!port->closing && !client->queue.ended)
             refusal_log(&client->queue, "closing the connection, because this replica is not up to date with a leader");
         zk_client_close(client);
     }

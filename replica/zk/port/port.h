@@ -55,7 +55,7 @@ void zk_port_skip_to(struct zk_port *port, uint64_t zxid);
 void zk_port_limit_watches(struct zk_port *port, uint64_t bytes);
 /* Schedules the clients that wait in a sync. Call it when the replica may have caught up. */
 void zk_port_level(struct zk_port *port);
-/* Closes all connections, so that their clients connect to another replica. */
+/* Closes the connections that have or want a session, except read-only ones, so that they go to another replica. */
 void zk_port_send_away(struct zk_port *port);
 /* Closes all connections and listeners. The loop must run once more to free the port. NULL is allowed. */
 void zk_port_close(struct zk_port *port);
@@ -70,6 +70,8 @@ struct zk_welcome {
     uint32_t timeout_ms;
     const uint8_t *password; /* ZK_PASSWORD_BYTES */
     struct bytes ids;
+    uint64_t principal;
+    bool is_read_only;
 };
 
 void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcome);

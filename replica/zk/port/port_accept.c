@@ -50,7 +50,7 @@ static struct tls_link *begin_tls(const struct zk_listener *listener)
     case PORT_TLS_SAME:
         break;
     case PORT_TLS_RENEWED:
-        host->tell(host->arg, ZK_NEWS_PORT, "the certificates for ZooKeeper's clients were read anew");
+        host->tell(host->arg, ZK_NEWS_PORT, "reloaded the certificates for ZooKeeper clients");
         break;
     case PORT_TLS_BROKEN:
         snprintf(text, sizeof text, "%s: the certificates for ZooKeeper's clients stay as they were", why);

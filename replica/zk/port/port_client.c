@@ -189,10 +189,13 @@ void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcom
     zk_client_set_stranger(client, false);
     client->timeout_ms = welcome->timeout_ms;
     zk_queue_start(&client->queue, welcome->session, welcome->number, welcome->ids);
+    client->queue.principal = welcome->principal;
+    client->queue.is_read_only = welcome->is_read_only;
     write_connected(client, &(struct zk_connected){.timeout_ms = (int32_t)welcome->timeout_ms,
                                                    .session = (int64_t)welcome->session,
                                                    .password = {welcome->password, ZK_PASSWORD_BYTES},
-                                                   .has_read_only = client->has_read_only});
+                                                   .has_read_only = client->has_read_only,
+                                                   .read_only = welcome->is_read_only});
 }
 
 void zk_client_refuse(struct zk_client *client)

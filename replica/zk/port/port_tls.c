@@ -15,7 +15,7 @@
 #include "proto/base/memory.h"
 #include "replica/zk/port/port_subject.h"
 
-enum { CERTIFICATE, KEY, AUTHORITIES, FILES };
+enum { CERTIFICATE, KEY, AUTHORITIES, REVOKED, FILES };
 
 /* Identifies one version of a file. All fields are zero if the file does not exist. */
 struct stamp {
@@ -26,7 +26,7 @@ struct stamp {
 };
 
 struct port_tls {
-    char *paths[FILES]; /* paths[AUTHORITIES] may be NULL. */
+    char *paths[FILES]; /* paths[AUTHORITIES] and paths[REVOKED] may be NULL. */
     struct stamp stamps[FILES];
     SSL_CTX *context;
     BIO_METHOD *between; /* connects OpenSSL to a link's buffers instead of a socket */
@@ -97,17 +97,34 @@ static int refuse_password(char *to, int size, int writing, void *arg)
     return -1;
 }
 
+/* OpenSSL demands a revocation list from every authority. Here an authority without a list has revoked nothing. */
+static int excuse_missing_list(int is_valid, X509_STORE_CTX *chain)
+{
+    if (is_valid || X509_STORE_CTX_get_error(chain) != X509_V_ERR_UNABLE_TO_GET_CRL)
+        return is_valid;
+    X509_STORE_CTX_set_error(chain, X509_V_OK);
+    return 1;
+}
+
+static bool use_revocations(SSL_CTX *context, const char *path, char *text, size_t text_len)
+{
+    X509_LOOKUP *lookup = X509_STORE_add_lookup(SSL_CTX_get_cert_store(context), X509_LOOKUP_file());
+    return (lookup && X509_load_crl_file(lookup, path, X509_FILETYPE_PEM) > 0) ||
+           explain_file(path, "not a list of revoked certificates in PEM format", text, text_len);
+}
+
 static bool use_authorities(SSL_CTX *context, const char *path, char *text, size_t text_len)
 {
     STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(path);
     if (!names || SSL_CTX_load_verify_locations(context, path, NULL) != 1) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);
-        return explain_file(path, "no certificate of an authority in PEM", text, text_len);
+        return explain_file(path, "no certificate of an authority in PEM format", text, text_len);
     }
     SSL_CTX_set_client_CA_list(context, names); /* Clients choose their certificate by these names. */
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, excuse_missing_list);
     /* Every CA in the file is trusted, even an intermediate one. */
-    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
+                                X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
     return true;
 }
 
@@ -117,10 +134,14 @@ static bool use_files(SSL_CTX *context, char *const paths[FILES], char *text, si
         if (paths[i] && !check_file(paths[i], text, text_len))
             return false;
     if (SSL_CTX_use_certificate_chain_file(context, paths[CERTIFICATE]) != 1)
-        return explain_file(paths[CERTIFICATE], "no certificate in PEM that can be used", text, text_len);
-    if (SSL_CTX_use_PrivateKey_file(context, paths[KEY], SSL_FILETYPE_PEM) != 1)
-        return explain_file(paths[KEY], "not the certificate's key in PEM, without a password", text, text_len);
-    return !paths[AUTHORITIES] || use_authorities(context, paths[AUTHORITIES], text, text_len);
+        return explain_file(paths[CERTIFICATE], "no certificate in PEM format that can be used", text, text_len);
+    /* OpenSSL keeps a pair for each type of key. It accepts a key of another type, so the pair is checked as well. */
+    if (SSL_CTX_use_PrivateKey_file(context, paths[KEY], SSL_FILETYPE_PEM) != 1 ||
+        SSL_CTX_check_private_key(context) != 1)
+        return explain_file(paths[KEY], "not the certificate's key in PEM format, or protected by a password", text,
+                            text_len);
+    return (!paths[AUTHORITIES] || use_authorities(context, paths[AUTHORITIES], text, text_len)) &&
+           (!paths[REVOKED] || use_revocations(context, paths[REVOKED], text, text_len));
 }
 
 /* Session resumption is off, so that every client is verified against the current certificates. */
@@ -200,6 +221,7 @@ int port_tls_open(const struct port_tls_files *files, struct port_tls **out, cha
     tls->paths[CERTIFICATE] = strdup(files->certificate);
     tls->paths[KEY] = strdup(files->key);
     tls->paths[AUTHORITIES] = files->authorities ? strdup(files->authorities) : NULL;
+    tls->paths[REVOKED] = files->revoked ? mem_text(files->revoked) : NULL;
     tls->between = make_between();
     stamp_files(tls);
     tls->context = load_context(tls->paths, text, text_len);
@@ -209,6 +231,11 @@ int port_tls_open(const struct port_tls_files *files, struct port_tls **out, cha
     }
     port_tls_close(tls);
     return ERR_INVALID;
+}
+
+bool port_tls_checks_clients(const struct port_tls *tls)
+{
+    return tls->paths[AUTHORITIES] != NULL;
 }
 
 void port_tls_close(struct port_tls *tls)

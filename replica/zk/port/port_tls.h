@@ -16,6 +16,7 @@ struct port_tls_files {
     const char *certificate; /* the server's certificate and its intermediate certificates */
     const char *key;
     const char *authorities; /* the CAs for client certificates, or NULL if clients need no certificate */
+    const char *revoked;     /* the revocation lists of those CAs, or NULL */
 };
 
 struct port_tls;
@@ -23,6 +24,8 @@ struct port_tls;
 /* Reads the files. Returns ERR_OK, or ERR_INVALID with a message in `text` that names the file. */
 int port_tls_open(const struct port_tls_files *files, struct port_tls **tls, char *text, size_t text_len);
 void port_tls_close(struct port_tls *tls); /* NULL is allowed */
+/* Returns whether clients need a certificate, which gives them an id of the scheme "x509". */
+bool port_tls_checks_clients(const struct port_tls *tls);
 
 enum port_tls_renewal { PORT_TLS_SAME, PORT_TLS_RENEWED, PORT_TLS_BROKEN };
 

@@ -91,5 +91,7 @@ void zk_client_answer_word(struct zk_client *client, const void *word)
     zk_port_count(port, &figures);
     figures.next_client = next_client;
     figures.arg = &walk;
-    words_answer(word, is_local(client), &figures, add_to_output, &client->queue.output);
+    const bool is_listed = policy_lists(host->policy.words, (struct bytes){word, 4}) ||
+                           policy_lists(host->policy.words, bytes_of_text("*"));
+    words_answer(word, is_listed || is_local(client), &figures, add_to_output, &client->queue.output);
 }

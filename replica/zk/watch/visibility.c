@@ -26,17 +26,25 @@ static const struct node *find_above(const struct state *state, struct jute_byte
     return above;
 }
 
-bool may_see_missing(const struct state *state, uint64_t session, struct jute_bytes path)
+bool viewer_may(const struct state *state, const struct viewer *viewer, const struct node *name, unsigned perms)
+{
+    return viewer->is_guest ? access_allows_guest(state, name, viewer->principal, viewer->ids, perms)
+                            : access_allows(state, name, viewer->session, perms);
+}
+
+bool may_see_missing(const struct state *state, const struct viewer *viewer, struct jute_bytes path)
 {
     size_t steps;
     const struct node *above = find_above(state, path, &steps);
-    return !above || access_reaches(state, above, session);
+    if (above && viewer->is_guest)
+        return viewer->principal == PRINCIPAL_MOUNT || principal_reaches_name(state, viewer->principal, above);
+    return !above || access_reaches(state, above, viewer->session);
 }
 
-bool may_see_path(const struct state *state, uint64_t session, struct jute_bytes path)
+bool may_see_path(const struct state *state, const struct viewer *viewer, struct jute_bytes path)
 {
     const struct node *name = convert_find(state, path);
-    return name ? access_allows(state, name, session, ACL_READ) : may_see_missing(state, session, path);
+    return name ? viewer_may(state, viewer, name, ACL_READ) : may_see_missing(state, viewer, path);
 }
 
 /* --- events --- */

@@ -8,10 +8,20 @@
 #include "proto/jute/jute.h"
 #include "replica/zk/watch/events.h"
 
-/* Returns whether a session may learn that a path does not exist. */
-bool may_see_missing(const struct state *state, uint64_t session, struct jute_bytes path);
-/* Returns whether a session may read the znode at a path, or may learn that there is none. */
-bool may_see_path(const struct state *state, uint64_t session, struct jute_bytes path);
+/* A client that reads. */
+struct viewer {
+    uint64_t session;
+    struct bytes ids;
+    bool is_guest;      /* The client is in read-only mode, so the state may not know its session or its ids. */
+    uint64_t principal; /* used only for a guest */
+};
+
+/* Works like access_allows. */
+bool viewer_may(const struct state *state, const struct viewer *viewer, const struct node *name, unsigned perms);
+/* Returns whether a client may learn that a path does not exist. */
+bool may_see_missing(const struct state *state, const struct viewer *viewer, struct jute_bytes path);
+/* Returns whether a client may read the znode at a path, or may learn that there is none. */
+bool may_see_path(const struct state *state, const struct viewer *viewer, struct jute_bytes path);
 /* Returns whether a session may be told of an event. `state` is that after the event's entry. */
 bool may_see_event(const struct state *state, uint64_t session, const struct watch_event *event);
 

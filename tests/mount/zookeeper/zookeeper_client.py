@@ -48,6 +48,7 @@ class Client:
     def __init__(self):
         self.session, self.password, self.seen, self.xid = 0, bytes(16), 0, 0
         self.socket, self.events, self.secure = None, [], None
+        self.timeout, self.accepts_read_only, self.is_read_only = 0, False, False
 
     def frame(self):
         def exactly(count):
@@ -96,14 +97,22 @@ class Client:
         if self.secure:
             self.socket = self.secure.wrap_socket(self.socket, server_hostname='127.0.0.1')
         self.socket.sendall(data(number(0) + long(self.seen) + number(int(timeout)) + long(self.session) +
-                                 data(self.password) + b'\0'))
+                                 data(self.password) + bytes([self.accepts_read_only])))
         meanwhile()
         _, timeout, session = (reply := self.frame()).take('iiq')
+        self.timeout = timeout
         if timeout == 0:
             self.session, self.password = 0, bytes(16)
             return 'expired'
         same, self.session, self.password = session == self.session, session, reply.data()
-        return 'again' if same else 'new'
+        self.is_read_only = reply.take('?')[0]
+        return ('again' if same else 'new') + (', read-only' if self.is_read_only else '')
+
+    def accept_read_only(self):
+        self.accepts_read_only = True
+        return 'done'
+
+    def negotiated(self): return str(self.timeout)
 
     def tls(self, authority='', certificate='', newest='TLSv1_3'):
         """Whether its next connections are encrypted. The certificate's file has its key, too."""

@@ -19,7 +19,20 @@ renew() {
     cp "$certificates/$1.pem" "$certificates/replica.pem"
 }
 
+# revoke FILE...: writes the list of our authority, with these certificates on it
+revoke() {
+    local name ca=(openssl ca -config ca.cnf -name ours -cert ours.pem -keyfile ours.key -md sha256)
+    (
+        cd "$certificates" && printf '[ours]\ndatabase = index\n' >ca.cnf && : >index || exit
+        for name; do
+            "${ca[@]}" -revoke "$name.pem" || exit
+        done
+        "${ca[@]}" -gencrl -crldays 1 -out revoked.pem
+    ) 2>/dev/null || fail "openssl makes no revocation list"
+}
+
 make_authority ours
+revoke
 make_authority strange
 make_certificate ours first /CN=first
 make_certificate ours second /CN=second
@@ -29,7 +42,8 @@ make_certificate strange mallory /O=Example/CN=bob
 renew first
 plain=$(free_ports 2) secure=$((plain + 1))
 tls=(--zookeeper-cert "$certificates/replica.pem" --zookeeper-cert-key "$certificates/replica.key")
-start_pactd --log-level debug --zookeeper "$plain" --zookeeper-tls "$secure" "${tls[@]}" --zookeeper-ca "$certificates/ours.pem"
+start_pactd --log-level debug --zookeeper "$plain" --zookeeper-tls "$secure" "${tls[@]}" --zookeeper-ca "$certificates/ours.pem" \
+    --zookeeper-crl "$certificates/revoked.pem"
 for name in alice bob mallory nobody plain; do
     begin $name
 done
@@ -87,7 +101,7 @@ refused "without a certificate" 'certificate.required|handshake.failure' nobody 
 refused "with one that a stranger has signed" 'unknown.ca' mallory connect "$secure"
 refused "who does not speak TLS" 'closed|reset' plain connect "$secure"
 refused "who speaks it to the other port" 'ssl|eof|reset|closed' alice connect "$plain"
-check "the log says why" grep -q 'is refused: .*did not return a certificate' "$WORK/pactd.log"
+check "the log says why" grep -q 'warn .*is refused: .*did not return a certificate' "$WORK/pactd.log"
 is "the others have not noticed" mine bob get /own
 
 echo "# renewal"
@@ -104,7 +118,19 @@ check "for each change" test "$(grep -c 'stay as they were' "$WORK/pactd.log")" 
 renew first
 is "until it can be used" again alice connect "$secure"
 is "again" "first TLSv1.3" alice server
-is "its end" closed alice close
+cp "$certificates/strange.pem" "$certificates/replica.pem"
+is "an ECDSA certificate beside the old RSA key is not used" again alice connect "$secure"
+is "the old pair is still served" "first TLSv1.3" alice server
+check "the log names the key that does not fit" grep -q "warn .*replica.key: not the certificate's key" "$WORK/pactd.log"
+renew first
+
+echo "# revocation"
+revoke bob
+refused "a revoked certificate is refused" 'revoked' bob connect "$secure"
+is "another certificate of that authority is accepted" again alice connect "$secure"
+echo broken >"$certificates/revoked.pem"
+refused "a broken list does not undo the revocation" 'revoked' bob connect "$secure"
+is "the client closes its session" closed alice close
 
 wait $silent
 check "who says nothing is cut off after ten seconds: $(<"$WORK/silent")" grep -qxE '9|[1-5][0-9]' "$WORK/silent"

@@ -1,0 +1,24 @@
+/* policy.h - the operator's rules for ZooKeeper clients. A struct of zeros has the defaults. */
+#ifndef PACT_ZK_POLICY_H
+#define PACT_ZK_POLICY_H
+
+#include "proto/base/bytes.h"
+
+/* The lists have commas between their items, and no blanks. */
+struct zk_policy {
+    char *words;     /* the four-letter commands that other hosts may also use, or "*" for all; may be NULL */
+    char *ensembles; /* the names that addAuth("ensemble", NAME) may give; NULL allows every name */
+};
+
+/* Returns whether a list, which may be NULL, has this item. */
+static inline bool policy_lists(const char *list, struct bytes item)
+{
+    for (size_t len; list && *list; list += len + (list[len] == ',')) {
+        len = strcspn(list, ",");
+        if (bytes_equal(item, (struct bytes){list, len}))
+            return true;
+    }
+    return false;
+}
+
+#endif

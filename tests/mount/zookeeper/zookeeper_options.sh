@@ -1,0 +1,56 @@
+#!/bin/bash
+# The options for four-letter commands from other hosts, for the ensemble's name and for long session timeouts.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/zookeeper_clients.common
+. "$(dirname "$0")/../support/zookeeper_clients.common"
+
+# from_afar WORD PACTD-OPTION...: prints the answer to a command that comes from another address than loopback's. Both ends are in a
+# network namespace of their own.
+from_afar() {
+    # shellcheck disable=SC2016  # The inner shell expands these.
+    unshare -n bash -c 'ip link set lo up && ip address add 192.0.2.1/32 dev lo || exit
+        "$PACT_BIN/pactd" --id 1 --data "$1" --ensemble 1=127.0.0.1:0:0 --zookeeper 192.0.2.1:2181 --zookeeper-plain "${@:3}" 2>"$1.log" &
+        until grep -qs "serving on port" "$1.log"; do kill -0 $! && sleep 0.02 || exit; done
+        exec 3<>/dev/tcp/192.0.2.1/2181 && echo "$2" >&3 && cat <&3
+        kill $! && wait' - "$(mktemp -d "$WORK/afar.XXXXXX")" "$@"
+}
+
+# shellcheck disable=SC2317  # called by eventually
+is_newest() { ctl status -j | grep -q "\"state_version\":$(newest_version)"; }
+
+export PACT_BIN
+check "mntr is refused by default" grep -q whitelist <(from_afar mntr)
+check "a listed command is answered" grep -q zk_znode_count <(from_afar mntr --zookeeper-words 'conf, mntr')
+check "another command is still refused" grep -q whitelist <(from_afar cons --zookeeper-words 'conf, mntr')
+check "a star allows every command" grep -q queued= <(from_afar cons --zookeeper-words '*')
+pactd_refuses '"mnrt" is not a four-letter command' --zookeeper-words conf,mnrt
+pactd_refuses 'the list is empty' --zookeeper-ensemble ' '
+pactd_refuses 'is for --zookeeper-tls' --zookeeper-crl /dev/null
+pactd_refuses 'from 1000 to 604800000' --zookeeper-timeouts 1000-604800001
+
+port=$(free_ports 1)
+begin a
+start_pactd --zookeeper "$port" --state-version 12 --zookeeper-timeouts 1000-86400000
+is "a client asks for an hour" new a connect "$port" 3600000
+is "state version 12 allows five minutes" 300000 a negotiated
+is "every ensemble name is accepted by default" "done" a auth ensemble any
+stop_pactd
+
+start_pactd --zookeeper "$port" --zookeeper-ensemble blue,green --zookeeper-timeouts 1000-86400000
+eventually is_newest || fail "the state version is not raised"
+is "the client asks for an hour again" again a connect "$port" 3600000
+is "the newest state version allows the hour" 3600000 a negotiated
+begin b
+is "another client asks for a week" new b connect "$port" 604800000
+is "the operator's maximum applies" 86400000 b negotiated
+is "a listed ensemble name is accepted" "done" a auth ensemble green
+is "another name closes the connection" "broken: closed" a auth ensemble red
+check "the log has the name" grep -q 'warn .*expects the ensemble "red"' "$WORK/pactd.log"
+stop_pactd
+
+start_pactd --zookeeper "$port"
+is "a session with a long timeout survives a restart" again b connect "$port" 604800000
+is "the default maximum is five minutes" 300000 b negotiated
+stop_pactd
+finish
