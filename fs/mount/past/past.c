@@ -1,100 +1,22 @@
+/* Fetches past directories in a thread of its own, and answers the calls that wait for them. */
 #include "fs/mount/past/past.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "fs/client/text/moment.h"
-#include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/past/past_table.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
-#define PAST_BIT (1ull << 62)
-
 enum {
-    AT_BITS = 24,     /* The low bits of an inode number hold the name's number and the kind of control file. */
-    NAME_BITS = 21,   /* This is enough for the names that fit into LIMIT_PAST_BYTES. The other bits hold the kind. */
     REASONS = 10,     /* The log gets a burst of this many lines. */
     REASON_MS = 1000, /* After the burst it gets one line in this interval. */
 };
-
-struct waiting {
-    struct waiting *next;
-    struct pasts *pasts;
-    bool interrupted;
-    struct past_call call;
-};
-
-/* `left` is this past's entry in the handover, at the same index. */
-struct past {
-    struct handover_past *left;
-    struct past_tree *tree; /* NULL unless the past is cached. */
-    struct bytes way;       /* As in struct past_look. It is owned, and only the thread uses it. */
-    struct waiting *waiting;
-};
-
-struct pasts {
-    struct handover *handover;
-    struct client_options options;
-    pthread_mutex_t mutex; /* Protects all fields below. No other lock is taken under it. */
-    pthread_cond_t moved;
-    pthread_t thread;
-    bool runs; /* The thread has been started and not joined yet. */
-    bool ended, stopping;
-    struct past list[LIMIT_PASTS];
-    size_t turn;           /* The index of the past that was served last. */
-    struct client *client; /* Only the thread uses it. */
-    bool fetched;          /* The answer has arrived in the next five fields. */
-    int code;
-    uint64_t zxid;
-    struct past_tree *tree;
-    struct bytes way;       /* Owned. */
-    struct query_item item; /* The answer for pasts_ask. */
-    uint64_t drops;         /* counts calls of pasts_drop */
-    uint64_t reasons, reason_ms;
-};
-
-/* --- inode numbers --- */
-
-bool past_is(fuse_ino_t ino)
-{
-    return ino >> 62 == 1;
-}
-
-uint32_t past_at(fuse_ino_t ino)
-{
-    return (uint32_t)(ino & ((1u << NAME_BITS) - 1));
-}
-
-enum control past_control(fuse_ino_t ino)
-{
-    return (enum control)(ino >> NAME_BITS & ((1u << (AT_BITS - NAME_BITS)) - 1));
-}
-
-fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind)
-{
-    assert(kind < 1 << (AT_BITS - NAME_BITS));
-    return directory | (fuse_ino_t)kind << NAME_BITS;
-}
-
-static uint64_t number_of(fuse_ino_t ino)
-{
-    return (ino & ~PAST_BIT) >> AT_BITS;
-}
-
-static fuse_ino_t top_of(uint64_t number)
-{
-    return PAST_BIT | number << AT_BITS;
-}
-
-fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at)
-{
-    return top_of(number_of(ino)) | at;
-}
 
 /* --- logging refusals --- */
 
@@ -115,7 +37,7 @@ static const char *reason_of(int code)
 {
     switch (code) {
     case ERR_INVALID:
-        return "not a zxid, nor a time as -10m";
+        return "not a zxid, nor a time as -10m or 2026-12-24T18:00";
     case ERR_NO_NODE:
         return "the directory was not there";
     case ERR_TOO_BIG:
@@ -135,126 +57,6 @@ static void say_why(struct pasts *pasts, const char *name, int code)
     if (!says)
         return;
     log_line(".pact/at/%s: %s", name, reason_of(code));
-}
-
-/* --- the table, with the mutex held --- */
-
-static struct past *find_number(struct pasts *pasts, uint64_t number)
-{
-    for (size_t i = 0; i < LIMIT_PASTS; i++)
-        if (number && atomic_load(&pasts->list[i].left->number) == number)
-            return &pasts->list[i];
-    return NULL;
-}
-
-static bool is_user(const struct handover_past *left, pid_t process)
-{
-    for (size_t i = 0; i < LIMIT_PAST_USERS; i++)
-        if (process && left->users[i] == process)
-            return true;
-    return false;
-}
-
-/* Returns whether a process that looks up `name` means this past. With a relative time such as -10m, a process keeps
- * seeing one moment for as long as it uses it, while a later process sees a later moment. */
-static bool is_meant(const struct handover_past *left, const char *name, pid_t process)
-{
-    const uint64_t now_ms = clock_ms();
-    if (!atomic_load(&left->number) || strcmp(left->name, name) != 0)
-        return false;
-    return !moment_is_relative(name) || now_ms - left->made_ms < PAST_SHARED_MS ||
-           (now_ms - left->used_ms < PAST_KEPT_MS && is_user(left, process));
-}
-
-/* Finds the newest past that this lookup means. Directory 0 matches any directory. */
-static struct past *find_moment(struct pasts *pasts, uint64_t directory, const char *name, pid_t process)
-{
-    struct past *found = NULL;
-    for (size_t i = 0; i < LIMIT_PASTS; i++) {
-        struct past *past = &pasts->list[i];
-        if (is_meant(past->left, name, process) && (!directory || past->left->directory == directory) &&
-            (!found || found->left->made_ms < past->left->made_ms))
-            found = past;
-    }
-    return found;
-}
-
-static void drop_tree(struct past *past)
-{
-    past_tree_unref(past->tree);
-    past->tree = NULL;
-}
-
-/* Returns a free slot, or else the least recently used one. Returns NULL if calls are waiting on every slot. */
-static struct past *find_room(struct pasts *pasts)
-{
-    struct past *room = NULL;
-    for (size_t i = 0; i < LIMIT_PASTS; i++) {
-        struct past *past = &pasts->list[i];
-        if (!atomic_load(&past->left->number))
-            return past;
-        if (!past->waiting && (!room || past->left->used_ms < room->left->used_ms))
-            room = past;
-    }
-    return room;
-}
-
-/* Directories that are looked up one after the other by the same name are shown at the same moment. */
-static int make_past(struct pasts *pasts, uint64_t directory, const char *name, pid_t process, struct past **made)
-{
-    const struct past *other = find_moment(pasts, 0, name, process);
-    struct moment moment;
-    int code = other ? ERR_OK : moment_parse(name, &moment);
-    struct past *past = code != ERR_OK ? NULL : find_room(pasts);
-    if (!past)
-        return code != ERR_OK ? code : ERR_TOO_MANY;
-    const uint64_t now_ms = clock_ms(), made_ms = other ? other->left->made_ms : now_ms;
-    if (other)
-        moment = other->left->moment;
-    drop_tree(past);
-    atomic_store(&past->left->number, 0);
-    struct handover_past *left = past->left;
-    memset((char *)left + sizeof left->number, 0, sizeof *left - sizeof left->number);
-    left->directory = directory;
-    memcpy(left->name, name, strlen(name) + 1);
-    left->moment = moment;
-    left->made_ms = made_ms;
-    left->used_ms = now_ms;
-    atomic_store(&left->number, atomic_fetch_add(&pasts->handover->last_past, 1) + 1);
-    *made = past;
-    return ERR_OK;
-}
-
-/* Drops the trees that were not used for PAST_KEPT_MS. Returns whether any tree is still kept. */
-static bool drop_unused(struct pasts *pasts)
-{
-    const uint64_t now_ms = clock_ms();
-    bool kept = false;
-    for (size_t i = 0; i < LIMIT_PASTS; i++) {
-        struct past *past = &pasts->list[i];
-        if (past->tree && now_ms - past->left->used_ms >= PAST_KEPT_MS)
-            drop_tree(past);
-        kept |= past->tree != NULL;
-    }
-    return kept;
-}
-
-/* Drops what was used least recently, until all that is kept fits beside `newest`. */
-static void make_room(struct pasts *pasts, const struct past *newest)
-{
-    for (;;) {
-        struct past *oldest = NULL;
-        size_t bytes = 0;
-        for (size_t i = 0; i < LIMIT_PASTS; i++) {
-            struct past *past = &pasts->list[i];
-            bytes += past->tree ? past_tree_bytes(past->tree) : 0;
-            if (past->tree && past != newest && (!oldest || past->left->used_ms < oldest->left->used_ms))
-                oldest = past;
-        }
-        if (bytes <= LIMIT_PAST_BYTES || !oldest)
-            return;
-        drop_tree(oldest);
-    }
 }
 
 /* --- asking a replica, in the thread --- */
@@ -363,7 +165,7 @@ static int fetch(struct pasts *pasts, struct past *past)
     left->moment = (struct moment){.zxid = pasts->zxid};
     left->sum = past_tree_sum(tree);
     past->tree = tree;
-    make_room(pasts, past);
+    pasts_make_room(pasts, past);
     return ERR_OK;
 }
 
@@ -382,7 +184,7 @@ static void reply_refused(const struct past_call *call, int code)
         reply_code(call->req, code);
 }
 
-static void reply_waiting(struct waiting *waiting, const struct past_tree *tree, int code)
+static void reply_waiting(struct past_waiter *waiting, const struct past_tree *tree, int code)
 {
     fuse_req_interrupt_func(waiting->call.req, NULL, NULL); /* waits for a running interrupt callback */
     if (code != ERR_OK)
@@ -397,8 +199,8 @@ static void reply_waiting(struct waiting *waiting, const struct past_tree *tree,
 static int check_call(struct past_call *call, const struct past_look *look, uint64_t number, int code)
 {
     if (call->is_lookup)
-        call->ino = top_of(number);
-    if (code == ERR_OK && number_of(call->ino) != number)
+        call->ino = past_top(number);
+    if (code == ERR_OK && past_number(call->ino) != number)
         return ERR_NO_NODE;
     const int refusal = call->check && (code == ERR_OK || code == ERR_NO_NODE) ? call->check(call, look) : ERR_OK;
     return refusal != ERR_OK ? refusal : code;
@@ -412,7 +214,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
     int code = past->tree ? ERR_OK : pasts->stopping ? ERR_UNREACHABLE : fetch(pasts, past);
     if (code == ERR_BUSY && !pasts->stopping) /* The waiting calls are served in the next turn. */
         return;
-    struct waiting *waiting = past->waiting;
+    struct past_waiter *waiting = past->waiting;
     struct past_tree *tree = code != ERR_OK ? NULL : past_tree_ref(past->tree);
     const struct past_look look = {pasts, past->left->directory, past->way, tree};
     const uint64_t number = atomic_load(&past->left->number);
@@ -425,7 +227,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
     if (code != ERR_OK && !pasts->stopping)
         say_why(pasts, name, code);
     while (waiting) {
-        struct waiting *next = waiting->next;
+        struct past_waiter *next = waiting->next;
         reply_waiting(waiting, tree, check_call(&waiting->call, &look, number, code));
         waiting = next;
     }
@@ -453,7 +255,7 @@ static void *run_pasts(void *arg)
     for (struct past *past; !pasts->ended;) {
         if ((past = next_wanted(pasts))) {
             serve_waiting(pasts, past);
-        } else if (drop_unused(pasts) && !pasts->stopping) {
+        } else if (pasts_drop_unused(pasts) && !pasts->stopping) {
             struct timespec until = clock_at_ms(clock_ms() + LOOK_MS);
             pthread_cond_timedwait(&pasts->moved, &pasts->mutex, &until);
         } else if (pasts->client) {
@@ -484,7 +286,7 @@ static bool start_asking(struct pasts *pasts)
 
 static void on_waiting_interrupted(fuse_req_t req, void *arg)
 {
-    struct waiting *waiting = arg, **at = NULL;
+    struct past_waiter *waiting = arg, **at = NULL;
     struct pasts *pasts = waiting->pasts;
     pthread_mutex_lock(&pasts->mutex);
     waiting->interrupted = true;
@@ -503,11 +305,11 @@ static void on_waiting_interrupted(fuse_req_t req, void *arg)
 
 static void await(struct pasts *pasts, const struct past_call *call)
 {
-    struct waiting *waiting = mem_alloc(sizeof *waiting);
-    *waiting = (struct waiting){.pasts = pasts, .call = *call};
+    struct past_waiter *waiting = mem_alloc(sizeof *waiting);
+    *waiting = (struct past_waiter){.pasts = pasts, .call = *call};
     fuse_req_interrupt_func(call->req, on_waiting_interrupted, waiting);
     pthread_mutex_lock(&pasts->mutex);
-    struct past *past = find_number(pasts, number_of(call->ino));
+    struct past *past = pasts_find_number(pasts, past_number(call->ino));
     int code = !past                  ? ERR_NO_NODE
                : waiting->interrupted ? ERR_INTERRUPTED
                : start_asking(pasts)  ? ERR_OK
@@ -528,7 +330,7 @@ void pasts_answer(struct pasts *pasts, const struct past_call *call)
 {
     struct past_tree *tree = NULL;
     pthread_mutex_lock(&pasts->mutex);
-    struct past *past = find_number(pasts, number_of(call->ino));
+    struct past *past = pasts_find_number(pasts, past_number(call->ino));
     if (past) {
         past->left->used_ms = clock_ms();
         tree = past->tree && !call->check ? past_tree_ref(past->tree) : NULL;
@@ -550,14 +352,14 @@ void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_ca
     top.is_lookup = true;
     int code = strlen(call->name) < HANDOVER_PAST_NAME ? ERR_OK : ERR_INVALID;
     pthread_mutex_lock(&pasts->mutex);
-    struct past *past = code != ERR_OK ? NULL : find_moment(pasts, directory, call->name, process);
+    struct past *past = code != ERR_OK ? NULL : pasts_find_moment(pasts, directory, call->name, process);
     if (code == ERR_OK && !past)
-        code = make_past(pasts, directory, call->name, process, &past);
+        code = pasts_add(pasts, directory, call->name, process, &past);
     if (code == ERR_OK) {
         struct handover_past *left = past->left;
-        if (!is_user(left, process))
+        if (!past_has_user(left, process))
             left->users[left->next_user++ % LIMIT_PAST_USERS] = process;
-        top.ino = top_of(atomic_load(&left->number));
+        top.ino = past_top(atomic_load(&left->number));
     }
     pthread_mutex_unlock(&pasts->mutex);
     if (code == ERR_OK) {
@@ -580,7 +382,7 @@ void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg
             again |= pasts->list[j].tree && pasts->list[j].left->directory == directory &&
                      !strcmp(pasts->list[j].left->name, left->name);
         if (number && pasts->list[i].tree && left->directory == directory && !again)
-            visit(arg, left->name, top_of(number));
+            visit(arg, left->name, past_top(number));
     }
     pthread_mutex_unlock(&pasts->mutex);
 }
@@ -590,7 +392,7 @@ void pasts_drop(struct pasts *pasts)
     pthread_mutex_lock(&pasts->mutex);
     pasts->drops++;
     for (size_t i = 0; i < LIMIT_PASTS; i++)
-        drop_tree(&pasts->list[i]);
+        past_drop_tree(&pasts->list[i]);
     pthread_mutex_unlock(&pasts->mutex);
 }
 
@@ -602,7 +404,7 @@ void pasts_info(struct pasts *pasts, struct pasts_info *info)
         const struct past *past = &pasts->list[i];
         info->kept += past->tree != NULL;
         info->bytes += past->tree ? past_tree_bytes(past->tree) : 0;
-        for (const struct waiting *waiting = past->waiting; waiting; waiting = waiting->next)
+        for (const struct past_waiter *waiting = past->waiting; waiting; waiting = waiting->next)
             info->waiting++;
     }
     pthread_mutex_unlock(&pasts->mutex);
