@@ -86,6 +86,7 @@ int client_new(const struct client_options *options, struct client **client, cha
     opened->events = options->events;
     opened->keys = options->keys;
     opened->key_file = options->key_file;
+    opened->author = options->author;
     opened->asks_only = options->asks_only;
     opened->queries.wait_ms = options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS;
     opened->servers = servers;
@@ -234,8 +235,11 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
         code = encode_request(request, &encoded);
     if (code == ERR_OK) {
         struct bytes bytes = {encoded.at, encoded.len};
+        struct client_terms full = *terms;
+        if (full.author.pid == 0)
+            full.author = client->author;
         pthread_mutex_lock(&client->mutex);
-        code = learner_submit(client->learner, clock_boot_ms(), bytes, terms, done, arg, &ticket, &client->output);
+        code = learner_submit(client->learner, clock_boot_ms(), bytes, &full, done, arg, &ticket, &client->output);
         client_carry_out(client);
         client_wake(client);
         pthread_mutex_unlock(&client->mutex);

@@ -82,6 +82,7 @@ struct client_options {
     /* What a client before this one left (learner_handover.h): its session is gone on with. And what this one will
      * leave. Outlives the client; NULL: neither. */
     struct client_handover *handover;
+    struct author author; /* The author of requests whose terms name none. Its pid may be 0. */
     struct client_events events;
 };
 

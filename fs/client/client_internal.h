@@ -33,6 +33,7 @@ struct client {
     struct link_keys keys; /* the client thread's own */
     const char *key_file;
     bool asks_only;
+    struct author author;
     pthread_t thread;
     int wake_fd; /* eventfd: there is something for the client thread to do */
 

@@ -12,10 +12,11 @@ struct pending {
     uint64_t ticket;
     uint64_t number; /* 0: never sent */
     uint64_t deadline_ms;
-    bool abandoned;   /* completed already; `request` is empty */
-    bool late;        /* and completes again when the outcome is known */
-    uint64_t tag;     /* as in client_terms */
-    client_done done; /* NULL: nobody waits; it was inherited */
+    bool abandoned;       /* completed already; `request` is empty */
+    bool late;            /* and completes again when the outcome is known */
+    uint64_t tag;         /* as in client_terms */
+    struct author author; /* Its pid is 0 for a request that was inherited. */
+    client_done done;     /* NULL: nobody waits; it was inherited */
     void *arg;
     struct bytes request; /* owned */
 };

@@ -45,7 +45,8 @@ struct client_terms {
     /* After an OUTCOME_UNKNOWN `done` is called once more, with what became of the request after all; or with
      * OUTCOME_UNKNOWN again, if its session has ended or nobody can tell. An id of 0: nothing was done. */
     bool late;
-    uint64_t tag; /* by which it is found in the handover; 0: it is not looked for */
+    uint64_t tag;         /* by which it is found in the handover; 0: it is not looked for */
+    struct author author; /* With pid 0, that of client_options applies. */
 };
 
 struct client_info {

@@ -42,6 +42,7 @@ static void send_request(struct learner *learner, const struct pending *pending,
     struct message_submit *submit = &learner_add_send(output, MESSAGE_SUBMIT)->submit;
     submit->number = pending->number;
     submit->awaited = requests_awaited(&learner->requests, pending->number);
+    submit->author = pending->author;
     submit->request = pending->abandoned ? learner->noop : pending->request;
 }
 
@@ -198,6 +199,7 @@ int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes reques
     pending->arg = arg;
     pending->late = terms->late;
     pending->tag = terms->tag;
+    pending->author = terms->author;
     *ticket = pending->ticket;
     learner_flush(learner, output);
     return ERR_OK;

@@ -71,7 +71,7 @@ struct handover_fenced {
 };
 
 /* A directory at a moment (fs/mount/past/past.h). */
-enum { HANDOVER_PAST_NAME = 32 };
+enum { HANDOVER_PAST_NAME = 48 };
 struct handover_past {
     _Atomic uint64_t number;       /* 0 in a free slot. No number is used twice. */
     uint64_t directory;            /* Its id in the current tree. */

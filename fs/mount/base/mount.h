@@ -51,6 +51,7 @@ struct mount {
     struct writeback *writeback;    /* handles that owe a commit: writeback.h */
     _Atomic uint64_t staged_bytes;  /* of all handles together; at most LIMIT_STAGED_BYTES */
     struct fdtables *fdtables;      /* descriptor tables of callers: fdtable.h */
+    struct authors *authors;        /* command names of callers: author.h */
     struct pasts *pasts;            /* directories as they were: past.h */
     struct calls *calls;            /* counts of the kernel's requests: calls.h */
     dev_t device;                   /* st_dev of the mount; 0 until it answers */

@@ -70,7 +70,8 @@ struct handle {
     /* If the opener is not known, the kernel's lock_owner of the descriptor table that closed the handle first. 0
      * before that. */
     uint64_t opener_table;
-    pid_t writer; /* The thread that wrote last, or 0. */
+    pid_t writer;         /* The thread that wrote last, or 0. */
+    struct author author; /* The last writer, or else the opener. The next commit names this author. */
     /* The thread of the last write(2) or O_TRUNC. Once that call has ended, the kernel has invalidated its cached size
      * and times. 0 if there is none, or if a mapped page was written since. */
     pid_t voider;
@@ -172,6 +173,8 @@ struct data *handle_read_from(struct handle *handle, uint64_t offset, size_t len
 /* Records the offset and length of a finished read. */
 void handle_has_read(struct handle *handle, uint64_t offset, size_t len);
 
+/* Notes the caller of a request that is about to stage a change. */
+void handle_set_writer(struct handle *handle, fuse_req_t req);
 /* These stage a change. They return ERR_OK, TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES), QUOTA, SESSION_EXPIRED, or the
  * reason why nothing can be written. */
 int handle_write(struct handle *handle, uint64_t offset, const void *at, size_t len);

@@ -4,6 +4,7 @@
 
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/writeback.h"
+#include "fs/mount/processes/author.h"
 #include "replica/os/clock.h"
 #include "replica/state/tree_limit.h"
 
@@ -348,6 +349,16 @@ void handle_discard(struct handle *handle)
     handle_give(handle, NULL);
     files_stage(handle->mount->files, handle);
     writeback_wake(handle->mount->writeback, handle->ino);
+}
+
+/* The author is looked up once for each commit and writer. That notices an execve between the open and the write, as in
+ * a shell's redirection. The kernel names no caller when it writes a mapped page. */
+void handle_set_writer(struct handle *handle, fuse_req_t req)
+{
+    const pid_t tid = fuse_req_ctx(req)->pid;
+    if (tid && (tid != handle->writer || !handle->written_ns))
+        handle->author = author_of(req);
+    handle->writer = tid;
 }
 
 bool handle_owes(const struct handle *handle)

@@ -11,6 +11,7 @@
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
 
@@ -49,14 +50,15 @@ static void ignore(void *arg, const struct result *result)
 
 /* Publishes an unborn file, so that everyone locks the same file. Otherwise it would vanish with the session of its
  * last opener, and the next file of that name would be a different one. */
-static void give_birth(struct mount *mount, uint64_t id)
+static void give_birth(fuse_req_t req, uint64_t id)
 {
+    struct mount *mount = mount_of(req);
     struct node_stat stat;
     struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
     if (mount_stat(mount, id, &stat) != ERR_OK || !stat.unborn_of)
         return;
     request.write.end = close_report_end(mount, WRITE_STAYS_OPEN);
-    client_submit(mount->client, &request, ignore, NULL);
+    client_submit_on(mount->client, &request, &(struct client_terms){.author = author_of(req)}, ignore, NULL);
 }
 
 static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked);
@@ -97,7 +99,7 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
         reply_code(req, code);
     } else {
         fence_sees(mount, fuse_req_ctx(req)->pid);
-        give_birth(mount, op->id);
+        give_birth(req, op->id);
         if (!op->wait)
             locks_wait_for_release(mount->locks, handle);
         lock_ask(handle, req, op, session);

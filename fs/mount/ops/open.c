@@ -13,6 +13,7 @@
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fdtable.h"
 
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
@@ -106,6 +107,8 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
     handle->write_only = (fi->flags & O_ACCMODE) == O_WRONLY;
     handle->by_user = writes && fuse_req_ctx(req)->uid != 0;
     handle->unborn = unborn;
+    if (writes || unborn)
+        handle->author = author_of(req);
     handle->origin = opening->origin;
     opening->origin = NULL;
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)

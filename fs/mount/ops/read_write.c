@@ -104,7 +104,7 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
     if (!fi->writepage && !(fi->flags & O_APPEND) && !synced)
         release_note_writer(handle, fuse_req_ctx(req)->pid);
     handle->by_user |= fuse_req_ctx(req)->uid != 0;
-    handle->writer = fuse_req_ctx(req)->pid;
+    handle_set_writer(handle, req);
     handle->voider = fi->writepage ? 0 : handle->writer;
     /* A mapped page is written where it belongs, whatever the descriptor's flags. */
     if ((fi->flags & O_APPEND) && !fi->writepage) {
@@ -171,7 +171,7 @@ void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t 
         return;
     }
     handle = handle_sharing(handle);
-    handle->writer = fuse_req_ctx(req)->pid;
+    handle_set_writer(handle, req);
     int code = allocate_range(handle, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
     handle_unlock(handle);
     if (code != ERR_OK)

@@ -127,7 +127,7 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
         return ERR_INVALID;
     handle = handle_sharing(handle);
     int code = fence_check(req);
-    handle->writer = fuse_req_ctx(req)->pid;
+    handle_set_writer(handle, req);
     if (code == ERR_OK)
         code = handle_resize(handle, size);
     handle->written |= code == ERR_OK;

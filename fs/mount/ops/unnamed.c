@@ -17,6 +17,7 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/create.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/processes/author.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
@@ -73,7 +74,7 @@ static void ignore_result(void *arg, const struct result *result)
 }
 
 /* Writes what was committed while the file was being linked: the new znode has only the earlier content. */
-static void write_rest(struct mount *mount, uint64_t id, const struct data *last)
+static void write_rest(fuse_req_t req, uint64_t id, const struct data *last)
 {
     const size_t size = data_size(last);
     char *bytes = mem_alloc(size + 1);
@@ -82,7 +83,8 @@ static void write_rest(struct mount *mount, uint64_t id, const struct data *last
     const struct request request = {
         .kind = OP_WRITE,
         .write = {.at = {.id = id}, .version = NO_VERSION_CHECK, .edits = edits, .count = size ? 2 : 1}};
-    client_submit(mount->client, &request, ignore_result, NULL);
+    client_submit_on(mount_of(req)->client, &request, &(struct client_terms){.author = author_of(req)}, ignore_result,
+                     NULL);
     free(bytes);
 }
 
@@ -95,7 +97,7 @@ static void finish_naming(struct call *call, const struct result *result)
     if (result->code == ERR_OK && unnamed_name(mount->locks, ino, result->id, &last)) {
         inodes_set_named(mount->inodes, ino, result->id);
         if (last != call->linked)
-            write_rest(mount, result->id, last);
+            write_rest(call->req, result->id, last);
     }
     data_unref(last);
     create_finish(call, result);

@@ -38,6 +38,7 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
+#include "fs/mount/processes/author.h"
 #include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
@@ -439,6 +440,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .orphans = orphans_new(),
         .contents = contents_new(),
         .fdtables = fdtables_new(),
+        .authors = authors_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commit_due, options->commit_ms),
         .templates = templates_new(),
@@ -546,6 +548,7 @@ void mount_stop(struct mount *mount)
     contents_free(mount->contents);
     backlog_close(&serving->backlog);
     fdtables_free(mount->fdtables);
+    authors_free(mount->authors);
     templates_free(mount->templates);
     backups_free(mount->backups);
     early_free(serving->early);

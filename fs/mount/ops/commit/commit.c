@@ -308,6 +308,7 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
         commit_removed(handle, last, append);
     data_unref(last);
     call->was_unborn = handle->unborn;
+    call->author = handle->author;
     call->interruptible = append && !handle->stage.open; /* A signal must not drop staged writes. */
     if (commit->code != ERR_OK)
         handle_discard(handle);

@@ -33,6 +33,7 @@ static struct call *new_step(struct first_commit *first, void (*finish)(struct c
 {
     struct call *step = call_new_own(first->call->mount, finish);
     step->arg = first;
+    step->author = first->call->author;
     return step;
 }
 

@@ -85,6 +85,7 @@ static void abandon(struct handle *handle, fuse_req_t req)
     struct node_stat stat;
     bool unborn = handle->unborn && mount_stat(mount, handle->id, &stat) == ERR_OK &&
                   stat.unborn_of == atomic_load(&mount->own_session) && stat.unborn_of;
+    const struct client_terms terms = {.author = handle->author};
     handle->unborn = false;
     pthread_mutex_unlock(&handle->lock);
     if (!unborn || pass_on(handle)) {
@@ -102,7 +103,7 @@ static void abandon(struct handle *handle, fuse_req_t req)
                    .expect_id = handle->id,
                    .expect_zxid = stat.change_zxid},
     };
-    client_submit(mount->client, &request, finish_abandon, abandoned);
+    client_submit_on(mount->client, &request, &terms, finish_abandon, abandoned);
 }
 
 void release_unseen(struct handle *handle)

@@ -6,6 +6,7 @@
 
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/control/calls.h"
+#include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
@@ -126,6 +127,7 @@ void call_submit(struct call *call, const struct request *request)
         done(call, &(struct result){.code = code});
         return;
     }
+    terms.author = call->author.pid || call->handle || !call->req ? call->author : author_of(call->req);
     call->submitted_ns = clock_ns();
     atomic_fetch_add(&call->refs, 1);
     if (call->interruptible)

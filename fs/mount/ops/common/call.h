@@ -46,6 +46,7 @@ struct call {
     struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commit_confirm. */
     struct op_unlock unlock; /* The unlock that follows a commit. */
 
+    struct author author;  /* That of a commit. For other calls, call_submit names the caller of `req`. */
     uint64_t submitted_ns; /* When a change was submitted (clock.h), or 0 if the call changes nothing. */
 
     _Atomic int refs;
