@@ -148,6 +148,7 @@ foreach(script ${mount_scripts})
   file(STRINGS ${script} is_long REGEX "^# Label: soak$")
   if(is_long)
     set_property(TEST mount.${name} APPEND PROPERTY LABELS soak)
+    set_tests_properties(mount.${name} PROPERTIES TIMEOUT 3600)
   endif()
   # drop_caches acts on the whole machine, so it must not happen beside a test that counts what a mount has kept.
   file(STRINGS ${script} uses_caches REGEX drop_caches)

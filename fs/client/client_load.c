@@ -120,7 +120,7 @@ static bool had_content(const struct client *client, uint64_t id)
 
 /* Subscribes to znodes that the old view had and the new view lacks. A znode below a kept path may have been moved away
  * from that path, and the first round may have had no room to ask for it. A file whose directory has left the key's
- * grants may be open, and still readable by another name. */
+ * grants, or has become unreadable, may be open, and still readable by another name. */
 static void ask_for_lost(const struct client *client, struct asks *asks)
 {
     const struct state *old = client->tree.state;
@@ -128,8 +128,7 @@ static void ask_for_lost(const struct client *client, struct asks *asks)
     for (uint64_t cursor = 0;
          asks->count < LIMIT_SUBSCRIPTIONS / 4 && (node = state_each_name(old, &cursor)) != NULL;) {
         const struct node *now = state_entry(client->view.loading, node_own_id(node));
-        if (now == NULL && !node_has_names(node) && !node_is_hard_link(node) &&
-            state_node(client->view.loading, node_parent_id(node)) == NULL)
+        if (now == NULL && !node_has_names(node) && !node_is_hard_link(node))
             asks_add(asks, SUBSCRIBE_NODE, node_own_id(node), "");
         else if ((now == NULL || node_is_partial(now)) && keeps_cover(client->view.keeps, old, node))
             ask_for_node(asks, old, node);

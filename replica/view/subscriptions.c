@@ -211,15 +211,29 @@ static void write_departures(struct subscriptions *subscriptions, enum view_reco
     }
 }
 
-static void put_in_order(struct subscriptions *subscriptions, const struct touched *touched)
+static bool moves_a_directory(const struct touches *touches)
+{
+    for (const struct touched *touched = touches->list; touched < touches->list + touches->count; touched++)
+        if (touched->place.id && touched->is && touched->placed)
+            return true;
+    return false;
+}
+
+/* Orders a node after its directory. If `far` is set, the entry has moved a directory. Any ancestor may then be new to
+ * a view, so the nearest touched ancestor comes first even if untouched directories lie between. */
+static void put_in_order(struct subscriptions *subscriptions, const struct state *state, const struct touched *touched,
+                         bool far)
 {
     struct span *span = touched ? &subscriptions->spans[touched - subscriptions->touches.list] : NULL;
     if (!span || span->ordered)
         return;
     span->ordered = true;
-    put_in_order(subscriptions, touches_find(&subscriptions->touches, touched->to));
+    const struct touched *above = touches_find(&subscriptions->touches, touched->to);
+    for (const struct node *up = far ? state_node(state, touched->to) : NULL; up && !above; up = node_parent(state, up))
+        above = touches_find(&subscriptions->touches, node_own_id(up));
+    put_in_order(subscriptions, state, above, far);
     if (touched->znode != touched->id)
-        put_in_order(subscriptions, touches_find(&subscriptions->touches, touched->znode));
+        put_in_order(subscriptions, state, touches_find(&subscriptions->touches, touched->znode), far);
     subscriptions->order[subscriptions->ordered++] = (size_t)(touched - subscriptions->touches.list);
 }
 
@@ -241,8 +255,10 @@ static void tell_moved_tree(struct subscriptions *subscriptions, const struct st
                             const struct touched *touched, bool covered)
 {
     struct subscriber *subscriber = told->subscriber;
-    const bool comes_to_keep = subscriber_keeps(subscriptions, state, subscriber, state_node(state, touched->to)) &&
-                               !subscriber_keeps(subscriptions, state, subscriber, state_node(state, touched->from));
+    /* The mount may have stopped keeping the old place before the replica knows it, so only the same keep counts. */
+    const uint64_t keep = subscriber_keep_above(subscriptions, state, subscriber, state_node(state, touched->to));
+    const bool comes_to_keep =
+        keep && keep != subscriber_keep_above(subscriptions, state, subscriber, state_node(state, touched->from));
     const bool may_lack = subscriber->jobs || (subscriber_is_user(subscriber, state) && touched->from != touched->to);
     if (comes_to_keep || (told->all ? may_lack : covered))
         subscriber_add_job(subscriber, &(struct job){.kind = SUBSCRIBE_ALL, .id = touched->id}, false);
@@ -340,8 +356,9 @@ static void write_arrivals(struct subscriptions *subscriptions, const struct sta
 {
     expect_listings(subscriptions, state);
     subscriptions->ordered = 0;
+    const bool far = moves_a_directory(&subscriptions->touches);
     for (size_t i = 0; i < subscriptions->touches.count; i++)
-        put_in_order(subscriptions, &subscriptions->touches.list[i]);
+        put_in_order(subscriptions, state, &subscriptions->touches.list[i], far);
     for (size_t i = 0; i < subscriptions->ordered; i++) {
         const size_t index = subscriptions->order[i];
         const struct touched *touched = &subscriptions->touches.list[index];

@@ -153,6 +153,9 @@ bool subscriber_keeps(const struct subscriptions *subscriptions, const struct st
                       const struct subscriber *subscriber, const struct node *node);
 bool subscriber_sent_below(const struct subscriptions *subscriptions, const struct state *state,
                            const struct subscriber *subscriber, const struct node *directory);
+/* Returns the id of the nearest SUBSCRIBE_KEEP at or above a node, or 0 if there is none. */
+uint64_t subscriber_keep_above(const struct subscriptions *subscriptions, const struct state *state,
+                               const struct subscriber *subscriber, const struct node *node);
 /*
  * Ensures at least a SUBSCRIBE_NODE on the directory and all its ancestors, and writes the records that the mount
  * lacks. The ancestors of a held node therefore always stay in the view.

@@ -270,17 +270,6 @@ bool subscriber_covers(const struct subscriptions *subscriptions, const struct s
     return false;
 }
 
-bool subscriber_keeps(const struct subscriptions *subscriptions, const struct state *state,
-                      const struct subscriber *subscriber, const struct node *node)
-{
-    for (; subscriptions->all && node; node = node_parent(state, node)) {
-        const struct subscription *subscription = subscription_find(subscriber, node_own_id(node));
-        if (subscription && subscription->keeps)
-            return true;
-    }
-    return false;
-}
-
 bool subscriber_sent_below(const struct subscriptions *subscriptions, const struct state *state,
                            const struct subscriber *subscriber, const struct node *directory)
 {
@@ -306,4 +295,21 @@ void subscriber_make_known(struct subscriptions *subscriptions, struct subscribe
     if (!above || user || subscriber->jobs || !subscriber_sent_below(subscriptions, state, subscriber, above))
         subscriber_write_whole(subscriptions, subscriber, state, directory);
     subscription_add(subscriptions, subscriber, node_own_id(directory), SUBSCRIBE_NODE);
+}
+
+uint64_t subscriber_keep_above(const struct subscriptions *subscriptions, const struct state *state,
+                               const struct subscriber *subscriber, const struct node *node)
+{
+    for (; subscriptions->all && node; node = node_parent(state, node)) {
+        const struct subscription *subscription = subscription_find(subscriber, node_own_id(node));
+        if (subscription && subscription->keeps)
+            return node_own_id(node);
+    }
+    return 0;
+}
+
+bool subscriber_keeps(const struct subscriptions *subscriptions, const struct state *state,
+                      const struct subscriber *subscriber, const struct node *node)
+{
+    return subscriber_keep_above(subscriptions, state, subscriber, node) != 0;
 }

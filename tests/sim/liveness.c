@@ -50,6 +50,8 @@ static void heal_links(struct cluster *cluster, unsigned end, unsigned well)
 static void heal_network(struct cluster *cluster, unsigned well)
 {
     network_config(cluster)->loss_per_10000 = 0;
+    /* A duplicate can overtake earlier packets, which ends the link. */
+    network_config(cluster)->duplicate_per_mille = 0;
     for (unsigned i = 0; i < cluster->server_count; i++)
         heal_links(cluster, i, well);
     for (unsigned i = 0; i < cluster->mount_count; i++)

@@ -121,7 +121,7 @@ static void deliver(struct rig *rig)
     view_step_free(&step);
 }
 
-static void hold(struct rig *rig, enum subscription_kind kind, const char *path)
+static void subscribe(struct rig *rig, enum subscription_kind kind, const char *path)
 {
     assert_int_equal(subscriber_ask(rig->subscriber, kind, id_of(rig, path), 0), ERR_OK);
     deliver(rig);
@@ -136,12 +136,12 @@ static bool has_content(const struct rig *rig, uint64_t id)
 
 /* --- content that is dropped --- */
 
-static uint64_t hold_and_drop_large_file(struct rig *rig)
+static uint64_t subscribe_and_drop_large_file(struct rig *rig)
 {
     const uint64_t id = id_of(rig, "out/way/team/a/file");
     write_start(rig, "out/way/team/a/file", LARGE_BYTES);
-    hold(rig, SUBSCRIBE_NAMES, "out/way/team/a");
-    hold(rig, SUBSCRIBE_KEEP, "out/way/team/b");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team/a");
+    subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/b");
     assert_true(has_content(rig, id));
     view_drop_content(rig->view, id);
     return id;
@@ -150,7 +150,7 @@ static uint64_t hold_and_drop_large_file(struct rig *rig)
 static void a_patch_on_its_way_brings_no_content(void **state)
 {
     struct rig *rig = *state;
-    const uint64_t id = hold_and_drop_large_file(rig);
+    const uint64_t id = subscribe_and_drop_large_file(rig);
     write_start(rig, "out/way/team/a/file", 1);
     subscriber_unsubscribe_content(rig->subscriptions, rig->subscriber, rig->story->state, id, rig->installed);
     move(rig, "out/way/team/a/file", "out/way/team/b/file");
@@ -161,11 +161,48 @@ static void a_patch_on_its_way_brings_no_content(void **state)
 static void content_comes_back_if_the_file_is_kept_by_now(void **state)
 {
     struct rig *rig = *state;
-    const uint64_t id = hold_and_drop_large_file(rig);
+    const uint64_t id = subscribe_and_drop_large_file(rig);
     move(rig, "out/way/team/a/file", "out/way/team/b/file");
     subscriber_unsubscribe_content(rig->subscriptions, rig->subscriber, rig->story->state, id, rig->installed);
     deliver(rig);
     assert_true(has_content(rig, id));
+}
+
+/* --- moves --- */
+
+static void a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t id = id_of(rig, "out/way/team/a/file");
+    static const char *const directories[] = {"top", "top/middle", "top/middle/bottom", "top/middle/bottom/old"};
+    for (size_t i = 0; i < sizeof directories / sizeof *directories; i++)
+        assert_int_equal(story_make(rig->story, directories[i], KIND_DIRECTORY), ERR_OK);
+    subscribe(rig, SUBSCRIBE_NODE, "out/way/team/a/file");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team/b");
+    const struct request moves[] = {
+        {.kind = OP_RENAME,
+         .rename = {.from = story_at("out/way/team/a/file"), .to = story_at("top/middle/bottom/file")}},
+        {.kind = OP_RENAME, .rename = {.from = story_at("top"), .to = story_at("out/way/team/b/top")}},
+    };
+    apply(rig, (struct request){.kind = OP_MULTI, .multi = {moves, 2}});
+    deliver(rig);
+    assert_non_null(state_node(rig->view, id));
+}
+
+static void a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended(void **state)
+{
+    struct rig *rig = *state;
+    assert_int_equal(story_make(rig->story, "out/way/team/a/below", KIND_DIRECTORY), ERR_OK);
+    const uint64_t id = id_of(rig, "out/way/team/a/below");
+    subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/a");
+    subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/b");
+    /* The mount keeps "a" no longer and leaves "below". The replica hears of that only after the move. */
+    view_leave(rig->view, id);
+    move(rig, "out/way/team/a/below", "out/way/team/b/below");
+    subscribe(rig, SUBSCRIBE_UNKEEP, "out/way/team/a");
+    subscriber_unsubscribe(rig->subscriptions, rig->subscriber, rig->story->state, id);
+    deliver(rig);
+    assert_false(node_is_partial(state_node(rig->view, id)));
 }
 
 /* --- grants --- */
@@ -176,7 +213,7 @@ static void a_file_that_stays_readable_outlasts_its_directory(void **state)
     const uint64_t id = id_of(rig, "out/way/team/a/file");
     assert_int_equal(story_link(rig->story, "out/way/team/a/file", "out/way/team/b/link"), ERR_OK);
     limit_to(rig, "out/way/team");
-    hold(rig, SUBSCRIBE_NAMES, "out/way/team/a");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team/a");
     move(rig, "out/way/team/a", "out/a");
     deliver(rig);
     assert_null(state_node(rig->view, id_of(rig, "out/a")));
@@ -187,7 +224,7 @@ static void a_directory_above_a_grant_is_not_known_beyond_the_grant(void **state
 {
     struct rig *rig = *state;
     limit_to(rig, "out/way/team/b");
-    hold(rig, SUBSCRIBE_NODE, "out/way");
+    subscribe(rig, SUBSCRIBE_NODE, "out/way");
     assert_false(subscriber_must_restart(rig->subscriber));
     remove_name(rig, "out/way/team/b");
     assert_true(subscriber_must_restart(rig->subscriber));
@@ -225,6 +262,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_patch_on_its_way_brings_no_content, set_up, tear_down),
         cmocka_unit_test_setup_teardown(content_comes_back_if_the_file_is_kept_by_now, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_file_that_stays_readable_outlasts_its_directory, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_directory_above_a_grant_is_not_known_beyond_the_grant, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_write_is_told_although_the_held_name_has_gone, set_up, tear_down),
