@@ -35,7 +35,7 @@ int encode_peer_message(const struct peer_message *message, struct buffer *to);
 int encode_entry(const struct entry *entry, struct bytes request, struct buffer *to);
 
 /* ERR_OK, or ERR_CORRUPT (malformed), ERR_TOO_BIG (a limit) or ERR_BAD_FORMAT (a kind this version does not know).
- * Requests are checked for form only; request_check of replica/state judges their content. */
+ * Requests are checked for form only; request_check of replica/state checks their content. */
 int decode_request(struct bytes from, struct arena *arena, struct request *request);
 int decode_entry(struct bytes from, struct arena *arena, struct entry *entry);
 int decode_message(struct bytes from, struct arena *arena, struct message *message);

@@ -1,4 +1,4 @@
-/* Requests: protobuf's structs → plain ones. A missing inner message is malformed; values are judged afterwards, by
+/* Requests: protobuf's structs → plain ones. A missing inner message is malformed; values are checked afterwards, by
  * form_check_request. */
 #include "proto/codec_internal.h"
 

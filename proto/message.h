@@ -2,8 +2,8 @@
  * message.h - the messages that mounts and pactctl exchange with replicas over a link, as plain structs.
  *
  * The client sends ATTACH, and the replica answers ATTACHED or REFUSED. A mount attaches for a view
- * (replica/state/view.h). It subscribes to parts of the tree with HOLD, and receives RECORDS that keep those parts up
- * to date. The results of its own requests are among those records.
+ * (replica/state/view.h). It subscribes to parts of the tree with SUBSCRIBE, and receives RECORDS that keep those parts
+ * up to date. The results of its own requests are among those records.
  *
  * A client that does not ask for a view replays the log instead. The replica sends it a snapshot or the entries that it
  * missed, and then every committed entry in order. Such a client learns the result of a request by applying its entry.
@@ -35,14 +35,14 @@ enum message_kind {
     MESSAGE_RESEND = 15, /* replica → client: send your unanswered requests again, from the first */
     MESSAGE_DETACH = 16, /* client → replica: close my session and say when it is done */
     MESSAGE_DETACHED = 17,
-    MESSAGE_QUERY = 18, /* client → replica; allowed without ATTACH, to who knows the kind: status.queries */
+    MESSAGE_QUERY = 18, /* client → replica; needs no ATTACH; status.queries gives the known kinds */
     MESSAGE_ANSWER = 19,
-    MESSAGE_SUBSCRIBE = 20,   /* client → replica, of a view: what it wants to be told of */
-    MESSAGE_UNSUBSCRIBE = 21, /* and what no longer */
+    MESSAGE_SUBSCRIBE = 20,   /* client → replica: adds subscriptions to a view */
+    MESSAGE_UNSUBSCRIBE = 21, /* client → replica: ends subscriptions */
     MESSAGE_RECORDS = 22,     /* replica → client: the next bytes of its view (replica/state/view.h) */
 };
 
-/* What a view wants to be told of: see replica/view/subscriptions.h. */
+/* What a view subscribes to: see replica/view/subscriptions.h. */
 enum subscription_kind {
     SUBSCRIBE_NODE = 1,  /* a znode itself */
     SUBSCRIBE_NAMES = 2, /* a directory and its names */
@@ -51,9 +51,9 @@ enum subscription_kind {
     /* A client may ask for the following kinds only if ATTACHED says `knows_content`. */
     SUBSCRIBE_CONTENT = 5, /* the content of a file that the view has without it */
     SUBSCRIBE_KEEP = 6,    /* as SUBSCRIBE_ALL, with the content of every file */
-    SUBSCRIBE_UNKEEP = 7,  /* ends a SUBSCRIBE_KEEP: each directory below it can be let go from then on */
-    SUBSCRIBE_MISSED =
-        8, /* once: the changes after the zxid in `id` that concern the earlier asks of the same message */
+    SUBSCRIBE_UNKEEP = 7,  /* ends a SUBSCRIBE_KEEP: the client may then unsubscribe from each directory below */
+    /* once: the changes after the zxid in `id` that concern the earlier items of the same message */
+    SUBSCRIBE_MISSED = 8,
     SUBSCRIBE_LAST = SUBSCRIBE_MISSED
 };
 
@@ -70,13 +70,13 @@ struct message_attach {
     uint32_t timeout_ms;
     struct bytes host;
     uint32_t pid;
-    bool knows_withheld;  /* it can be told that the content of a file is withheld; else that one is shown empty */
-    bool knows_principal; /* its view can be told what its own principal may do */
+    bool knows_withheld;  /* The client understands withheld content. Otherwise such a file appears empty. */
+    bool knows_principal; /* The view can receive the permissions of its own principal. */
     bool knows_content;   /* its view can have a large file without the content, and asks for it by SUBSCRIBE_CONTENT */
-    bool view;            /* it wants to be told only of what it holds … */
-    bool reads;           /* … and to read, also from a replica without a leader, as none has one */
-    /* Not both 0: an observer gets the tree as it was, after no later zxid and no later time (ns since 1970). Who does
-     * not know these fields sends the tree of now. */
+    bool view;            /* The client wants only the changes that it subscribes to. */
+    bool reads;           /* No replica has a leader, and the client accepts a read-only view. */
+    /* Unless both are 0, an observer gets the tree as it was at that moment (struct moment). A replica that does not
+     * know these fields sends the current tree. */
     uint64_t past_zxid;
     int64_t past_ns;
 };
@@ -89,8 +89,8 @@ struct message_attached {
     bool snapshot;      /* a snapshot follows; else entries from attach.applied on */
     uint32_t replica;   /* the id of the replica */
     uint32_t leader;    /* 0: none known */
-    bool view;          /* nothing but RECORDS follows, of what the client asks for by HOLD */
-    bool reads;         /* until there is a leader it can only read; then it is refused, and attaches anew */
+    bool view;          /* Only RECORDS follow, for what the client subscribes to. */
+    bool reads;         /* The view is read-only. Once there is a leader, the client must attach again. */
     bool knows_content; /* the replica knows SUBSCRIBE_CONTENT and the kinds after it */
     bool judged; /* the replicas may refuse this client what its kernel allows: its principal may not do everything */
 };
@@ -110,7 +110,7 @@ struct message_subscribe {
 struct message_unsubscribe {
     const uint64_t *ids;
     size_t count;
-    /* If this is not 0, only the content of these files is let go. The client had installed so many bytes of this
+    /* If this is not 0, only the content of these files is dropped. The client had installed so many bytes of this
      * link's records when it dropped the content. */
     uint64_t content_at;
 };

@@ -28,29 +28,29 @@
 #define LIMIT_TREE_BYTES         (1ull << 52) /* the highest limit that can be set; exact in an IEEE double */
 #define LIMIT_RESERVE_MIN_BYTES  (1u * MIB)   /* past the limit, locks may use a sixteenth of it, but this much … */
 #define LIMIT_RESERVE_MAX_BYTES  (16u * MIB)  /* … to this much */
-#define LIMIT_RESERVE_NODE_BYTES (2u * KIB)   /* a larger znode gets nothing of that reserve */
-#define LIMIT_RESERVE_EPHEMERALS 64u          /* a session with more gets only the first half of it */
-#define TREE_WARNING_PERCENT     80u          /* of the limit: the log and the metrics warn from here on */
+#define LIMIT_RESERVE_NODE_BYTES (2u * KIB)   /* a larger znode may not use the reserve */
+#define LIMIT_RESERVE_EPHEMERALS 64u          /* a session with more may use only half of the reserve */
+#define TREE_WARNING_PERCENT     80u          /* the log and the metrics warn above this share of the limit */
 #define TREE_FULL_LOG_MS         10000u       /* replicas and mounts log refused writes at most this often */
 
 /* Requests and entries. */
 #define LIMIT_ENTRY_BYTES          (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */
 #define LIMIT_REQUEST_BYTES        (LIMIT_ENTRY_BYTES - 128u) /* an encoded request: an entry has a few fields around it */
-#define LIMIT_TXN_TEXT_BYTES       (8u * MIB) /* the operations of one as lines of text: a byte takes up to four */
+#define LIMIT_TXN_TEXT_BYTES       (8u * MIB) /* a transaction as text, where an escaped byte takes four */
 #define LIMIT_CONFIG_BYTES         (1u * MIB)
 #define LIMIT_MULTI_OPS            1024u  /* before state version 7, and for mounts and pactctl at any */
-#define LIMIT_EDITS                1024u  /* the same of extents and truncations of one write, or of all of one multi */
+#define LIMIT_EDITS                1024u  /* the edits of one write or one multi, in the same cases */
 #define LIMIT_LARGE_MULTI          16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
-#define LIMIT_LARGE_MULTI_EDITS    (2u * LIMIT_LARGE_MULTI) /* of all its writes: one that replaces data has two */
-#define LIMIT_IDS_BYTES            4096u                    /* who a client is */
+#define LIMIT_LARGE_MULTI_EDITS    (2u * LIMIT_LARGE_MULTI) /* of such a multi; replacing data takes two */
+#define LIMIT_IDS_BYTES            4096u                    /* the ids of one ZooKeeper client */
 #define LIMIT_USER_GROUPS          1024u                    /* supplementary groups of a host_user */
 #define LIMIT_EDITOR_BACKUPS       64u                      /* renames to a backup that a mount remembers … */
 #define LIMIT_EDITOR_BACKUP_MS     30000u                   /* … and for how long */
 #define LIMIT_ACL_BYTES            16384u                   /* a znode's ACL list */
 #define LIMIT_SESSIONS             65536u                   /* of one principal */
-#define LIMIT_CLOSE_NAMES          2048u /* that go with a session in one entry; more are deleted in entries of their own */
-#define LIMIT_RESULTS              256u /* results a session may still be waiting for */
-#define LIMIT_IN_FLIGHT            256u /* unanswered requests of one session */
+#define LIMIT_CLOSE_NAMES          2048u /* a session that owns more names is closed in several entries */
+#define LIMIT_RESULTS              256u  /* results a session may still be waiting for */
+#define LIMIT_IN_FLIGHT            256u  /* unanswered requests of one session */
 #define LIMIT_HOST_BYTES           64u
 #define LIMIT_COMMAND_BYTES        64u     /* the command that asked for a lock, for people */
 #define LIMIT_AUTHOR_COMMAND_BYTES 16u     /* the command that made a change; it must fit beside the largest request */
@@ -58,7 +58,7 @@
 #define LIMIT_NODE_LOCKS           4096u   /* the same, of one principal on one znode */
 #define LIMIT_PRINCIPAL_LOCKS      131072u /* the same, of one principal without full access */
 
-/* Principals: who may do what. */
+/* Principals and their grants. */
 #define LIMIT_PRINCIPALS      1024u
 #define LIMIT_PRINCIPAL_BYTES 64u /* a name */
 #define LIMIT_PRINCIPAL_KEYS  2u  /* valid at once */
@@ -72,9 +72,9 @@
 #define LIMIT_UNSENT                4096u       /* requests that wait to be sent */
 #define LIMIT_UNSENT_BYTES          (64u * MIB) /* of them */
 #define LIMIT_SYNCS                 1024u       /* syncs not answered */
-#define DEFAULT_VIEW_BYTES          (64u * MIB) /* of the tree on a mount: above it, what is not in use is let go */
-#define LIMIT_MISSED_BYTES          (64u * MIB) /* of changes that wait while the next view is loaded */
-#define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)  /* of a larger directory a mount gets large content only at open */
+#define DEFAULT_VIEW_BYTES          (64u * MIB) /* a mount with a larger view drops the parts that are not in use */
+#define LIMIT_MISSED_BYTES          (64u * MIB) /* the changes that wait while the next view is loaded */
+#define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)  /* in a larger directory, large files are fetched at open */
 
 /* Sessions. */
 #define LIMIT_SESSION_TIMEOUT_MIN_MS 1000u
@@ -85,7 +85,7 @@
 #define UNBORN_SILENCE_MS            2000u /* new files of a host that is silent for so long are shown to all */
 
 /* Frames and messages on a link. */
-#define LIMIT_MESSAGE_BYTES       (LIMIT_ENTRY_BYTES + 64u * KIB) /* one message, before sealing */
+#define LIMIT_MESSAGE_BYTES       (LIMIT_ENTRY_BYTES + 64u * KIB) /* one message, before encryption */
 #define LIMIT_FRAME_BYTES         (16u * KIB + 48u) /* header, 16 KiB and tag; larger messages go in pieces */
 #define LIMIT_CREDIT_MESSAGES     64u               /* unacknowledged pieces of messages towards a mount */
 #define LIMIT_CREDIT_BYTES        (64u * KIB)       /* unacknowledged bytes towards a mount */
@@ -100,7 +100,7 @@
 #define LIMIT_LINKS               1024u              /* of one principal to one replica */
 #define LIMIT_HANDSHAKES          1024u              /* of links that have not shown a key yet */
 #define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* to its port, with or without a link */
-#define LIMIT_SUBSCRIPTIONS       8192u              /* directories and znodes that one mount is told of */
+#define LIMIT_SUBSCRIPTIONS       8192u              /* the directories and znodes that one mount subscribes to */
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
 #define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
@@ -114,7 +114,7 @@
 #define LIMIT_MISSED_CHANGES   65536u      /* the newest changes, kept for mounts that reconnect */
 #define LIMIT_SNAPSHOT_CURSORS 8u          /* snapshots being taken at once, the disk's included */
 #define LIMIT_BATCH_BYTES      (4u * MIB)  /* entries under one fdatasync */
-#define LIMIT_SLOW_MS          1000u       /* a write, or a sync of the log, that takes longer is told in the log */
+#define LIMIT_SLOW_MS          1000u       /* a slower write or sync of the log is reported */
 
 /* The ensemble. */
 #define LIMIT_REPLICAS       7u  /* that vote */
@@ -134,19 +134,18 @@
 #define LIMIT_CLIENT_REQUESTS       1024u      /* of one connection, waiting for their answers … */
 #define LIMIT_CLIENT_REQUEST_BYTES  (4u * MIB) /* … and their size: beyond either no more are read */
 #define LIMIT_READS_BETWEEN         8u /* reads that wait before a write that is sent: all are answered at once */
-#define LIMIT_CLIENT_AHEAD_BYTES    (1u * MIB)  /* unsent, with which only what must be is answered */
-#define LIMIT_CLIENT_UNSENT_BYTES   (16u * MIB) /* a client that lets more wait is cut off */
+#define LIMIT_CLIENT_AHEAD_BYTES    (1u * MIB)  /* above this much unsent output, answers wait if they can */
+#define LIMIT_CLIENT_UNSENT_BYTES   (16u * MIB) /* a client with more unsent output is disconnected */
 #define LIMIT_SUBJECT_BYTES         2048u       /* the name in a client's certificate */
 #define LIMIT_CLIENT_TIMEOUT_MAX_MS 604800000u  /* the longest session timeout that an operator can allow: 7 days */
 #define LIMIT_CLIENT_ANSWER_BYTES   (64u * MIB) /* one reply; a larger one is replaced by an error */
-#define LIMIT_CLIENT_SKIPPED_BYTES  (32u * MIB) /* an oversized request gets an error; above this the connection ends  \
-                                                 */
-#define LIMIT_WATCH_BYTES           (8ull * 1024u * 1024u * KIB) /* all watches of one replica, however much memory it has */
-#define LIMIT_FEW_WATCHES           1024u       /* a connection with fewer watches may use the reserve of that memory */
-#define LIMIT_SASL_TOKEN_BYTES      (64u * KIB) /* one message of a SASL exchange */
-#define LIMIT_SASL_FILE_BYTES       (1u * MIB)  /* the JAAS file */
-#define LIMIT_WATCHES               1000000u    /* of all connections of one replica */
-#define LIMIT_WATCHED_NAMES         2000000u    /* names that are watched, or stand above one */
+#define LIMIT_CLIENT_SKIPPED_BYTES                                                                                     \
+    (32u * MIB) /* an oversized request gets an error; above this the connection ends                                  \
+                 */
+#define LIMIT_WATCH_BYTES      (8ull * 1024u * 1024u * KIB) /* all watches of one replica, however much memory it has */
+#define LIMIT_FEW_WATCHES      1024u       /* a connection with fewer watches may use the reserve of that memory */
+#define LIMIT_SASL_TOKEN_BYTES (64u * KIB) /* one message of a SASL exchange */
+#define LIMIT_SASL_FILE_BYTES  (1u * MIB)  /* the JAAS file */
 
 /* Archives that pactctl imports. */
 #define LIMIT_TAR_PATH_BYTES   (LIMIT_DEPTH * (LIMIT_NAME_BYTES + 1u) + 2u) /* the deepest path, behind "./" */
@@ -160,9 +159,9 @@
 #define LOG_SNAPSHOT_EVERY_BYTES   (256u * MIB) /* log written since the last snapshot that calls for a new one */
 #define LOG_SNAPSHOT_EVERY_ENTRIES 100000u
 #define LOG_SNAPSHOTS_KEPT         2u
-#define LIMIT_HISTORY_MS           LIMIT_TTL_MS /* how far back a replica can be told to keep the past … */
-#define DEFAULT_HISTORY_BYTES      (1024u * MIB) /* … in so much log and snapshots, unless it is told another size … */
-#define LIMIT_HISTORY_SNAPSHOTS    1024u         /* … and in so many snapshots at most */
+#define LIMIT_HISTORY_MS           LIMIT_TTL_MS  /* the longest history that --history accepts */
+#define DEFAULT_HISTORY_BYTES      (1024u * MIB) /* the default disk space for its log and snapshots */
+#define LIMIT_HISTORY_SNAPSHOTS    1024u         /* the most snapshots that are kept for the history */
 
 /* A directory of the past, while a replica builds it (replica/state/load/excerpt.h). */
 #define PAST_FIXED_BYTES         (20u * MIB) /* the memory that it takes for any directory: indexes and buffers */
@@ -184,21 +183,21 @@
 #define LIMIT_REMOVED_BYTES (32u * MIB) /* content of removed files that the kernel knows and nobody has open */
 #define LIMIT_GHOSTS        65536u      /* pending changes to announce */
 #define LIMIT_HOLDERS       16384u      /* processes that hold a lock, or own or made an ephemeral, of one mount */
-#define LIMIT_INHERITED_S   2u          /* to look for who has inherited a lock that is lost */
+#define LIMIT_INHERITED_S   2u          /* the time to find the processes that inherited a lost lock */
 #define LIMIT_KEPT_TABLES   16u         /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u         /* descriptors of each */
 #define LIMIT_LOOKED_FILES  16u /* descriptors of a process that are looked at to find its last close of a file */
 #define LIMIT_PASTS         64u /* directories and moments that .pact/at shows at once … */
-#define LIMIT_PAST_BYTES    (64u * MIB) /* … and all that is in them: of one that has more nothing is shown */
+#define LIMIT_PAST_BYTES    (64u * MIB) /* … and their content; a larger directory is refused */
 #define LIMIT_PAST_USERS    16u    /* processes that see the same moment by a time as -10m for as long as it takes */
-#define PAST_KEPT_MS        60000u /* what nobody looks at for so long is dropped */
-#define PAST_SHARED_MS      5000u  /* by a time as -10m a process sees the moment of another one of so long ago */
+#define PAST_KEPT_MS        60000u /* an earlier state that is unused for this long is dropped */
+#define PAST_SHARED_MS      5000u  /* processes that ask for the same age within this time share a moment */
 /* What is staged in a file that stays open is committed after this. */
 #define DEFAULT_COMMIT_MS   1000u
 #define LIMIT_COMMIT_MIN_MS 100u
 #define LIMIT_COMMIT_MAX_MS 3600000u
 #define UNBORN_WAIT_MS      100u /* OPEN and GETATTR wait this long for a RELEASE under way */
-#define TURN_WAIT_MS        100u /* and a RELEASE for those of what was closed before: they come at once, or much later */
+#define TURN_WAIT_MS        100u /* a RELEASE waits this long for the RELEASEs of files closed earlier */
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
 #define BUSY_POLL_POLL_US   50u /* it polls for so long after each reply */
 #define BUSY_POLL_WATCH_MS  4u  /* the other threads look this often whether it makes progress */

@@ -126,7 +126,7 @@ int embedded_find(const char *directory, char *address, size_t address_len, stru
     fclose(file);
     line[strcspn(line, "\n")] = '\0';
     if (!whole || strlen(line) >= address_len)
-        return error_say(ERR_BAD_FORMAT, text, text_len, "%s does not hold an address", path);
+        return error_say(ERR_BAD_FORMAT, text, text_len, "%s does not contain an address", path);
     memcpy(address, line, strlen(line) + 1);
     code = join(path, sizeof path, directory, "mount.key", text, text_len);
     return code == ERR_OK ? keys_read(path, keys, text, text_len) : code;

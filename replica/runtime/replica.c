@@ -272,7 +272,7 @@ static int take_first_epoch(struct replica *replica, uint32_t first, char *text,
         return ERR_OK;
     if (epochs.current > 0 || epochs.voter)
         return error_say(ERR_INVALID, text, text_len,
-                         "it has come to epoch %u already: only a new ensemble can begin with %u", epochs.accepted,
+                         "it has already reached epoch %u: only a new ensemble can begin with %u", epochs.accepted,
                          first);
     epochs.accepted = first - 1;
     return write_epochs(replica, epochs, text, text_len);
@@ -303,7 +303,8 @@ static int load(struct replica *replica, const struct replica_options *options, 
 static const char *remedy(const struct replica *replica)
 {
     return replica->ensemble.member_count > 0
-               ? ". The other members have what was here: move the directory away, and start again with an empty one"
+               ? ". The other members have a copy of this data: move the directory away, and start again with an empty "
+                 "one"
                : ". Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)";
 }
 
@@ -330,7 +331,7 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
         return error_say(ERR_INVALID, text, text_len, "no such log level: %s (error, warn, info or debug)",
                          options->log_level);
     if (sodium_init() < 0)
-        return error_say(ERR_IO, text, text_len, "libsodium does not start");
+        return error_say(ERR_IO, text, text_len, "libsodium cannot be initialized");
     if (options->log_level)
         report_set_level(level);
     int code = descriptors_allow(text, text_len);
@@ -405,7 +406,7 @@ int replica_end(struct replica *replica)
     priority_come_forward();
     replica->full |= replica->failure == ERR_NO_SPACE;
     if (replica->full)
-        peers_tell(replica); /* The peers cannot ask once this replica is gone. */
+        peers_send_status(replica); /* The peers cannot ask once this replica is gone. */
     hang_up(replica);
     if (replica->failure == ERR_OK && !replica->full)
         checkpoint_last(replica);

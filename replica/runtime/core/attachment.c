@@ -42,11 +42,11 @@ void attachment_refuse(struct replica *replica, struct attachment *attachment, i
 
 void attachment_wake(struct replica *replica, struct attachment *attachment)
 {
-    if (!attachment->rests)
+    if (!attachment->is_idle)
         return;
     DL_DELETE(replica->mounts.idle, attachment);
     DL_APPEND(replica->mounts.attachments, attachment);
-    attachment->rests = false;
+    attachment->is_idle = false;
 }
 
 void attachment_wake_all(struct replica *replica)

@@ -7,7 +7,7 @@
 #include "replica/state/base/time_math.h"
 
 enum {
-    TELL_MS = 500,            /* the members hear of this host's clocks so often, and at once after a jump */
+    SEND_MS = 500,            /* the members hear of this host's clocks so often, and at once after a jump */
     STEP_NOTICE_MS = 3600000, /* `status` mentions a jump of the date for so long */
     READ_NS = 1000000,        /* two clocks that were read further apart are read again … */
     READ_TRIES = 3,           /* … so many times in all */
@@ -96,7 +96,7 @@ int64_t clocks_stamp_at(const struct replica *replica, int64_t date_ns)
 
 /* --- the other members --- */
 
-void clocks_tell(struct replica *replica, uint32_t id)
+void clocks_send(struct replica *replica, uint32_t id)
 {
     const struct member *member = peers_find(replica, id);
     struct peer_message message = {.kind = PEER_CLOCK};
@@ -218,10 +218,10 @@ void clocks_look(struct replica *replica, uint64_t now_ms)
 {
     struct clocks *clocks = &replica->clocks;
     struct difference list[LIMIT_ENSEMBLE + 1];
-    if (look_at_host(clocks) || now_ms - clocks->sent_ms >= TELL_MS) {
+    if (look_at_host(clocks) || now_ms - clocks->sent_ms >= SEND_MS) {
         clocks->sent_ms = now_ms;
         for (size_t i = 0; i < replica->ensemble.member_count; i++)
-            clocks_tell(replica, replica->ensemble.members[i]->id);
+            clocks_send(replica, replica->ensemble.members[i]->id);
     }
     clocks->notice[0] = '\0';
     const size_t count = differences(replica, list);

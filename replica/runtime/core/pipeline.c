@@ -24,7 +24,7 @@ static void disk_full(struct replica *replica)
     replica->pending_bytes = 0;
     recent_withdraw(&replica->recent, store_durable_zxid(replica->store));
     session_table_withdraw(&replica->session_table, replica->state);
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
 }
 
 static void store_failed(struct replica *replica, int code, const char *what)
@@ -53,7 +53,8 @@ void pipeline_sync(struct replica *replica)
     }
     replica->pending_bytes = 0;
     if (store_durable_zxid(replica->store) > zab_durable(replica->ensemble.zab)) /* a purge syncs as well */
-        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_DURABLE, .zxid = store_durable_zxid(replica->store)});
+        replica_notify_zab(replica,
+                           &(struct zab_event){.kind = ZAB_DURABLE, .zxid = store_durable_zxid(replica->store)});
 }
 
 /* The disk counts as full until the log's next segment fits, even if a small entry would fit into the present one. */
@@ -68,7 +69,7 @@ bool pipeline_retry(struct replica *replica, uint64_t now_ms)
     }
     replica->full = false;
     report(REPORT_INFO, "the disk has space again: writes go on");
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});
     return true;
 }
 
@@ -136,7 +137,7 @@ bool pipeline_cut(struct replica *replica, uint64_t zxid)
 {
     int code = store_truncate(replica->store, zxid);
     if (code != ERR_OK) {
-        replica_fail(replica, code, "cutting the log"); /* Going on would fork the history. */
+        replica_fail(replica, code, "truncating the log"); /* Going on would fork the history. */
         return false;
     }
     replica->pending_bytes = 0;
@@ -177,7 +178,7 @@ static bool apply(struct replica *replica, struct bytes bytes)
         return false;
     }
     if (!replica_knows(replica, &entry)) { /* The version was raised while this replica was rejoining. */
-        replica_fail(replica, ERR_BAD_FORMAT, "going on to a state version that this replica does not know");
+        replica_fail(replica, ERR_BAD_FORMAT, "moving to a state version that this replica does not know");
         return false;
     }
     const uint64_t from_ns = clock_ns();

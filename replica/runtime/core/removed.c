@@ -61,8 +61,8 @@ static bool may_lock(const struct replica *replica, uint64_t principal, const st
     return node && principal_grant(replica->state, principal, node, op->exclusive);
 }
 
-struct bytes removed_judge(const struct replica *replica, const struct attachment *attachment, struct bytes encoded,
-                           struct buffer *instead)
+struct bytes removed_authorize(const struct replica *replica, const struct attachment *attachment, struct bytes encoded,
+                               struct buffer *instead)
 {
     struct request request;
     arena_reset(replica->request_arena);

@@ -11,7 +11,7 @@ void removed_free(struct replica *replica);
 
 /* Returns the request to log for a mount with limited rights: the request unchanged or, for a lock that its principal
  * may not take, one that apply refuses. The caller frees `instead`. */
-struct bytes removed_judge(const struct replica *replica, const struct attachment *attachment, struct bytes request,
-                           struct buffer *instead);
+struct bytes removed_authorize(const struct replica *replica, const struct attachment *attachment, struct bytes request,
+                               struct buffer *instead);
 
 #endif

@@ -115,7 +115,7 @@ bool replica_knows(const struct replica *replica, const struct entry *entry)
 }
 
 /* Of a peer's consecutive events of one kind only the last is kept, except for barriers. */
-void replica_tell_zab(struct replica *replica, const struct zab_event *event)
+void replica_notify_zab(struct replica *replica, const struct zab_event *event)
 {
     size_t i = replica->ensemble.event_count;
     while (i > 0 && replica->ensemble.events[i - 1].peer != event->peer)

@@ -69,12 +69,12 @@ struct attachment {
     uint64_t session;            /* 0: an observer */
     struct message_attach asked; /* its ATTACH message; asked.host borrows from `host` */
     char host[LIMIT_HOST_BYTES];
-    uint64_t level_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
-    uint64_t applied;    /* by the mount, as its last heartbeat said */
+    uint64_t awaited_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
+    uint64_t applied;      /* by the mount, as its last heartbeat said */
     struct stream stream;
     struct subscriber *subscriber;   /* a view's subscriptions; NULL if `stream` sends the client everything */
     uint64_t due_zxid;               /* the position that a view waits for */
-    bool rests;                      /* It is idle, and in replica->mounts.idle. */
+    bool is_idle;                    /* It is in replica->mounts.idle. */
     bool reads;                      /* It is a read-only view, attached while there is no leader. */
     struct past *past;               /* the earlier state that is being built for it, or sent to it */
     struct pending_query *queries;   /* a utlist: queries.h */
@@ -343,7 +343,7 @@ bool replica_is_alone(const struct replica *replica, uint64_t now_ms);
  * history. */
 bool replica_knows(const struct replica *replica, const struct entry *entry);
 /* Queues an event for Zab. The next ensemble_run delivers it and fills in now_ms. */
-void replica_tell_zab(struct replica *replica, const struct zab_event *event);
+void replica_notify_zab(struct replica *replica, const struct zab_event *event);
 
 /* --- peers_send.c: to the other members. Errors show as the link going down --- */
 

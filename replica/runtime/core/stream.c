@@ -121,14 +121,14 @@ bool stream_rests(const struct replica *replica, struct stream *stream, uint64_t
     if (!stream->cursor)
         return false;
     const uint64_t now_ms = clock_ms(), zxid = state_zxid(replica->state);
-    const bool rests = now_ms < stream->rests_until_ms;
-    if (rests && stream->rests_until_ms < *due_ms)
+    const bool is_paused = now_ms < stream->rests_until_ms;
+    if (is_paused && stream->rests_until_ms < *due_ms)
         *due_ms = stream->rests_until_ms;
-    if (!rests && zxid != stream->seen_zxid) {
+    if (!is_paused && zxid != stream->seen_zxid) {
         stream->seen_zxid = zxid;
         stream->rests_until_ms = now_ms + STREAM_REST_MS;
     }
-    return rests;
+    return is_paused;
 }
 
 bool stream_stalled(const struct stream *stream)
@@ -173,7 +173,7 @@ static bool begin_snapshot(struct replica *replica, struct stream *stream)
 static void snapshot_instead(struct replica *replica, struct stream *stream, int code)
 {
     if (code != ERR_NO_NODE)
-        report(REPORT_ERROR, "reading for a stream: %s", store_error(replica->store));
+        report(REPORT_ERROR, "cannot read the log or a snapshot to send it: %s", store_error(replica->store));
     end_reader(stream);
     end_stored(stream);
     if (stream->sink->missing)

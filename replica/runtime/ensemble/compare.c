@@ -39,7 +39,7 @@ static bool digest_at(const struct compare_marks *marks, uint64_t zxid, uint64_t
     return false;
 }
 
-void compare_tell(struct replica *replica)
+void compare_send(struct replica *replica)
 {
     struct message_member members[MEMBERS_MAX];
     struct message message;
@@ -66,12 +66,12 @@ static void carry_out_verdict(struct replica *replica, enum compare_verdict verd
     for (size_t i = 0; i < replica->ensemble.member_count; i++) {
         const struct member *member = replica->ensemble.members[i];
         if (verdict == COMPARE_ALL && member->greeted)
-            stop_member(replica, member, "there is no majority for either, all stop");
+            stop_member(replica, member, "there is no majority for either state, so all replicas stop");
         else if (verdict == COMPARE_OTHERS && member->greeted && member->compared == COMPARED_OTHER)
             stop_member(replica, member, "the majority is with the latter");
     }
     if (verdict != COMPARE_OTHERS)
-        replica_give_up(replica, ERR_CORRUPT, "this replica's state is not that of the others");
+        replica_give_up(replica, ERR_CORRUPT, "this replica's state differs from that of the others");
 }
 
 /* Returns the first zxid at which a member's digest differs from ours, or UINT64_MAX if none does. */
@@ -87,7 +87,7 @@ static uint64_t first_difference(const struct replica *replica)
 }
 
 /* A member whose digest matched only before the first difference counts as unheard. */
-static enum compare_verdict judge(const struct replica *replica)
+static enum compare_verdict decide(const struct replica *replica)
 {
     size_t same = 0, other = 0, unheard = 0;
     uint64_t first = first_difference(replica);
@@ -110,7 +110,7 @@ void compare_told(struct replica *replica, struct member *member, const struct m
     if (now == COMPARED_SAME || member->compared != COMPARED_OTHER)
         member->compared_zxid = status->zxid;
     member->compared = now;
-    enum compare_verdict verdict = judge(replica);
+    enum compare_verdict verdict = decide(replica);
     if (verdict != COMPARE_WAIT)
         carry_out_verdict(replica, verdict);
 }

@@ -27,7 +27,7 @@ enum compare_verdict compare_judge(size_t members, size_t same, size_t other, si
 /* Records the state's zxid and digest after each apply. */
 void compare_applied(struct replica *replica);
 /* Sends this follower's status, with its zxid and digest, to the leader. */
-void compare_tell(struct replica *replica);
+void compare_send(struct replica *replica);
 /* Compares a follower's digest with the leader's, and carries out the verdict. */
 void compare_told(struct replica *replica, struct member *member, const struct message_status *status);
 #endif

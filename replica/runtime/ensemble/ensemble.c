@@ -43,7 +43,7 @@ static void name_member(struct replica *replica, uint32_t id, const uint8_t *inc
     if (state_member(replica->state, id, known) && memcmp(known, incarnation, sizeof known) == 0)
         return;
     memcpy(request.set_member.incarnation, incarnation, sizeof request.set_member.incarnation);
-    report(REPORT_INFO, "member %u is named: its data directory is a new one", id);
+    report(REPORT_INFO, "member %u is named: its new data directory is recorded, so it can vote", id);
     pipeline_propose_own(replica, &request);
 }
 
@@ -167,7 +167,7 @@ static void append_received(struct replica *replica, uint32_t skip)
         arena_reset(replica->request_arena);
         int code = decode_entry(entries->list[i], replica->request_arena, &entry);
         if (code != ERR_OK || entry.zxid <= store_last_zxid(replica->store)) {
-            replica_fail(replica, ERR_CORRUPT, "an entry from the leader");
+            replica_fail(replica, ERR_CORRUPT, "decoding an entry from the leader");
             return;
         }
         zab_stamped(replica->ensemble.zab, entry.stamp_ns, clocks().running_ns);
@@ -182,7 +182,7 @@ static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
 {
     int code = store_set_epochs(replica->store, (struct epochs){epochs->accepted, epochs->current, epochs->voter});
     if (code != ERR_OK)
-        replica_fail(replica, code, "making an epoch durable");
+        replica_fail(replica, code, "saving the epoch");
 }
 
 static void send_message(struct replica *replica, uint32_t peer, const struct zab_message *zab)
@@ -233,7 +233,7 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
         set_epochs(replica, &action->epochs);
         break;
     case ZAB_TRUNCATE:
-        report(REPORT_INFO, "the log is cut down to zxid %" PRIx64, action->zxid);
+        report(REPORT_INFO, "the log is truncated after zxid %" PRIx64, action->zxid);
         if (pipeline_cut(replica, action->zxid))
             start_reload(replica);
         break;
@@ -250,9 +250,10 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
         leader_queries_led(replica, action->token, action->zxid);
         break;
     case ZAB_FATAL:
-        replica_give_up(replica, action->code,
-                        "this replica's history contradicts its leader's: what is committed in one is not in the "
-                        "other (with an empty data directory it gets what the others have)");
+        replica_give_up(
+            replica, action->code,
+            "this replica's history contradicts its leader's: one has committed entries that are not in the "
+            "other. Start it with an empty data directory to copy the data of the other members");
         break;
     default:
         on_peer_action(replica, action);
@@ -288,7 +289,7 @@ void ensemble_drop(struct replica *replica, struct member *member, int code)
     bool known = member->greeted;
     reset(replica, member, code);
     if (known)
-        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
+        replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
 }
 
 void ensemble_snapshot_begun(struct replica *replica, uint32_t peer, uint64_t zxid)
@@ -301,7 +302,7 @@ void ensemble_snapshot_begun(struct replica *replica, uint32_t peer, uint64_t zx
 uint64_t ensemble_tick(struct replica *replica)
 {
     if (zab_deadline(replica->ensemble.zab) <= clock_ms())
-        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_TICK});
+        replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_TICK});
     ensemble_run(replica);
     return zab_deadline(replica->ensemble.zab);
 }
@@ -328,7 +329,7 @@ static void see_own_name(struct replica *replica)
     if (zab_voter(replica->ensemble.zab) || !replica_is_committed(replica))
         return;
     if (members_name_self(replica))
-        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_NAMED});
+        replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_NAMED});
 }
 
 void ensemble_applied(struct replica *replica, const struct entry *entry, const struct result *result)
@@ -360,7 +361,7 @@ void ensemble_look(struct replica *replica, uint64_t now_ms)
     if (replica_is_alone(replica, now_ms) || members_left(replica))
         attach_send_away(replica);
     status_look(replica, replica_is_alone(replica, now_ms));
-    peers_tell(replica);
+    peers_send_status(replica);
     if (replica->serving && zab_role(replica->ensemble.zab) == ZAB_FOLLOWING)
-        compare_tell(replica);
+        compare_send(replica);
 }

@@ -31,15 +31,15 @@ bool peers_begin(struct replica *replica); /* Works like peers_open, for a repli
 /* Fills in this replica's greeting, which borrows from the replica. */
 void peers_hello(const struct replica *replica, struct peer_message *message);
 /* Tells Zab of the link to a member that has greeted. */
-void peers_tell_zab(struct replica *replica, const struct member *member);
+void peers_notify_zab(struct replica *replica, const struct member *member);
 /* Clears all state of a lost link. */
 void peers_lose(struct replica *replica, struct member *member);
 void peers_close(struct replica *replica);
 /* Asks all mounts, including the followers', to resend their unanswered requests, because some came too early. */
 void peers_ask_again(struct replica *replica);
 /* The leader sends all members' roles to each member, for `status`. A replica whose disk is full reports that. */
-void peers_tell(struct replica *replica);
-/* Forgets what peers_tell reported, which is valid only for one leader's term. */
+void peers_send_status(struct replica *replica);
+/* Forgets what peers_send_status reported, which is valid only for one leader's term. */
 void peers_untell(struct replica *replica);
 
 /* --- follower.c: the leader's side of a follower --- */

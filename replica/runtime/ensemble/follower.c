@@ -97,7 +97,7 @@ static void sink_entries(struct replica *replica, void *to, const struct batch *
 static void sink_missing(struct replica *replica, void *to, int code)
 {
     uint64_t begins = code == ERR_NO_NODE ? store_base_zxid(replica->store) : state_zxid(replica->state);
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = begins});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = begins});
     ensemble_drop(replica, to, code);
 }
 

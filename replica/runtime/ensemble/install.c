@@ -40,7 +40,7 @@ static void failed(struct replica *replica, int code)
 {
     bool disk = code != ERR_CORRUPT && code != ERR_BAD_FORMAT;
     struct member *from = peers_find(replica, replica->ensemble.install.peer);
-    report(REPORT_ERROR, "a snapshot from the leader: %s", error_text(code));
+    report(REPORT_ERROR, "the snapshot from the leader cannot be used: %s", error_text(code));
     install_abort(replica);
     if (disk && code != ERR_NO_SPACE)
         replica_fail(replica, code, "writing a snapshot");
@@ -114,7 +114,7 @@ void install_end(struct replica *replica)
         return;
     }
     *install = (struct install){0};
-    report(REPORT_INFO, "the leader's snapshot is here: %" PRIu64 " znodes", state_nodes(replica->state));
+    report(REPORT_INFO, "the leader's snapshot is installed: %" PRIu64 " znodes", state_nodes(replica->state));
     members_loaded(replica);
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_SNAPSHOT_DONE, .zxid = zxid});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SNAPSHOT_DONE, .zxid = zxid});
 }

@@ -58,11 +58,11 @@ static void hear_list(struct replica *replica, const struct peer_hello *hello)
     struct membership members;
     if (hello->leader != 0 && is_own(replica, hello->cluster))
         roster->leader_ticks = FORGET_TICKS;
-    if (hello->list_zxid < roster->told_zxid || membership_read(hello->list, &members) != ERR_OK)
+    if (hello->list_zxid < roster->received_zxid || membership_read(hello->list, &members) != ERR_OK)
         return;
-    roster->told = members;
-    roster->told_zxid = hello->list_zxid;
-    roster->told_ticks = FORGET_TICKS;
+    roster->received = members;
+    roster->received_zxid = hello->list_zxid;
+    roster->received_ticks = FORGET_TICKS;
 }
 
 /* Finds where the peer's own command line says that it is. */
@@ -91,10 +91,10 @@ static bool is_outgrown(const struct replica *replica, const struct peer_hello *
 /* Returns whether the peer is a listed member with the listed data directory, wherever it is now. */
 static bool is_listed(const struct replica *replica, const struct peer_hello *hello)
 {
-    struct membership members = replica->ensemble.roster->told;
+    struct membership members = replica->ensemble.roster->received;
     uint64_t zxid;
     members_logged(replica, &zxid);
-    if (replica->ensemble.roster->told_zxid <= zxid && !members_now(replica, &members, &zxid))
+    if (replica->ensemble.roster->received_zxid <= zxid && !members_now(replica, &members, &zxid))
         return false;
     const struct listed *listed = membership_find(&members, hello->id);
     return listed && members_names(listed, hello->identity);
@@ -172,15 +172,16 @@ static void introduce(struct replica *replica, const struct member *member)
 
 /* A list that a peer has sent may never be committed. It counts while such a peer is there, and until this replica's
  * own history has passed its entry. */
-static void age_told(struct replica *replica)
+static void age_received(struct replica *replica)
 {
     struct roster *roster = replica->ensemble.roster;
     for (size_t i = 0; i < replica->ensemble.member_count; i++)
-        if (replica->ensemble.members[i]->greeted && replica->ensemble.members[i]->said.list_zxid == roster->told_zxid)
-            roster->told_ticks = FORGET_TICKS;
-    const bool passed = replica->serving && state_zxid(replica->state) >= roster->told_zxid;
-    if (passed || roster->told_ticks == 0 || --roster->told_ticks == 0)
-        roster->told_zxid = 0;
+        if (replica->ensemble.members[i]->greeted &&
+            replica->ensemble.members[i]->said.list_zxid == roster->received_zxid)
+            roster->received_ticks = FORGET_TICKS;
+    const bool passed = replica->serving && state_zxid(replica->state) >= roster->received_zxid;
+    if (passed || roster->received_ticks == 0 || --roster->received_ticks == 0)
+        roster->received_zxid = 0;
 }
 
 uint32_t answers_caller(const struct replica *replica)
@@ -211,7 +212,7 @@ void answers_tick(struct replica *replica)
         if (roster->callers[i].ticks > 0 && --roster->callers[i].ticks == 0)
             roster->callers[i].id = 0;
     roster->leader_ticks -= roster->leader_ticks > 0;
-    age_told(replica);
+    age_received(replica);
     if (zab_role(replica->ensemble.zab) != ZAB_LOOKING ||
         (!cluster_is_named(replica->state) && meets_ensemble(replica)))
         roster->quiet_ticks = 0;

@@ -41,13 +41,13 @@ static struct sources *collect(const struct replica *replica, uint64_t now_ms)
     struct membership own, callers = {0};
     uint64_t zxid;
     const bool logged = members_now(replica, &own, &zxid);
-    const bool told = roster->told_zxid > zxid && !roster->overrides, moves = roster->options & ASKS_ADOPT;
+    const bool received = roster->received_zxid > zxid && !roster->overrides, moves = roster->options & ASKS_ADOPT;
     if (moves)
         add_source(sources, &roster->given);
-    sources->newest = add_source(sources, told ? &roster->told : &own);
-    if (told)
+    sources->newest = add_source(sources, received ? &roster->received : &own);
+    if (received)
         add_source(sources, &own);
-    if (logged && !told && replica->ensemble.before.count > 0 && !zab_list_settled(replica->ensemble.zab))
+    if (logged && !received && replica->ensemble.before.count > 0 && !zab_list_settled(replica->ensemble.zab))
         sources->before = add_source(sources, &replica->ensemble.before);
     for (const struct caller *caller = roster->callers; caller < roster->callers + LIMIT_ENSEMBLE; caller++)
         if (caller->id != 0 && caller->wants_link)
@@ -183,11 +183,11 @@ static void name_self(struct replica *replica, struct membership *members)
     replica->member_address = mem_text(address);
 }
 
-static void tell_mounts(struct replica *replica)
+static void notify_mounts(struct replica *replica)
 {
     struct attachment *attachment;
     DL_FOREACH(replica->mounts.attachments, attachment)
-    attach_tell_members(replica, attachment);
+    attach_send_members(replica, attachment);
 }
 
 void members_follow(struct replica *replica, uint64_t now_ms)
@@ -205,5 +205,5 @@ void members_follow(struct replica *replica, uint64_t now_ms)
     add_members(replica, sources, now_ms);
     free(sources);
     if (news)
-        tell_mounts(replica);
+        notify_mounts(replica);
 }

@@ -47,9 +47,10 @@ static bool explain_founding(const struct replica *replica, char *to, size_t to_
 {
     const struct roster *roster = replica->ensemble.roster;
     const uint32_t caller = answers_caller(replica);
-    if (roster->step == STEP_JOIN && caller != 0 && roster->told_zxid == 0)
+    if (roster->step == STEP_JOIN && caller != 0 && roster->received_zxid == 0)
         snprintf(to, to_len,
-                 "replica %u founds no ensemble, since replica %u counts it as a member of one. Start it with that "
+                 "replica %u does not found a new ensemble, since replica %u counts it as a member of one. Start it "
+                 "with that "
                  "ensemble's list of members",
                  replica->id, caller);
     else if (roster->step == STEP_FOUND && roster->given.count % 2 == 0)
@@ -84,7 +85,7 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
     if (explain_option(replica, to, to_len))
         return;
     if (members_left(replica)) {
-        snprintf(to, to_len, "replica %u is no member of the ensemble any more: it can be stopped", replica->id);
+        snprintf(to, to_len, "replica %u is no longer a member of the ensemble: it can be stopped", replica->id);
         return;
     }
     if (explain_founding(replica, to, to_len))
@@ -103,7 +104,7 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
     snprintf(to, to_len,
              "nobody can lead: %zu votes are needed, %zu here. Without a vote, as their data are new:%s. %s",
              count / 2 + 1, votes, without,
-             votes == 0 ? "An ensemble begins when all its members are here"
+             votes == 0 ? "A new ensemble starts when all its members are running"
              : lost ? "If their data is lost for good, see --recover and --adopt under FAILURES in pactfs-operations(7)"
                     : "Start the members that do not answer: their state is unknown");
 }

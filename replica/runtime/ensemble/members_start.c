@@ -99,7 +99,8 @@ static int take_options(struct replica *replica, const struct replica_options *o
     if (options->adopt && notes.adopted != members_adoption_of(replica))
         roster->options |= ASKS_ADOPT;
     else if (options->adopt)
-        report(REPORT_INFO, "--adopt is ignored: it has acted already. It acts again after a start without it");
+        report(REPORT_INFO,
+               "--adopt is ignored: it has already taken effect. To use it again, first start once without it");
     if (options->recover && !notes.recovered)
         roster->options |= ASKS_RECOVER;
     else if (options->recover)
@@ -248,7 +249,7 @@ static int recover(struct replica *replica, char *text, size_t text_len)
         code = members_spend(replica, ASKS_RECOVER);
     if (code != ERR_OK)
         return error_say(code, text, text_len, "--recover failed: %s", store_error(replica->store));
-    replica->ensemble.roster->told_zxid = 0;
+    replica->ensemble.roster->received_zxid = 0;
     return start_again(replica, text, text_len);
 }
 
@@ -260,8 +261,8 @@ static int decline(struct replica *replica, char *text, size_t text_len)
     if (answers_sum(replica, disk_fact(replica)) == PEERS_LEAD)
         snprintf(text, text_len, "--recover is refused: the ensemble has a leader (see pactctl member remove)");
     else
-        snprintf(text, text_len, "--recover is refused: replica %u would lose less. Recover that one, or stop it",
-                 ahead);
+        snprintf(text, text_len,
+                 "--recover is refused: replica %u would lose fewer writes. Recover that replica, or stop it", ahead);
     if (!replica->ensemble.roster->recover_stays)
         return ERR_EXISTS;
     report(REPORT_WARN, "%s", text);

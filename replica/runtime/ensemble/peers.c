@@ -60,8 +60,8 @@ static bool lists_agree(const struct replica *replica, const struct peer_hello *
 }
 
 /* Checks that this replica and the peer can belong to one ensemble. On error, `text` describes both sides. */
-static int judge(const struct replica *replica, const struct member *member, const struct peer_hello *hello, char *text,
-                 size_t text_len)
+static int check_hello(const struct replica *replica, const struct member *member, const struct peer_hello *hello,
+                       char *text, size_t text_len)
 {
     if (!lists_agree(replica, hello) && members_await_list(replica))
         return error_say(
@@ -94,9 +94,9 @@ static void refuse(struct replica *replica, struct member *member, int code, con
                &(struct peer_message){.kind = PEER_REFUSED, .refused = {code, bytes_of_text(text)}});
 }
 
-void peers_tell_zab(struct replica *replica, const struct member *member)
+void peers_notify_zab(struct replica *replica, const struct member *member)
 {
-    replica_tell_zab(
+    replica_notify_zab(
         replica, &(struct zab_event){.kind = ZAB_LINK_UP, .peer = member->id, .token = members_tag(member->identity)});
 }
 
@@ -105,7 +105,7 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     char text[LIMIT_TEXT_BYTES];
     if (!members_greeted(replica, member, hello))
         return;
-    int code = judge(replica, member, hello, text, sizeof text);
+    int code = check_hello(replica, member, hello, text, sizeof text);
     if (code != ERR_OK) {
         refuse(replica, member, code, text);
         return;
@@ -120,9 +120,9 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     member->compared_zxid = 0;
     member->state_version_max = hello->state_version_max;
     memcpy(member->identity, hello->identity, sizeof member->identity);
-    report(REPORT_INFO, "member %u is there", member->id);
-    clocks_tell(replica, member->id); /* before the first vote, so that a new leader knows the clocks of its quorum */
-    peers_tell_zab(replica, member);
+    report(REPORT_INFO, "member %u is connected", member->id);
+    clocks_send(replica, member->id); /* before the first vote, so that a new leader knows the clocks of its quorum */
+    peers_notify_zab(replica, member);
 }
 
 static void on_refused(struct replica *replica, struct member *member, const struct peer_refused *refused)
@@ -132,7 +132,7 @@ static void on_refused(struct replica *replica, struct member *member, const str
                (const char *)refused->text.at);
     member->refused = refused->code;
     if (refused->code == ERR_CORRUPT && member->greeted && member->id == zab_leader(replica->ensemble.zab))
-        replica_give_up(replica, ERR_CORRUPT, "this replica's state is not that of the others");
+        replica_give_up(replica, ERR_CORRUPT, "this replica's state differs from that of the others");
 }
 
 /* --- messages from peers --- */
@@ -141,7 +141,7 @@ static void on_zab(struct replica *replica, const struct member *member, const s
 {
     if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != replica->ensemble.install.peer)
         install_announced(replica, member->id, zab->zxid);
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_RECEIVE, .peer = member->id, .message = zab});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_RECEIVE, .peer = member->id, .message = zab});
     ensemble_run(replica); /* The event borrows the message, so Zab must run now. */
 }
 
@@ -153,7 +153,9 @@ static void on_sync(struct replica *replica, const struct member *member, const 
     struct zab_message zab = message->zab;
     int64_t stamp_ns = message->stamp_ns ? stream_stamp_ns(replica, zab.zxid) : 0;
     if (stamp_ns != 0 && stamp_ns != message->stamp_ns) {
-        report(REPORT_WARN, "member %u has another entry at zxid %" PRIx64 ": were older copies of data put back?",
+        report(REPORT_WARN,
+               "member %u has another entry at zxid %" PRIx64
+               ": older copies of data directories may have been put back",
                member->id, zab.zxid);
         zab.sync = ZAB_TRUNC;
         zab.zxid = zab.zxid >> 32 << 32;
@@ -172,7 +174,7 @@ static void on_snapshot(struct replica *replica, const struct member *member, co
 {
     if (member->id != replica->ensemble.install.peer)
         return;
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_HEARD, .peer = member->id});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_HEARD, .peer = member->id});
     if (message->kind == PEER_SNAPSHOT_CHUNK)
         install_chunk(replica, message->chunk);
     else
@@ -222,7 +224,7 @@ void peers_ask_again(struct replica *replica)
     free(sessions);
 }
 
-void peers_tell(struct replica *replica)
+void peers_send_status(struct replica *replica)
 {
     struct message_member members[MEMBERS_MAX];
     struct message message;
@@ -288,18 +290,18 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
     if (!replica->serving || from->id != zab_leader(replica->ensemble.zab))
         return;
     for (size_t i = 0; i < message.status.member_count; i++) {
-        const struct message_member *told = &message.status.members[i];
-        struct member *member = peers_find(replica, told->id);
-        if (told->id == replica->id)
-            replica->ensemble.lag = told->lag;
+        const struct message_member *reported = &message.status.members[i];
+        struct member *member = peers_find(replica, reported->id);
+        if (reported->id == replica->id)
+            replica->ensemble.lag = reported->lag;
         if (!member)
             continue;
-        member->applied = told->zxid;
-        member->lag = told->lag;
-        member->clients_version = told->clients_version;
-        if (told->tree_room_bytes != 0) /* A new leader may not have heard from that member yet. */
-            member->tree_room_bytes = told->tree_room_bytes;
-        snprintf(member->role, sizeof member->role, "%.*s", (int)told->role.len, (const char *)told->role.at);
+        member->applied = reported->zxid;
+        member->lag = reported->lag;
+        member->clients_version = reported->clients_version;
+        if (reported->tree_room_bytes != 0) /* A new leader may not have heard from that member yet. */
+            member->tree_room_bytes = reported->tree_room_bytes;
+        snprintf(member->role, sizeof member->role, "%.*s", (int)reported->role.len, (const char *)reported->role.at);
     }
 }
 
@@ -368,7 +370,7 @@ static void on_message(void *arg, uint32_t id, const void *bytes, size_t len)
     arena_reset(replica->arena);
     int code = decode_peer_message((struct bytes){bytes, len}, replica->arena, &message);
     if (code != ERR_OK) {
-        report(REPORT_ERROR, "a message from member %u: %s", id, error_text(code));
+        report(REPORT_ERROR, "a message from member %u is invalid: %s", id, error_text(code));
         ensemble_drop(replica, member, code);
         return;
     }
@@ -401,7 +403,7 @@ void peers_lose(struct replica *replica, struct member *member)
         install_abort(replica);
     follower_unfeed(replica, member);
     leader_queries_forget_peer(replica, member->id);
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_LINK_DOWN, .peer = member->id});
 }
 
 /* A link can go down in the middle of a send. */
@@ -429,7 +431,7 @@ static void on_turned_away(void *arg, uint32_t id, int code)
     if (member)
         member->refused = code;
     if (member)
-        report(REPORT_ERROR, "replica %u and member %u at %s do not fit: %s", replica->id, id, member->address,
+        report(REPORT_ERROR, "replica %u and member %u at %s are incompatible: %s", replica->id, id, member->address,
                error_text(code));
     else if (code == ERR_NO_NODE)
         report(REPORT_ERROR, "the list of members here does not have replica %u, which wants to join: %s",
@@ -438,7 +440,7 @@ static void on_turned_away(void *arg, uint32_t id, int code)
     else if (id == replica->id)
         report(REPORT_ERROR, "two members of the ensemble say that they are replica %u", id);
     else
-        report(REPORT_WARN, "a stranger was turned away at the port for replicas: %s", error_text(code));
+        report(REPORT_WARN, "an unknown peer was turned away at the port for replicas: %s", error_text(code));
 }
 
 /* --- opening --- */

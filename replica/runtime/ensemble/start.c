@@ -88,7 +88,7 @@ static int load_newest(struct replica *replica, struct progress *progress, uint6
             return ERR_OK;
         if (code != ERR_CORRUPT)
             return error_say(code, text, text_len, "the snapshot at zxid %" PRIx64 ": %s", before, error_text(code));
-        report(REPORT_ERROR, "the snapshot at zxid %" PRIx64 " is damaged, an older one is tried", before);
+        report(REPORT_ERROR, "the snapshot at zxid %" PRIx64 " is damaged; trying an older one", before);
     }
 }
 
@@ -153,8 +153,9 @@ static void say_entry(const struct replica *replica, uint64_t zxid, int code, ch
 {
     if (code == ERR_BAD_FORMAT)
         snprintf(text, text_len,
-                 "at zxid %" PRIx64 " its ensemble went on to a newer state version, this replica knows %u to %u", zxid,
-                 (unsigned)STATE_VERSION_MIN, replica->state_version_max);
+                 "at zxid %" PRIx64
+                 " its ensemble moved to a newer state version, but this replica knows only %u to %u",
+                 zxid, (unsigned)STATE_VERSION_MIN, replica->state_version_max);
     else
         snprintf(text, text_len, "the log's entry at zxid %" PRIx64 ": %s", zxid, error_text(code));
 }
@@ -304,7 +305,7 @@ int start_again(struct replica *replica, char *text, size_t text_len)
     replica->ensemble.event_count = 0;
     for (size_t i = 0; i < replica->ensemble.member_count; i++)
         if (replica->ensemble.members[i]->greeted)
-            peers_tell_zab(replica, replica->ensemble.members[i]);
+            peers_notify_zab(replica, replica->ensemble.members[i]);
     return ERR_OK;
 }
 

@@ -41,7 +41,7 @@ void audit_follow_end(struct replica *replica, struct audit_follower *follower)
     free(follower);
 }
 
-/* A snapshot that replaces the state passes over entries. */
+/* A snapshot that replaces the state skips entries. */
 static void stop_at_gap(const struct replica *replica, struct audit_page *page)
 {
     if (audit_page_end(page)->zxid != state_zxid(replica->state))

@@ -80,8 +80,9 @@ static enum audit_event event_at(const struct changes *changes, size_t index)
     return change->kind == CHANGE_DATA ? AUDIT_CHANGED : AUDIT_ATTRIBUTES;
 }
 
-/* Judges one of page->names. The rename of a directory also changes the paths below it. */
-static struct audit_side judge_name(struct audit_page *page, size_t which, bool moves_subtree)
+/* Matches one of page->names with the query, and makes the first check of rights. The rename of a directory also
+ * changes the paths below it. */
+static struct audit_side match_name(struct audit_page *page, size_t which, bool moves_subtree)
 {
     const struct audit_name *name = &page->names[which];
     struct audit_side side = audit_side_of(page, page->tree.state, name);
@@ -104,7 +105,7 @@ static void try_hard_links(struct audit_page *page, struct audit_candidate *cand
         return;
     for (; name && !is_wanted(&candidate->sides[0]) && !page->is_full; name = node_next_name(name)) {
         audit_name_of_node(&page->names[0], page->tree.state, name);
-        candidate->sides[0] = judge_name(page, 0, false);
+        candidate->sides[0] = match_name(page, 0, false);
         page->is_full = page->steps > max_steps;
     }
 }
@@ -120,11 +121,11 @@ static void gather_change(struct audit_page *page, const struct entry *entry, si
     struct audit_candidate candidate = {.id = change->id};
     audit_name_set(&page->names[0], &page->tree, index,
                    (struct audit_place){directory, change->parent, bytes_of_text(change->name)});
-    candidate.sides[0] = judge_name(page, 0, moves_subtree);
+    candidate.sides[0] = match_name(page, 0, moves_subtree);
     if (has_to) {
         audit_name_set(&page->names[1], &page->tree, index,
                        (struct audit_place){directory, change->to_parent, bytes_of_text(change->to_name)});
-        candidate.sides[1] = judge_name(page, 1, moves_subtree);
+        candidate.sides[1] = match_name(page, 1, moves_subtree);
     } else if (event == AUDIT_CHANGED || event == AUDIT_ATTRIBUTES) {
         try_hard_links(page, &candidate, max_steps);
     }

@@ -29,8 +29,8 @@ static void end(struct checkpoint *checkpoint)
 static void give_up(struct replica *replica, int code)
 {
     const char *cause = store_writer_error(replica->store);
-    report(REPORT_ERROR, "writing a snapshot failed: %s; it is tried again in %d s",
-           cause && *cause ? cause : error_text(code), RETRY_MS / 1000);
+    report(REPORT_ERROR, "writing a snapshot failed: %s; retrying in %d s", cause && *cause ? cause : error_text(code),
+           RETRY_MS / 1000);
     replica->history.checkpoint.not_before_ms = clock_ms() + RETRY_MS;
     end(&replica->history.checkpoint);
 }
@@ -59,7 +59,7 @@ static void finish(struct replica *replica)
     report(REPORT_INFO, "snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms", zxid, nodes,
            clock_ms() - checkpoint->begun_ms);
     end(checkpoint);
-    replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = store_base_zxid(replica->store)});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = store_base_zxid(replica->store)});
 }
 
 /* Runs in a worker thread. */

@@ -44,7 +44,7 @@ struct past {
     struct moment start;     /* The snapshot must not be later than this. An `ns` of 0 accepts any time. */
     struct audit_page *page; /* NULL unless the query is a QUERY_AUDIT */
     struct moment since;     /* The page has the entries after since.zxid, from the stamp since.ns on. */
-    uint64_t too_new;        /* the last snapshot that was passed over for its stamp; 0: none */
+    uint64_t too_new;        /* the last snapshot that was skipped for its stamp; 0: none */
     bool is_cut;             /* The history does not reach back to `since`. */
     uint32_t gathered;       /* entries */
     struct changes changes;
@@ -243,7 +243,7 @@ static void close_readers(struct past *past)
     past->log = NULL;
 }
 
-/* No snapshot is old enough for a page, so it begins at the oldest. That one is found by passing over all of them. */
+/* No snapshot is old enough for a page, so it begins at the oldest. That one is found by trying all of them. */
 static int seek_oldest(struct past *past)
 {
     if (past->is_cut)
@@ -455,7 +455,7 @@ void past_explain(const struct past *past, int code, char *text, size_t text_len
     else if (code == ERR_TOO_BIG)
         snprintf(text, text_len,
                  "too much to be shown at once: the replica can spare %" PRIu64
-                 " MiB of memory for the past; a directory further down may do",
+                 " MiB of memory for the past; try a subdirectory",
                  past->max_memory / MIB);
     else if (code == ERR_NO_SPACE)
         snprintf(text, text_len, "the replica's disk has no room for the scratch file in which the past is built");

@@ -55,7 +55,7 @@ static int read_state(const char *path, struct state **state, char *text, size_t
     }
     state_free(*state);
     *state = NULL;
-    return error_say(ERR_BAD_FORMAT, text, text_len, "the backup %s: its epochs are used up", path);
+    return error_say(ERR_BAD_FORMAT, text, text_len, "the backup %s: it has reached the highest epoch", path);
 }
 
 static uint64_t epoch_at(int64_t ns)

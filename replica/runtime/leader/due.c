@@ -3,7 +3,7 @@
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"
 
-/* A scan visits every znode that can expire. With a million of them it is slow, and then runs less often. */
+/* A scan is slow if many znodes expire at about the same time, and then runs less often. */
 enum {
     DUE_AT_ONCE = 1024, /* deletions proposed in one scan; the rest follow in the next */
     DUE_SHARE = 50,     /* Scans take at most 1/DUE_SHARE of the time. */

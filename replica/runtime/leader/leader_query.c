@@ -53,7 +53,7 @@ void leader_query_heartbeat(struct replica *replica, struct attachment *attachme
 void leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
                         leader_query_answer *answer)
 {
-    struct leader_query *query = add(replica, LEADER_QUERY_LEVEL, attachment);
+    struct leader_query *query = add(replica, LEADER_QUERY_COMMIT_POINT, attachment);
     if (!query)
         return;
     query->id = id;
@@ -134,7 +134,7 @@ void leader_queries_ask(struct replica *replica)
             query->token = token;
     }
     if (zab_role(replica->ensemble.zab) == ZAB_LEADING)
-        replica_tell_zab(replica, &(struct zab_event){.kind = ZAB_BARRIER, .token = token});
+        replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_BARRIER, .token = token});
     else
         ask_leader(replica, token);
 }
@@ -145,7 +145,7 @@ void leader_queries_ask_anew(struct replica *replica)
     DL_FOREACH_SAFE(replica->leader.queries.list, query, next)
     {
         query->token = 0;
-        if (!query->attachment && query->kind != LEADER_QUERY_LEVEL)
+        if (!query->attachment && query->kind != LEADER_QUERY_COMMIT_POINT)
             forget(&replica->leader.queries, query);
     }
     replica->leader.queries.fresh = replica->leader.queries.count > 0;
@@ -192,7 +192,7 @@ static void answer(struct replica *replica, struct leader_query *query, uint64_t
         if (!attachment->session || session_lives(replica, attachment->session))
             acknowledge(replica, query, replica->full);
         break;
-    case LEADER_QUERY_LEVEL:
+    case LEADER_QUERY_COMMIT_POINT:
         query->answer(replica, attachment, query->id, zxid);
         break;
     case LEADER_QUERY_SESSIONS:

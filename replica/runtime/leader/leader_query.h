@@ -14,10 +14,10 @@ struct attachment;
 struct replica;
 
 enum leader_query_kind {
-    LEADER_QUERY_HEARTBEAT, /* from a local mount; acknowledged if its session is alive */
-    LEADER_QUERY_LEVEL,     /* from this replica: the commit point that it must catch up with */
-    LEADER_QUERY_SESSIONS,  /* from a follower: the heartbeats of its mounts */
-    LEADER_QUERY_BARRIER,   /* from a follower: the commit point */
+    LEADER_QUERY_HEARTBEAT,    /* from a local mount; acknowledged if its session is alive */
+    LEADER_QUERY_COMMIT_POINT, /* from this replica: the commit point that it must catch up with */
+    LEADER_QUERY_SESSIONS,     /* from a follower: the heartbeats of its mounts */
+    LEADER_QUERY_BARRIER,      /* from a follower: the commit point */
 };
 
 /* Receives `zxid`, the leader's commit point at a time after the query with this id was asked. */
@@ -29,7 +29,7 @@ struct leader_query {
     uint64_t token; /* of the batch in which it was sent; 0: not sent yet */
     struct attachment *attachment;
     struct message_heartbeat heartbeat;
-    leader_query_answer *answer; /* for LEADER_QUERY_LEVEL: the callback, which gets `id` */
+    leader_query_answer *answer; /* for LEADER_QUERY_COMMIT_POINT: the callback, which gets `id` */
     uint64_t id;
     uint32_t peer; /* the follower, and its tag */
     uint64_t tag;

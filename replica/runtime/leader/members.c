@@ -10,7 +10,7 @@
 #include "replica/runtime/core/report_applied.h"
 #include "replica/state/principal.h"
 
-enum { LEVEL_ENTRIES = 1000 }; /* A member that lacks at most this many entries has caught up. */
+enum { CAUGHT_UP_ENTRIES = 1000 }; /* A member that lacks at most this many entries has caught up. */
 
 uint64_t members_tag(const uint8_t identity[REPLICA_IDENTITY_BYTES])
 {
@@ -320,12 +320,12 @@ static bool may_change(const struct replica *replica, uint64_t session)
            principal_may_all(replica->state, info.principal);
 }
 
-void members_change(struct replica *replica, uint64_t session, const struct request *asked, struct request *judged)
+void members_change(struct replica *replica, uint64_t session, const struct request *asked, struct request *answer)
 {
     const bool may = may_change(replica, session);
-    *judged = *asked;
-    judged->set_members.list = (struct bytes){0};
-    judged->set_members.code = (uint32_t)(may ? change(replica, &asked->set_members) : ERR_NOT_PERMITTED);
+    *answer = *asked;
+    answer->set_members.list = (struct bytes){0};
+    answer->set_members.code = (uint32_t)(may ? change(replica, &asked->set_members) : ERR_NOT_PERMITTED);
 }
 
 /* Returns whether the list must name the member's data directory, because its disk was lost or is new. A member that is
@@ -358,7 +358,7 @@ static bool promote(struct replica *replica, struct listed *listed)
         return true;
     }
     int64_t lacks = zab_behind(replica->ensemble.zab, peer.durable);
-    if (listed->vote != MEMBER_JOINS || !peer.voter || lacks < 0 || lacks > LEVEL_ENTRIES)
+    if (listed->vote != MEMBER_JOINS || !peer.voter || lacks < 0 || lacks > CAUGHT_UP_ENTRIES)
         return false;
     listed->vote = MEMBER_VOTES;
     return true;

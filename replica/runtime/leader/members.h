@@ -63,9 +63,9 @@ bool members_name_self(const struct replica *replica);
 /* Returns whether this replica was a member, but its list now omits it or names another data directory in its place. */
 bool members_left(const struct replica *replica);
 
-/* On the leader, makes the change that a session asks for, if it is permitted and possible. Sets `judged` to the
+/* On the leader, makes the change that a session asks for, if it is permitted and possible. Sets `answer` to the
  * request to log as the answer. */
-void members_change(struct replica *replica, uint64_t session, const struct request *asked, struct request *judged);
+void members_change(struct replica *replica, uint64_t session, const struct request *asked, struct request *answer);
 /* Runs after each entry that sets the list is applied. */
 void members_applied(struct replica *replica);
 /* Runs after the answer to a change by `pactctl member` is applied. --adopt must not undo that change. */

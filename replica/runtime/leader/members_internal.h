@@ -45,9 +45,9 @@ struct roster {
     uint32_t leader_ticks; /* A peer has named a leader; this counts down. */
     uint32_t successor;    /* a member of the ensemble that has taken this one's place; 0: none is known */
     struct caller callers[LIMIT_ENSEMBLE];
-    struct membership told; /* the newest list that a peer has sent, … */
-    uint64_t told_zxid;     /* … which this entry logged; 0: there is none */
-    uint32_t told_ticks;    /* until it is forgotten */
+    struct membership received; /* the newest list that a peer has sent, … */
+    uint64_t received_zxid;     /* … which this entry logged; 0: there is none */
+    uint32_t received_ticks;    /* until it is forgotten */
 };
 
 /* --- members.c --- */

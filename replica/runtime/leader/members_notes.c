@@ -29,5 +29,5 @@ void members_adopt_done(struct replica *replica)
 {
     const int code = members_spend(replica, ASKS_ADOPT);
     if (code != ERR_OK)
-        replica_fail(replica, code, "recording that --adopt has acted");
+        replica_fail(replica, code, "recording that --adopt has taken effect");
 }

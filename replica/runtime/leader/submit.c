@@ -45,9 +45,9 @@ static void propose_members(struct replica *replica, const struct peer_forward *
                             const struct request *asked)
 {
     struct buffer encoded = {0};
-    struct request judged;
-    members_change(replica, from->session, asked, &judged);
-    int code = encode_request(&judged, &encoded);
+    struct request answer;
+    members_change(replica, from->session, asked, &answer);
+    int code = encode_request(&answer, &encoded);
     assert(code == ERR_OK);
     struct peer_forward answered = *from;
     answered.request = (struct bytes){encoded.at, encoded.len};

@@ -52,8 +52,8 @@ static uint64_t wanted_default(const struct replica *replica)
     uint64_t least = UINT64_MAX;
     for (size_t i = 0; i <= replica->ensemble.member_count; i++) {
         const struct member *member = i < replica->ensemble.member_count ? replica->ensemble.members[i] : NULL;
-        const uint64_t told = member ? member->tree_room_bytes : replica->leader.tree_room.own_bytes;
-        const uint64_t bytes = told != 0 ? told : current;
+        const uint64_t reported = member ? member->tree_room_bytes : replica->leader.tree_room.own_bytes;
+        const uint64_t bytes = reported != 0 ? reported : current;
         if (bytes != 0 && (!member || member->leaving_ms == 0))
             least = number_min(least, number_min(bytes, LIMIT_TREE_BYTES));
     }

@@ -37,7 +37,7 @@ static void name_older(const struct replica *replica, const struct attachment *a
         return;
     report(REPORT_INFO,
            "a mount or pactctl of %.*s, pid %" PRIu32 ", knows no later state version than %" PRIu32
-           ": the ensemble waits with the next until it is gone",
+           ": the state version is not raised until that client disconnects",
            (int)asked->host.len, (const char *)asked->host.at, asked->pid, asked->state_version_max);
 }
 
@@ -50,8 +50,8 @@ static void start_stream(struct replica *replica, struct attachment *attachment,
         return;
     }
     attachment->state = ATTACHED;
-    attach_tell_attached(replica, attachment, timeout_ms);
-    attach_tell_members(replica, attachment);
+    attach_send_attached(replica, attachment, timeout_ms);
+    attach_send_members(replica, attachment);
     name_older(replica, attachment);
     if (view && attachment->state == ATTACHED)
         views_begin(replica, attachment, attachment->session);
@@ -108,7 +108,7 @@ static void create_session(struct replica *replica, struct attachment *attachmen
         create->principal = attachment->principal;
     attachment->state = CREATING;
     if (request_check(&request) != ERR_OK)
-        attachment_refuse(replica, attachment, ERR_INVALID, "an invalid host name");
+        attachment_refuse(replica, attachment, ERR_INVALID, "the host name is invalid");
     else if (pipeline_propose_own(replica, &request) != ERR_OK)
         attachment_refuse(replica, attachment, ERR_NO_QUORUM, no_quorum(replica));
 }
@@ -140,7 +140,8 @@ static bool check_attach(struct replica *replica, struct attachment *attachment,
     static const uint8_t none[CLUSTER_ID_BYTES];
     if (!attach->view && (attach->state_version_min > replica->state_version_max ||
                           attach->state_version_max < state_version(replica->state))) {
-        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "no state version is known to both sides");
+        attachment_refuse(replica, attachment, ERR_BAD_FORMAT,
+                          "the client and the replica have no state version in common");
         return false;
     }
     if (memcmp(attach->cluster, none, CLUSTER_ID_BYTES) != 0 &&
@@ -197,10 +198,10 @@ static bool may_read_alone(const struct replica *replica, const struct attachmen
     return (session != 0 || !is_granted) && principals_may_have(replica, attachment, true);
 }
 
-static void answer_level(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
+static void on_commit_point(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
 {
     (void)id;
-    attachment->level_zxid = zxid = zxid ? zxid : 1; /* The first entry sets the cluster's id. */
+    attachment->awaited_zxid = zxid = zxid ? zxid : 1; /* The first entry sets the cluster's id. */
     if (attachment->state == ASKING && pipeline_applied(replica) >= zxid && cluster_is_named(replica->state))
         answer_attach(replica, attachment);
 }
@@ -229,7 +230,7 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
         memcpy(attachment->host, attach->host.at, attach->host.len);
     attachment->asked.host.at = attachment->host;
     attachment->state = ASKING;
-    leader_query_level(replica, attachment, 0, answer_level);
+    leader_query_level(replica, attachment, 0, on_commit_point);
 }
 
 void attach_detach(struct replica *replica, struct attachment *attachment)
@@ -303,11 +304,11 @@ void attach_applied(struct replica *replica, const struct entry *entry, const st
 
 /* --- idle attachments --- */
 
-static void rest(struct replica *replica, struct attachment *attachment)
+static void make_idle(struct replica *replica, struct attachment *attachment)
 {
     DL_DELETE(replica->mounts.attachments, attachment);
     DL_APPEND(replica->mounts.idle, attachment);
-    attachment->rests = true;
+    attachment->is_idle = true;
 }
 
 /* --- a full disk, and a new or lost leader --- */
@@ -358,7 +359,8 @@ void attach_new_version(struct replica *replica)
     DL_FOREACH(replica->mounts.attachments, attachment)
     {
         if (attachment_applies_only(attachment, state_version(replica->state)))
-            attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the ensemble has gone on to a newer state version");
+            attachment_refuse(replica, attachment, ERR_BAD_FORMAT,
+                              "the ensemble has moved to a newer state version than the client knows");
     }
 }
 
@@ -410,19 +412,19 @@ bool attach_pump(struct replica *replica, uint64_t *due_ms)
     struct attachment *attachment, *next;
     DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     {
-        if (attachment->state == ASKING && attachment->level_zxid)
-            answer_level(replica, attachment, 0, attachment->level_zxid);
+        if (attachment->state == ASKING && attachment->awaited_zxid)
+            on_commit_point(replica, attachment, 0, attachment->awaited_zxid);
         attach_send_past(replica, attachment);
         more |= pending_queries_pump(replica, attachment);
         /* A client without a session takes a snapshot for a backup or an export, which can wait. */
         if (attachment->session || !stream_rests(replica, &attachment->stream, due_ms))
             more |= stream_pump(replica, &attachment->stream) || views_pump(replica, attachment);
         if (stream_stalled(&attachment->stream))
-            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount does not take its snapshot");
+            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the client has stopped reading its snapshot");
         if (!attachment->peer)
             remove_attachment(replica, attachment);
-        else if (attachment->state == ATTACHED && !attachment->queries && views_may_rest(attachment))
-            rest(replica, attachment);
+        else if (attachment->state == ATTACHED && !attachment->queries && views_may_idle(attachment))
+            make_idle(replica, attachment);
         if (next && clock_ms() >= until_ms) {
             go_on_with(replica, next);
             return true;

@@ -38,7 +38,7 @@ void attach_free(struct replica *replica);
 
 /* --- attach_send.c: sends to one client. An error shows as the link going down --- */
 
-void attach_tell_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms);
+void attach_send_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms);
 /* Starts streaming the entries after `asked.applied`. Returns false if this history has no such entry. */
 bool attach_stream(struct replica *replica, struct attachment *attachment);
 /* Begins the stream with a snapshot of this state. A cursor must be free. */
@@ -50,10 +50,10 @@ void attach_send_past(struct replica *replica, struct attachment *attachment);
 /* --- messages.c --- */
 
 /* Sends the answer to STATUS, whether or not the client asked for it. */
-void attach_tell_status(struct replica *replica, struct attachment *attachment);
+void attach_send_status(struct replica *replica, struct attachment *attachment);
 /* Sends the status if the mount is attached and a member list was logged. The mount then uses that list to find
  * replicas. */
-void attach_tell_members(struct replica *replica, struct attachment *attachment);
+void attach_send_members(struct replica *replica, struct attachment *attachment);
 
 /* --- attach_stale.c --- */
 

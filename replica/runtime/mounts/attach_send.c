@@ -72,7 +72,7 @@ void attach_send_state(struct replica *replica, struct attachment *attachment, s
     stream_start_with(replica, &attachment->stream, &mount_sink, attachment, state);
 }
 
-void attach_tell_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms)
+void attach_send_attached(struct replica *replica, struct attachment *attachment, uint32_t timeout_ms)
 {
     struct message message = {.kind = MESSAGE_ATTACHED};
     attachment->judged = !principal_may_all(replica->state, attachment->principal);
@@ -99,11 +99,12 @@ void attach_build_past(struct replica *replica, struct attachment *attachment)
     const struct message_attach *asked = &attachment->asked;
     const struct query whole = {.kind = QUERY_STATE, .moment = {asked->past_zxid, asked->past_ns}};
     if (past_open(replica, &whole, &attachment->past) != ERR_OK) {
-        attachment_refuse(replica, attachment, ERR_TOO_MANY, "the replica shows its past to another client");
+        attachment_refuse(replica, attachment, ERR_TOO_MANY,
+                          "the replica is busy reading its history for another client");
         return;
     }
     attachment->state = ATTACHED;
-    attach_tell_attached(replica, attachment, 0);
+    attach_send_attached(replica, attachment, 0);
 }
 
 void attach_send_past(struct replica *replica, struct attachment *attachment)

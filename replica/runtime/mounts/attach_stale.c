@@ -42,7 +42,7 @@ void attach_send_stale(struct replica *replica, struct attachment *attachment, c
     attachment->asked.host = (struct bytes){"", 0};
     attachment->state = ATTACHED;
     attachment->reads = true;
-    attach_tell_attached(replica, attachment, 0);
+    attach_send_attached(replica, attachment, 0);
     if (attachment->state == ATTACHED)
         attach_send_state(replica, attachment, replica->state);
 }

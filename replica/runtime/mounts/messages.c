@@ -17,17 +17,17 @@
 static void on_submit(struct replica *replica, struct attachment *attachment, const struct message_submit *submit)
 {
     if (attachment->state != ATTACHED || !attachment->session) {
-        attachment_refuse(replica, attachment, ERR_INVALID, "a request without a session");
+        attachment_refuse(replica, attachment, ERR_INVALID, "the client sent a request without a session");
         return;
     }
     struct buffer instead = {0};
     struct peer_forward request = {attachment->session, submit->number, submit->awaited,
-                                   removed_judge(replica, attachment, submit->request, &instead), submit->author};
+                                   removed_authorize(replica, attachment, submit->request, &instead), submit->author};
     /* The latest submitter is served first: it waits for its result, while the others only wait for updates. */
     DL_DELETE(replica->mounts.attachments, attachment);
     DL_PREPEND(replica->mounts.attachments, attachment);
     if (submit_request(replica, &request, attachment, 0) != ERR_OK)
-        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "a request that is not understood");
+        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the client sent a request that is not understood");
     buffer_free(&instead);
 }
 
@@ -54,7 +54,7 @@ static void on_sync(struct replica *replica, struct attachment *attachment, cons
         leader_query_level(replica, attachment, sync->id, answer_sync);
 }
 
-void attach_tell_status(struct replica *replica, struct attachment *attachment)
+void attach_send_status(struct replica *replica, struct attachment *attachment)
 {
     struct message_member members[MEMBERS_MAX];
     struct message reply;
@@ -62,11 +62,11 @@ void attach_tell_status(struct replica *replica, struct attachment *attachment)
     attachment_send(replica, attachment, &reply);
 }
 
-void attach_tell_members(struct replica *replica, struct attachment *attachment)
+void attach_send_members(struct replica *replica, struct attachment *attachment)
 {
     uint64_t zxid;
     if (attachment->state == ATTACHED && members_logged(replica, &zxid).len > 0)
-        attach_tell_status(replica, attachment);
+        attach_send_status(replica, attachment);
 }
 
 static void dispatch(struct replica *replica, struct attachment *attachment, const struct message *message)
@@ -85,7 +85,7 @@ static void dispatch(struct replica *replica, struct attachment *attachment, con
         on_sync(replica, attachment, &message->sync);
         break;
     case MESSAGE_STATUS:
-        attach_tell_status(replica, attachment);
+        attach_send_status(replica, attachment);
         break;
     case MESSAGE_SUBSCRIBE:
         views_subscribe(replica, attachment, &message->subscribe);
@@ -100,7 +100,7 @@ static void dispatch(struct replica *replica, struct attachment *attachment, con
         attach_detach(replica, attachment);
         break;
     default:
-        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "a message that only replicas send");
+        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the client sent a message that only replicas may send");
     }
 }
 
@@ -116,7 +116,7 @@ static void on_message(void *arg, struct peer *peer, const void *bytes, size_t l
     attachment_wake(replica, attachment);
     arena_reset(replica->arena);
     if (decode_message((struct bytes){bytes, len}, replica->arena, &message) != ERR_OK)
-        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "a message that is not understood");
+        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the client sent a message that is not understood");
     else
         dispatch(replica, attachment, &message);
 }

@@ -110,7 +110,8 @@ static void look_at_links(struct replica *replica, struct bytes name)
         else if (attachment->state != FRESH && principals_admit(replica, attachment, attachment->asked.view) &&
                  attachment->state == ATTACHED && is_named(replica, attachment, name) &&
                  (attachment->judged || !principal_may_all(replica->state, attachment->principal)))
-            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "what it may do has changed"); /* It reconnects. */
+            attachment_refuse(replica, attachment, ERR_UNREACHABLE,
+                              "the access of its key has changed"); /* It reconnects. */
     }
 }
 
@@ -130,7 +131,7 @@ static void end_session(struct replica *replica, struct live_session *session)
         return;
     }
     session->closing = true;
-    report(REPORT_INFO, "session %" PRIu64 ": ended, as its principal may do nothing any more", session->id);
+    report(REPORT_INFO, "session %" PRIu64 ": ended, as its principal has no permissions left", session->id);
 }
 
 void principals_settle(struct replica *replica)

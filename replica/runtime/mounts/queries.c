@@ -18,7 +18,7 @@ enum { ALIVE_MS = 1000 };
 struct pending_query {
     struct pending_query *prev, *next;
     uint64_t id;                 /* the client's */
-    uint64_t level_zxid;         /* must be applied before the query is answered; 0: not known yet */
+    uint64_t awaited_zxid;       /* must be applied before the query is answered; 0: not known yet */
     struct query_cursor *cursor; /* NULL: not begun */
     struct past *past;           /* the earlier state for a QUERY_PAST, or the replay for a QUERY_AUDIT; or NULL */
     struct audit_page *page; /* the answer to a QUERY_AUDIT once it is ready; it belongs to `past` or to the follower */
@@ -61,14 +61,14 @@ void pending_queries_forget(struct attachment *attachment)
     end_follower(attachment);
 }
 
-static void level_query(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
+static void await_commit_point(struct replica *replica, struct attachment *attachment, uint64_t id, uint64_t zxid)
 {
     (void)replica;
     struct pending_query *pending;
     DL_FOREACH(attachment->queries, pending)
     {
-        if (pending->id == id && !pending->level_zxid) {
-            pending->level_zxid = zxid ? zxid : 1; /* The first entry sets the cluster's id. */
+        if (pending->id == id && !pending->awaited_zxid) {
+            pending->awaited_zxid = zxid ? zxid : 1; /* The first entry sets the cluster's id. */
             return;
         }
     }
@@ -86,13 +86,13 @@ void pending_queries_add(struct replica *replica, struct attachment *attachment,
     }
     struct pending_query *pending = mem_alloc(sizeof *pending + path.len);
     *pending = (struct pending_query){
-        .id = asked->id, .level_zxid = asked->seen, .query = asked->query, .moved_ms = clock_ms()};
+        .id = asked->id, .awaited_zxid = asked->seen, .query = asked->query, .moved_ms = clock_ms()};
     if (path.len)
         memcpy(pending->path, path.at, path.len);
     pending->query.at.path.at = pending->path;
     DL_APPEND(attachment->queries, pending);
     if (!asked->seen)
-        leader_query_level(replica, attachment, asked->id, level_query);
+        leader_query_level(replica, attachment, asked->id, await_commit_point);
 }
 
 void pending_queries_send_away(struct replica *replica, struct attachment *attachment)
@@ -108,7 +108,7 @@ void pending_queries_send_away(struct replica *replica, struct attachment *attac
 static bool can_answer(const struct replica *replica, const struct pending_query *pending)
 {
     uint64_t applied = pipeline_applied(replica);
-    return replica->serving && pending->level_zxid && applied >= pending->level_zxid &&
+    return replica->serving && pending->awaited_zxid && applied >= pending->awaited_zxid &&
            applied == state_zxid(replica->state);
 }
 
@@ -280,6 +280,6 @@ bool pending_queries_pump(struct replica *replica, struct attachment *attachment
         return attachment->queries != NULL;
     }
     if ((pending->cursor || pending->page) && clock_ms() - pending->moved_ms > SNAPSHOT_STALL_MS)
-        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the client does not take its answer");
+        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the client has stopped reading its answer");
     return false;
 }

@@ -108,14 +108,15 @@ void views_subscribe(struct replica *replica, struct attachment *attachment, con
     for (size_t i = 0; i < hold->count && attachment->subscriber; i++) {
         const struct subscribe_item *ask = &hold->list[i];
         if (ask->kind != SUBSCRIBE_CONTENT && !may_name(replica, attachment, ask)) {
-            attachment_refuse(replica, attachment, ERR_ACCESS, "a mount of a directory that its key does not open");
+            attachment_refuse(replica, attachment, ERR_ACCESS, "the key has no access to the mounted directory");
             return;
         }
         const int code = ask->kind == SUBSCRIBE_MISSED
                              ? subscriber_ask_missed(attachment->subscriber, ask->id, hold->list, i, ask->number)
                              : subscriber_ask(attachment->subscriber, ask->kind, find_id(replica, ask), ask->number);
         if (code != ERR_OK)
-            attachment_refuse(replica, attachment, ERR_TOO_MANY, "a mount holds more than a replica can tell it of");
+            attachment_refuse(replica, attachment, ERR_TOO_MANY,
+                              "the mount subscribes to more directories than a replica allows");
     }
 }
 
@@ -161,18 +162,18 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
     while (attachment->subscriber && attachment->peer && subscriber_owed(attachment->subscriber).len) {
         if (peer_queued_bytes(attachment->peer) >= STREAM_AHEAD_BYTES) {
             if (subscriber_lags(replica->mounts.subscriptions, attachment->subscriber))
-                attachment_refuse(replica, attachment, ERR_UNREACHABLE, "a mount does not take what it is told");
+                attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount has stopped reading its updates");
             return false;
         }
         send_owed(replica, attachment);
     }
     if (attachment->subscriber && subscriber_must_restart(attachment->subscriber))
-        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the way to what its key opens has changed");
+        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the path to a directory of its grants has changed");
     return more;
 }
 
 /* A view becomes idle only once its link's queue is empty, so that a stalled link is still detected. */
-bool views_may_rest(const struct attachment *attachment)
+bool views_may_idle(const struct attachment *attachment)
 {
     const struct subscriber *subscriber = attachment->subscriber;
     return subscriber && !attachment->due_zxid && subscriber_is_idle(subscriber) &&

@@ -17,7 +17,7 @@ void views_unsubscribe(struct replica *replica, struct attachment *attachment,
                        const struct message_unsubscribe *let_go);
 /* Schedules sending the position to the view once it reaches `zxid`, after all records that the position covers. */
 void views_await(struct replica *replica, struct attachment *attachment, uint64_t zxid);
-bool views_may_rest(const struct attachment *attachment); /* It has nothing left to send. */
+bool views_may_idle(const struct attachment *attachment); /* It has nothing left to send. */
 /* Sends the view's pending records, as far as its link takes them. Returns true if there may be more to send. */
 bool views_pump(struct replica *replica, struct attachment *attachment);
 
