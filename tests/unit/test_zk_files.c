@@ -245,10 +245,10 @@ static void packed_snapshots_are_read(void **state)
     assert_in_range(len, 128, 16383); /* its size has two bytes */
     save("snapshot.1.snappy", &snappy, snappy.writer.len + sizeof block + len);
     assert_string_equal(read_all(), SNAPSHOT);
+    drop("log.1");
     save("snapshot.1.snappy", &snappy, snappy.writer.len + sizeof block + len - 1);
     assert_non_null(strstr(read_all(), "damaged"));
     drop("snapshot.1.snappy");
-    drop("log.1");
 }
 
 static void expect_unpacked(const char *packed, size_t len, const char *expected)
