@@ -36,7 +36,7 @@
     X(MULTI_READ, 22, "MLTR", READ, ALONE, read_multi, (NONE), (RESULTS))                                              \
     X(AUTH, 100, "NA", AUTH, ALONE, auth_add, (KIND, SCHEME, DATA), (NONE))                                            \
     X(SET_WATCHES, 101, "SETW", READ, ALONE, watch_restore, (SEEN, ONE_TIME), (NONE))                                  \
-    X(SASL, 102, "NA", AUTH, ALONE, auth_sasl, (DATA), (DATA))                                                         \
+    X(SASL, 102, "NA", SASL, ALONE, auth_sasl, (DATA), (DATA))                                                         \
     X(GET_EPHEMERALS, 103, "GETE", READ, ALONE, read_ephemerals, (PATH), (TEXTS))                                      \
     X(GET_ALL_CHILDREN_NUMBER, 104, "NA", READ, ALONE, read_descendants, (PATH), (NUMBER))                             \
     X(SET_WATCHES2, 105, "STW2", READ, ALONE, watch_restore, (SEEN, ONE_TIME, PERSISTENT), (NONE))                     \

@@ -50,6 +50,37 @@ enum zk_error auth_add(struct call *call)
 
 enum zk_error auth_sasl(struct call *call)
 {
-    refusal_log(call->queue, "authentication failed, because the client uses SASL and this replica does not");
+    const struct zk_queue *queue = call->queue;
+    if (!queue->common->host->policy.sasl)
+        refusal_log(queue,
+                    "SASL authentication failed: this replica has neither --zookeeper-sasl nor --zookeeper-keytab");
+    else if (call->request.data.len > (int32_t)LIMIT_SASL_TOKEN_BYTES)
+        refusal_log(queue, "SASL authentication failed: a token exceeds %u bytes", LIMIT_SASL_TOKEN_BYTES);
+    else if (queue->has_sasl)
+        refusal_log(queue, "SASL authentication failed: the client has authenticated already");
+    else
+        return ZK_OK;
     return ZK_AUTHFAILED;
+}
+
+enum zk_error auth_conclude(struct zk_queue *queue, const struct auth_step *step)
+{
+    const struct zk_host *host = queue->common->host;
+    const struct bytes name = bytes_of_text(step->name);
+    uint8_t added[LIMIT_IDS_BYTES];
+    size_t len = 0;
+    if (step->verdict == AUTH_CONTINUES)
+        return ZK_OK;
+    if (step->verdict == AUTH_REFUSED) {
+        refusal_log(queue, "SASL authentication failed: %s", step->why);
+        return ZK_AUTHFAILED;
+    }
+    ids_add(added, &len, bytes_of_text("sasl"), name);
+    if (step->is_super)
+        ids_add(added, &len, bytes_of_text("super"), bytes_of_text(""));
+    if (!host->authenticated(host->arg, queue->watcher.owner, name, &queue->principal) ||
+        !grant_ids(queue, (struct bytes){added, len}))
+        return ZK_AUTHFAILED;
+    queue->has_sasl = true;
+    return ZK_OK;
 }

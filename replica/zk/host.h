@@ -42,6 +42,11 @@ struct zk_host {
     bool (*is_level)(void *arg, uint64_t ticket);
     /* Requests a session. The host answers with zk_client_welcome, _refuse or _end. `connect` is borrowed. */
     void (*connect)(void *arg, struct zk_client *client, const struct zk_connect *connect);
+    /*
+     * Reports that a client has proved a name by SASL, and sets the principal for which the client acts from now on.
+     * Returns false, after logging the reason, if the client must be refused.
+     */
+    bool (*authenticated)(void *arg, struct zk_client *client, struct bytes name, uint64_t *principal);
     /* Reports that a connection has ended. The host must not use `client` afterwards. */
     void (*gone)(void *arg, struct zk_client *client);
     /* Reports up to LIMIT_HEARTBEATS sessions whose clients have sent something since the last call. */

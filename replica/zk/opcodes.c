@@ -79,6 +79,7 @@ static enum zk_error refuse_unknown(struct call *call)
 #define HANDLER_CLOSE handle
 #define HANDLER_PING  handle
 #define HANDLER_AUTH  handle
+#define HANDLER_SASL  handle
 
 #define X(name, number, short_name, its_kind, multi, handler, ...)                                                     \
     {.op = number, .abbreviation = short_name, .kind = OPCODE_##its_kind, .HANDLER_##its_kind = handler},

@@ -13,6 +13,7 @@ enum opcode_kind {
     OPCODE_CLOSE, /* like a read, once the session is closed */
     OPCODE_PING,  /* on arrival, and the reply overtakes the others */
     OPCODE_AUTH,  /* on arrival, so that new ids count for the next request; the reply keeps its place */
+    OPCODE_SASL,  /* likewise, but no further request is read until the port has checked the token */
 };
 
 struct opcode {

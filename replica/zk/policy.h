@@ -8,6 +8,8 @@
 struct zk_policy {
     char *words;     /* the four-letter commands that other hosts may also use, or "*" for all; may be NULL */
     char *ensembles; /* the names that addAuth("ensemble", NAME) may give; NULL allows every name */
+    struct authenticator *sasl; /* NULL if SASL is not configured */
+    bool requires_sasl;         /* Clients must authenticate by SASL before any other request. */
 };
 
 /* Returns whether a list, which may be NULL, has this item. */

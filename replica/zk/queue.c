@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
+#include "replica/zk/auth.h"
 #include "replica/zk/opcodes.h"
 #include "replica/zk/plant_zk.h"
 #include "replica/zk/refusal.h"
@@ -24,6 +25,9 @@ struct zk_item {
     enum zk_error error; /* If it is not ZK_OK, the request is answered with this error. */
     bool is_last;        /* The connection ends after the reply. */
     int32_t failed;      /* for a multi with an error: the index of the operation that gets the error, or -1 */
+    char *token;         /* for SASL: the answer, or NULL */
+    size_t token_len;
+    uint64_t principal; /* for SASL: the session's new principal, or 0 if that does not change */
     int32_t xid;
     size_t len;
     uint8_t frame[]; /* with its header */
@@ -47,6 +51,11 @@ static enum zk_error begin_call(struct zk_queue *queue, const struct zk_item *it
     return error == ZK_UNIMPLEMENTED ? ZK_OK : error;
 }
 
+static bool brings_credentials(const struct zk_item *item)
+{
+    return item->opcode->kind == OPCODE_AUTH || item->opcode->kind == OPCODE_SASL;
+}
+
 static void item_remove(struct zk_queue *queue, struct zk_item *item)
 {
     if (queue->unsent == item)
@@ -58,6 +67,7 @@ static void item_remove(struct zk_queue *queue, struct zk_item *item)
     queue->count--;
     queue->bytes -= item->len;
     DL_DELETE(queue->items, item);
+    free(item->token);
     free(item);
 }
 
@@ -76,9 +86,11 @@ static bool item_send(struct zk_queue *queue, struct zk_item *item)
     struct call call;
     enum zk_error error = begin_call(queue, item, &call);
     struct conversion conversion = {.state = call.asking.state, .ids = {queue->ids, item->ids_len}, .body = call.body};
-    if (item->opcode->kind == OPCODE_AUTH)
-        conversion.request = (struct request){
-            .kind = OP_ADD_ID, .add_id = {.ids = {queue->ids + item->ids_len - item->ids_new, item->ids_new}}};
+    if (item->ids_new > 0)
+        conversion.request =
+            (struct request){.kind = OP_ADD_ID,
+                             .add_id = {.ids = {queue->ids + item->ids_len - item->ids_new, item->ids_new},
+                                        .principal = item->principal}};
     else if (error == ZK_OK)
         error = convert_operation(&conversion, item->opcode->convert, &call.request, &conversion.request);
     item->error = error;
@@ -157,12 +169,14 @@ static void answer_item(struct zk_queue *queue, const struct zk_item *item)
     const enum zk_error decoded = begin_call(queue, item, &call);
     enum zk_error error = item->error;
     if (error == ZK_OK) {
-        error = decoded != ZK_OK || item->opcode->kind == OPCODE_AUTH ? decoded : item->opcode->handle(&call);
+        error = decoded != ZK_OK || brings_credentials(item) ? decoded : item->opcode->handle(&call);
         refusal_log_call(&call, -1, error);
     }
-    if (item->opcode->op == ZK_OP_SASL) /* Java's client reads a token even after an error, and fails if it is null. */
-        call.reply.data = (struct jute_bytes){NULL, -1};
-    if (error == ZK_OK || item->opcode->op == ZK_OP_SASL)
+    const bool is_sasl = item->opcode->kind == OPCODE_SASL;
+    if (is_sasl) /* Java's client reads a token even after an error, and gives up only if the token is null. */
+        call.reply.data =
+            (struct jute_bytes){item->token, error == ZK_OK && item->token ? (int32_t)item->token_len : -1};
+    if (error == ZK_OK || is_sasl)
         reply_fields(queue, item->xid, error, &call.reply);
     else if (item->opcode->op == ZK_OP_MULTI)
         reply_multi_refused(queue, item->xid, call.body, item->failed, error);
@@ -240,15 +254,33 @@ void zk_queue_go_on(struct zk_queue *queue)
 /* --- incoming requests --- */
 
 /* The new ids apply to the client's next requests at once, although they are not in the state yet. */
-static void take_credentials(struct zk_queue *queue, struct zk_item *item)
+static void note_new_ids(const struct zk_queue *queue, struct zk_item *item)
 {
-    const size_t before = queue->ids_len;
-    struct call call;
-    if (begin_call(queue, item, &call) == ZK_OK)
-        item->error = item->opcode->handle(&call);
     item->is_last = item->error != ZK_OK;
-    item->ids_new = queue->ids_len - before;
+    item->ids_new = queue->ids_len - item->ids_len;
     item->kind = item->ids_new > 0 ? OPCODE_WRITE : OPCODE_READ;
+}
+
+/* Returns false if the item must wait until its token is checked. */
+static bool take_credentials(struct zk_queue *queue, struct zk_item *item)
+{
+    struct call call;
+    const bool is_whole = begin_call(queue, item, &call) == ZK_OK;
+    if (is_whole)
+        item->error = item->opcode->handle(&call);
+    if (is_whole && item->error == ZK_OK && item->kind == OPCODE_SASL)
+        return false;
+    note_new_ids(queue, item);
+    return true;
+}
+
+static void demand_sasl(const struct zk_queue *queue, struct zk_item *item)
+{
+    if (!queue->needs_sasl || queue->has_sasl || item->kind == OPCODE_PING || item->kind == OPCODE_CLOSE)
+        return;
+    refusal_log(queue, "closing the connection, because the client has not authenticated by SASL");
+    item->error = ZK_SESSIONCLOSEDREQUIRESASLAUTH;
+    item->is_last = true;
 }
 
 /* Returns NULL and ends the connection if the frame has no header. */
@@ -278,7 +310,7 @@ static struct zk_item *item_new(struct zk_queue *queue, const void *at, size_t l
 /* Without a leader, a closeSession only ends the connection. A session that the ensemble knows will expire. */
 static void do_without_leader(struct zk_item *item)
 {
-    if (item->opcode->kind == OPCODE_WRITE || item->opcode->kind == OPCODE_SYNC)
+    if (item->error == ZK_OK && (item->opcode->kind == OPCODE_WRITE || item->opcode->kind == OPCODE_SYNC))
         item->error = ZK_NOTREADONLY;
     item->is_last |= item->kind == OPCODE_CLOSE;
     item->kind = OPCODE_READ;
@@ -302,8 +334,12 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
     struct zk_item *item = item_new(queue, at, len);
     if (!item)
         return;
-    if (item->kind == OPCODE_AUTH)
-        take_credentials(queue, item);
+    if (!brings_credentials(item)) {
+        demand_sasl(queue, item);
+    } else if (!take_credentials(queue, item)) {
+        queue->checking = item;
+        return;
+    }
     if (item->kind == OPCODE_PING || (ZK_BUG(READ_AHEAD) && item->kind == OPCODE_READ)) {
         answer_item(queue, item);
         queue->counts.sent++;
@@ -326,9 +362,32 @@ void zk_queue_refuse(struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEA
     zk_queue_go_on(queue);
 }
 
+bool zk_queue_token(struct zk_queue *queue, struct bytes *token)
+{
+    struct call call;
+    if (!queue->checking || queue->ended)
+        return false;
+    begin_call(queue, queue->checking, &call);
+    *token = convert_jute(call.request.data);
+    return true;
+}
+
+void zk_queue_checked(struct zk_queue *queue, const struct auth_step *step)
+{
+    struct zk_item *item = queue->checking;
+    const uint64_t principal = queue->principal;
+    queue->checking = NULL;
+    item->token = step->answer;
+    item->token_len = step->answer_len;
+    item->error = queue->ended ? ZK_AUTHFAILED : auth_conclude(queue, step);
+    item->principal = queue->principal == principal ? 0 : queue->principal;
+    note_new_ids(queue, item);
+    item_append(queue, item);
+}
+
 bool zk_queue_is_full(const struct zk_queue *queue)
 {
-    return queue->count >= LIMIT_CLIENT_REQUESTS || queue->bytes >= LIMIT_CLIENT_REQUEST_BYTES ||
+    return queue->checking || queue->count >= LIMIT_CLIENT_REQUESTS || queue->bytes >= LIMIT_CLIENT_REQUEST_BYTES ||
            queue->writes >= LIMIT_IN_FLIGHT || is_backed_up(queue);
 }
 
@@ -356,7 +415,11 @@ void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct resu
     if (item->opcode->kind == OPCODE_WRITE) {
         reply_change(queue, item->xid, &call.request, call.body, result, changes);
     } else {
-        item->error = convert_error(result->code);
+        item->is_last = result->code != ERR_OK;
+        item->error = item->is_last ? ZK_AUTHFAILED : ZK_OK;
+        if (item->is_last)
+            refusal_log(queue, "authentication failed, because the session cannot get the new id or principal: %s",
+                        error_text(result->code));
         answer_item(queue, item);
     }
     item_done(queue);
@@ -402,6 +465,7 @@ void zk_queue_free(struct zk_queue *queue)
     watches_forget(queue->common->watches, &queue->watcher);
     while (queue->items)
         item_remove(queue, queue->items);
+    free(queue->checking);
     free(queue->ids);
     output_free(&queue->output);
 }

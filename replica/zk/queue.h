@@ -13,6 +13,7 @@
 #ifndef PACT_ZK_QUEUE_H
 #define PACT_ZK_QUEUE_H
 
+#include "replica/zk/authenticator.h"
 #include "replica/zk/convert/output.h"
 #include "replica/zk/host.h"
 #include "replica/zk/watch/moves.h"
@@ -53,11 +54,13 @@ struct zk_queue {
     struct zk_item *unsent; /* the first item that was not yet considered for sending, or NULL */
     size_t count, bytes, writes;
     size_t reads_between;
-    bool resend;        /* The writes in flight must be sent again before anything else. */
-    bool ended;         /* The connection closes once the output is sent. */
-    bool is_read_only;  /* The replica has no leader. Writes are refused, and new ids are not logged. */
-    uint64_t principal; /* for which the client acts */
-    uint8_t *ids;       /* the client's ids, including those whose entries are still in flight */
+    bool resend;               /* The writes in flight must be sent again before anything else. */
+    bool ended;                /* The connection closes once the output is sent. */
+    bool is_read_only;         /* The replica has no leader. Writes are refused, and new ids are not logged. */
+    bool needs_sasl, has_sasl; /* The client must authenticate by SASL, and has done so. */
+    struct zk_item *checking;  /* a SASL request whose token is being checked, which is not in `items` yet */
+    uint64_t principal;        /* for which the client acts */
+    uint8_t *ids;              /* the client's ids, including those whose entries are still in flight */
     size_t ids_len;
     struct watcher watcher; /* Its `owner` is the owner of the queue. */
     struct zk_counts counts;
@@ -77,6 +80,12 @@ void zk_queue_free(struct zk_queue *queue);
 void zk_queue_take(struct zk_queue *queue, const void *at, size_t len);
 /* Queues an error for a request of `len` bytes, which is too large. Only its header is read. */
 void zk_queue_refuse(struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEADER_BYTES], size_t len);
+/*
+ * Returns whether a SASL token waits to be checked. The queue is full meanwhile. The caller passes the result to
+ * zk_queue_checked, which takes over step->answer, and then calls zk_queue_go_on. `token` is borrowed until then.
+ */
+bool zk_queue_token(struct zk_queue *queue, struct bytes *token);
+void zk_queue_checked(struct zk_queue *queue, const struct auth_step *step);
 /* Returns whether the caller should stop adding requests for now. */
 bool zk_queue_is_full(const struct zk_queue *queue);
 /* Returns whether the first request can be answered now. It may have been delayed while much output was unsent. */

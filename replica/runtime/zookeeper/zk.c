@@ -303,6 +303,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .ask_level = ask_level,
                                 .is_level = is_level,
                                 .connect = zk_session_connect,
+                                .authenticated = zk_principal_authenticated,
                                 .gone = zk_session_gone,
                                 .heard = on_heard,
                                 .status = zk_status_fill,
@@ -310,7 +311,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .wake = on_wake};
     if (options->policy)
         zk->host.policy = *options->policy;
-    replica->zookeeper.features = ZOOKEEPER_PORT;
+    replica->zookeeper.features = ZOOKEEPER_PORT | (zk->host.policy.sasl ? ZOOKEEPER_SASL : 0u);
     if (options->tls_address && port_tls_checks_clients(options->tls))
         replica->zookeeper.features |= ZOOKEEPER_X509;
     replica->zookeeper.server = zk;

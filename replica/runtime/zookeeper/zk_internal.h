@@ -31,6 +31,7 @@ struct zk_link {
     uint64_t ticket;  /* LINK_ASKING */
     uint64_t session; /* 0: a new one */
     uint64_t principal;
+    bool needs_sasl;        /* `principal` is that of the session, and the connection has yet to prove it. */
     struct zk_seats *seats; /* the counter that includes it, or NULL */
     uint64_t seen;          /* the newest zxid that the client knows */
     uint32_t timeout_ms;
@@ -98,6 +99,8 @@ void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct 
 /* Finds a client's principal: the one named by its certificate's common name, or else the port's (zk.as). If the port
  * names none, it is PRINCIPAL_MOUNT. Returns false if there is no such principal. */
 bool zk_principal(const struct zk *zk, const struct zk_link *link, uint64_t *principal);
+/* Implements `authenticated` of struct zk_host. A SASL name selects the principal of that name, if there is one. */
+bool zk_principal_authenticated(void *arg, struct zk_client *client, struct bytes name, uint64_t *principal);
 /* Counts the connection for its principal, once. Returns false if the principal has its share of the port already. */
 bool zk_principal_seat(struct zk *zk, struct zk_link *link);
 void zk_principal_unseat(struct zk *zk, struct zk_link *link);

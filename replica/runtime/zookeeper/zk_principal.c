@@ -6,6 +6,7 @@
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/state/access/share.h"
 #include "replica/state/principal.h"
+#include "replica/zk/refusal.h"
 
 /* Finds a principal by name. It never finds PRINCIPAL_MOUNT, which here stands for no principal. */
 static bool principal_named(const struct state *state, struct bytes name, uint64_t *principal)
@@ -48,6 +49,32 @@ bool zk_principal(const struct zk *zk, const struct zk_link *link, uint64_t *pri
     *principal = PRINCIPAL_MOUNT;
     return !zk->as || principal_named(zk->replica->state, common_name(zk_client_subject(link->client)), principal) ||
            principal_named(zk->replica->state, (struct bytes){zk->as, strlen(zk->as)}, principal);
+}
+
+bool zk_principal_authenticated(void *arg, struct zk_client *client, struct bytes name, uint64_t *principal)
+{
+    struct zk *zk = arg;
+    struct zk_link *link = zk_client_data(client);
+    const struct zk_queue *queue = zk_client_queue(client);
+    const struct state *state = zk->replica->state;
+    uint64_t named = 0;
+    const bool is_named = zk->as && principal_named(state, name, &named);
+    if (link->needs_sasl && (!is_named || named != link->principal)) {
+        refusal_log(queue, "SASL authentication failed: the session belongs to another principal");
+        return false;
+    }
+    if (!is_named)
+        return true;
+    if (named != link->principal && state_version(state) < STATE_VERSION_CLIENT_SESSIONS) {
+        refusal_log(queue, "SASL authentication failed: a SASL name selects a principal only from state version %d on",
+                    STATE_VERSION_CLIENT_SESSIONS);
+        return false;
+    }
+    *principal = link->principal = named;
+    if (zk_principal_seat(zk, link))
+        return true;
+    refusal_log(queue, "SASL authentication failed: the principal has its share of the connections already");
+    return false;
 }
 
 /* --- shares of the port --- */

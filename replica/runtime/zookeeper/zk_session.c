@@ -97,12 +97,20 @@ static void ask_to_take(struct zk *zk, struct zk_link *link)
     submit_take_session(zk->replica, &request);
 }
 
-static bool may_have_session(const struct zk *zk, const struct zk_link *link)
+/*
+ * Checks the password and the principal of a session that a client wants to resume. SASL comes after the connect
+ * request, so with SASL the link takes on the session's principal, and is served only when the client has proved it.
+ */
+static bool claim_session(struct zk *zk, struct zk_link *link)
 {
     const struct live_session *known = session_table_find(&zk->replica->session_table, link->session);
     struct session_info info;
-    return known && !known->closing && state_session(zk->replica->state, link->session, &info) && info.client &&
-           info.principal == link->principal && session_has_secret(&info, link->password);
+    if (!known || known->closing || !state_session(zk->replica->state, link->session, &info) || !info.client ||
+        !session_has_secret(&info, link->password))
+        return false;
+    link->needs_sasl = info.principal != link->principal;
+    link->principal = info.principal;
+    return !link->needs_sasl || (zk->as && zk->host.policy.sasl);
 }
 
 /*
@@ -164,7 +172,7 @@ static void begin_session(struct zk *zk, struct zk_link *link)
                     "the session is refused: the client has seen zxid 0x%" PRIx64
                     ", which this ensemble has not reached",
                     link->seen);
-    if (strange || (link->session != 0 && !may_have_session(zk, link)))
+    if (strange || (link->session != 0 && !claim_session(zk, link)))
         link_refuse(zk, link);
     else if (link->session == 0)
         ask_to_create(zk, link);
@@ -204,8 +212,7 @@ static void begin_read_only(struct zk *zk, struct zk_link *link)
         return;
     if (link->session == 0)
         link->session = GUEST_SESSION | link->taker >> 2;
-    if (link->seen > state_zxid(zk->replica->state) ||
-        (!(link->session & GUEST_SESSION) && !may_have_session(zk, link))) {
+    if (link->seen > state_zxid(zk->replica->state) || (!(link->session & GUEST_SESSION) && !claim_session(zk, link))) {
         refusal_log(
             zk_client_queue(link->client),
             "read-only mode is refused: this replica lacks the client's session or data that the client has seen");
@@ -217,6 +224,7 @@ static void begin_read_only(struct zk *zk, struct zk_link *link)
     zk_client_welcome(link->client, &(struct zk_welcome){.session = link->session,
                                                          .timeout_ms = link->timeout_ms,
                                                          .password = link->password,
+                                                         .needs_sasl = link->needs_sasl,
                                                          .ids = write_ids(link, ids),
                                                          .principal = link->principal,
                                                          .is_read_only = true});
@@ -254,6 +262,7 @@ static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
                                                          .number = info.last_number,
                                                          .timeout_ms = info.timeout_ms,
                                                          .password = link->password,
+                                                         .needs_sasl = link->needs_sasl,
                                                          .principal = info.principal,
                                                          .ids = state_session_ids(zk->replica->state, session)});
 }

@@ -67,7 +67,7 @@ static bool add_own(struct packing *list, unsigned perms, struct bytes ids)
         return true;
     for (struct bytes id; ids_next(&ids, &id);) {
         struct zk_id own = convert_id(id);
-        if (bytes_are(convert_jute(own.scheme), "ip"))
+        if (bytes_are(convert_jute(own.scheme), "ip") || bytes_are(convert_jute(own.scheme), "super"))
             continue;
         list->own_perms |= 1u << perms;
         if (!add_item(list, perms, own))

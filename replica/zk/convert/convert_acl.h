@@ -9,8 +9,8 @@
 #include "replica/state/base/acl.h"
 
 /*
- * Packs an ACL list from a client. The scheme "auth" expands to all of the client's `ids` except its address. Returns
- * ZK_INVALIDACL for an empty list, an unknown scheme or a malformed id.
+ * Packs an ACL list from a client. The scheme "auth" expands to all of the client's `ids` except its address and the
+ * superuser's id. Returns ZK_INVALIDACL for an empty list, an unknown scheme or a malformed id.
  */
 enum zk_error convert_acl(struct jute_list from, struct bytes ids, uint8_t to[LIMIT_ACL_BYTES], size_t *len);
 

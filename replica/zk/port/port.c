@@ -300,7 +300,7 @@ static size_t clients_max(void)
 
 void zk_port_free_if_closed(struct zk_port *port)
 {
-    if (!port->closing || port->handles > 0 || port->count > 0)
+    if (!port->closing || port->handles > 0 || port->check || port->count > 0)
         return;
     output_free(&port->common.scratch);
     watches_free(port->common.watches);

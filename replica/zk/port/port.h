@@ -71,6 +71,7 @@ struct zk_welcome {
     const uint8_t *password; /* ZK_PASSWORD_BYTES */
     struct bytes ids;
     uint64_t principal;
+    bool needs_sasl; /* The session has its principal from a SASL name, which the client must prove again. */
     bool is_read_only;
 };
 

@@ -65,6 +65,7 @@ void zk_client_close(struct zk_client *client)
     client->closing = true;
     zk_client_set_stranger(client, false);
     set_syncs(client, false);
+    zk_client_abandon_sasl(client);
     zk_client_set_active(client, false);
     stop_reading(client);
     client->queue.ended = true;
@@ -190,6 +191,7 @@ void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcom
     client->timeout_ms = welcome->timeout_ms;
     zk_queue_start(&client->queue, welcome->session, welcome->number, welcome->ids);
     client->queue.principal = welcome->principal;
+    client->queue.needs_sasl = welcome->needs_sasl || client->port->common.host->policy.requires_sasl;
     client->queue.is_read_only = welcome->is_read_only;
     write_connected(client, &(struct zk_connected){.timeout_ms = (int32_t)welcome->timeout_ms,
                                                    .session = (int64_t)welcome->session,
@@ -440,6 +442,7 @@ bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
     if (client->closing)
         return false;
     set_syncs(client, zk_queue_syncs(queue));
+    zk_client_check_token(client);
     const bool more = has_frame(client) || zk_queue_is_ready(queue);
     if (!more && is_done(client) && !client->writing && queue->output.len == 0)
         client_hang_up(client);

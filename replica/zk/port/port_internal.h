@@ -25,10 +25,13 @@ struct zk_client {
     struct zk_client *sync_prev, *sync_next;         /* clients that wait for the replica to catch up, while `syncs` */
     struct zk_client *active_prev, *active_next;     /* clients that the next tick visits, while `active` */
     struct zk_client *stranger_prev, *stranger_next; /* clients without a session, while `is_stranger` */
+    struct zk_client *sasl_prev, *sasl_next;         /* clients with a SASL token to check */
     uv_tcp_t socket;                                 /* libuv only writes to it. Reading is driven by port.epoll. */
     enum client_state state;
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
+    bool awaits_check;     /* The client is in port.unchecked, or its token is being checked. */
+    void *exchange;        /* of SASL, between two steps: see struct auth_step */
     bool is_known;         /* The host's `connect` was called for this client. */
     bool spoke;            /* The client has sent something since the last tick. */
     bool has_read_only;    /* The connect request had the readOnly field, so the reply must have it too. */
@@ -65,6 +68,8 @@ struct zk_port {
     int epoll;      /* contains the clients' sockets, and is watched by `poll` */
     struct zk_client *clients, *line, *shaking, *syncing, *active;
     struct zk_client *strangers; /* clients without a session, oldest first; a full port closes these */
+    struct zk_client *unchecked; /* clients whose SASL tokens wait, oldest first */
+    struct sasl_check *check;    /* the token that a thread is checking, or NULL */
     struct firing *firing;       /* the undelivered events of the last entry, or NULL */
     struct zk_client *leaving;   /* closed clients that await cleanup, linked by line_prev and line_next */
     size_t count, max;           /* of clients; `max` leaves descriptors for other uses */
@@ -100,6 +105,9 @@ bool zk_client_leave(struct zk_client *client);
 void zk_client_set_active(struct zk_client *client, bool active);
 /* Frees the empty buffers of an idle client, and marks it as inactive. */
 void zk_client_rest(struct zk_client *client);
+/* These two schedule the check of a SASL token if the queue has one, and end an exchange at closing (port_sasl.c). */
+void zk_client_check_token(struct zk_client *client);
+void zk_client_abandon_sasl(struct zk_client *client);
 /* Answers a four-letter command. It is defined in port_words.c. */
 void zk_client_answer_word(struct zk_client *client, const void *word);
 void zk_port_free_if_closed(struct zk_port *port);

@@ -3,6 +3,8 @@
 It speaks the protocol by itself (proto/jute/jute.h tells of it), so that the tests need no client library, and see frames as
 they are. An answer is the value, or the number of ZooKeeper's error behind "error".
 """
+import hashlib
+import re
 import socket
 import ssl
 import struct
@@ -159,6 +161,28 @@ class Client:
     def auth(self, scheme, credentials=''):
         self.ask(AUTH, number(0) + text(scheme) + text(credentials), -4)
         return 'done'
+
+    def sasl_token(self, token=''): return self.ask(SASL, text(token)).text()
+
+    def sasl(self, user, password, acts_as=''):
+        """Authenticates by DIGEST-MD5 (RFC 2831)."""
+        def md5(*parts): return hashlib.md5(b':'.join(p if isinstance(p, bytes) else p.encode() for p in parts))
+        realm, uri, nonce = 'zk-sasl-md5', 'zookeeper/zk-sasl-md5', re.search('nonce="([^"]*)"', self.sasl_token())[1]
+        secret = md5(md5(user, realm, password).digest(), nonce, 'ours', acts_as or user).hexdigest()
+        def proof(method): return md5(secret, nonce, '00000001', 'ours', 'auth', md5(method, uri).hexdigest()).hexdigest()
+        answer = self.sasl_token(
+            'charset=utf-8,username="%s",realm="%s",nonce="%s",nc=00000001,cnonce="ours",digest-uri="%s",response=%s,qop=auth,'
+            'authzid="%s"' % (user, realm, nonce, uri, proof('AUTHENTICATE'), acts_as or user))
+        return 'done' if answer == 'rspauth=' + proof('') else answer
+
+    def sasl_and_leave(self):
+        """Hangs up while the server checks the first token."""
+        self.send(SASL, text(''))
+        return self.drop()
+
+    def ids(self):
+        reply = self.ask(WHO_AM_I)
+        return ' '.join('%s:%s' % (reply.text(), reply.text()) for _ in range(reply.take('i')[0]))
 
     def restrict(self, path, scheme, who):
         """Only these may do anything with it."""
