@@ -13,7 +13,6 @@
 #include "replica/pactd/listen.h"
 #include "replica/pactd/owner.h"
 #include "replica/runtime/replica.h"
-#include "replica/zk/port/port_tls.h"
 
 static struct replica *volatile serving;
 
@@ -127,10 +126,10 @@ static struct replica_options to_replica_options(const struct options *options, 
         .log_level = options->log_level};
 }
 
-static int confirm(const struct options *options)
+static int confirm(struct options *options)
 {
     printf("the configuration is valid: replica %u, in an ensemble of %zu\n", options->id, options->member_count);
-    port_tls_close(options->tls);
+    options_free_zookeeper(options);
     return 0;
 }
 
@@ -157,7 +156,7 @@ int main(int argc, char **argv)
     int code = replica_open(&opening, &replica, text, sizeof text);
     if (code != ERR_OK) {
         stderr_line("pactd", "%s", *text ? text : error_text(code));
-        port_tls_close(options.tls);
+        options_free_zookeeper(&options);
         return 1;
     }
     if (*note)
@@ -165,6 +164,6 @@ int main(int argc, char **argv)
     code = serve(replica);
     while (code == ERR_NO_SPACE)
         code = serve_again(&opening);
-    port_tls_close(options.tls);
+    options_free_zookeeper(&options);
     return code == ERR_OK ? 0 : 1;
 }

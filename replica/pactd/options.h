@@ -69,4 +69,7 @@ bool host_parse(const char *spec, char host[HOST_BYTES]);
 /* Returns false unless `spec` consists only of a decimal number from `low` to `high`. */
 bool number_parse(const char *spec, uint32_t low, uint32_t high, uint32_t *number);
 
+/* Frees the certificates, keys and rules for ZooKeeper clients. Call it after the replica is closed. */
+void options_free_zookeeper(struct options *options);
+
 #endif

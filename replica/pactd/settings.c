@@ -64,6 +64,11 @@ static const char help_continued[] =
     "  --zookeeper-crl FILE          refuse client certificates that are on these revocation lists, in PEM format\n"
     "  --zookeeper-words LIST        also answer these four-letter commands from other hosts, such as mntr,conf or *\n"
     "  --zookeeper-ensemble NAMES    disconnect a client that expects an ensemble whose name is not in this list\n"
+    "  --zookeeper-sasl FILE         authenticate clients by SASL, with the section Server of this JAAS file\n"
+    "  --zookeeper-keytab FILE       authenticate clients by Kerberos, with the service keys in FILE\n"
+    "  --zookeeper-sasl-remove LIST  remove these parts from Kerberos principals: host, realm or host,realm\n"
+    "  --zookeeper-sasl-super NAME   give all permissions to the client with this SASL name\n"
+    "  --zookeeper-require-auth      serve only clients that have authenticated by SASL\n"
     "  --zookeeper-super FILE        give all permissions to the client whose digest, USER:HASH, is in FILE\n"
     "  --zookeeper-as NAME           restrict clients to the permissions of this principal of `pactctl grant`;\n"
     "                                the common name (CN) of a client certificate can select another principal\n"
@@ -103,6 +108,11 @@ static const struct setting {
                 {"zookeeper-crl", offsetof(struct raw, zookeeper_crl)},
                 {"zookeeper-words", offsetof(struct raw, zookeeper_words)},
                 {"zookeeper-ensemble", offsetof(struct raw, zookeeper_ensemble)},
+                {"zookeeper-sasl", offsetof(struct raw, zookeeper_sasl)},
+                {"zookeeper-keytab", offsetof(struct raw, zookeeper_keytab)},
+                {"zookeeper-sasl-remove", offsetof(struct raw, zookeeper_sasl_remove)},
+                {"zookeeper-sasl-super", offsetof(struct raw, zookeeper_sasl_super)},
+                {"zookeeper-require-auth", offsetof(struct raw, zookeeper_require_auth)},
                 {"http", offsetof(struct raw, http)},
                 {"http-locks", offsetof(struct raw, http_locks)},
                 {"first-epoch", offsetof(struct raw, first_epoch)},
@@ -180,8 +190,10 @@ static char **field_of(struct raw *raw, const struct setting *setting)
 /* A flag takes no value on the command line, where it means "yes". */
 static bool is_flag(const struct setting *setting)
 {
-    return setting->at == offsetof(struct raw, zookeeper_plain) || setting->at == offsetof(struct raw, http_locks) ||
-           setting->at == offsetof(struct raw, adopt) || setting->at == offsetof(struct raw, recover);
+    return setting->at == offsetof(struct raw, zookeeper_plain) ||
+           setting->at == offsetof(struct raw, zookeeper_require_auth) ||
+           setting->at == offsetof(struct raw, http_locks) || setting->at == offsetof(struct raw, adopt) ||
+           setting->at == offsetof(struct raw, recover);
 }
 
 /* --- the three sources --- */
