@@ -171,7 +171,7 @@ uint64_t operator_write(struct cluster *cluster, const char *name)
 }
 
 /* Opens a session that may do everything, and returns the leader's answer to its change. */
-static int ask_change(struct server *leader, const struct request *asked)
+static int ask_change(struct server *leader, const struct request *asked, const char *cut)
 {
     struct request request = {.kind = OP_CREATE_SESSION, .create_session = {.timeout_ms = 1000}};
     struct session_info session;
@@ -179,6 +179,8 @@ static int ask_change(struct server *leader, const struct request *asked)
     propose(leader, &request);
     if (leader->life == 0 || !state_session_by_nonce(leader->replica->state, request.create_session.nonce, &session))
         return ERR_NO_SESSION;
+    if (cut)
+        operator_cut(leader->cluster, cut, true);
     struct process *before = process_enter(&leader->process);
     members_change(leader->replica, session.id, asked, &request);
     buffer_free(&leader->cluster->encoded);
@@ -189,20 +191,37 @@ static int ask_change(struct server *leader, const struct request *asked)
     return (int)request.set_members.code;
 }
 
-void operator_change(struct cluster *cluster, enum member_change change, const char *list)
+static void change_members(struct cluster *cluster, enum member_change change, const char *list, bool observes,
+                           const char *cut)
 {
     uint8_t machines[SERVERS_MAX + 1];
     char place[32];
     const uint32_t id = (uint32_t)strtoul(list, NULL, 10);
-    struct request request = {.kind = OP_SET_MEMBERS, .set_members = {.change = change, .id = id}};
+    struct request request = {.kind = OP_SET_MEMBERS,
+                              .set_members = {.change = change, .id = id, .observes = observes}};
     struct server *leader = await_leader(cluster);
     read_list(list, machines);
     snprintf(place, sizeof place, SERVER_HOST ":%d:%d", machines[id], CLIENT_PORTS + machines[id]);
     if (change != MEMBER_REMOVE)
         request.set_members.place = bytes_of_text(place);
     if (leader)
-        expect_that(cluster, ask_change(leader, &request) == ERR_OK, "the members can be changed");
+        expect_that(cluster, ask_change(leader, &request, cut) == ERR_OK, "the members can be changed");
     cluster_pass(cluster, CHANGE_MS);
+}
+
+void operator_change(struct cluster *cluster, enum member_change change, const char *list)
+{
+    change_members(cluster, change, list, false, NULL);
+}
+
+void operator_add_observer(struct cluster *cluster, const char *list)
+{
+    change_members(cluster, MEMBER_ADD, list, true, NULL);
+}
+
+void operator_add_as_it_is_cut(struct cluster *cluster, const char *list)
+{
+    change_members(cluster, MEMBER_ADD, list, false, list);
 }
 
 void operator_back_up(struct cluster *cluster)

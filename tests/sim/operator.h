@@ -25,6 +25,9 @@ void operator_cut(struct cluster *cluster, const char *machines, bool cut);
 
 /* Has the leader add, replace or remove the one member of the list, and lets the change settle. */
 void operator_change(struct cluster *cluster, enum member_change change, const char *list);
+void operator_add_observer(struct cluster *cluster, const char *list);
+/* Cuts the member off at the moment at which the leader gets the request to add it. */
+void operator_add_as_it_is_cut(struct cluster *cluster, const char *list);
 /* Has the leader create the znode. Returns its zxid. */
 uint64_t operator_write(struct cluster *cluster, const char *name);
 /* Writes the leader's state to the file that RESTORE names. operator_remove_backup deletes that file. */

@@ -144,6 +144,18 @@ static void newcomers_may_start_before_the_founder(struct cluster *cluster)
     expect_ensemble(cluster, "1 2 3", "kept");
 }
 
+/* The leader does not know yet that the observer is silent. A vote for the observer would end the majority. */
+static void silent_observer_gets_no_vote(struct cluster *cluster)
+{
+    found(cluster, "1");
+    operator_start(cluster, "2", "1 2", PLAIN);
+    operator_add_observer(cluster, "2");
+    cluster_pass(cluster, SETTLE_MS);
+    operator_add_as_it_is_cut(cluster, "2");
+    cluster_pass(cluster, SETTLE_MS);
+    expect_ensemble(cluster, "1", "kept");
+}
+
 static void two_found_no_ensemble(struct cluster *cluster)
 {
     operator_start(cluster, "1 2", "1 2", PLAIN);
@@ -475,6 +487,7 @@ int main(int argc, char **argv)
                                        SCRIPT(founder_that_stops_while_it_joins_does_not_lead),
                                        SCRIPT(three_empty_founders_do_not_found_again),
                                        SCRIPT(newcomers_may_start_before_the_founder),
+                                       SCRIPT(silent_observer_gets_no_vote),
                                        SCRIPT(two_found_no_ensemble),
                                        SCRIPT(absent_member_makes_the_majority),
                                        SCRIPT(absent_member_finds_the_others_on_new_machines),

@@ -346,7 +346,7 @@ bool members_is_at(const struct member *member, const struct member_place *place
 
 /* Names the member's data directory or gives it a vote, one step per call. Returns false if there is nothing to
  * change. */
-static bool promote(struct replica *replica, struct listed *listed)
+static bool promote(struct replica *replica, struct listed *listed, uint64_t list_zxid)
 {
     struct zab_peer_status peer;
     const struct member *member = peers_find(replica, listed->id);
@@ -359,6 +359,9 @@ static bool promote(struct replica *replica, struct listed *listed)
     }
     int64_t lacks = zab_behind(replica->ensemble.zab, peer.durable);
     if (listed->vote != MEMBER_JOINS || !peer.voter || lacks < 0 || lacks > CAUGHT_UP_ENTRIES)
+        return false;
+    /* A link stays up for a while after its peer has died. The peer's answer to the last list shows that it lives. */
+    if (peer.durable < list_zxid)
         return false;
     listed->vote = MEMBER_VOTES;
     return true;
@@ -393,7 +396,7 @@ void members_promote(struct replica *replica)
         return;
     for (size_t i = 0; i < members.count; i++) {
         const struct listed before = members.list[i];
-        if (before.id == replica->id || !promote(replica, &members.list[i]))
+        if (before.id == replica->id || !promote(replica, &members.list[i], zxid))
             continue;
         if (can_decide(replica, &members)) {
             log_list(replica, &members);
