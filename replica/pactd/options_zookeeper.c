@@ -11,6 +11,7 @@
 #include "replica/pactd/options_internal.h"
 #include "replica/zk/policy.h"
 #include "replica/zk/port/port_tls.h"
+#include "replica/zk/sasl/cyrus.h"
 #include "replica/zk/words.h"
 
 /* The host defaults to the one at which this replica listens. */
@@ -119,15 +120,48 @@ static void check_words(const char *list)
     }
 }
 
+static void take_sasl_removals(const char *value, struct cyrus_options *sasl)
+{
+    char *list = take_list("zookeeper-sasl-remove", value);
+    sasl->removes_host = policy_lists(list, bytes_of_text("host"));
+    sasl->removes_realm = policy_lists(list, bytes_of_text("realm"));
+    if (list && !policy_lists("host,realm", bytes_of_text(list)) && strcmp(list, "host,realm") != 0 &&
+        strcmp(list, "realm,host") != 0)
+        value_error("zookeeper-sasl-remove", "not \"host\", \"realm\" or \"host,realm\": %s", value);
+    free(list);
+}
+
+static void take_sasl(const struct raw *raw, struct zk_policy *policy)
+{
+    struct cyrus_options sasl = {
+        .jaas = raw->zookeeper_sasl, .keytab = raw->zookeeper_keytab, .super = raw->zookeeper_sasl_super};
+    char text[512];
+    policy->requires_sasl = take_flag("zookeeper-require-auth", raw->zookeeper_require_auth);
+    take_sasl_removals(raw->zookeeper_sasl_remove, &sasl);
+    const char *dependent = policy->requires_sasl        ? "zookeeper-require-auth"
+                            : sasl.super                 ? "zookeeper-sasl-super"
+                            : raw->zookeeper_sasl_remove ? "zookeeper-sasl-remove"
+                                                         : NULL;
+    if (sasl.jaas || sasl.keytab) {
+        policy->sasl = cyrus_open(&sasl, text, sizeof text);
+        if (!policy->sasl)
+            value_error(!sasl.jaas || (sasl.keytab && strstr(text, sasl.keytab)) ? "zookeeper-keytab"
+                                                                                 : "zookeeper-sasl",
+                        "%s", text);
+    } else if (dependent) {
+        value_error(dependent, "this option needs --zookeeper-sasl or --zookeeper-keytab");
+    }
+}
+
 static void take_policy(const struct raw *raw, struct options *options)
 {
     struct zk_policy *policy = options->zookeeper_policy = mem_new(sizeof *policy);
     policy->words = take_list("zookeeper-words", raw->zookeeper_words);
     check_words(policy->words);
     policy->ensembles = take_list("zookeeper-ensemble", raw->zookeeper_ensemble);
+    take_sasl(raw, policy);
 }
 
-void options_free_zookeeper(struct options *options);
 void options_free_zookeeper(struct options *options)
 {
     struct zk_policy *policy = options->zookeeper_policy;
@@ -135,6 +169,7 @@ void options_free_zookeeper(struct options *options)
     options->tls = NULL;
     if (!policy)
         return;
+    cyrus_close(policy->sasl);
     free(policy->words);
     free(policy->ensembles);
     free(policy);
