@@ -13,6 +13,11 @@ set(sanitizer_environment
     "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1"
     "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1")
 
+# Line numbers are enough to read a failure of a test's own code, and full debug information slows the build.
+if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
+  add_compile_options(-g1)
+endif()
+
 # There are hundreds of programs here: this linker takes a third of the time for each.
 include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=gold has_gold)

@@ -3,6 +3,7 @@
 # which it cannot change, with a /tmp and a /run of its own and no network but loopback, and ctest runs there:
 # debian_kernel.sh [PATTERN], with the tests whose names match it; `.` is all but the long runs. Without KVM everything
 # takes many times as long in it, hence the choice below.
+# Label: soak
 here=$(cd "$(dirname "$0")" && pwd)
 
 # In there this script is init. The kernel hands on NAME=VALUE of its command line as the environment.
