@@ -124,7 +124,7 @@ file(GLOB pactd_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/pactd/*.
 add_executable(pactd_planted mount/zookeeper/planted/plant.c ${pactd_sources} ${PROJECT_SOURCE_DIR}/replica/state/apply/apply_session.c
                              ${PROJECT_SOURCE_DIR}/replica/zk/queue.c ${PROJECT_SOURCE_DIR}/replica/zk/reply.c)
 target_compile_definitions(pactd_planted PRIVATE PACT_PLANT)
-target_link_libraries(pactd_planted PRIVATE pact_replica)
+target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_replica)
 
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
