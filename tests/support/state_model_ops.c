@@ -11,13 +11,15 @@
 static int final_name(struct model *model, struct model_node *parent, struct bytes last,
                       const struct lifetime *lifetime, struct bytes *name, uint64_t *sequence)
 {
+    const uint32_t created = (parent->s.cversion + (uint32_t)model_children(model, parent->s.id) + 1) / 2;
+    const bool counts_all = model->version >= 13 && model->session != 0 && model->sessions[model->session].ids != 0;
     if (!lifetime->sequential) {
+        *sequence =
+            parent->s.sequence + (counts_all && parent->s.sequence > created && parent->s.sequence <= LIMIT_SEQUENCE);
         *name = model_copy(model, last);
         return ERR_OK;
     }
-    const uint32_t changes = parent->s.cversion + (uint32_t)model_children(model, parent->s.id) + 1;
-    const bool counts_all = model->version >= 13 && model->session != 0 && model->sessions[model->session].ids != 0;
-    *sequence = counts_all && changes / 2 > parent->s.sequence ? changes / 2 : parent->s.sequence;
+    *sequence = counts_all && created > parent->s.sequence ? created : parent->s.sequence;
     for (; *sequence <= LIMIT_SEQUENCE; ++*sequence) {
         char text[LIMIT_NAME_BYTES + 1];
         int at = (int)lifetime->sequence_at;
@@ -53,7 +55,7 @@ static void arrive(struct model *model, struct model_node *node, struct model_no
     node->s.parent = parent->s.id;
     node->arrival = ++model->tree.arrivals;
     parent->had_children = true;
-    if (lifetime != NULL && lifetime->sequential)
+    if (lifetime != NULL)
         parent->s.sequence = sequence;
     model_children_changed(model, parent->s.id);
 }

@@ -68,10 +68,12 @@ static void versions_wrap_but_numbers_never_go_back(void **arg)
     assert_int_equal(story_apply(story, (struct request){.kind = OP_RESTORE, .restore = old}), ERR_OK);
     assert_string_equal(next_name(story, CLIENT), "2147483647");
     assert_string_equal(next_name(story, CLIENT), "2147483648");
+    assert_int_equal(client_make(story, "q/plain", NULL), ERR_OK);
+    assert_string_equal(next_name(story, CLIENT), "2147483650");
     assert_int_equal(story_write(story, "q", "text"), ERR_OK);
     assert_int_equal(client_set_acl(story, "q", acl_of("r world:anyone"), 0), ERR_OK);
     const struct node_stat stat = story_stat(story, "q");
-    assert_true(stat.version == 0 && stat.aversion == 0 && stat.cversion == 0);
+    assert_true(stat.version == 0 && stat.aversion == 0 && stat.cversion == 2);
 }
 
 static void only_a_client_gets_a_long_timeout(void **arg)

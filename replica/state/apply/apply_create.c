@@ -23,13 +23,27 @@ static struct bytes place_name(const struct place *place)
     return (struct bytes){place->name, place->name_len};
 }
 
-/* ZooKeeper numbers a sequential name by the count of all children that were ever created. cversion counts creations
- * and deletions, so the count follows from it. The root of an imported tree is one short, as ZooKeeper's own is. */
-static uint64_t first_number(const struct apply *apply, const struct directory *parent)
+/* ZooKeeper numbers a sequential name by the count of all children that were ever created. */
+static bool counts_all_children(const struct apply *apply)
 {
-    if (apply->client == NULL || apply->state->version < STATE_VERSION_CLIENT_SEQUENCE)
-        return parent->attr.sequence;
-    return number_max(parent->attr.sequence, (uint32_t)(parent->attr.cversion + parent->children + 1) / 2);
+    return apply->client != NULL && apply->state->version >= STATE_VERSION_CLIENT_SEQUENCE;
+}
+
+/* cversion counts creations and deletions. The root of an imported tree is one short, as ZooKeeper's own is. */
+static uint32_t children_created(const struct directory *parent)
+{
+    return (parent->attr.cversion + parent->children + 1) / 2;
+}
+
+/* The counter can be ahead of children_created, for example after an import that left out ephemerals. A client's plain
+ * child must then advance the counter itself. */
+static void count_plain_child(const struct apply *apply, struct place *place)
+{
+    const struct directory *parent = node_directory(place->parent);
+    if (place->sequential || !counts_all_children(apply) || parent->attr.sequence <= children_created(parent))
+        return;
+    place->sequential = true;
+    place->sequence = number_min(parent->attr.sequence, LIMIT_SEQUENCE) + 1;
 }
 
 /* The next number whose name is free: a name that someone made by hand would else block the counter for good. Each
@@ -37,7 +51,8 @@ static uint64_t first_number(const struct apply *apply, const struct directory *
 static int find_number(const struct apply *apply, struct bytes last, size_t at, struct place *place)
 {
     place->sequential = true;
-    place->sequence = first_number(apply, node_directory(place->parent));
+    const struct directory *parent = node_directory(place->parent);
+    place->sequence = number_max(parent->attr.sequence, counts_all_children(apply) ? children_created(parent) : 0);
     do {
         if (!number_name(place, last, at))
             return ERR_SEQUENCE_END;
@@ -175,6 +190,7 @@ int apply_create_as(struct apply *apply, const struct op_create *op, enum node_k
     tree_add(apply->state, node);
     lifetime_index(apply->state, node);
     apply_lifetime(apply, node, &op->lifetime);
+    count_plain_child(apply, &place);
     apply_take_place(apply, node, &place);
     const struct inheritance inheritance =
         inheritance_of(apply, inherit_find_backup(apply, place.parent, op->backup_id));
