@@ -7,10 +7,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/pactctl/archive/import_check.h"
 #include "fs/pactctl/archive/import_tar.h"
 #include "fs/pactctl/archive/import_trial.h"
-#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/zookeeper/zk_files.h"
 #include "fs/pactctl/zookeeper/zk_live.h"
 #include "fs/pactctl/zookeeper/zk_restore.h"
@@ -23,14 +24,14 @@ enum {
 
 struct import {
     struct tool *tool;
-    const char *source, *auth_file;
+    const char *source, *log_directory, *auth_file;
     const char *below; /* The destination: "" or "/a/b". */
     char auth[1024];
     bool is_live, replace, only_look;
     struct zk_tree tree;
     struct zk_files files;
-    uint64_t znodes, left_out; /* How many source znodes are imported, and how many ephemerals are skipped. */
-    uint64_t sent, deleted;    /* These count the last pass only. */
+    struct import_check check;
+    uint64_t sent, deleted; /* These count the last pass only. */
 };
 
 /* The requests of one transaction. */
@@ -70,47 +71,16 @@ static int read_source(struct import *import)
     char text[TEXT_BYTES] = "";
     const char *auth = import->auth_file == NULL ? NULL : import->auth;
     const bool read = import->is_live ? zk_live_read(import->source, auth, &import->tree, text, sizeof text)
-                                      : zk_files_read(import->source, &import->files, &import->tree, text, sizeof text);
+                                      : zk_files_read_split(import->source, import->log_directory, &import->files,
+                                                            &import->tree, text, sizeof text);
+    if (read && import->files.warning != NULL) {
+        fail("warning: %s: %s", import->source, import->files.warning);
+        import->check.warnings++;
+    }
     return read ? EXIT_DONE : fail("%s", text);
 }
 
 /* --- requests --- */
-
-/* Builds the request that restores a znode. Returns NULL, and the caller frees the path and the request. Otherwise
- * returns why pactfs cannot store the znode. */
-static const char *restore_at(const struct import *import, const struct zk_znode *znode, bool replace, char **path,
-                              struct request *request)
-{
-    *path = mem_format("%s%s", import->below, znode->path);
-    const size_t len = strlen(*path);
-    const struct where at = {ROOT_ID, {*path + (len > 0), len - (len > 0)}};
-    const char *wrong = zk_restore(znode, at, replace || len == 0, request);
-    if (wrong != NULL)
-        free(*path);
-    return wrong;
-}
-
-/* Checks that every znode can be stored, before any is created. */
-static int check_all(struct import *import)
-{
-    struct zk_znode *znode = NULL;
-    import->znodes = import->left_out = 0;
-    while ((znode = zk_tree_next(&import->tree, znode)) != NULL) {
-        struct request request;
-        char *path;
-        if (znode->fate == ZK_GONE || zk_is_left_out(znode)) {
-            import->left_out += znode->fate != ZK_GONE && zk_znode_is_ephemeral(znode);
-            continue;
-        }
-        const char *wrong = restore_at(import, znode, false, &path, &request);
-        if (wrong != NULL)
-            return fail_at(import, znode, wrong);
-        zk_restore_free(&request);
-        free(path);
-        import->znodes++;
-    }
-    return EXIT_DONE;
-}
 
 static void batch_clear(struct batch *batch)
 {
@@ -131,7 +101,8 @@ static int batch_send(struct import *import, struct batch *batch)
     int code = EXIT_DONE;
     if (result.code != ERR_OK) {
         const char *path = batch->paths[result.failed < batch->count ? result.failed : 0];
-        code = fail("%s: %s; %" PRIu64 " znodes were made before", path, error_text(result.code), import->sent);
+        code = fail("%s: %s; %" PRIu64 " znodes were imported before this error", path, error_text(result.code),
+                    import->sent);
     }
     import->sent += batch->count;
     batch_clear(batch);
@@ -142,7 +113,7 @@ static int batch_add(struct import *import, struct batch *batch, const struct zk
 {
     struct request request;
     char *path;
-    const char *wrong = restore_at(import, znode, replace, &path, &request);
+    const char *wrong = zk_restore_below(znode, import->below, replace, &path, &request);
     if (wrong != NULL)
         return fail_at(import, znode, wrong);
     const struct op_create *create = &request.restore.create;
@@ -196,7 +167,8 @@ static int send_deletions(struct import *import)
     struct zk_znode *znode = zk_first_leaf(zk_tree_next(&import->tree, NULL)), *next;
     for (; znode->parent != NULL && code == EXIT_DONE; znode = next) {
         next = znode->next != NULL ? zk_first_leaf(znode->next) : znode->parent;
-        if (znode->fate == ZK_GONE || (znode->fate == ZK_CHANGED && zk_znode_is_ephemeral(znode)))
+        const bool is_own = !zk_znode_is_ephemeral(znode) && zk_is_left_out(znode); /* below /zookeeper */
+        if (!is_own && (znode->fate == ZK_GONE || (znode->fate == ZK_CHANGED && zk_znode_is_ephemeral(znode))))
             code = delete_one(import, znode);
         if (znode->fate == ZK_GONE)
             zk_tree_remove(&import->tree, znode);
@@ -228,7 +200,7 @@ static int import_follow(struct import *import)
         if (code == EXIT_DONE)
             code = check_elsewhere(import);
         if (code == EXIT_DONE)
-            code = check_all(import);
+            code = import_check_tree(&import->check, &import->tree);
         import->deleted = 0;
         if (code == EXIT_DONE)
             code = send_deletions(import);
@@ -236,14 +208,16 @@ static int import_follow(struct import *import)
             code = send_changes(import, false);
         if (code != EXIT_DONE || import->sent + import->deleted == 0)
             return code;
-        fprintf(stderr, "pactctl: %" PRIu64 " znodes have changed meanwhile, %" PRIu64 " have gone; looking again\n",
+        fprintf(stderr,
+                "pactctl: %" PRIu64 " znodes were changed and %" PRIu64
+                " deleted meanwhile; reading the source again\n",
                 import->sent, import->deleted);
     }
 }
 
 /* --- the command --- */
 
-/* Plays the requests of the first pass in the trial. check_all has verified that each of them can be built. */
+/* Plays the requests of the first pass in the trial. import_check_tree has verified that each of them can be built. */
 static int play_znodes(void *arg, struct trial *trial)
 {
     const struct import *import = arg;
@@ -253,7 +227,7 @@ static int play_znodes(void *arg, struct trial *trial)
         struct request request;
         char *path;
         if (znode->fate == ZK_GONE || zk_is_left_out(znode) ||
-            restore_at(import, znode, import->replace, &path, &request) != NULL)
+            zk_restore_below(znode, import->below, import->replace, &path, &request) != NULL)
             continue;
         code = trial_take(trial, *path != '\0' ? path : "/", &request);
         zk_restore_free(&request);
@@ -279,8 +253,8 @@ static int check_place(struct import *import)
     struct import_copy copy = {0};
     int code = trial_look(import->tool, &plan, has_top_name);
     if (code == EXIT_DONE && plan.names.count > 0 && !import->replace)
-        code = fail("%s/%s: it is here already; -f replaces what ZooKeeper's clients or an import made", import->below,
-                    *plan.names.list);
+        code = fail("%s/%s: it is here already; -f replaces znodes that a ZooKeeper client or an import created",
+                    import->below, *plan.names.list);
     if (code == EXIT_DONE)
         code = trial_run(import->tool, &plan, &copy);
     copy_free(&copy);
@@ -301,41 +275,57 @@ static void warn_of_epoch(const struct import *import)
     client_unlock(import->tool->client);
     if (epoch < epoch_needed(import))
         fprintf(stderr,
-                "pactctl: the old ensemble is in epoch %" PRIu64 ", this one in %" PRIu64
-                ": programs that compare zxids need one founded with pactd --first-epoch %" PRIu64 "\n",
+                "pactctl: the old ensemble is in epoch %" PRIu64 " and this one in epoch %" PRIu64
+                "; programs that compare zxids need an ensemble that was founded with pactd --first-epoch %" PRIu64
+                "\n",
                 epoch_needed(import) - 1, epoch, epoch_needed(import));
 }
 
 static void print_summary(const struct import *import)
 {
-    if (import->tool->json)
-        json_print(json_pack("{s:I,s:I,s:I,s:I}", "znodes", (json_int_t)import->znodes, "ephemerals_left_out",
-                             (json_int_t)import->left_out, "zxid", (json_int_t)import->tree.zxid, "first_epoch",
-                             (json_int_t)epoch_needed(import)));
-    else
+    const struct import_check *check = &import->check;
+    if (!import->tool->json) {
         printf("%" PRIu64 " znodes, %" PRIu64 " ephemerals left out, last transaction 0x%" PRIx64
                "; a new ensemble: pactd --first-epoch %" PRIu64 "\n",
-               import->znodes, import->left_out, (uint64_t)import->tree.zxid, epoch_needed(import));
+               check->znodes, check->left_out, (uint64_t)import->tree.zxid, epoch_needed(import));
+        return;
+    }
+    json_t *object = json_pack("{s:I,s:I,s:I,s:I}", "znodes", (json_int_t)check->znodes, "ephemerals_left_out",
+                               (json_int_t)check->left_out, "zxid", (json_int_t)import->tree.zxid, "first_epoch",
+                               (json_int_t)epoch_needed(import));
+    if (check->errors + check->warnings > 0) {
+        json_object_set_new(object, "errors", json_integer((json_int_t)check->errors));
+        json_object_set_new(object, "warnings", json_integer((json_int_t)check->warnings));
+    }
+    json_print(object);
+}
+
+static int import_send(struct import *import)
+{
+    int code = connect_without_tree(import->tool, FOR_WRITES, NULL);
+    if (code == EXIT_DONE)
+        code = check_place(import);
+    if (code != EXIT_DONE)
+        return code;
+    warn_of_epoch(import);
+    code = send_changes(import, true);
+    return code == EXIT_DONE && import->is_live ? import_follow(import) : code;
 }
 
 static int import_run(struct import *import)
 {
+    import->check = (struct import_check){.tool = import->tool, .below = import->below, .lists_all = import->only_look};
     int code = read_auth(import);
     if (code == EXIT_DONE)
         code = read_source(import);
-    if (code == EXIT_DONE)
-        code = check_all(import);
-    if (code == EXIT_DONE && !import->only_look)
-        code = connect_without_tree(import->tool, FOR_WRITES, NULL);
-    if (code == EXIT_DONE && !import->only_look)
-        code = check_place(import);
-    if (code == EXIT_DONE && !import->only_look) {
-        warn_of_epoch(import);
-        code = send_changes(import, true);
-    }
-    if (code == EXIT_DONE && !import->only_look && import->is_live)
-        code = import_follow(import);
-    if (code == EXIT_DONE)
+    if (code != EXIT_DONE)
+        return code;
+    code = import_check_tree(&import->check, &import->tree);
+    if (code != EXIT_DONE)
+        fail("%" PRIu64 " of the znodes cannot be imported; nothing was changed", import->check.errors);
+    else if (!import->only_look)
+        code = import_send(import);
+    if (code == EXIT_DONE || import->only_look)
         print_summary(import);
     return code;
 }
@@ -358,23 +348,29 @@ static const char *without_end(char *path)
 int command_import(struct tool *tool, int count, char **words)
 {
     struct import import = {.tool = tool, .below = ""};
-    for (int c; (c = getopt(count, words, "+fna:")) != -1;) {
+    for (int c; (c = getopt(count, words, "+fnl:a:")) != -1;) {
         if (c == '?')
             return usage("bad option or missing value: %s", words[optind - 1]);
         import.replace |= c == 'f';
         import.only_look |= c == 'n';
+        if (c == 'l')
+            import.log_directory = optarg;
         if (c == 'a')
             import.auth_file = optarg;
     }
     if (optind == count || count - optind > 2)
-        return usage("import takes an archive, or a ZooKeeper's directory version-2 or its HOST:PORT; and a path");
+        return usage(
+            "import takes SOURCE [PATH]; SOURCE is a tar archive, or a ZooKeeper's data directory or HOST:PORT");
     import.source = words[optind];
     import.is_live = is_server(import.source);
     if (optind + 1 < count)
         import.below = without_end(words[optind + 1]);
     if (import.below[0] != '\0' && (import.below[0] != '/' || check_path(import.below) != EXIT_DONE))
         return usage("%s is no absolute path", import.below);
-    if (import.auth_file == NULL && import_is_tar(import.source))
+    const bool is_tar = import.auth_file == NULL && import_is_tar(import.source);
+    if (import.log_directory != NULL && (is_tar || import.is_live))
+        return usage("-l needs a ZooKeeper's data directory or snapshot as SOURCE");
+    if (is_tar)
         return import_tar(tool, &(struct tar_import){import.source, import.below, import.replace, import.only_look});
     const int code = import_run(&import);
     zk_tree_free(&import.tree);

@@ -10,16 +10,31 @@
 
 #include "proto/base/memory.h"
 
-/* A file of the directory: "snapshot.ZXID", perhaps with ".gz" or ".snappy", or "log.ZXID". */
+/* A file "snapshot.ZXID", perhaps with ".gz" or ".snappy", or "log.ZXID". */
 struct entry {
-    uint64_t zxid;
-    char name[NAME_MAX + 1];
+    int64_t zxid;
+    char *path;
 };
 
 struct entries {
-    struct entry *list;
-    size_t count;
+    struct entry *list; /* oldest first */
+    size_t count, capacity;
 };
+
+struct reading {
+    const char *path;
+    struct entries snapshots, logs;
+    struct zk_files *files;
+    struct zk_tree *tree;
+    char *text; /* Receives the error message. */
+    size_t text_len;
+};
+
+static bool reading_fail(const struct reading *reading, const char *path, const char *wrong)
+{
+    snprintf(reading->text, reading->text_len, "%s: %s", path, wrong);
+    return false;
+}
 
 /* --- names --- */
 
@@ -29,51 +44,56 @@ static int compare_entries(const void *left, const void *right)
     return (a->zxid > b->zxid) - (a->zxid < b->zxid);
 }
 
-static bool name_read(const char *name, const char *prefix, uint64_t *zxid)
+static bool name_read(const char *name, const char *prefix, int64_t *zxid)
 {
     const size_t len = strlen(prefix);
     char *end;
     if (strncmp(name, prefix, len) != 0 || name[len] == '\0')
         return false;
-    *zxid = strtoull(name + len, &end, 16);
-    return *end == '\0' || strcmp(end, ".gz") == 0 || strcmp(end, ".snappy") == 0;
+    *zxid = (int64_t)strtoull(name + len, &end, 16);
+    return *zxid >= 0 && (*end == '\0' || strcmp(end, ".gz") == 0 || strcmp(end, ".snappy") == 0);
 }
 
-static void entries_add(struct entries *entries, const char *name, uint64_t zxid)
+static void entries_add(struct entries *entries, char *path, int64_t zxid)
 {
-    entries->list = mem_grow(entries->list, (entries->count + 1) * sizeof *entries->list);
-    struct entry *entry = &entries->list[entries->count++];
-    entry->zxid = zxid;
-    snprintf(entry->name, sizeof entry->name, "%s", name);
+    entries->list = mem_reserve(entries->list, &entries->capacity, entries->count + 1, sizeof *entries->list);
+    entries->list[entries->count++] = (struct entry){zxid, path};
 }
 
-/* Collects the files whose names begin with the prefix, oldest first. */
-static void entries_read(DIR *directory, const char *prefix, struct entries *entries)
+static void entries_free(struct entries *entries)
 {
-    uint64_t zxid;
-    rewinddir(directory);
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+    for (size_t i = 0; i < entries->count; i++)
+        free(entries->list[i].path);
+    free(entries->list);
+}
+
+static bool is_directory(const char *path)
+{
+    struct stat stat_of;
+    return stat(path, &stat_of) == 0 && S_ISDIR(stat_of.st_mode);
+}
+
+/* Collects the files whose names begin with the prefix. If the directory has a "version-2", they are taken from there.
+ */
+static bool entries_read(const struct reading *reading, const char *path, const char *prefix, struct entries *entries)
+{
+    char *inner = mem_format("%s/version-2", path);
+    int64_t zxid;
+    path = is_directory(inner) ? inner : path;
+    DIR *directory = opendir(path);
+    const bool good = directory != NULL || reading_fail(reading, path, strerror(errno));
+    for (const struct dirent *entry; directory != NULL && (entry = readdir(directory)) != NULL;)
         if (name_read(entry->d_name, prefix, &zxid))
-            entries_add(entries, entry->d_name, zxid);
+            entries_add(entries, mem_format("%s/%s", path, entry->d_name), zxid);
+    if (directory != NULL)
+        closedir(directory);
     if (entries->count > 0)
         qsort(entries->list, entries->count, sizeof *entries->list, compare_entries);
+    free(inner);
+    return good;
 }
 
 /* --- reading --- */
-
-struct reading {
-    const char *path;
-    struct zk_files *files;
-    struct zk_tree *tree;
-    char *text; /* Receives the error message. */
-    size_t text_len;
-};
-
-static bool reading_fail(const struct reading *reading, const char *name, const char *wrong)
-{
-    snprintf(reading->text, reading->text_len, "%s%s%s: %s", reading->path, name[0] != '\0' ? "/" : "", name, wrong);
-    return false;
-}
 
 void zk_files_free(struct zk_files *files)
 {
@@ -84,95 +104,132 @@ void zk_files_free(struct zk_files *files)
 }
 
 /* Reads a file and passes it to `take`. The content stays in memory, because the tree points into it. */
-static bool file_take(const struct reading *reading, const char *name,
+static bool file_take(const struct reading *reading, const char *path,
                       const char *(*take)(const struct zk_file *file, struct zk_tree *tree))
 {
-    char path[PATH_MAX];
     struct zk_files *files = reading->files;
     struct zk_file file;
-    const int len = snprintf(path, sizeof path, "%s%s%s", reading->path, name[0] != '\0' ? "/" : "", name);
-    if (len < 0 || (size_t)len >= sizeof path)
-        return reading_fail(reading, name, strerror(ENAMETOOLONG));
     const char *wrong = zk_file_read(path, &file);
     if (wrong != NULL)
-        return reading_fail(reading, name, wrong);
+        return reading_fail(reading, path, wrong);
     files->list = mem_grow(files->list, (files->count + 1) * sizeof *files->list);
     files->list[files->count++] = file;
     wrong = take(&file, reading->tree);
-    return wrong == NULL || reading_fail(reading, name, wrong);
+    return wrong == NULL || reading_fail(reading, path, wrong);
 }
 
 /* Loads the newest complete snapshot. The server may have stopped while it was writing the last one. */
-static bool snapshots_take(const struct reading *reading, const struct entries *snapshots)
+static bool snapshots_take(const struct reading *reading)
 {
-    if (snapshots->count == 0)
-        return reading_fail(reading, "", "no snapshot.* in this directory; it is called version-2");
-    for (size_t i = snapshots->count; i-- > 0;) {
-        zk_tree_free(reading->tree);
-        zk_files_free(reading->files);
-        if (file_take(reading, snapshots->list[i].name, zk_snapshot_read)) {
-            reading->tree->zxid = (int64_t)snapshots->list[i].zxid;
+    struct zk_tree *tree = reading->tree;
+    for (size_t i = reading->snapshots.count; i-- > 0;) {
+        if (file_take(reading, reading->snapshots.list[i].path, zk_snapshot_read)) {
+            tree->zxid = reading->snapshots.list[i].zxid;
+            if (tree->fuzzy_until < tree->zxid) /* A server writes 0 if it does not know. */
+                tree->fuzzy_until = INT64_MAX;
             return true;
         }
+        zk_tree_free(tree);
+        zk_files_free(reading->files);
     }
     return false;
 }
 
+/* Begins with the tree of a new ZooKeeper, if the logs begin with the first transaction of an epoch. A server before
+ * 3.5.3 writes no snapshot until it has many transactions. */
+static bool begin_without_snapshot(const struct reading *reading)
+{
+    static const char *const paths[] = {"", "/zookeeper", "/zookeeper/quota", "/zookeeper/config"};
+    const struct entries *logs = &reading->logs;
+    if (logs->count == 0 || (uint32_t)logs->list[0].zxid > 1) {
+        if (reading->snapshots.count == 0)
+            reading_fail(reading, reading->path,
+                         logs->count == 0 ? "no snapshot.* and no log.* in this directory or in its version-2"
+                                          : "no snapshot.* in this directory, and the first logs are missing");
+        return false;
+    }
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+        zk_tree_add(reading->tree, (struct jute_bytes){paths[i], (int32_t)strlen(paths[i])})->acl = zk_open_acl();
+    if (logs->list[0].zxid >> 32 > 1)
+        reading->files->warning = "there is no snapshot, so anything before the epoch of the first log is missing";
+    return true;
+}
+
+static bool fail_at_gap(const struct reading *reading, const char *path)
+{
+    char wrong[160];
+    const struct zk_tree *tree = reading->tree;
+    if (tree->after_gap - 1 == tree->zxid || (uint32_t)tree->after_gap <= 1)
+        snprintf(wrong, sizeof wrong, "the logs have a gap: transaction 0x%" PRIx64 " depends on one that is missing",
+                 (uint64_t)tree->after_gap);
+    else
+        snprintf(wrong, sizeof wrong,
+                 "the logs have a gap: the transactions between 0x%" PRIx64 " and 0x%" PRIx64 " are missing",
+                 (uint64_t)tree->zxid, (uint64_t)tree->after_gap);
+    return reading_fail(reading, path, wrong);
+}
+
 /* Replays the logs after the snapshot. The first log to read is the last one that begins at or before the snapshot's
  * zxid + 1. */
-static bool logs_take(const struct reading *reading, const struct entries *logs)
+static bool logs_take(const struct reading *reading)
 {
-    const uint64_t zxid = (uint64_t)reading->tree->zxid;
-    size_t first = logs->count;
-    while (first > 0 && logs->list[first - 1].zxid > zxid + 1)
-        first--;
-    if (logs->count == 0)
-        return reading_fail(reading, "",
-                            "no log.* in this directory: if zoo.cfg has a dataLogDir, copy them from there");
-    if (first == 0 && logs->list[0].zxid >> 32 == zxid >> 32)
-        return reading_fail(reading, logs->list[0].name, "the log before it is missing");
-    for (size_t i = first > 0 ? first - 1 : 0; i < logs->count; i++)
-        if (!file_take(reading, logs->list[i].name, zk_log_read))
-            return false;
+    const struct entries *logs = &reading->logs, *snapshots = &reading->snapshots;
+    const struct zk_tree *tree = reading->tree;
+    size_t first = 0;
+    while (first + 1 < logs->count && logs->list[first + 1].zxid - 1 <= tree->zxid)
+        first++;
+    for (size_t i = first; i < logs->count; i++)
+        if (!file_take(reading, logs->list[i].path, zk_log_read))
+            return tree->after_gap != 0 && fail_at_gap(reading, logs->list[i].path);
+    if ((tree->fuzzy_until != INT64_MAX && tree->zxid < tree->fuzzy_until) ||
+        (snapshots->count > 0 && tree->zxid < snapshots->list[snapshots->count - 1].zxid))
+        reading->files->warning = "a snapshot is newer than the end of the logs, so the last changes may be missing";
     return true;
 }
 
-static bool directory_take(const struct reading *reading, DIR *directory)
+/* Without `log_path`, a directory without logs is refused, because the snapshot alone may be hours old. */
+static bool directory_take(struct reading *reading, const char *log_path)
 {
-    struct entries snapshots = {0}, logs = {0};
-    entries_read(directory, "snapshot.", &snapshots);
-    entries_read(directory, "log.", &logs);
-    const bool good = snapshots_take(reading, &snapshots) && logs_take(reading, &logs);
-    free(snapshots.list);
-    free(logs.list);
-    return good;
+    if (!entries_read(reading, reading->path, "snapshot.", &reading->snapshots) ||
+        !entries_read(reading, log_path != NULL ? log_path : reading->path, "log.", &reading->logs) ||
+        !(snapshots_take(reading) || begin_without_snapshot(reading)))
+        return false;
+    if (reading->logs.count == 0 && log_path == NULL)
+        return reading_fail(reading, reading->path,
+                            "no log.* in this directory; name the dataLogDir of zoo.cfg with -l, or name a snapshot "
+                            "to import it without logs");
+    if (reading->logs.count == 0)
+        reading->files->warning = "the directory of the logs has no log, so only the snapshot is imported";
+    return logs_take(reading);
 }
 
-static bool snapshot_take(const struct reading *reading)
+static bool snapshot_take(struct reading *reading, const char *log_path)
 {
     const char *slash = strrchr(reading->path, '/'), *name = slash == NULL ? reading->path : slash + 1;
-    uint64_t zxid;
+    int64_t zxid;
     if (!name_read(name, "snapshot.", &zxid))
-        return reading_fail(reading, "",
-                            "no tar archive, directory version-2 or snapshot.* (pactd --restore takes backups)");
-    if (!file_take(reading, "", zk_snapshot_read))
-        return false;
-    reading->tree->zxid = (int64_t)zxid;
-    return true;
+        return reading_fail(reading, reading->path,
+                            "this is no tar archive, ZooKeeper directory or snapshot.*; to restore a backup, use "
+                            "pactd --restore");
+    entries_add(&reading->snapshots, mem_text(reading->path), zxid);
+    return snapshots_take(reading) &&
+           (log_path == NULL || (entries_read(reading, log_path, "log.", &reading->logs) && logs_take(reading)));
+}
+
+bool zk_files_read_split(const char *path, const char *log_path, struct zk_files *files, struct zk_tree *tree,
+                         char *text, size_t text_len)
+{
+    struct reading reading = {.path = path, .files = files, .tree = tree, .text = text, .text_len = text_len};
+    struct stat stat_of;
+    if (stat(path, &stat_of) != 0)
+        return reading_fail(&reading, path, strerror(errno));
+    const bool good = S_ISDIR(stat_of.st_mode) ? directory_take(&reading, log_path) : snapshot_take(&reading, log_path);
+    entries_free(&reading.snapshots);
+    entries_free(&reading.logs);
+    return good;
 }
 
 bool zk_files_read(const char *path, struct zk_files *files, struct zk_tree *tree, char *text, size_t text_len)
 {
-    const struct reading reading = {path, files, tree, text, text_len};
-    struct stat stat_of;
-    if (stat(path, &stat_of) != 0)
-        return reading_fail(&reading, "", strerror(errno));
-    if (!S_ISDIR(stat_of.st_mode))
-        return snapshot_take(&reading);
-    DIR *directory = opendir(path);
-    if (directory == NULL)
-        return reading_fail(&reading, "", strerror(errno));
-    const bool good = directory_take(&reading, directory);
-    closedir(directory);
-    return good;
+    return zk_files_read_split(path, NULL, files, tree, text, text_len);
 }

@@ -5,10 +5,11 @@
 #include <string.h>
 
 #include "fs/pactctl/zookeeper/zk_connection.h"
+#include "fs/pactctl/zookeeper/zk_restore.h"
 #include "proto/base/memory.h"
 
-/* New znodes are asked for while fewer requests than this are under way; each answer may lead to two more. */
-enum { WINDOW = 128, UNDER_WAY = 3 * WINDOW };
+/* The next znode is requested only while fewer than WINDOW requests are in flight. Each answer may cause two more. */
+enum { WINDOW = 128, IN_FLIGHT = 3 * WINDOW };
 
 struct question {
     int32_t op;
@@ -20,7 +21,7 @@ struct pass {
     struct zk_tree *tree;
     struct zk_znode **found; /* The queue of znodes to visit. */
     size_t found_count, found_capacity, looked_at;
-    struct question questions[UNDER_WAY]; /* A ring of the requests in flight. */
+    struct question questions[IN_FLIGHT]; /* A ring of the requests in flight. */
     size_t first, count;
     char *text; /* Receives the error message. */
     size_t text_len;
@@ -36,7 +37,7 @@ static bool question_ask(struct pass *pass, int32_t op, struct zk_znode *znode)
 {
     const struct jute_bytes path = {znode->path_len == 0 ? "/" : znode->path,
                                     znode->path_len == 0 ? 1 : (int32_t)znode->path_len};
-    pass->questions[(pass->first + pass->count++) % UNDER_WAY] = (struct question){op, znode};
+    pass->questions[(pass->first + pass->count++) % IN_FLIGHT] = (struct question){op, znode};
     return zk_connection_ask(pass->connection, op, path) || pass_fail(pass, znode, "the connection is lost");
 }
 
@@ -51,7 +52,7 @@ static void znode_queue(struct pass *pass, struct zk_znode *znode)
 /* Copies the stat into the znode. Returns whether the znode has changed. */
 static bool take_stat(struct zk_tree *tree, struct zk_znode *znode, const struct zk_stat *stat)
 {
-    const int32_t creations = (int32_t)(((int64_t)stat->cversion + stat->children) / 2);
+    const uint32_t creations = ((uint32_t)stat->cversion + (uint32_t)stat->children) / 2; /* cversion wraps around. */
     const bool same = znode->czxid == stat->czxid && znode->mzxid == stat->mzxid && znode->aversion == stat->aversion &&
                       znode->version == stat->version && znode->creations == creations;
     znode->czxid = stat->czxid;
@@ -69,20 +70,19 @@ static bool take_stat(struct zk_tree *tree, struct zk_znode *znode, const struct
 
 static bool find_children(struct pass *pass, struct zk_znode *znode, struct jute_list names)
 {
-    char path[LIMIT_PATH_BYTES * 4];
     for (struct jute_bytes name; jute_next_text(&names, &name);) {
-        if (znode->path_len == 0 && name.len == 9 && memcmp(name.at, "zookeeper", 9) == 0)
-            continue; /* /zookeeper holds the server's own data. */
         if (name.len <= 0 || memchr(name.at, '\0', (size_t)name.len) != NULL)
-            return pass_fail(pass, znode, "it has a child without a name");
-        const int len = snprintf(path, sizeof path, "%s/%.*s", znode->path, name.len, (const char *)name.at);
-        if (len < 0 || (size_t)len >= sizeof path)
-            return pass_fail(pass, znode, "it has a child whose path is too long");
-        struct zk_znode *child = zk_tree_find(pass->tree, (struct jute_bytes){path, len});
+            return pass_fail(pass, znode, "the server lists a child with an invalid name");
+        char *text = mem_format("%s/%.*s", znode->path, name.len, (const char *)name.at);
+        const struct jute_bytes path = {text, (int32_t)strlen(text)};
+        struct zk_znode *child = zk_tree_find(pass->tree, path);
         if (child == NULL)
-            child = zk_tree_add(pass->tree, (struct jute_bytes){path, len});
+            child = zk_tree_add(pass->tree, path);
+        free(text);
         if (child == NULL)
-            return pass_fail(pass, znode, "it has a child without a name");
+            return pass_fail(pass, znode, "the server lists a child with an invalid name");
+        if ((size_t)path.len > 2 * (size_t)LIMIT_PATH_BYTES)
+            continue; /* The import refuses such a path, and a request for it might not fit the buffer. */
         znode_queue(pass, child);
     }
     return true;
@@ -96,7 +96,7 @@ static bool take_children(struct pass *pass, struct zk_znode *znode, const struc
     if (znode->owner != 0)
         return true; /* Ephemerals are not imported. */
     return find_children(pass, znode, reply->texts) &&
-           ((!is_new && !changed) ||
+           ((!is_new && !changed) || zk_is_left_out(znode) ||
             (question_ask(pass, ZK_OP_GET_DATA, znode) && question_ask(pass, ZK_OP_GET_ACL, znode)));
 }
 
@@ -114,7 +114,8 @@ static bool is_hidden(struct jute_list acls)
 
 static bool answer_take(struct pass *pass, const struct question *question, const struct zk_reply *reply)
 {
-    static const char hidden[] = "its ACL list is hidden; name a user with -a who may see it, such as super";
+    static const char hidden[] =
+        "the server hides the ACL; use -a with a user that has the admin permission, such as super";
     struct zk_znode *znode = question->znode;
     switch (question->op) {
     case ZK_OP_GET_CHILDREN2:
@@ -125,7 +126,7 @@ static bool answer_take(struct pass *pass, const struct question *question, cons
         return true;
     default:
         if (is_hidden(reply->acl))
-            return pass_fail(pass, znode, hidden);
+            znode->refusal = hidden;
         zk_znode_set_acl(znode, &reply->acl);
         return true;
     }
@@ -137,12 +138,15 @@ static bool answer_hear(struct pass *pass)
     const struct question question = pass->questions[pass->first];
     struct zk_reply reply;
     int32_t error;
-    pass->first = (pass->first + 1) % UNDER_WAY;
+    pass->first = (pass->first + 1) % IN_FLIGHT;
     pass->count--;
     if (!zk_connection_hear(pass->connection, question.op, &reply, &error))
         return pass_fail(pass, question.znode, "the connection is lost");
-    if (error == ZK_NOAUTH)
-        return pass_fail(pass, question.znode, "it may not be read; name a user with -a who may, such as super");
+    if (error == ZK_NOAUTH) {
+        question.znode->refusal = "the znode may not be read; use -a with a user that may read it, such as super";
+        question.znode->fate = ZK_CHANGED;
+        return true;
+    }
     if (error != ZK_OK && error != ZK_NONODE)
         return pass_fail(pass, question.znode, zk_error_name(error));
     if (error == ZK_OK)

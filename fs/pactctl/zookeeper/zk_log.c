@@ -16,14 +16,44 @@ struct txn {
     int32_t type;
 };
 
-/* `creations` is the parent's count from the transaction, or -1 if a server before 3.4 has left it out. */
-static void count_creation(struct zk_znode *parent, int32_t creations, int64_t zxid)
+/* --- gaps --- */
+
+/* Each transaction has the next zxid, or is the first of a later epoch. */
+static bool zxid_follows(int64_t zxid, int64_t before)
 {
-    if (creations == -1)
-        creations = parent->creations + 1;
-    if (creations > parent->creations) {
-        parent->creations = creations;
-        parent->pzxid = zxid;
+    return zxid - 1 == before || (zxid >> 32 > before >> 32 && (uint32_t)zxid <= 1);
+}
+
+/* The zxids do not show whether the end of an epoch is missing, or a whole epoch. Such a gap shows when a later
+ * transaction does not fit the tree. A transaction that the snapshot may already contain need not fit. */
+static void expect_fit(struct zk_tree *tree, const struct txn *txn, bool fits)
+{
+    if (!fits && tree->has_new_epoch && txn->zxid - 1 > tree->fuzzy_until)
+        tree->after_gap = txn->zxid;
+}
+
+/* Returns how far a counter has advanced, or a negative number if it went back. Counters wrap around. */
+static int32_t advance_of(uint32_t from, int32_t to)
+{
+    return (int32_t)((uint32_t)to - from);
+}
+
+/* Newer servers skip the version -1, so 0 may be two steps ahead. */
+static bool is_next_version(int32_t from, int32_t to)
+{
+    return advance_of((uint32_t)from, to) <= 1 || (from == -2 && to == 0);
+}
+
+/* --- transactions --- */
+
+/* `creations` is the parent's count from the transaction, or -1 if a server before 3.4 has left it out. */
+static void count_creation(struct zk_tree *tree, const struct txn *txn, struct zk_znode *parent, int32_t creations)
+{
+    const int32_t advance = creations == -1 ? 1 : advance_of(parent->creations, creations);
+    expect_fit(tree, txn, advance <= 1);
+    if (advance > 0) {
+        parent->creations += (uint32_t)advance;
+        parent->pzxid = txn->zxid;
     }
 }
 
@@ -39,11 +69,15 @@ static void play_create(struct zk_tree *tree, const struct txn *txn, struct jute
     if (txn->type == ZK_OP_CREATE_TTL)
         owner = ZK_OWNER_TTL | (jute_read_long(reader) & ZK_TTL_MAX_MS);
     struct zk_znode *parent = zk_tree_find(tree, zk_parent_path(path)), *znode = zk_tree_find(tree, path);
-    if (reader->bad || parent == NULL)
+    if (reader->bad)
         return;
-    count_creation(parent, creations, txn->zxid);
+    expect_fit(tree, txn, parent != NULL && znode == NULL);
+    if (parent == NULL)
+        return;
+    count_creation(tree, txn, parent, creations);
     if (znode != NULL) {
         znode->acl = acl;
+        znode->lacks_acl = false;
         return;
     }
     znode = zk_tree_add(tree, path);
@@ -54,13 +88,15 @@ static void play_create(struct zk_tree *tree, const struct txn *txn, struct jute
     znode->ctime_ms = znode->mtime_ms = txn->time_ms;
 }
 
-static void delete_path(struct zk_tree *tree, const struct txn *txn, struct jute_bytes path)
+/* Returns whether the znode was there. */
+static bool delete_path(struct zk_tree *tree, const struct txn *txn, struct jute_bytes path)
 {
     struct zk_znode *parent = zk_tree_find(tree, zk_parent_path(path)), *znode = zk_tree_find(tree, path);
     if (parent != NULL && txn->zxid > parent->pzxid)
         parent->pzxid = txn->zxid;
     if (znode != NULL && znode->parent != NULL)
         zk_tree_remove(tree, znode);
+    return znode != NULL;
 }
 
 static void play_set_data(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
@@ -68,6 +104,7 @@ static void play_set_data(struct zk_tree *tree, const struct txn *txn, struct ju
     const struct jute_bytes path = jute_read_bytes(reader), data = jute_read_bytes(reader);
     const int32_t version = jute_read_int(reader);
     struct zk_znode *znode = zk_tree_find(tree, path);
+    expect_fit(tree, txn, txn->type == ZK_OP_RECONFIG || (znode != NULL && is_next_version(znode->version, version)));
     if (reader->bad || znode == NULL)
         return;
     znode->data = data;
@@ -76,15 +113,17 @@ static void play_set_data(struct zk_tree *tree, const struct txn *txn, struct ju
     znode->mtime_ms = txn->time_ms;
 }
 
-static void play_set_acl(struct zk_tree *tree, struct jute_reader *reader)
+static void play_set_acl(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
 {
     const struct jute_bytes path = jute_read_bytes(reader);
     const struct jute_list acl = jute_read_acls(reader);
     const int32_t version = jute_read_int(reader);
     struct zk_znode *znode = zk_tree_find(tree, path);
+    expect_fit(tree, txn, znode != NULL && is_next_version(znode->aversion, version));
     if (reader->bad || znode == NULL)
         return;
     znode->acl = acl;
+    znode->lacks_acl = false;
     znode->aversion = version;
 }
 
@@ -124,7 +163,7 @@ static const char *play_multi(struct zk_tree *tree, const struct txn *txn, struc
         one.type = jute_read_int(reader);
         const struct jute_bytes bytes = jute_read_bytes(reader);
         struct jute_reader part = {bytes.at, bytes.len < 0 ? 0 : (size_t)bytes.len, false};
-        wrong = one.type == ZK_OP_MULTI ? "a transaction within another" : txn_play(tree, &one, &part);
+        wrong = one.type == ZK_OP_MULTI ? "a multi contains another multi" : txn_play(tree, &one, &part);
     }
     return wrong;
 }
@@ -141,14 +180,14 @@ static const char *txn_play(struct zk_tree *tree, const struct txn *txn, struct 
         break;
     case ZK_OP_DELETE:
     case TXN_DELETE_CONTAINER:
-        delete_path(tree, txn, jute_read_bytes(reader));
+        expect_fit(tree, txn, delete_path(tree, txn, jute_read_bytes(reader)));
         break;
     case ZK_OP_SET_DATA:
     case ZK_OP_RECONFIG:
         play_set_data(tree, txn, reader);
         break;
     case ZK_OP_SET_ACL:
-        play_set_acl(tree, reader);
+        play_set_acl(tree, txn, reader);
         break;
     case ZK_OP_CLOSE_SESSION:
         play_close_session(tree, txn, reader);
@@ -161,7 +200,7 @@ static const char *txn_play(struct zk_tree *tree, const struct txn *txn, struct 
     case TXN_CREATE_SESSION:
         break;
     default:
-        return "a transaction of an unknown type";
+        return "a transaction has an unknown type";
     }
     return wrong != NULL ? wrong : reader->bad ? "a transaction ends too early" : NULL;
 }
@@ -178,7 +217,12 @@ static const char *record_play(struct zk_tree *tree, struct jute_bytes record)
         return "a transaction ends too early";
     if (txn.zxid <= tree->zxid)
         return NULL; /* The snapshot already contains it. */
-    const char *wrong = txn_play(tree, &txn, &reader);
+    tree->has_new_epoch |= txn.zxid >> 32 != tree->zxid >> 32;
+    if (!zxid_follows(txn.zxid, tree->zxid))
+        tree->after_gap = txn.zxid;
+    const char *wrong = tree->after_gap == 0 ? txn_play(tree, &txn, &reader) : NULL;
+    if (tree->after_gap != 0)
+        return "the logs have a gap";
     tree->zxid = txn.zxid;
     return wrong;
 }
@@ -189,7 +233,7 @@ const char *zk_log_read(const struct zk_file *file, struct zk_tree *tree)
     if (file->len == 0)
         return NULL; /* The server stopped just after creating the file. */
     if (jute_read_int(&reader) != MAGIC)
-        return "it is no transaction log";
+        return "the file is not a transaction log";
     jute_read_int(&reader);
     jute_read_long(&reader);
     for (const char *wrong = NULL;;) {

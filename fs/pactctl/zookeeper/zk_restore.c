@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/state.h"
 
@@ -40,11 +41,8 @@ static uint32_t mode_of_acl(struct bytes acl)
 
 static struct lifetime lifetime_of(const struct zk_znode *znode)
 {
-    const uint64_t ttl_ms = (uint64_t)znode->owner & ZK_TTL_MAX_MS;
-    struct lifetime lifetime = {.container = znode->owner == ZK_OWNER_CONTAINER};
-    if (znode->owner != 0 && !lifetime.container)
-        lifetime.ttl_ms = ttl_ms < LIMIT_TTL_MS ? ttl_ms : LIMIT_TTL_MS;
-    return lifetime;
+    return (struct lifetime){.container = znode->owner == ZK_OWNER_CONTAINER,
+                             .ttl_ms = number_min(zk_znode_ttl_ms(znode), LIMIT_TTL_MS)};
 }
 
 /* Converts to nanoseconds, and clamps a time that would overflow. */
@@ -54,20 +52,25 @@ static int64_t ns_of(int64_t ms)
     return (ms > most ? most : ms < -most ? -most : ms) * NS_PER_MS;
 }
 
-/* ZooKeeper stores only the number of children created, but the cversion that it shows also counts deletions. */
-static uint32_t shown_cversion(const struct zk_znode *znode)
+/* ZooKeeper stores only the number of children created, but the cversion that it shows also counts deletions. The root
+ * counts each imported child itself, so it is given that much less. */
+static uint32_t shown_cversion(const struct zk_znode *znode, bool is_root)
 {
-    return 2 * (uint32_t)znode->creations - znode->child_count;
+    int64_t cversion = 2 * (int64_t)znode->creations;
+    for (const struct zk_znode *child = znode->children; child != NULL; child = child->next)
+        if (child->fate != ZK_GONE)
+            cversion -= is_root && !zk_is_left_out(child) ? 2 : 1;
+    return is_root && cversion < 0 ? 0 : (uint32_t)cversion;
 }
 
 const char *zk_restore(const struct zk_znode *znode, struct where path, bool replace, struct request *request)
 {
     uint8_t packed[LIMIT_ACL_BYTES];
     size_t len;
-    if (znode->creations < 0)
-        return "it has had more children than can be counted";
+    if (znode->refusal != NULL)
+        return znode->refusal;
     if (!pack_acl(znode->acl, packed, &len))
-        return "its ACL list is too long, or has an entry that is none";
+        return "the ACL is longer than 16 KiB, or has a malformed entry";
     uint8_t *acl = mem_copy(packed, len);
     *request = (struct request){.kind = OP_RESTORE};
     request->restore = (struct op_restore){
@@ -82,8 +85,8 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         .replace = replace,
         .version = (uint32_t)znode->version,
         .aversion = (uint32_t)znode->aversion,
-        .cversion = shown_cversion(znode),
-        .sequence = (uint64_t)znode->creations,
+        .cversion = shown_cversion(znode, path.path.len == 0),
+        .sequence = znode->creations,
         .btime_ns = ns_of(znode->ctime_ms),
         .data_mtime_ns = ns_of(znode->mtime_ms),
     };
@@ -92,6 +95,18 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         return NULL;
     zk_restore_free(request);
     return error_text(code);
+}
+
+const char *zk_restore_below(const struct zk_znode *znode, const char *below, bool replace, char **path,
+                             struct request *request)
+{
+    *path = mem_format("%s%s", below, znode->path);
+    const size_t len = strlen(*path);
+    const struct where at = {ROOT_ID, {*path + (len > 0), len - (len > 0)}};
+    const char *wrong = zk_restore(znode, at, replace || len == 0, request);
+    if (wrong != NULL)
+        free(*path);
+    return wrong;
 }
 
 void zk_restore_free(struct request *request)

@@ -13,6 +13,10 @@ bool zk_is_left_out(const struct zk_znode *znode);
 /* Fills in an OP_RESTORE for `path`, which borrows the znode's data. Returns NULL, and the caller calls
  * zk_restore_free. Otherwise returns why pactfs cannot store the znode, and there is nothing to free. */
 const char *zk_restore(const struct zk_znode *znode, struct where path, bool replace, struct request *request);
+/* The same for the znode's own path below the destination `below`, which is "" or "/a/b". The root is always replaced.
+ * On success the request borrows *path, which the caller frees too. */
+const char *zk_restore_below(const struct zk_znode *znode, const char *below, bool replace, char **path,
+                             struct request *request);
 void zk_restore_free(struct request *request);
 
 #endif

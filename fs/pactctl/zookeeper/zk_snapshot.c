@@ -7,7 +7,7 @@
 
 enum { MAGIC = 0x5a4b534e /* "ZKSN" */, OPEN_ACL = -1 };
 
-static const char ends_early[] = "it ends too early";
+static const char ends_early[] = "the snapshot is incomplete: it ends too early";
 
 /* A snapshot stores each ACL once, and znodes refer to it by number. */
 struct acl {
@@ -37,17 +37,14 @@ static void acls_free(struct acl *acls)
     }
 }
 
-/* Returns false if no ACL has that number. */
-static bool acl_find(struct acl *acls, int64_t number, struct jute_list *list)
+/* A snapshot begins with its ACLs, so it lacks those that were first used while it was being written. The log has the
+ * transactions that set them. */
+static void acl_find(struct acl *acls, int64_t number, struct zk_znode *znode)
 {
-    static const uint8_t everybody[] = "\0\0\0\x1f\0\0\0\5world\0\0\0\6anyone";
     struct acl *found;
     HASH_FIND(hh, acls, &number, sizeof number, found);
-    if (found != NULL)
-        *list = found->list;
-    else if (number == OPEN_ACL)
-        *list = (struct jute_list){1, everybody, sizeof everybody - 1};
-    return found != NULL || number == OPEN_ACL;
+    znode->lacks_acl = found == NULL && number != OPEN_ACL;
+    znode->acl = found != NULL ? found->list : znode->lacks_acl ? zk_closed_acl() : zk_open_acl();
 }
 
 static void stat_read(struct jute_reader *reader, struct zk_tree *tree, struct zk_znode *znode)
@@ -57,7 +54,7 @@ static void stat_read(struct jute_reader *reader, struct zk_tree *tree, struct z
     znode->ctime_ms = jute_read_long(reader);
     znode->mtime_ms = jute_read_long(reader);
     znode->version = jute_read_int(reader);
-    znode->creations = jute_read_int(reader);
+    znode->creations = (uint32_t)jute_read_int(reader);
     znode->aversion = jute_read_int(reader);
     zk_tree_own(tree, znode, jute_read_long(reader));
     znode->pzxid = jute_read_long(reader);
@@ -69,10 +66,9 @@ static const char *znodes_read(struct jute_reader *reader, struct acl *acls, str
     for (; !reader->bad && !(path.len == 1 && *(const char *)path.at == '/'); path = jute_read_bytes(reader)) {
         struct zk_znode *znode = zk_tree_add(tree, path);
         if (znode == NULL)
-            return "a znode stands twice, or without its parent";
+            return "the snapshot has a znode twice, or a znode without its parent";
         znode->data = jute_read_bytes(reader);
-        if (!acl_find(acls, jute_read_long(reader), &znode->acl) && !reader->bad)
-            return "an ACL list is missing";
+        acl_find(acls, jute_read_long(reader), znode);
         stat_read(reader, tree, znode);
     }
     return reader->bad ? ends_early : NULL;
@@ -85,7 +81,16 @@ static const char *seal_check(struct jute_reader *reader, const struct zk_file *
     const int64_t sum = jute_read_long(reader);
     if (reader->bad)
         return ends_early;
-    return (uint64_t)sum == adler32_z(1, file->at, len) ? NULL : "its checksum does not match";
+    return (uint64_t)sum == adler32_z(1, file->at, len) ? NULL : "the snapshot's checksum does not match";
+}
+
+/* Since ZooKeeper 3.6, the checksum is followed by "/" and the newest zxid at the time when the snapshot was complete.
+ */
+static int64_t last_zxid_read(struct jute_reader *reader)
+{
+    jute_read_bytes(reader);
+    const int64_t zxid = jute_read_long(reader);
+    return reader->bad ? INT64_MAX : zxid;
 }
 
 const char *zk_snapshot_read(const struct zk_file *file, struct zk_tree *tree)
@@ -93,7 +98,7 @@ const char *zk_snapshot_read(const struct zk_file *file, struct zk_tree *tree)
     struct jute_reader reader = {file->at, file->len, false};
     struct acl *acls = NULL;
     if (jute_read_int(&reader) != MAGIC)
-        return "it is no snapshot";
+        return "the file is not a snapshot";
     jute_read_int(&reader); /* The format version and the database id are the same in all snapshots. */
     jute_read_long(&reader);
     for (int32_t sessions = jute_read_int(&reader); sessions > 0 && !reader.bad; sessions--) {
@@ -103,5 +108,10 @@ const char *zk_snapshot_read(const struct zk_file *file, struct zk_tree *tree)
     acls_read(&reader, &acls);
     const char *wrong = znodes_read(&reader, acls, tree);
     acls_free(acls);
-    return wrong != NULL ? wrong : seal_check(&reader, file);
+    if (wrong == NULL)
+        wrong = seal_check(&reader, file);
+    if (wrong == NULL && tree->by_path == NULL)
+        wrong = "the snapshot has no root";
+    tree->fuzzy_until = last_zxid_read(&reader);
+    return wrong;
 }

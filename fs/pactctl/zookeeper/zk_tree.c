@@ -5,6 +5,18 @@
 
 #include "proto/base/memory.h"
 
+struct jute_list zk_open_acl(void)
+{
+    static const uint8_t list[] = "\0\0\0\x1f\0\0\0\5world\0\0\0\6anyone";
+    return (struct jute_list){1, list, sizeof list - 1};
+}
+
+struct jute_list zk_closed_acl(void)
+{
+    static const uint8_t list[] = "\0\0\0\0\0\0\0\5world\0\0\0\6anyone";
+    return (struct jute_list){1, list, sizeof list - 1};
+}
+
 /* The root's path is "/" for clients, and "" in the files. */
 static struct jute_bytes plain_path(struct jute_bytes path)
 {
@@ -40,10 +52,8 @@ struct zk_znode *zk_tree_add(struct zk_tree *tree, struct jute_bytes path)
     znode->path = mem_copy(path.at, (size_t)path.len);
     znode->path_len = (size_t)path.len;
     znode->parent = parent;
-    if (parent != NULL) {
+    if (parent != NULL)
         DL_APPEND(parent->children, znode);
-        parent->child_count++;
-    }
     HASH_ADD_KEYPTR(hh, tree->by_path, znode->path, znode->path_len, znode);
     return znode;
 }
@@ -74,6 +84,11 @@ bool zk_znode_is_ephemeral(const struct zk_znode *znode)
 {
     const int64_t owner = znode->owner;
     return owner != 0 && owner != ZK_OWNER_CONTAINER && (owner & ~ZK_TTL_MAX_MS) != ZK_OWNER_TTL;
+}
+
+uint64_t zk_znode_ttl_ms(const struct zk_znode *znode)
+{
+    return (znode->owner & ~ZK_TTL_MAX_MS) == ZK_OWNER_TTL ? (uint64_t)(znode->owner & ZK_TTL_MAX_MS) : 0;
 }
 
 static struct zk_owner *owner_find(const struct zk_tree *tree, int64_t session)
@@ -140,10 +155,8 @@ void zk_tree_remove(struct zk_tree *tree, struct zk_znode *znode)
     for (bool done = false; !done;) {
         struct zk_znode *leaf = zk_first_leaf(znode);
         done = leaf == znode;
-        if (leaf->parent != NULL) {
+        if (leaf->parent != NULL)
             DL_DELETE(leaf->parent->children, leaf);
-            leaf->parent->child_count--;
-        }
         znode_free(tree, leaf);
     }
 }

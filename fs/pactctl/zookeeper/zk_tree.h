@@ -22,13 +22,14 @@ struct zk_znode {
     enum zk_fate fate;
     struct jute_bytes data; /* Points into a file's content, or to `data_copy`. */
     struct jute_list acl;
+    bool lacks_acl;             /* The snapshot does not have the ACL, and `acl` admits nobody. */
+    const char *refusal;        /* Why a running server does not show the znode, or NULL. */
     void *data_copy, *acl_copy; /* The znode owns these. They may be NULL. */
     int64_t czxid, mzxid, pzxid, ctime_ms, mtime_ms;
     int32_t version, aversion;
     /* How many children were ever created. ZooKeeper stores this as cversion, and numbers sequential names with it. */
-    int32_t creations;
-    int64_t owner; /* A session, one of the ZK_OWNER values, or 0. */
-    uint32_t child_count;
+    uint32_t creations;
+    int64_t owner;                            /* A session, one of the ZK_OWNER values, or 0. */
     struct zk_znode *owned_prev, *owned_next; /* These link the ephemerals of one session. */
     UT_hash_handle hh;                        /* The key is the path. */
 };
@@ -38,7 +39,15 @@ struct zk_tree {
     struct zk_znode *by_path;
     struct zk_owner *owners; /* The sessions that have ephemerals, by id. */
     int64_t zxid;            /* The newest transaction that the tree contains. */
+    /* The snapshot may contain transactions up to this one. INT64_MAX if the snapshot does not say. */
+    int64_t fuzzy_until;
+    bool has_new_epoch; /* The replay has entered a new epoch, so the zxids no longer prove that none is missing. */
+    int64_t after_gap;  /* The transaction at which the replay found that earlier ones are missing, or 0. */
 };
+
+/* These two return the ACL that admits everybody, and one that admits nobody but the super user. */
+struct jute_list zk_open_acl(void);
+struct jute_list zk_closed_acl(void);
 
 /* Returns the znode at the path, or NULL. */
 struct zk_znode *zk_tree_find(const struct zk_tree *tree, struct jute_bytes path);
@@ -51,6 +60,7 @@ void zk_znode_set_acl(struct zk_znode *znode, const struct jute_list *acl);
 void zk_tree_own(struct zk_tree *tree, struct zk_znode *znode, int64_t owner);
 /* Returns whether the znode's owner is a session. */
 bool zk_znode_is_ephemeral(const struct zk_znode *znode);
+uint64_t zk_znode_ttl_ms(const struct zk_znode *znode); /* 0 if the znode has no TTL */
 /* Returns any one ephemeral of the session, or NULL. */
 struct zk_znode *zk_tree_owned(const struct zk_tree *tree, int64_t session);
 /* Removes and frees the znode with its subtree. */

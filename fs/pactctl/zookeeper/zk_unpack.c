@@ -11,7 +11,7 @@
 #include "proto/base/memory.h"
 #include "proto/jute/jute.h"
 
-static const char not_packed_so[] = "it is not what its name says, or damaged";
+static const char damaged[] = "the compressed file is damaged, or its name has the wrong suffix";
 
 void zk_file_free(struct zk_file *file)
 {
@@ -27,12 +27,12 @@ const char *snappy_unpack(const uint8_t *from, size_t len, struct zk_file *to)
     *to = (struct zk_file){0};
     /* Snappy needs at least three bytes to encode 64, so a damaged size cannot take much more memory than the file. */
     if (snappy_uncompressed_length((const char *)from, len, &size) != SNAPPY_OK || size / 64 > len)
-        return not_packed_so;
+        return damaged;
     to->at = malloc(size + 1);
     if (to->at == NULL)
-        return "no memory";
+        return "out of memory";
     if (snappy_uncompress((const char *)from, len, (char *)to->at, &size) != SNAPPY_OK)
-        return not_packed_so;
+        return damaged;
     to->len = size;
     return NULL;
 }
@@ -42,13 +42,13 @@ static const char *unpack_blocks(const struct zk_file *packed, struct zk_file *f
 {
     static const uint8_t magic[8] = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
     if (packed->len < 16 || memcmp(packed->at, magic, sizeof magic) != 0)
-        return not_packed_so;
+        return damaged;
     struct jute_reader reader = {packed->at + 16, packed->len - 16, false};
     size_t capacity = 0;
     while (reader.left > 0) {
         const struct jute_bytes bytes = jute_read_bytes(&reader);
         struct zk_file block;
-        const char *wrong = bytes.len < 0 ? not_packed_so : snappy_unpack(bytes.at, (size_t)bytes.len, &block);
+        const char *wrong = bytes.len < 0 ? damaged : snappy_unpack(bytes.at, (size_t)bytes.len, &block);
         if (bytes.len >= 0 && wrong == NULL) {
             file->at = mem_reserve(file->at, &capacity, file->len + block.len, 1);
             memcpy(file->at + file->len, block.at, block.len);
@@ -69,7 +69,7 @@ static const char *read_all(const char *path, struct zk_file *file)
 {
     gzFile from = gzopen(path, "rb");
     if (from == NULL)
-        return errno == 0 ? "no memory" : strerror(errno);
+        return errno == 0 ? "out of memory" : strerror(errno);
     size_t capacity = 0;
     int got;
     do {
@@ -79,8 +79,8 @@ static const char *read_all(const char *path, struct zk_file *file)
     } while (got > 0);
     const int closed = gzclose(from); /* Z_BUF_ERROR means that a compressed file is truncated. */
     if (got < 0 || closed == Z_BUF_ERROR)
-        return not_packed_so;
-    return closed == Z_OK ? NULL : "cannot be read";
+        return damaged;
+    return closed == Z_OK ? NULL : "the file cannot be read";
 }
 
 static bool ends_with(const char *text, const char *end)

@@ -27,10 +27,12 @@ check "what is here is not replaced unasked" refused 'it is here already' 1 "$fi
 check "but if asked" ctl import -f "$files"
 check "all goes below a path" ctl import "$files" /old
 check "also twice" test "$(ctl get /old/queue/job-0000000011)" = work
-check "a directory without snapshots is refused" refused 'no snapshot.*' 1 "$WORK"
+check "a directory without snapshots is refused" refused 'no snapshot.*' 1 "$WORK/m/queue"
 check "a path that is none" refused 'no absolute path' 2 "$files" old
 check "pactd's own port is no ZooKeeper" refused 'does not answer as a ZooKeeper' 1 "$SERVERS"
-mv "$files/log.500000001" "$WORK/log"
+mkdir -p "$WORK/logs/version-2"
+mv "$files/log.500000001" "$WORK/logs/version-2"
+check "-l names the dataLogDir" test "$(ctl -j import -n -l "$WORK/logs" "$WORK")" = "$said"
 check "a log that stands elsewhere is missed" refused 'dataLogDir' 1 "$files"
 head -c 300 "$files/snapshot.500000007" >"$WORK/half" && mv "$WORK/half" "$files/snapshot.500000007"
 check "half a snapshot is refused" refused 'it ends too early' 1 "$files"
