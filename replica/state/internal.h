@@ -12,7 +12,7 @@
  *  5. subtree_bytes, subtree_nodes, children, subdirs and the lists of sessions and of what may become due follow
  *     from the tree. They are kept, but are no part of digest or snapshot: the loader makes them anew.
  *  6. ephemeral_owner and unborn_of name sessions that exist.
- *  7. A further name of a file or symlink is a node of kind KIND_LINK with an id of its own, which nobody outside sees:
+ *  7. A hard link of a file or symlink is a node of kind KIND_LINK with an id of its own, which nobody outside sees:
  * a node in the tree like any other, that has no content, but a target. The target is older and lists them, the oldest
  * first. What finds a node by a path finds the name; node_target gives the znode.
  */
@@ -60,7 +60,7 @@ struct node_attr {
     uint16_t mode;
     uint8_t kind, name_len, touch;
     uint8_t flags;  /* enum node_flag */
-    uint16_t links; /* further names */
+    uint16_t links; /* hard links */
 };
 
 struct node {
@@ -80,8 +80,8 @@ struct more_attr {
     struct blob *xattrs;
     struct blob *acl; /* the list, shared with the parent if it has the same; NULL: none, or NODE_OPEN */
     union {
-        uint64_t name_id; /* of a znode that took a further name's place: the id of that; else 0 */
-        uint64_t target;  /* of a further name: the znode */
+        uint64_t name_id; /* of a znode that took a hard link's place: the id of that; else 0 */
+        uint64_t target;  /* of a hard link: the znode */
     };
     bool atime_set;
 };
@@ -96,8 +96,8 @@ struct more {
 /* Of what is no directory. */
 struct leaf {
     struct more more;    /* first, as in struct directory */
-    struct node *target; /* of a further name; else NULL */
-    struct hook links;   /* of a further name: in its target's list; else the list, by age */
+    struct node *target; /* of a hard link; else NULL */
+    struct hook links;   /* of a hard link: in its target's list; else the list, by age */
     struct branch named; /* in state.named, if it has a name_id; else its key is 0 */
     uint32_t names;      /* in a view: how many it has in all, also where the view has none; 0: those that are here */
 };
@@ -207,7 +207,7 @@ struct state {
     struct hook sessions; /* all, by id */
     struct treap due;     /* znodes with a TTL and containers: expiry.c */
     uint64_t unborn;      /* how many files are in their sessions' lists of unborn ones */
-    struct treap named;   /* znodes that took a further name's place, by the id of that */
+    struct treap named;   /* znodes that took a hard link's place, by the id of that */
     uint64_t zxid;
     int64_t stamp_ns;
     struct time_base time_base;
@@ -250,9 +250,9 @@ struct directory *node_directory(const struct node *node); /* which must be one 
 bool node_is_directory(const struct node *node);
 bool node_is_link(const struct node *node);
 struct leaf *node_leaf(const struct node *node); /* of what is no directory and has a `more` */
-/* The znode that a name means: of a further name its target, else the node itself. */
+/* The znode that a name means: of a hard link its target, else the node itself. */
 struct node *node_target(const struct node *node);
-struct node *node_oldest_link(const struct node *node); /* of a znode; NULL: it has no further name */
+struct node *node_oldest_link(const struct node *node); /* of a znode; NULL: it has no hard link */
 void node_list_link(struct node *link);                 /* with its target */
 void node_unlist_link(struct node *link);
 /* Its `more`, made if it has none yet. */
@@ -276,7 +276,7 @@ uint64_t tree_hash_of(uint64_t id);
 uint64_t tree_hash_id(const struct link *link);
 uint64_t tree_hash_name(const struct link *link);
 uint64_t tree_hash_below(uint64_t parent, struct bytes name);    /* of a name below the znode of this id */
-struct node *tree_entry(const struct state *state, uint64_t id); /* a znode, or a further name by its own id */
+struct node *tree_entry(const struct state *state, uint64_t id); /* a znode, or a hard link by its own id */
 struct node *tree_node(const struct state *state, uint64_t id);  /* a znode */
 struct node *tree_child(const struct state *state, const struct node *parent, struct bytes name);
 /* As state_find, without the const. What a path leads to is the name. */
@@ -299,7 +299,7 @@ const struct node *tree_common(const struct node *a, const struct node *b);
 uint32_t tree_depth(const struct node *node);
 uint32_t tree_reach(const struct node *node);
 /* For the journal and the loader: into the tables and lists by which a node is known, and out of them, without a note.
- * A further name has its target. */
+ * A hard link has its target. */
 void tree_know(struct state *state, struct node *node);
 void tree_forget(struct state *state, struct node *node);
 /* Before and after a znode in its place begins or ends being unborn. */
@@ -423,8 +423,8 @@ unsigned grant_directory_rights(const struct principal_info *who, uint64_t id, d
 bool grant_reads_all(const struct principal_info *who);
 /* Whether anybody was granted this directory. */
 bool grant_knows(const struct state *state, uint64_t id);
-/* Of who acts as a fixed user: whether he may take a name out of its directory, which may be sticky; whether he may
- * change owner and group so; and makes him a new znode's owner. */
+/* These three are for a principal that acts as a fixed user. They check the removal of a name from a sticky directory,
+ * check a change of owner or group, and make that user the owner of a new znode. */
 bool grant_may_take(const struct principal_info *who, const struct node *name);
 bool grant_may_give(const struct principal_info *who, const struct node *node, const struct op_set_attr *op);
 void grant_own(const struct principal_info *who, struct node *node, const struct node *parent);
@@ -451,10 +451,10 @@ void access_set(struct node *node, struct bytes acl, const struct node *like);
 void access_share(struct node *node, const struct node *like);
 bool access_is_open(struct bytes acl); /* the list that NODE_OPEN stands for */
 
-/* Who asks. */
+/* The sender of a request. */
 struct actor {
-    const struct session *client;        /* a ZooKeeper client's session; NULL: no ACL list holds him back */
-    const struct principal_info *limits; /* his principal's; NULL: it may do everything */
+    const struct session *client;        /* a ZooKeeper client's session; NULL: no ACL list applies */
+    const struct principal_info *limits; /* of its principal; NULL: it has full access */
     bool name_rights;                    /* the state has STATE_VERSION_NAME_RIGHTS */
     struct ancestry *ancestry;           /* the state's, if the actor sent the entry being applied; else NULL */
 };
@@ -478,7 +478,7 @@ void touches_note_nodes(struct state *state);
 void touches_note_close(struct state *state, const struct changes *changes); /* after the journal is committed */
 /* A lock is about to leave the table, or has entered it. */
 void touches_note_lock(struct state *state, const struct lock *lock, bool enters);
-/* view_read.c: puts a znode, or a further name, into a view; it is the view's then, also after an error. `names`: how
+/* view_read.c: puts a znode, or a hard link, into a view; it is the view's then, also after an error. `names`: how
  * many a file has, wherever they are; 0: one. ERR_OK, also if there is no such directory any more, or ERR_CORRUPT. */
 int view_put(struct state *view, struct node *fresh, uint64_t parent_id, uint32_t names);
 /* view_write.c: the record that says so. */

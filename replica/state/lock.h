@@ -155,7 +155,7 @@ bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reac
 bool lock_deadlocks(const struct state *state, const struct lock *lock);
 /* Whether a waiter closes any circle, through the queue too: then others wait no more for whom they waited, wherever.
  */
-bool lock_circles(const struct state *state, const struct lock *waiter);
+bool lock_closes_cycle(const struct state *state, const struct lock *waiter);
 
 /* --- apply_lock.c --- */
 

@@ -146,7 +146,7 @@ uint64_t node_touched_zxid(const struct node *node)
     return node_is_directory(node) ? node_directory(node)->touched_zxid : node->attr.change_zxid;
 }
 
-/* --- further names --- */
+/* --- hard links --- */
 
 struct node *node_target(const struct node *node)
 {

@@ -9,14 +9,14 @@
 
 enum view_bug {
     VIEW_BUG_NONE,
-    VIEW_BUG_MOVED_AWAY,     /* A node that moves out of all holds gets no further updates. */
+    VIEW_BUG_MOVED_AWAY,     /* A node that moves out of all subscriptions gets no further updates. */
     VIEW_BUG_NO_LEAVE,       /* Nodes are not lifted before others arrive, which breaks an exchange. */
     VIEW_BUG_HALF_TOLD,      /* During a listing, the view is assumed to have the whole result already. */
     VIEW_BUG_LET_GO,         /* The view does not learn that a directory's updates have ended. */
-    VIEW_BUG_OTHER_NAME,     /* A file that is seen through another hard link gets no hold. */
+    VIEW_BUG_OTHER_NAME,     /* A file that is seen through another hard link gets no subscription. */
     VIEW_BUG_CONTENT_AGAIN,  /* a file is sent whole for each of its names */
     VIEW_BUG_NO_BORDER,      /* a limited view is sent the names outside its grants */
-    VIEW_BUG_NOTHING_MISSED, /* a mount that reconnects is told that it missed no change */
+    VIEW_BUG_NOTHING_MISSED, /* A mount that reconnects gets the answer that it missed no change. */
     VIEW_BUGS
 };
 extern enum view_bug view_planted;

@@ -11,15 +11,15 @@ static const struct node *at_same_path(const struct state *now, const struct nod
     return directory == NULL ? NULL : tree_child(now, directory, node_name(then));
 }
 
-bool tell_successor_allows(const struct state *now, uint64_t principal, const struct node *then)
+bool past_successor_allows(const struct state *now, uint64_t principal, const struct node *then)
 {
     const struct node *name = principal_may_read_all(now, principal) ? NULL : at_same_path(now, then);
     return name == NULL || node_target(name)->attr.kind != node_target(then)->attr.kind ||
            principal_may_read(now, principal, name);
 }
 
-void tell_way(struct record_queue *queue, const struct state *then, const struct state *now, uint64_t principal,
-              const struct query *query)
+void past_write_way(struct record_queue *queue, const struct state *then, const struct state *now, uint64_t principal,
+                    const struct query *query)
 {
     int code;
     const struct node *from = tree_node(now, query->way_from), *top = tree_find(then, query->at, &code);

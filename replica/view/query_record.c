@@ -331,7 +331,7 @@ static void get_lock(struct reader *in, struct query_item *item)
     in->bad |= item->lock.info.space < LOCK_FLOCK || item->lock.info.space > LOCK_POSIX;
 }
 
-static void get_told(struct reader *in, struct query_item *item)
+static void get_item(struct reader *in, struct query_item *item)
 {
     switch (item->kind) {
     case ITEM_NODE:
@@ -385,7 +385,7 @@ bool query_next_item(struct bytes *from, struct query_item *item)
     *item = (struct query_item){.kind = get_u8(&in)};
     struct bytes payload = get_bytes(&in, len);
     struct reader record = {payload.at, payload.len, in.bad};
-    get_told(&record, item);
+    get_item(&record, item);
     if (record.bad)
         return false;
     *from = (struct bytes){in.at, in.left};

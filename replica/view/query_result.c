@@ -22,7 +22,7 @@ struct query_cursor {
     const struct node *top; /* with `now`: the queried znode in the earlier state */
     uint64_t place;         /* with `now`: the id of the znode now at that path, or of its nearest ancestor */
     uint64_t principal;
-    uint64_t told; /* bytes of the result so far */
+    uint64_t result_bytes; /* bytes of the result so far */
     struct query query;
     struct walk walk; /* for QUERY_NODES */
     uint64_t id;      /* the last session or locked znode that was sent, or the next principal */
@@ -74,7 +74,7 @@ static bool may_read(const struct query_cursor *cursor, const struct node *node)
         return principal_may_read(cursor->state, cursor->principal, node);
     return may_read_now(cursor, find_living(cursor, node)) &&
            principal_modes_allow(cursor->now, cursor->principal, node) && might_read_then(cursor, node) &&
-           tell_successor_allows(cursor->now, cursor->principal, node);
+           past_successor_allows(cursor->now, cursor->principal, node);
 }
 
 /* A file may be read under any of its names, but a name outside the grants is neither listed nor confirmed. */
@@ -142,7 +142,7 @@ static struct bytes path_from_root(const struct node *node)
 }
 
 /* Answers QUERY_ACCESS. The answer does not reveal whether a path outside the grants exists. */
-static void tell_access(struct query_cursor *cursor, struct where at)
+static void write_access(struct query_cursor *cursor, struct where at)
 {
     const struct state *state = cursor->state;
     const struct node *nearest = tree_nearest(state, at);
@@ -191,7 +191,7 @@ static struct query_cursor *begin_answer(const struct query_cursor *cursor, cons
     kept->query.at = (struct where){0}; /* The path is only borrowed, and is not needed after this call. */
     record_queue_init(&kept->queue);
     if (query->kind == QUERY_ACCESS)
-        tell_access(kept, query->at);
+        write_access(kept, query->at);
     if (top != NULL)
         walk_begin(kept->state, &kept->walk, top, query->depth);
     return kept;
@@ -255,7 +255,7 @@ struct query_cursor *query_begin_past(struct state *then, struct state *now, uin
         cursor->done = true;
     }
     if (query->way_from != 0 && cursor != NULL)
-        tell_way(&cursor->queue, then, now, principal, &old);
+        past_write_way(&cursor->queue, then, now, principal, &old);
     free((void *)(uintptr_t)path.at);
     if (cursor == NULL || !is_too_big(cursor))
         return cursor;
@@ -282,7 +282,7 @@ static bool masks_acl(const struct query_cursor *cursor, const struct node *node
              principal_may(cursor->now, cursor->principal, find_living(cursor, node), ACL_ADMIN));
 }
 
-static bool tell_node(struct query_cursor *cursor)
+static bool write_node(struct query_cursor *cursor)
 {
     const struct node *node = walk_next(&cursor->walk);
     if (node == NULL)
@@ -295,7 +295,7 @@ static bool tell_node(struct query_cursor *cursor)
     return true;
 }
 
-static bool tell_session(struct query_cursor *cursor)
+static bool write_session(struct query_cursor *cursor)
 {
     struct session_info info;
     bool found = state_next_session(cursor->state, &cursor->id, &info);
@@ -316,7 +316,7 @@ static bool may_list_path(const struct query_cursor *cursor, const struct node *
 }
 
 /* Adds the locks of the next locked znode, which are about SHARE_TOTAL(LIMIT_NODE_LOCKS) records at most. */
-static bool tell_locks(struct query_cursor *cursor)
+static bool write_locks(struct query_cursor *cursor)
 {
     struct lock_info info;
     if (!state_next_locked(cursor->state, &cursor->id))
@@ -349,7 +349,7 @@ static bool find_next_principal(const struct query_cursor *cursor, struct princi
     return state_next_principal(state, &index, info);
 }
 
-static bool tell_principal(struct query_cursor *cursor)
+static bool write_principal(struct query_cursor *cursor)
 {
     struct principal_info info;
     if (!find_next_principal(cursor, &info))
@@ -371,7 +371,7 @@ static bool tell_principal(struct query_cursor *cursor)
     return true;
 }
 
-static bool tell_members(struct query_cursor *cursor)
+static bool write_members(struct query_cursor *cursor)
 {
     uint64_t zxid;
     if (cursor->id++ == 0)
@@ -380,19 +380,19 @@ static bool tell_members(struct query_cursor *cursor)
 }
 
 /* Queues the records of the next item, or none if the principal may not see it. Returns false at the end. */
-static bool tell_more(struct query_cursor *cursor)
+static bool write_more(struct query_cursor *cursor)
 {
     switch (cursor->query.kind) {
     case QUERY_NODES:
-        return tell_node(cursor);
+        return write_node(cursor);
     case QUERY_SESSIONS:
-        return tell_session(cursor);
+        return write_session(cursor);
     case QUERY_LOCKS:
-        return tell_locks(cursor);
+        return write_locks(cursor);
     case QUERY_PRINCIPALS:
-        return tell_principal(cursor);
+        return write_principal(cursor);
     case QUERY_MEMBERS:
-        return tell_members(cursor);
+        return write_members(cursor);
     case QUERY_ACCESS: /* begin_answer has queued the only record. */
         return false;
     default:
@@ -408,13 +408,13 @@ int query_read(struct query_cursor *cursor, void *to, size_t cap, size_t *len, b
     for (int looks = 0; looks < LOOKS && *len < cap; looks++) {
         *len += record_queue_read(&cursor->queue, (uint8_t *)to + *len, cap - *len);
         if (cursor->queue.first == NULL && !cursor->done)
-            cursor->done = !tell_more(cursor);
+            cursor->done = !write_more(cursor);
         if (cursor->queue.first == NULL && cursor->done)
             break;
     }
     *last = cursor->queue.first == NULL && cursor->done;
-    cursor->told += *len;
-    if (cursor->query.max_bytes != 0 && cursor->told > cursor->query.max_bytes)
+    cursor->result_bytes += *len;
+    if (cursor->query.max_bytes != 0 && cursor->result_bytes > cursor->query.max_bytes)
         return ERR_TOO_BIG;
     bool gone = cursor->query.kind == QUERY_NODES && cursor->walk.top == NULL;
     return gone ? ERR_BUSY : ERR_OK;

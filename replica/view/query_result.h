@@ -132,7 +132,7 @@ bool query_next_item(struct bytes *from, struct query_item *item);
  * unreadable directory has only its name. Returns ERR_OK or ERR_CORRUPT.
  */
 int query_view(struct bytes records, uint64_t zxid, struct state **view);
-/* Decodes the first attribute of told.node.xattrs and removes it. Returns false at the end. */
+/* Decodes the first attribute of item.node.xattrs and removes it. Returns false at the end. */
 bool item_next_xattr(struct bytes *xattrs, struct bytes *name, struct bytes *value);
 
 #endif

@@ -78,7 +78,7 @@ static bool is_sane(const struct query_item *item, const struct node *there, boo
            (item->node.acl.len == 0 || acl_check(item->node.acl) == ERR_OK);
 }
 
-static int put_told(struct state *view, const struct query_item *item, bool top)
+static int put_item(struct state *view, const struct query_item *item, bool top)
 {
     const struct node_stat *stat = &item->node.stat;
     const struct node *there = tree_node(view, stat->id);
@@ -98,7 +98,7 @@ int query_view(struct bytes records, uint64_t zxid, struct state **made)
     int code = ERR_OK;
     view->zxid = zxid;
     for (bool top = true; code == ERR_OK && query_next_item(&records, &item); top = false)
-        code = put_told(view, &item, top);
+        code = put_item(view, &item, top);
     if (code == ERR_OK && records.len == 0) {
         *made = view;
         return ERR_OK;

@@ -11,17 +11,17 @@
 
 /* --- the subscribers that an entry concerns --- */
 
-/* Adds a subscriber to the current span only once, however many of its holds cover the node. */
-static struct told *add_told(struct subscriptions *subscriptions, struct subscriber *subscriber)
+/* Adds a subscriber to the current span only once, however many of its subscriptions cover the node. */
+static struct recipient *add_recipient(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
     if (subscriber->serial == subscriptions->serial)
-        return &subscriptions->told[subscriber->told];
-    subscriptions->told = mem_reserve(subscriptions->told, &subscriptions->told_capacity, subscriptions->told_count + 1,
-                                      sizeof *subscriptions->told);
+        return &subscriptions->recipients[subscriber->recipient_index];
+    subscriptions->recipients = mem_reserve(subscriptions->recipients, &subscriptions->recipient_capacity,
+                                            subscriptions->recipient_count + 1, sizeof *subscriptions->recipients);
     subscriber->serial = subscriptions->serial;
-    subscriber->told = subscriptions->told_count++;
-    subscriptions->told[subscriber->told] = (struct told){.subscriber = subscriber};
-    return &subscriptions->told[subscriber->told];
+    subscriber->recipient_index = subscriptions->recipient_count++;
+    subscriptions->recipients[subscriber->recipient_index] = (struct recipient){.subscriber = subscriber};
+    return &subscriptions->recipients[subscriber->recipient_index];
 }
 
 struct side {
@@ -31,25 +31,25 @@ struct side {
 static void send_to_subscribers(struct subscriptions *subscriptions, uint64_t id, enum subscription_kind least,
                                 struct side side)
 {
-    const struct held *held = held_find(subscriptions, id);
+    const struct subscribed_node *subscribed = subscribed_node_find(subscriptions, id);
     struct subscription *subscription;
-    if (!held)
+    if (!subscribed)
         return;
-    DL_FOREACH(held->list, subscription)
+    DL_FOREACH(subscribed->list, subscription)
     {
         if (subscription->kind < least || subscription->subscriber->must_restart)
             continue;
-        struct told *told = add_told(subscriptions, subscription->subscriber);
-        told->before |= side.before;
-        told->all |= side.before && subscription->kind == SUBSCRIBE_ALL;
-        told->after |= side.after;
+        struct recipient *recipient = add_recipient(subscriptions, subscription->subscriber);
+        recipient->before |= side.before;
+        recipient->all |= side.before && subscription->kind == SUBSCRIBE_ALL;
+        recipient->after |= side.after;
     }
 }
 
 /* Adds the subscribers with SUBSCRIBE_ALL on a directory or an ancestor. For the side before the entry it follows the
  * old parents, since the same entry may have moved or removed the directories. */
-static void tell_those_above(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
-                             struct side side)
+static void add_recipients_above(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
+                                 struct side side)
 {
     while (subscriptions->all && id) {
         const struct node *node = state_node(state, id);
@@ -59,19 +59,19 @@ static void tell_those_above(struct subscriptions *subscriptions, const struct s
     }
 }
 
-static void tell_directory(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
-                           struct side side)
+static void add_directory_recipients(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
+                                     struct side side)
 {
     send_to_subscribers(subscriptions, id, SUBSCRIBE_NAMES, side);
-    tell_those_above(subscriptions, state, id, side);
+    add_recipients_above(subscriptions, state, id, side);
 }
 
-static void tell_session(struct subscriptions *subscriptions, uint64_t session)
+static void add_session_recipient(struct subscriptions *subscriptions, uint64_t session)
 {
     struct subscriber *subscriber;
     HASH_FIND(hh, subscriptions->by_session, &session, sizeof session, subscriber);
     if (session && subscriber && !subscriber->must_restart)
-        add_told(subscriptions, subscriber);
+        add_recipient(subscriptions, subscriber);
 }
 
 static void find_audience(struct subscriptions *subscriptions, const struct state *state, const struct touched *touched)
@@ -80,36 +80,36 @@ static void find_audience(struct subscriptions *subscriptions, const struct stat
     struct side own = {touched->was, touched->is};
     send_to_subscribers(subscriptions, touched->id, only_names ? SUBSCRIBE_NAMES : SUBSCRIBE_NODE, own);
     if (only_names) {
-        tell_those_above(subscriptions, state, touched->id, own);
+        add_recipients_above(subscriptions, state, touched->id, own);
         return;
     }
     if (touched->was)
-        tell_directory(subscriptions, state, touched->from, (struct side){.before = true});
+        add_directory_recipients(subscriptions, state, touched->from, (struct side){.before = true});
     if (touched->is)
-        tell_directory(subscriptions, state, touched->to, (struct side){.after = true});
-    tell_session(subscriptions, touched->session);
+        add_directory_recipients(subscriptions, state, touched->to, (struct side){.after = true});
+    add_session_recipient(subscriptions, touched->session);
 }
 
 static struct span begin_span(struct subscriptions *subscriptions)
 {
     subscriptions->serial++;
-    return (struct span){.from = subscriptions->told_count};
+    return (struct span){.from = subscriptions->recipient_count};
 }
 
 /* A directory that moves out of a SUBSCRIBE_ALL tree gets its own SUBSCRIBE_ALL from this entry on. This happens before
  * any record is written, since the same entry may change the directory's contents. */
-static void hold_moved_trees(struct subscriptions *subscriptions, const struct state *state)
+static void subscribe_to_moved_trees(struct subscriptions *subscriptions, const struct state *state)
 {
     for (size_t i = 0; subscriptions->all && i < subscriptions->touches.count; i++) {
         const struct touched *touched = &subscriptions->touches.list[i];
         const struct node *node = touched->was && touched->is ? state_entry(state, touched->id) : NULL;
         if (!node || !node_has_names(node) || touched->from == touched->to)
             continue;
-        subscriptions->told_count = 0;
+        subscriptions->recipient_count = 0;
         begin_span(subscriptions);
-        tell_those_above(subscriptions, state, touched->from, (struct side){.before = true});
-        for (size_t j = 0; j < subscriptions->told_count; j++) {
-            struct subscriber *subscriber = subscriptions->told[j].subscriber;
+        add_recipients_above(subscriptions, state, touched->from, (struct side){.before = true});
+        for (size_t j = 0; j < subscriptions->recipient_count; j++) {
+            struct subscriber *subscriber = subscriptions->recipients[j].subscriber;
             if (!subscriber_covers(subscriptions, state, subscriber, node) &&
                 !subscriber_may_not_read(subscriber, state, node))
                 subscription_add(subscriptions, subscriber, touched->id, SUBSCRIBE_ALL);
@@ -147,15 +147,15 @@ static void find_upset(struct subscriptions *subscriptions, const struct state *
         const struct touched *touched = &subscriptions->touches.list[i];
         if (!changes_reach(touched))
             continue;
-        subscriptions->told_count = 0;
+        subscriptions->recipient_count = 0;
         begin_span(subscriptions);
         find_audience(subscriptions, state, touched);
         if (touched->is && touched->from != touched->to)
             for (const struct node *up = state_node(state, touched->to); up; up = node_parent(state, up))
                 send_to_subscribers(subscriptions, node_own_id(up), SUBSCRIBE_NODE, (struct side){0});
-        for (size_t j = 0; j < subscriptions->told_count; j++)
-            if (subscriber_is_upset_by(subscriptions->told[j].subscriber, state, moments, touched))
-                restart(subscriptions->told[j].subscriber);
+        for (size_t j = 0; j < subscriptions->recipient_count; j++)
+            if (subscriber_is_upset_by(subscriptions->recipients[j].subscriber, state, moments, touched))
+                restart(subscriptions->recipients[j].subscriber);
     }
 }
 
@@ -169,11 +169,11 @@ static void find_audiences(struct subscriptions *subscriptions, const struct sta
         subscriptions->order =
             mem_grow(subscriptions->order, subscriptions->span_capacity * sizeof *subscriptions->order);
     }
-    subscriptions->told_count = 0;
+    subscriptions->recipient_count = 0;
     for (size_t i = 0; i < touches->count; i++) {
         subscriptions->spans[i] = begin_span(subscriptions);
         find_audience(subscriptions, state, &touches->list[i]);
-        subscriptions->spans[i].count = subscriptions->told_count - subscriptions->spans[i].from;
+        subscriptions->spans[i].count = subscriptions->recipient_count - subscriptions->spans[i].from;
     }
 }
 
@@ -186,8 +186,8 @@ static void pass_on_use(struct subscriptions *subscriptions, const struct change
         const struct touched *next = change->replaced ? touches_find(&subscriptions->touches, change[1].id) : NULL;
         const struct span *span = next ? &subscriptions->spans[next - subscriptions->touches.list] : NULL;
         for (size_t j = 0; span && j < span->count; j++) {
-            struct told *told = &subscriptions->told[span->from + j];
-            told->needs_content |= subscriber_uses_content(told->subscriber, change->id);
+            struct recipient *recipient = &subscriptions->recipients[span->from + j];
+            recipient->needs_content |= subscriber_uses_content(recipient->subscriber, change->id);
         }
     }
 }
@@ -201,12 +201,12 @@ static void write_departures(struct subscriptions *subscriptions, enum view_reco
         const struct touched *touched = &subscriptions->touches.list[i];
         bool leaves = touched->was && (touched->placed || !touched->is);
         for (size_t j = 0; leaves && j < subscriptions->spans[i].count; j++) {
-            const struct told *told = &subscriptions->told[subscriptions->spans[i].from + j];
-            bool stays = touched->is && (told->after || touched->id == touched->znode);
-            if (!told->before || stays != (kind == VIEW_LIFT) || (stays && VIEW_BUG(NO_LEAVE)))
+            const struct recipient *recipient = &subscriptions->recipients[subscriptions->spans[i].from + j];
+            bool stays = touched->is && (recipient->after || touched->id == touched->znode);
+            if (!recipient->before || stays != (kind == VIEW_LIFT) || (stays && VIEW_BUG(NO_LEAVE)))
                 continue;
-            view_write_id(subscriber_step(subscriptions, told->subscriber), kind, touched->id);
-            subscriber_note_departure(told->subscriber, touched->id);
+            view_write_id(subscriber_step(subscriptions, recipient->subscriber), kind, touched->id);
+            subscriber_note_departure(recipient->subscriber, touched->id);
         }
     }
 }
@@ -239,8 +239,8 @@ static void put_in_order(struct subscriptions *subscriptions, const struct state
 
 /* Marks a new directory as listed if the subscriber covers it or created it: a creator usually goes on working in it.
  * Names that the same entry put there were sent only to subscribers with SUBSCRIBE_ALL above it. */
-static void tell_new_names(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct node *node,
-                           bool covered, bool own)
+static void write_new_names(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct node *node,
+                            bool covered, bool own)
 {
     if (!covered && (!own || node_first_child(node) || subscriber->count >= LIMIT_SUBSCRIPTIONS / 2))
         return;
@@ -251,88 +251,91 @@ static void tell_new_names(struct subscriptions *subscriptions, struct subscribe
 
 /* Queues a listing of a moved directory's subtree if the subscriber may lack it, or its content. A listing under way
  * may not have reached the old place yet, and may already have passed the new one. */
-static void tell_moved_tree(struct subscriptions *subscriptions, const struct state *state, const struct told *told,
-                            const struct touched *touched, bool covered)
+static void write_moved_tree(struct subscriptions *subscriptions, const struct state *state,
+                             const struct recipient *recipient, const struct touched *touched, bool covered)
 {
-    struct subscriber *subscriber = told->subscriber;
+    struct subscriber *subscriber = recipient->subscriber;
     /* The mount may have stopped keeping the old place before the replica knows it, so only the same keep counts. */
     const uint64_t keep = subscriber_keep_above(subscriptions, state, subscriber, state_node(state, touched->to));
     const bool comes_to_keep =
         keep && keep != subscriber_keep_above(subscriptions, state, subscriber, state_node(state, touched->from));
     const bool may_lack = subscriber->jobs || (subscriber_is_user(subscriber, state) && touched->from != touched->to);
-    if (comes_to_keep || (told->all ? may_lack : covered))
+    if (comes_to_keep || (recipient->all ? may_lack : covered))
         subscriber_add_job(subscriber, &(struct job){.kind = SUBSCRIBE_ALL, .id = touched->id}, false);
 }
 
-static void write_record(struct subscriptions *subscriptions, const struct state *state, const struct told *told,
-                         const struct touched *touched)
+static void write_record(struct subscriptions *subscriptions, const struct state *state,
+                         const struct recipient *recipient, const struct touched *touched)
 {
     const struct node *node = state_entry(state, touched->id);
-    struct subscriber *subscriber = told->subscriber;
+    struct subscriber *subscriber = recipient->subscriber;
     if (!node_has_names(node) && !node_is_hard_link(node))
-        subscriber_write_file(subscriptions, subscriber, state, node, &(struct file_news){touched, told});
+        subscriber_write_file(subscriptions, subscriber, state, node, &(struct file_news){touched, recipient});
     else if (subscriber_may_not_read(subscriber, state, node))
         subscriber_write_whole(subscriptions, subscriber, state, node);
     else if (!node_is_hard_link(node) && acl_is_masked(state, subscriber->principal, node))
         view_write_file(subscriber_step(subscriptions, subscriber), node, &(struct view_form){.masked = true});
-    else if (node_is_hard_link(node) || !subscriber_had_data(subscriber, state, told))
+    else if (node_is_hard_link(node) || !subscriber_had_data(subscriber, state, recipient))
         subscriber_write_shared(subscriptions, subscriber, node, VIEW_WHOLE, touched);
     else
         subscriber_write_shared(subscriptions, subscriber, node, touched->written ? VIEW_PATCHED : VIEW_KEPT, touched);
 }
 
 /* Returns where the subscriber's view has a touched node after the entry. */
-static enum sight sight_of(const struct state *state, const struct told *told, const struct touched *touched)
+static enum visibility visibility_of(const struct state *state, const struct recipient *recipient,
+                                     const struct touched *touched)
 {
     const struct node *node = state_entry(state, touched->id);
-    const enum sight sight = subscriber_visibility(
-        told->subscriber, state, node, told->subscriber->limited && subscription_find(told->subscriber, touched->id));
-    const bool is_new = !told->before && !subscriber_has_file(told->subscriber, touched->id);
-    return sight == SIGHT_SHELF && is_new ? SIGHT_NONE : sight;
+    const enum visibility visibility =
+        subscriber_visibility(recipient->subscriber, state, node,
+                              recipient->subscriber->limited && subscription_find(recipient->subscriber, touched->id));
+    const bool is_new = !recipient->before && !subscriber_has_file(recipient->subscriber, touched->id);
+    return visibility == VISIBLE_ON_SHELF && is_new ? INVISIBLE : visibility;
 }
 
-static void write_arrival(struct subscriptions *subscriptions, const struct state *state, const struct told *told,
-                          const struct touched *touched, uint64_t session)
+static void write_arrival(struct subscriptions *subscriptions, const struct state *state,
+                          const struct recipient *recipient, const struct touched *touched, uint64_t session)
 {
     const struct node *node = state_entry(state, touched->id), *parent = node_parent(state, node);
-    struct subscriber *subscriber = told->subscriber;
-    const bool further = node_is_hard_link(node), arrives = touched->placed || !touched->was;
-    const enum sight sight = sight_of(state, told, touched);
-    if ((!told->after && (!told->before || further)) || sight == SIGHT_NONE)
+    struct subscriber *subscriber = recipient->subscriber;
+    const bool is_hard_link = node_is_hard_link(node), arrives = touched->placed || !touched->was;
+    const enum visibility visibility = visibility_of(state, recipient, touched);
+    if ((!recipient->after && (!recipient->before || is_hard_link)) || visibility == INVISIBLE)
         return;
     bool covered = arrives && node_has_names(node) && subscriber_covers(subscriptions, state, subscriber, node);
-    if ((!told->after && !VIEW_BUG(MOVED_AWAY)) || sight == SIGHT_SHELF) /* it moved to where nothing is held */
+    if ((!recipient->after && !VIEW_BUG(MOVED_AWAY)) || visibility == VISIBLE_ON_SHELF) /* No subscription covers it. */
         subscription_add(subscriptions, subscriber, touched->id, SUBSCRIBE_NODE);
-    else if (node_next_name(node) && !further)
+    else if (node_next_name(node) && !is_hard_link)
         subscriber_keep_named(subscriptions, subscriber, state, node);
-    if (sight == SIGHT_PLACE && (arrives || subscriber->limited) && subscription_find(subscriber, touched->id))
+    if (visibility == VISIBLE_IN_PLACE && (arrives || subscriber->limited) &&
+        subscription_find(subscriber, touched->id))
         subscriber_make_known(subscriptions, subscriber, state, parent);
-    else if (sight == SIGHT_PLACE && arrives && touched->was && subscriber->jobs &&
+    else if (visibility == VISIBLE_IN_PLACE && arrives && touched->was && subscriber->jobs &&
              subscriber_covers(subscriptions, state, subscriber, parent))
         /* The listing may not have got there yet. The view would then drop the znode and its listed names. */
         subscriber_write_way(subscriptions, subscriber, state, parent);
-    if (further)
+    if (is_hard_link)
         subscriber_write_target(subscriptions, subscriber, state, node);
-    write_record(subscriptions, state, told, touched);
-    if (!told->before && touched->was)
+    write_record(subscriptions, state, recipient, touched);
+    if (!recipient->before && touched->was)
         view_write_locks(subscriber_step(subscriptions, subscriber), state, touched->znode);
     if (arrives && node_has_names(node) && touched->was)
-        tell_moved_tree(subscriptions, state, told, touched, covered);
+        write_moved_tree(subscriptions, state, recipient, touched, covered);
     else if (node_has_names(node) && !touched->was)
-        tell_new_names(subscriptions, subscriber, node, covered, session && subscriber->session == session);
+        write_new_names(subscriptions, subscriber, node, covered, session && subscriber->session == session);
 }
 
 /* Corrects `after` and `before` if they come from a SUBSCRIBE_ALL whose user is not allowed to reach the node. */
-static void check_reach(const struct subscriptions *subscriptions, const struct state *state, struct told *told,
-                        const struct touched *touched)
+static void check_reach(const struct subscriptions *subscriptions, const struct state *state,
+                        struct recipient *recipient, const struct touched *touched)
 {
-    const struct subscriber *subscriber = told->subscriber;
+    const struct subscriber *subscriber = recipient->subscriber;
     if (!subscriptions->all || !touched->to || !subscriber_is_user(subscriber, state) ||
         subscription_find(subscriber, touched->id) ||
         subscriber_sent_below(subscriptions, state, subscriber, state_node(state, touched->to)))
         return;
-    told->after = false;
-    told->before &= touched->placed;
+    recipient->after = false;
+    recipient->before &= touched->placed;
 }
 
 /* A tree that comes under a SUBSCRIBE_ALL is listed later, and the same entry may put a file somewhere into it. An
@@ -344,10 +347,10 @@ static void expect_listings(struct subscriptions *subscriptions, const struct st
         const struct node *node =
             touched->was && touched->is && touched->placed ? state_entry(state, touched->id) : NULL;
         for (size_t j = 0; node && node_has_names(node) && j < subscriptions->spans[i].count; j++) {
-            const struct told *told = &subscriptions->told[subscriptions->spans[i].from + j];
-            if (!told->all && !told->subscriber->jobs &&
-                subscriber_covers(subscriptions, state, told->subscriber, node))
-                subscriber_add_job(told->subscriber, &(struct job){0}, false);
+            const struct recipient *recipient = &subscriptions->recipients[subscriptions->spans[i].from + j];
+            if (!recipient->all && !recipient->subscriber->jobs &&
+                subscriber_covers(subscriptions, state, recipient->subscriber, node))
+                subscriber_add_job(recipient->subscriber, &(struct job){0}, false);
         }
     }
 }
@@ -364,11 +367,12 @@ static void write_arrivals(struct subscriptions *subscriptions, const struct sta
         const struct touched *touched = &subscriptions->touches.list[index];
         subscriptions->record_of = NULL;
         for (size_t j = 0; touched->is && j < subscriptions->spans[index].count; j++) {
-            struct told told = subscriptions->told[subscriptions->spans[index].from + j];
+            struct recipient recipient = subscriptions->recipients[subscriptions->spans[index].from + j];
             /* A mount that creates or writes a file has it open. */
-            told.needs_content |= (!touched->was || touched->written) && session && told.subscriber->session == session;
-            check_reach(subscriptions, state, &told, touched);
-            write_arrival(subscriptions, state, &told, touched, session);
+            recipient.needs_content |=
+                (!touched->was || touched->written) && session && recipient.subscriber->session == session;
+            check_reach(subscriptions, state, &recipient, touched);
+            write_arrival(subscriptions, state, &recipient, touched, session);
         }
     }
 }
@@ -382,20 +386,21 @@ static void write_hidden(struct subscriptions *subscriptions, const struct state
     for (size_t i = 0; subscriptions->limited && i < subscriptions->touches.count; i++) {
         const struct touched *touched = &subscriptions->touches.list[i];
         for (size_t j = 0; touched->was && touched->is && j < subscriptions->spans[i].count; j++) {
-            const struct told *told = &subscriptions->told[subscriptions->spans[i].from + j];
-            const bool had = told->before && (touched->placed || subscription_find(told->subscriber, touched->id));
-            if (told->subscriber->limited && had && sight_of(state, told, touched) == SIGHT_NONE)
-                subscriber_hide(subscriptions, told->subscriber, state, moments, state_entry(state, touched->id),
-                                told->all);
+            const struct recipient *recipient = &subscriptions->recipients[subscriptions->spans[i].from + j];
+            const bool had =
+                recipient->before && (touched->placed || subscription_find(recipient->subscriber, touched->id));
+            if (recipient->subscriber->limited && had && visibility_of(state, recipient, touched) == INVISIBLE)
+                subscriber_hide(subscriptions, recipient->subscriber, state, moments, state_entry(state, touched->id),
+                                recipient->all);
         }
     }
 }
 
-static size_t count_subscriptions(const struct held *held)
+static size_t count_subscriptions(const struct subscribed_node *subscribed)
 {
     const struct subscription *subscription;
     size_t count;
-    DL_COUNT(held->list, subscription, count);
+    DL_COUNT(subscribed->list, subscription, count);
     return count;
 }
 
@@ -403,17 +408,18 @@ static void forget_gone(struct subscriptions *subscriptions)
 {
     for (size_t i = 0; i < subscriptions->touches.count; i++) {
         const struct touched *touched = &subscriptions->touches.list[i];
-        struct held *held = touched->is ? NULL : held_find(subscriptions, touched->id);
-        for (size_t left = held ? count_subscriptions(held) : 0; left > 0; left--)
-            subscription_remove(subscriptions, held->list);
+        struct subscribed_node *subscribed = touched->is ? NULL : subscribed_node_find(subscriptions, touched->id);
+        for (size_t left = subscribed ? count_subscriptions(subscribed) : 0; left > 0; left--)
+            subscription_remove(subscriptions, subscribed->list);
         for (size_t j = 0; !touched->is && j < subscriptions->spans[i].count; j++)
-            subscriber_forget_file(subscriptions->told[subscriptions->spans[i].from + j].subscriber, touched->id);
+            subscriber_forget_file(subscriptions->recipients[subscriptions->spans[i].from + j].subscriber, touched->id);
     }
 }
 
 /* --- locks, changes, results --- */
 
-/* Finds the subscribers that see a znode. A znode that is seen through another of its names has its own hold. */
+/* Finds the subscribers that see a znode. A znode that is seen through another of its names has its own subscription.
+ */
 static struct span find_watchers(struct subscriptions *subscriptions, const struct state *state, uint64_t id,
                                  uint64_t session)
 {
@@ -421,9 +427,9 @@ static struct span find_watchers(struct subscriptions *subscriptions, const stru
     const struct node *node = state_node(state, id);
     send_to_subscribers(subscriptions, id, SUBSCRIBE_NODE, (struct side){0});
     if (node)
-        tell_directory(subscriptions, state, node_parent_id(node), (struct side){0});
-    tell_session(subscriptions, session);
-    span.count = subscriptions->told_count - span.from;
+        add_directory_recipients(subscriptions, state, node_parent_id(node), (struct side){0});
+    add_session_recipient(subscriptions, session);
+    span.count = subscriptions->recipient_count - span.from;
     return span;
 }
 
@@ -436,11 +442,11 @@ static void write_locks(struct subscriptions *subscriptions, const struct state 
         const struct span span = find_watchers(subscriptions, state, lock->id, lock->session);
         const struct node *node = state_node(state, lock->id);
         for (size_t j = 0; j < span.count; j++) {
-            struct subscriber *subscriber = subscriptions->told[span.from + j].subscriber;
+            struct subscriber *subscriber = subscriptions->recipients[span.from + j].subscriber;
             if (!node || lock->session == subscriber->session || !subscriber_may_not_read(subscriber, state, node))
                 view_append(subscriber_step(subscriptions, subscriber), record);
         }
-        subscriptions->told_count = span.from;
+        subscriptions->recipient_count = span.from;
     }
 }
 
@@ -448,7 +454,7 @@ static void add_span(struct subscriptions *subscriptions, const struct touched *
 {
     const struct span *span = touched ? &subscriptions->spans[touched - subscriptions->touches.list] : NULL;
     for (size_t i = 0; span && i < span->count; i++)
-        add_told(subscriptions, subscriptions->told[span->from + i].subscriber);
+        add_recipient(subscriptions, subscriptions->recipients[span->from + i].subscriber);
 }
 
 /* A transaction may create a name and remove it again. The touched node then does not say where that name was. */
@@ -456,8 +462,8 @@ static void add_passed(struct subscriptions *subscriptions, const struct state *
 {
     const uint64_t directories[] = {change->parent, change->kind == CHANGE_RENAME ? change->to_parent : 0};
     for (size_t i = 0; i < 2; i++) {
-        tell_directory(subscriptions, state, directories[i], (struct side){.before = true});
-        tell_those_above(subscriptions, state, directories[i], (struct side){.after = true});
+        add_directory_recipients(subscriptions, state, directories[i], (struct side){.before = true});
+        add_recipients_above(subscriptions, state, directories[i], (struct side){.after = true});
     }
 }
 
@@ -470,9 +476,9 @@ static struct span find_change_audience(struct subscriptions *subscriptions, con
         return find_watchers(subscriptions, state, change->id, change->lock_session);
     struct span span = begin_span(subscriptions);
     if (change->kind == CHANGE_SESSION_CLOSE) { /* Subscribers that saw its znodes deleted get it too. */
-        tell_session(subscriptions, change->id);
+        add_session_recipient(subscriptions, change->id);
         for (size_t i = 0; i < subscriptions->stepping_count; i++)
-            add_told(subscriptions, subscriptions->stepping[i]);
+            add_recipient(subscriptions, subscriptions->stepping[i]);
     }
     for (size_t i = 0; i < count && change_is_of_tree(change); i++) {
         add_span(subscriptions, touches_find(&subscriptions->touches, change[i].id));
@@ -480,7 +486,7 @@ static struct span find_change_audience(struct subscriptions *subscriptions, con
         if (!alone)
             add_passed(subscriptions, state, &change[i]);
     }
-    span.count = subscriptions->told_count - span.from;
+    span.count = subscriptions->recipient_count - span.from;
     return span;
 }
 
@@ -508,14 +514,14 @@ static void write_changes(struct subscriptions *subscriptions, const struct stat
         for (size_t j = 0; span.count && j < count; j++)
             view_write_change(&subscriptions->record, &change[j]);
         for (size_t j = 0; j < span.count; j++) {
-            struct subscriber *subscriber = subscriptions->told[span.from + j].subscriber;
+            struct subscriber *subscriber = subscriptions->recipients[span.from + j].subscriber;
             if (subscriber->limited && change_is_of_tree(change))
                 write_shown(subscriptions, subscriber, state, moments, changes, i);
             else
                 view_append(subscriber_step(subscriptions, subscriber),
                             (struct bytes){subscriptions->record.at, subscriptions->record.len});
         }
-        subscriptions->told_count = span.from;
+        subscriptions->recipient_count = span.from;
     }
 }
 
@@ -549,9 +555,9 @@ static void write_steps(struct subscriptions *subscriptions, const struct state 
     const struct moments moments = {find_directory_then, &before, &after};
     touches_sort(&subscriptions->touches);
     find_upset(subscriptions, state, &moments);
-    hold_moved_trees(subscriptions, state);
+    subscribe_to_moved_trees(subscriptions, state);
     find_audiences(subscriptions, state);
-    if (subscriptions->told_count) {
+    if (subscriptions->recipient_count) {
         pass_on_use(subscriptions, changes);
         /* All nodes leave their old places first, so that their new places are free. Moved nodes leave before removed
          * ones, since a removed node may be the directory they were in. */

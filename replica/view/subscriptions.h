@@ -1,19 +1,20 @@
 /*
  * subscriptions.h - tracks which parts of the tree each mount subscribes to, and writes the records that update its
- * view. A subscription is called a *hold*, and the subscribing mount a *subscriber*. An entry costs nothing for a mount
- * whose holds it does not concern.
+ * view. A subscribing mount is called a *subscriber*. An entry costs nothing for a mount
+ * whose subscriptions it does not concern.
  *
  * A mount receives records of its view (replica/state/view.h), one step for each entry that concerns it:
  *
- *     hold        the mount receives
+ *     subscription     the mount receives
  *     SUBSCRIBE_NODE   the node's position, its attributes and data, and its deletion
  *     SUBSCRIBE_NAMES  the same for a directory, its names, and the znodes that they name
  *     SUBSCRIBE_ALL    the same for a whole subtree
  *     SUBSCRIBE_KEEP   the same as SUBSCRIBE_ALL, and no file is sent without its content
  *
- *  1. A mount has a record of each directory above what it holds. Each gets a SUBSCRIBE_NODE, so that its moves are
- * sent.
- *  2. A node that moves to where the mount holds nothing gets its own hold from that entry on, so no change is missed.
+ *  1. A mount has a record of each directory above what it subscribes to. Each gets a SUBSCRIBE_NODE,
+ *     so that its moves are sent.
+ *  2. A node that moves to where the mount has no subscription gets its own subscription from that entry on,
+ *     so no change is missed.
  *  3. A request is answered after all records that were written before, and at that position.
  *  4. While a listing is under way, changed nodes are sent whole, because the view may not have them yet.
  *  5. A mount learns no name that its principal may not list, except those on the way to a grant. A move across that
@@ -60,7 +61,7 @@ struct subscriber *subscriber_new(struct subscriptions *subscriptions, const str
                                   uint32_t version, void (*wake)(void *arg), void *arg);
 /* Sets the subscriber's principal, which decides which digests of ACL lists the subscriber is sent. */
 void subscriber_set_principal(struct subscriber *subscriber, uint64_t principal);
-/* Limits the subscriber to what the principal may read. With `knows_withheld`, it is also told which files have their
+/* Limits the subscriber to what the principal may read. With `knows_withheld`, it also learns which files have their
  * content withheld. */
 void subscriber_limit(struct subscriber *subscriber, uint64_t principal, bool knows_withheld);
 /* Lets the subscriber be sent large files without their content. */
@@ -70,7 +71,7 @@ void subscriber_free(struct subscriptions *subscriptions, struct subscriber *sub
 
 /*
  * Queues a request of any kind but SUBSCRIBE_MISSED. The answer carries `number`, and 0 asks for no answer. Returns
- * ERR_TOO_MANY if the subscriber has LIMIT_SUBSCRIPTIONS holds, or that many pending listings.
+ * ERR_TOO_MANY if the subscriber has LIMIT_SUBSCRIPTIONS subscriptions, or that many pending listings.
  */
 int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, uint64_t id, uint64_t number);
 /*
@@ -84,10 +85,10 @@ void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscrib
 /* Stops sending a file's content. `installed` is message_unsubscribe.content_at. */
 void subscriber_unsubscribe_content(const struct subscriptions *subscriptions, struct subscriber *subscriber,
                                     const struct state *state, uint64_t id, uint64_t installed);
-/* Tells the subscriber its principal's grants, if there are any. They stay valid as long as its link lasts. */
+/* Sends the subscriber its principal's grants, if there are any. They stay valid as long as its link lasts. */
 void subscriber_send_principal(struct subscriptions *subscriptions, struct subscriber *subscriber,
                                const struct state *state, uint64_t principal);
-/* Tells the subscriber the state's position, unless it knows it already. */
+/* Sends the subscriber the state's position, unless it knows it already. */
 void subscriber_send_position(struct subscriptions *subscriptions, struct subscriber *subscriber,
                               const struct state *state);
 /* Lists what the subscriber asked for, as far as there is room. Returns true if there is more to list. */
@@ -101,8 +102,8 @@ void subscriptions_remember(struct subscriptions *subscriptions, const struct ch
 /*
  * Returns whether the subscriber's view must be rebuilt. That is so after an entry has:
  *  - moved or removed a grant of this subscriber,
- *  - changed the modes that let its user into a held directory, or
- *  - brought more than LIMIT_MISSED_CHANGES names into a tree that it holds whole.
+ *  - changed the modes that let its user into a subscribed directory, or
+ *  - brought more than LIMIT_MISSED_CHANGES names into a tree that it subscribes to as a whole.
  * No records are written for the subscriber from that entry on. The caller must send the unsent records, and then make
  * the mount attach again. The subscriber's `wake` is called when this becomes true.
  */

@@ -1,4 +1,4 @@
-/* subscriptions_end.c - ends the holds that a mount no longer needs: see subscriptions.h. */
+/* subscriptions_end.c - ends the subscriptions that a mount no longer needs: see subscriptions.h. */
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
@@ -24,7 +24,7 @@ static const struct node *next_covered(const struct subscriber *subscriber, cons
     return NULL;
 }
 
-/* Steps through the directories below `top` that only its hold covers. Returns NULL at the end. */
+/* Steps through the directories below `top` that only its subscription covers. Returns NULL at the end. */
 static const struct node *next_below(const struct subscriber *subscriber, const struct state *state,
                                      const struct node *top, const struct node *at)
 {
@@ -42,7 +42,8 @@ static bool lists_a_tree(const struct subscriber *subscriber)
     return job;
 }
 
-/* The hold stays as it is while the view may lack a part of the tree. With a fixed user, that is always possible. */
+/* The subscription stays as it is while the view may lack a part of the tree. With a fixed user, that is always
+ * possible. */
 void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                        uint64_t id)
 {
@@ -67,7 +68,8 @@ void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *s
 /* --- one directory or znode --- */
 
 /*
- * Returns the ids of the children that keep their own holds when a directory's hold ends. The caller frees the array.
+ * Returns the ids of the children that keep their own subscriptions when a directory's subscription ends. The caller
+ * frees the array.
  */
 static uint64_t *keep_children(struct subscriptions *subscriptions, struct subscriber *subscriber,
                                const struct state *state, const struct node *directory, size_t *count)
@@ -89,15 +91,15 @@ static uint64_t *keep_children(struct subscriptions *subscriptions, struct subsc
     return ids;
 }
 
-/* Returns whether the node leads through an unreadable directory to a grant. The mount was told that such names are all
- * the directory has, so it would never ask for the node again. */
+/* Returns whether the node leads through an unreadable directory to a grant. The mount has learned that such names are
+ * all the directory has, so it would never ask for the node again. */
 static bool is_passage(const struct state *state, const struct subscriber *subscriber, const struct node *node)
 {
     const struct node *above = node_parent(state, node);
     return above && subscriber_may_not_read(subscriber, state, above) && subscriber_is_on_way(subscriber, state, node);
 }
 
-/* The root, and a directory above another held node, stay known to the mount. */
+/* The root, and a directory above another subscribed node, stay known to the mount. */
 void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscriber *subscriber,
                             const struct state *state, uint64_t id)
 {
@@ -111,7 +113,8 @@ void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscrib
     if (subscription->kind == SUBSCRIBE_ALL)
         return;
     if (subscriber_covers(subscriptions, state, subscriber, node)) {
-        if (!subscriber_is_user(subscriber, state)) /* With a fixed user, this hold may be the only way to the node. */
+        if (!subscriber_is_user(subscriber,
+                                state)) /* With a fixed user, this subscription may be the only way to the node. */
             subscription_remove(subscriptions, subscription);
         return;
     }

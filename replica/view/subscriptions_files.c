@@ -129,23 +129,24 @@ static bool comes_whole(struct subscriptions *subscriptions, const struct subscr
            !is_in_large_directory(subscriptions, state, name);
 }
 
-bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state, const struct told *told)
+bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state,
+                         const struct recipient *recipient)
 {
-    return told->before && (!subscriber->jobs || VIEW_BUG(HALF_TOLD)) && !subscriber_is_user(subscriber, state);
+    return recipient->before && (!subscriber->jobs || VIEW_BUG(HALF_TOLD)) && !subscriber_is_user(subscriber, state);
 }
 
 /* A file that the view had while it was small may be open, so it keeps its content when it grows. Other hosts cannot
  * have opened an unborn file. */
 static bool may_be_open(const struct subscriber *subscriber, const struct file_news *news)
 {
-    return news->told->before && (!news->touched->born || news->touched->session == subscriber->session);
+    return news->recipient->before && (!news->touched->born || news->touched->session == subscriber->session);
 }
 
 static bool needs_content(struct subscriptions *subscriptions, const struct subscriber *subscriber,
                           const struct state *state, const struct node *name, const struct sent_file *sent,
                           const struct file_news *news)
 {
-    if (!subscriber->knows_content || !node_is_large_file(name) || (news && news->told->needs_content))
+    if (!subscriber->knows_content || !node_is_large_file(name) || (news && news->recipient->needs_content))
         return true;
     if (!sent)
         return (news && may_be_open(subscriber, news)) || comes_whole(subscriptions, subscriber, state, name);
@@ -160,7 +161,7 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     const struct node *file = node_znode(name);
     struct sent_file *sent = find_file(subscriber, node_own_id(file));
     const bool had = sent ? sent->has_content && !sent->owed && !VIEW_BUG(CONTENT_AGAIN)
-                          : news && subscriber_had_data(subscriber, state, news->told);
+                          : news && subscriber_had_data(subscriber, state, news->recipient);
     const bool needs = needs_content(subscriptions, subscriber, state, name, sent, news);
     const bool written = news && news->touched->written;
     const enum view_content content = !needs ? VIEW_ABSENT : !had ? VIEW_WHOLE : written ? VIEW_PATCHED : VIEW_KEPT;
@@ -170,7 +171,7 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     }
     sent = sent ? sent : add_file(subscriber, node_own_id(file));
     set_has_content(subscriber, sent, needs);
-    sent->used |= news && news->told->needs_content;
+    sent->used |= news && news->recipient->needs_content;
     sent->owed = false;
     /* A view that has just dropped the content ignores a patch. */
     if (content == VIEW_WHOLE || (content == VIEW_PATCHED && !view_patch_pays(file, news->touched->before)))
@@ -186,7 +187,7 @@ void subscriber_write_file(struct subscriptions *subscriptions, struct subscribe
                              .withheld = subscriber_withholds(subscriber, state, file),
                              .says_withheld = subscriber->knows_withheld,
                              .masked = acl_is_masked(state, subscriber->principal, file),
-                             .shelved = subscriber_visibility(subscriber, state, file, true) == SIGHT_SHELF};
+                             .shelved = subscriber_visibility(subscriber, state, file, true) == VISIBLE_ON_SHELF};
     if (form.withheld)
         subscriber_forget_file(subscriber, node_own_id(file));
     else

@@ -10,21 +10,21 @@
 #include "replica/view/plant_view.h"
 #include "replica/view/subscriptions.h"
 
-/* One subscriber's hold of one node. */
+/* One subscriber's subscription to one node. */
 struct subscription {
     uint64_t id;
     enum subscription_kind kind; /* SUBSCRIBE_NODE, SUBSCRIBE_NAMES or SUBSCRIBE_ALL */
     bool keeps;                  /* a SUBSCRIBE_ALL that was asked for as SUBSCRIBE_KEEP */
     struct subscriber *subscriber;
-    struct subscription *prev, *next; /* the other holds on the same node */
+    struct subscription *prev, *next; /* the other subscriptions to the same node */
     UT_hash_handle hh;                /* in its subscriber's table */
-    /* In holds.indirect, if the subscriber's right to read the file depends on the file's further names. */
+    /* In subscriptions.indirect, if the subscriber's right to read the file depends on the file's hard links. */
     struct subscription *prev_indirect, *next_indirect;
     bool withheld; /* for such a file: its content was withheld when it was last sent */
 };
 
-/* A node that has at least one hold. */
-struct held {
+/* A node that has at least one subscription. */
+struct subscribed_node {
     uint64_t id;
     struct subscription *list;
     UT_hash_handle hh;
@@ -38,7 +38,7 @@ struct job {
     uint64_t after; /* the child listed last; 0: none yet */
     bool begun;
     bool ahead; /* It is a prefetch, which the mount has not requested. */
-    bool keeps; /* as in struct hold */
+    bool keeps; /* as in struct subscription */
     bool asked; /* the mount has asked for this very directory */
 };
 
@@ -53,7 +53,7 @@ struct subscriber {
     uint64_t principal;
     bool knows_withheld, knows_content;
     uint32_t version;   /* the newest state version that the client knows */
-    uint64_t told_room; /* state_tree_room, as the client has it */
+    uint64_t sent_room; /* state_tree_room, as the client has it */
     bool must_restart;
     void (*wake)(void *arg);
     void *arg;
@@ -71,34 +71,34 @@ struct subscriber {
     struct view_bytes owed; /* records that are not sent yet, from `sent` on */
     size_t sent;
     uint64_t owed_from; /* how many bytes were sent before those in `owed` */
-    uint64_t told_zxid; /* the last position that was sent */
+    uint64_t sent_zxid; /* the last position that was sent */
     bool stepping;      /* A step is open. It began at offset `step_from` of `owed`. */
     size_t step_from;
-    uint64_t serial; /* the value of holds.serial when the subscriber was last added to a span */
-    size_t told;     /* its index in holds.told then */
+    uint64_t serial;        /* the value of subscriptions.serial when the subscriber was last added to a span */
+    size_t recipient_index; /* its index in subscriptions.recipients then */
     UT_hash_handle hh;
 };
 
 /* A subscriber that an entry's change of one node concerns. */
-struct told {
+struct recipient {
     struct subscriber *subscriber;
     bool before, after; /* It sees the node's old place, or its new place. With neither, its session owns the node. */
-    bool all;           /* it held the whole subtree at the old place */
+    bool all;           /* it subscribed to the whole subtree at the old place */
     bool needs_content; /* the mount is likely to open the file */
 };
 
-/* The subscribers that one node concerns: `count` elements of holds.told, starting at `from`. */
+/* The subscribers that one node concerns: `count` elements of subscriptions.recipients, starting at `from`. */
 struct span {
     size_t from, count;
     bool ordered;
 };
 
 struct subscriptions {
-    uint64_t spread_room;          /* state_tree_room when all subscribers were last told of it */
-    struct held *nodes;            /* by id */
+    uint64_t spread_room;          /* state_tree_room when all subscribers last received it */
+    struct subscribed_node *nodes; /* by id */
     struct subscriber *by_session; /* the subscribers that have a session */
-    size_t subscribers, count;     /* `count` is the number of holds of all subscribers. */
-    size_t all;                    /* how many holds are SUBSCRIBE_ALL */
+    size_t subscribers, count;     /* `count` is the number of subscriptions of all subscribers. */
+    size_t all;                    /* how many subscriptions are SUBSCRIBE_ALL */
     size_t owed;                   /* the bytes in the `owed` buffers of all subscribers */
     struct subscription *indirect; /* a utlist */
     size_t limited;                /* subscribers that may not read everything */
@@ -106,8 +106,8 @@ struct subscriptions {
     struct span *spans;
     size_t *order; /* directories before what is in them */
     size_t span_capacity, ordered;
-    struct told *told;
-    size_t told_count, told_capacity;
+    struct recipient *recipients;
+    size_t recipient_count, recipient_capacity;
     uint64_t serial; /* counts spans */
     struct subscriber **stepping;
     size_t stepping_count, stepping_capacity;
@@ -130,7 +130,8 @@ static inline bool changes_reach(const struct touched *touched)
 
 /* --- subscriptions_table.c --- */
 
-struct held *held_find(const struct subscriptions *subscriptions, uint64_t id); /* NULL if the node has no hold */
+struct subscribed_node *subscribed_node_find(const struct subscriptions *subscriptions,
+                                             uint64_t id); /* NULL if the node has no subscription */
 struct subscription *subscription_find(const struct subscriber *subscriber, uint64_t id); /* NULL if there is none */
 void subscription_add(struct subscriptions *subscriptions, struct subscriber *subscriber, uint64_t id,
                       enum subscription_kind kind);
@@ -158,7 +159,7 @@ uint64_t subscriber_keep_above(const struct subscriptions *subscriptions, const 
                                const struct subscriber *subscriber, const struct node *node);
 /*
  * Ensures at least a SUBSCRIBE_NODE on the directory and all its ancestors, and writes the records that the mount
- * lacks. The ancestors of a held node therefore always stay in the view.
+ * lacks. The ancestors of a subscribed node therefore always stay in the view.
  */
 void subscriber_make_known(struct subscriptions *subscriptions, struct subscriber *subscriber,
                            const struct state *state, const struct node *directory);
@@ -175,10 +176,10 @@ bool subscriber_withholds(const struct subscriber *subscriber, const struct stat
 bool subscriber_is_on_way(const struct subscriber *subscriber, const struct state *state, const struct node *node);
 
 /* Says where a subscriber's view may have a node. */
-enum sight { SIGHT_NONE, SIGHT_PLACE, SIGHT_SHELF };
-/* `by_id` says that the mount holds the node, or asks for it, so that it need not list the node's directory. */
-enum sight subscriber_visibility(const struct subscriber *subscriber, const struct state *state,
-                                 const struct node *node, bool by_id);
+enum visibility { INVISIBLE, VISIBLE_IN_PLACE, VISIBLE_ON_SHELF };
+/* `by_id` says that the mount subscribes to the node, or asks for it, so that it need not list the node's directory. */
+enum visibility subscriber_visibility(const struct subscriber *subscriber, const struct state *state,
+                                      const struct node *node, bool by_id);
 
 /* The directories of the tree just before and just after one entry. */
 struct moments {
@@ -195,8 +196,8 @@ void subscriber_show_change(const struct subscriber *subscriber, const struct st
                             const struct moments *moments, const struct changes *changes, size_t index,
                             struct changes *shown);
 /*
- * Looks in holds->shown for directories that have become visible. If the subscriber subscribes to such a subtree, it
- * writes a creation for each name in it. It clears holds->shown.
+ * Looks in subscriptions->shown for directories that have become visible. If the subscriber subscribes to such a
+ * subtree, it writes a creation for each name in it. It clears subscriptions->shown.
  */
 void subscriber_reveal(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state);
 /*
@@ -207,8 +208,8 @@ void subscriber_hide(struct subscriptions *subscriptions, struct subscriber *sub
                      const struct moments *moments, const struct node *node, bool covered);
 /*
  * Notes how a file was sent, if the subscriber can read it only through another hard link. A change of any directory,
- * even one that the subscriber does not hold, may then end that access. subscriptions_check_indirect checks after such
- * a change.
+ * even one that the subscriber does not subscribe to, may then end that access. subscriptions_check_indirect checks
+ * after such a change.
  */
 void subscriber_note_indirect(struct subscriptions *subscriptions, struct subscriber *subscriber,
                               const struct state *state, const struct node *file, bool withheld);
@@ -222,7 +223,7 @@ bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct st
 /* Says what is known about a file that an entry has touched. */
 struct file_news {
     const struct touched *touched;
-    const struct told *told;
+    const struct recipient *recipient;
 };
 /* Writes the record of a file or symlink, with as much of its content as the view needs. `name` is the name by which
  * the view gets the file. `news` is NULL outside of an entry's own records. */
@@ -231,9 +232,11 @@ void subscriber_write_file(struct subscriptions *subscriptions, struct subscribe
 /* Writes the file of a hard link and its locks, unless the view has all that it needs of the file. */
 void subscriber_write_linked(struct subscriptions *subscriptions, struct subscriber *subscriber,
                              const struct state *state, const struct node *name);
-/* Returns whether the view certainly has the data that a touched node had before the entry, going by the holds alone.
+/* Returns whether the view certainly has the data that a touched node had before the entry, going by the subscriptions
+ * alone.
  */
-bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state, const struct told *told);
+bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state,
+                         const struct recipient *recipient);
 /* Returns whether the view is known to have this file, which has several names or is large. */
 bool subscriber_has_file(const struct subscriber *subscriber, uint64_t id);
 /* Notes that the mount asks for a file's content. The next record of the file has it. Returns false if the view is not
@@ -263,12 +266,13 @@ void subscriber_add_job(struct subscriber *subscriber, const struct job *job, bo
 void subscriber_drop_jobs(struct subscriber *subscriber);
 /* Notes that a node has left its place. A listing that was to continue after that node starts over. */
 void subscriber_note_departure(struct subscriber *subscriber, uint64_t id);
-/* Notes that the hold of a directory ends. A listing of it that is under way needs the hold, and starts over. */
+/* Notes that the subscription to a directory ends. A listing of it that is under way needs the subscription, and starts
+ * over. */
 void subscriber_note_unsubscribed(struct subscriber *subscriber, uint64_t id);
 /* Works like subscriber_make_known for the directory of a node, unless the view has the node in the shelf. */
 void subscriber_add_place(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *node);
-/* Holds a znode by itself and writes its record, if the subscriber may have it. */
+/* Subscribes to a znode by itself and writes its record, if the subscriber may have it. */
 void subscriber_add_node(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                          const struct node *node);
 /* Writes a node that the view may lack and, for a znode, its locks. */
@@ -281,7 +285,7 @@ void subscriber_write_way(struct subscriptions *subscriptions, struct subscriber
 /* Writes the znode that a hard link refers to, and the path to it. */
 void subscriber_write_target(struct subscriptions *subscriptions, struct subscriber *subscriber,
                              const struct state *state, const struct node *name);
-/* Adds a hold on a file that the mount sees through another of its names, because that name may be removed. */
+/* Adds a subscription to a file that the mount sees through another of its names, because that name may be removed. */
 void subscriber_keep_named(struct subscriptions *subscriptions, struct subscriber *subscriber,
                            const struct state *state, const struct node *node);
 /* Returns whether the mount sees a file through another of its names. */
@@ -294,7 +298,8 @@ void subscriber_write_sums(struct subscriptions *subscriptions, struct subscribe
 
 /* --- subscriptions_end.c --- */
 
-/* Replaces a SUBSCRIBE_ALL by a hold of the names of each directory below it, if there is room for so many holds. */
+/* Replaces a SUBSCRIBE_ALL by a subscription to the names of each directory below it, if there is room for so many
+ * subscriptions. */
 void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                        uint64_t id);
 

@@ -86,15 +86,15 @@ void subscriber_write_sums(struct subscriptions *subscriptions, struct subscribe
 void subscriber_add_place(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *node)
 {
-    if (subscriber_visibility(subscriber, state, node, true) == SIGHT_PLACE)
+    if (subscriber_visibility(subscriber, state, node, true) == VISIBLE_IN_PLACE)
         subscriber_make_known(subscriptions, subscriber, state, node_parent(state, node));
 }
 
 void subscriber_keep_named(struct subscriptions *subscriptions, struct subscriber *subscriber,
                            const struct state *state, const struct node *node)
 {
-    const bool told = subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node));
-    if ((told && !subscriber_is_user(subscriber, state)) || VIEW_BUG(OTHER_NAME))
+    const bool recipient = subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node));
+    if ((recipient && !subscriber_is_user(subscriber, state)) || VIEW_BUG(OTHER_NAME))
         return;
     subscriber_add_place(subscriptions, subscriber, state, node);
     subscription_add(subscriptions, subscriber, node_own_id(node), SUBSCRIBE_NODE);
@@ -177,7 +177,8 @@ static bool list_children(struct subscriptions *subscriptions, struct subscriber
     return !child;
 }
 
-/* Drops all holds but `id` and those that keep content: a mount that holds the whole tree needs no others. */
+/* Drops all subscriptions but `id` and those that keep content: a mount that subscribes to the whole tree needs no
+ * others. */
 static void drop_other_subscriptions(struct subscriptions *subscriptions, struct subscriber *subscriber, uint64_t id)
 {
     struct subscription *subscription, *next;

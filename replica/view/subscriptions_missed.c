@@ -24,8 +24,9 @@ struct past_entry {
 /* A znode whose changes the mount has missed. */
 struct interest {
     uint64_t id;
-    enum subscription_kind kind; /* 0: a file that had a name in a held directory, and whose other names do not count */
-    bool followed;               /* The mount did not request it. It has moved out of what the mount requested. */
+    enum subscription_kind
+        kind;      /* 0: a file that had a name in a subscribed directory, and whose other names do not count */
+    bool followed; /* The mount did not request it. It has moved out of what the mount requested. */
     UT_hash_handle hh;
 };
 
@@ -183,7 +184,7 @@ static bool find_old_directory(const void *arg, uint64_t id, struct directory_pl
     return true;
 }
 
-/* --- what the mount held --- */
+/* --- what the mount subscribed to --- */
 
 static struct interest *find_interest(const struct subscriber *subscriber, uint64_t id)
 {
@@ -228,9 +229,9 @@ int subscriber_ask_missed(struct subscriber *subscriber, uint64_t zxid, const st
     return ERR_OK;
 }
 
-/* Returns how the mount held the names in a directory: by SUBSCRIBE_ALL, by SUBSCRIBE_NAMES, or not (0). */
-static enum subscription_kind held_names(const struct subscriber *subscriber, const struct old_tree *tree,
-                                         uint64_t directory)
+/* Returns how the mount subscribed to the names in a directory: by SUBSCRIBE_ALL, by SUBSCRIBE_NAMES, or not (0). */
+static enum subscription_kind subscribed_names(const struct subscriber *subscriber, const struct old_tree *tree,
+                                               uint64_t directory)
 {
     const struct interest *own = find_interest(subscriber, directory);
     struct directory_place place = {.parent = directory};
@@ -247,8 +248,8 @@ static bool takes_name(const struct change *change)
     return change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
-/* A file can be changed under a name that is not held while another of its names is held. subscriber_has_file knows the
- * files for which that is still so. This finds the files that have lost one of the two names since. */
+/* A file can be changed under a name outside the subscriptions while another name is inside them. subscriber_has_file
+ * knows the files for which that is still so. This finds the files that have lost one of the two names since. */
 static void note_former_names(struct subscriber *subscriber, struct old_tree tree, const struct past_entry *entry)
 {
     for (; entry; tree.zxid = entry->zxid, entry = entry->next) {
@@ -256,23 +257,23 @@ static void note_former_names(struct subscriber *subscriber, struct old_tree tre
             if (!takes_name(change) || change->node_kind == KIND_DIRECTORY)
                 continue;
             const struct node *rest = change->linked ? state_node(tree.state, change->id) : NULL;
-            if (held_names(subscriber, &tree, change->parent) ||
-                (rest && held_names(subscriber, &tree, node_parent_id(rest))))
+            if (subscribed_names(subscriber, &tree, change->parent) ||
+                (rest && subscribed_names(subscriber, &tree, node_parent_id(rest))))
                 add_interest(subscriber, change->id, 0, false);
         }
     }
 }
 
-/* Returns whether the mount would have been sent a change. As on a live link, what moves out of a held directory is
- * held by itself from then on. */
+/* Returns whether the mount would have been sent a change. As on a live link, what moves out of a subscribed directory
+ * is subscribed to by itself from then on. */
 static bool follow_change(struct subscriber *subscriber, const struct old_tree *before, const struct old_tree *after,
                           const struct change *change)
 {
-    /* The same entry may have moved the directory into what is held, or out of it. */
-    const enum subscription_kind was = held_names(subscriber, before, change->parent);
-    const enum subscription_kind from = was ? was : held_names(subscriber, after, change->parent);
+    /* The same entry may have moved the directory into a subscription, or out of one. */
+    const enum subscription_kind was = subscribed_names(subscriber, before, change->parent);
+    const enum subscription_kind from = was ? was : subscribed_names(subscriber, after, change->parent);
     const enum subscription_kind to =
-        change->kind == CHANGE_RENAME ? held_names(subscriber, after, change->to_parent) : from;
+        change->kind == CHANGE_RENAME ? subscribed_names(subscriber, after, change->to_parent) : from;
     const bool is_tree = change->node_kind == KIND_DIRECTORY && from == SUBSCRIBE_ALL;
     if (from && (!to || (is_tree && to != SUBSCRIBE_ALL)))
         add_interest(subscriber, change->id, is_tree ? SUBSCRIBE_ALL : SUBSCRIBE_NODE, true);
@@ -309,9 +310,10 @@ static void write_entry(struct subscriptions *subscriptions, struct subscriber *
         view_write_missed(subscriber_step(subscriptions, subscriber), shown);
 }
 
-/* The hold begins now, and not with its listing, so that no change falls between the missed ones and the later ones. */
-static void hold_moved_tree(struct subscriptions *subscriptions, struct subscriber *subscriber,
-                            const struct state *state, const struct node *top)
+/* The subscription begins now, and not with its listing, so that no change falls between the missed ones and the later
+ * ones. */
+static void subscribe_to_moved_tree(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                                    const struct state *state, const struct node *top)
 {
     if (subscriber_covers(subscriptions, state, subscriber, top) || subscriber_may_not_read(subscriber, state, top))
         return;
@@ -321,7 +323,8 @@ static void hold_moved_tree(struct subscriptions *subscriptions, struct subscrib
 }
 
 /* A file that has moved away may still be open or watched on the mount. */
-static void hold_followed(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state)
+static void subscribe_to_followed(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                                  const struct state *state)
 {
     const size_t until = subscriber->owed.len + SUBSCRIBER_OWED_BYTES / 2;
     const struct interest *interest = subscriber->interests;
@@ -332,7 +335,7 @@ static void hold_followed(struct subscriptions *subscriptions, struct subscriber
             !subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node)))
             subscriber_add_node(subscriptions, subscriber, state, node);
         if (node && interest->kind == SUBSCRIBE_ALL)
-            hold_moved_tree(subscriptions, subscriber, state, node);
+            subscribe_to_moved_tree(subscriptions, subscriber, state, node);
     }
 }
 
@@ -361,7 +364,7 @@ void subscriber_write_missed(struct subscriptions *subscriptions, struct subscri
         free(tree.places);
         view_write_id(subscriber_step(subscriptions, subscriber), VIEW_MISSED_END, zxid);
         subscriber->missed_bytes = subscriber->owed.len - owed;
-        hold_followed(subscriptions, subscriber, state);
+        subscribe_to_followed(subscriptions, subscriber, state);
     }
     subscriber_drop_interests(subscriber);
 }

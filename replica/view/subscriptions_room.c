@@ -1,4 +1,4 @@
-/* subscriptions_room.c - tells mounts how much room is left below the tree's limit. A mount needs that to refuse a
+/* subscriptions_room.c - reports to mounts how much room is left below the tree's limit. A mount needs that to refuse a
  * write(2) at once, since shells do not see close(2) fail, and to answer statfs(2). */
 #include "proto/base/number.h"
 #include "replica/view/subscriptions_internal.h"
@@ -6,7 +6,7 @@
 enum {
     NEAR_BYTES = 3 * LIMIT_DATA_BYTES, /* with less room a figure may decide a write */
     COARSE_BYTES = LIMIT_DATA_BYTES,   /* with more room a figure may be off by so much */
-    SPREAD_SHARE = 8,                  /* all writers are told when the room has changed by this part */
+    SPREAD_SHARE = 8,                  /* all writers are notified when the room has changed by this part */
 };
 
 static uint64_t distance(uint64_t a, uint64_t b)
@@ -16,8 +16,8 @@ static uint64_t distance(uint64_t a, uint64_t b)
 
 static bool lacks_room_figure(const struct subscriber *subscriber, uint64_t room)
 {
-    const uint64_t tolerance = number_min(room, subscriber->told_room) < NEAR_BYTES ? 0 : COARSE_BYTES;
-    return subscriber->version >= STATE_VERSION_LIMITS && distance(room, subscriber->told_room) > tolerance;
+    const uint64_t tolerance = number_min(room, subscriber->sent_room) < NEAR_BYTES ? 0 : COARSE_BYTES;
+    return subscriber->version >= STATE_VERSION_LIMITS && distance(room, subscriber->sent_room) > tolerance;
 }
 
 void subscriber_write_room(struct subscriber *subscriber, const struct state *state)
@@ -26,7 +26,7 @@ void subscriber_write_room(struct subscriber *subscriber, const struct state *st
     if (!lacks_room_figure(subscriber, room))
         return;
     view_write_room(&subscriber->owed, room);
-    subscriber->told_room = room;
+    subscriber->sent_room = room;
 }
 
 /* A smaller change reaches each mount with its next step or heartbeat. */

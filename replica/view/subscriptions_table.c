@@ -20,7 +20,7 @@ void subscriptions_free(struct subscriptions *subscriptions)
     changes_free(&subscriptions->shown);
     touches_free(&subscriptions->touches);
     view_bytes_free(&subscriptions->record);
-    free(subscriptions->told);
+    free(subscriptions->recipients);
     free(subscriptions->spans);
     free(subscriptions->order);
     free(subscriptions->stepping);
@@ -37,11 +37,11 @@ size_t subscriptions_count(const struct subscriptions *subscriptions)
     return subscriptions->count;
 }
 
-struct held *held_find(const struct subscriptions *subscriptions, uint64_t id)
+struct subscribed_node *subscribed_node_find(const struct subscriptions *subscriptions, uint64_t id)
 {
-    struct held *held;
-    HASH_FIND(hh, subscriptions->nodes, &id, sizeof id, held);
-    return held;
+    struct subscribed_node *subscribed;
+    HASH_FIND(hh, subscriptions->nodes, &id, sizeof id, subscribed);
+    return subscribed;
 }
 
 struct subscription *subscription_find(const struct subscriber *subscriber, uint64_t id)
@@ -55,21 +55,21 @@ void subscription_add(struct subscriptions *subscriptions, struct subscriber *su
                       enum subscription_kind kind)
 {
     struct subscription *subscription = subscription_find(subscriber, id);
-    struct held *held = held_find(subscriptions, id);
+    struct subscribed_node *subscribed = subscribed_node_find(subscriptions, id);
     if (subscription) {
         subscriptions->all += kind == SUBSCRIBE_ALL && subscription->kind != SUBSCRIBE_ALL;
         subscription->kind = kind > subscription->kind ? kind : subscription->kind;
         return;
     }
-    if (!held) {
-        held = mem_new(sizeof *held);
-        held->id = id;
-        HASH_ADD(hh, subscriptions->nodes, id, sizeof held->id, held);
+    if (!subscribed) {
+        subscribed = mem_new(sizeof *subscribed);
+        subscribed->id = id;
+        HASH_ADD(hh, subscriptions->nodes, id, sizeof subscribed->id, subscribed);
     }
     subscription = mem_new(sizeof *subscription);
     *subscription = (struct subscription){.id = id, .kind = kind, .subscriber = subscriber};
     HASH_ADD(hh, subscriber->subscriptions, id, sizeof subscription->id, subscription);
-    DL_APPEND(held->list, subscription);
+    DL_APPEND(subscribed->list, subscription);
     subscriber->count++;
     subscriptions->count++;
     subscriptions->all += kind == SUBSCRIBE_ALL;
@@ -77,8 +77,8 @@ void subscription_add(struct subscriptions *subscriptions, struct subscriber *su
 
 void subscription_remove(struct subscriptions *subscriptions, struct subscription *subscription)
 {
-    struct held *held = held_find(subscriptions, subscription->id);
-    DL_DELETE(held->list, subscription);
+    struct subscribed_node *subscribed = subscribed_node_find(subscriptions, subscription->id);
+    DL_DELETE(subscribed->list, subscription);
     if (subscription->prev_indirect)
         DL_DELETE2(subscriptions->indirect, subscription, prev_indirect, next_indirect);
     HASH_DELETE(hh, subscription->subscriber->subscriptions, subscription);
@@ -86,10 +86,10 @@ void subscription_remove(struct subscriptions *subscriptions, struct subscriptio
     subscriptions->count--;
     subscriptions->all -= subscription->kind == SUBSCRIBE_ALL;
     free(subscription);
-    if (held->list)
+    if (subscribed->list)
         return;
-    HASH_DELETE(hh, subscriptions->nodes, held);
-    free(held);
+    HASH_DELETE(hh, subscriptions->nodes, subscribed);
+    free(subscribed);
 }
 
 /* --- subscribers --- */
@@ -101,7 +101,7 @@ struct subscriber *subscriber_new(struct subscriptions *subscriptions, const str
     subscriber->home = subscriptions;
     subscriber->session = session;
     subscriber->version = version;
-    subscriber->told_room = TREE_ROOM_ANY;
+    subscriber->sent_room = TREE_ROOM_ANY;
     subscriber->wake = wake;
     subscriber->arg = arg;
     HASH_FIND(hh, subscriptions->by_session, &session, sizeof session, before);
@@ -227,7 +227,7 @@ void subscriptions_end_steps(struct subscriptions *subscriptions, const struct s
         struct subscriber *subscriber = subscriptions->stepping[i];
         subscriber_write_room(subscriber, state);
         view_write_position(&subscriber->owed, state, session, number);
-        subscriber->told_zxid = state_zxid(state);
+        subscriber->sent_zxid = state_zxid(state);
         subscriber->stepping = false;
         subscriptions->owed += subscriber->owed.len - subscriber->step_from;
     }
@@ -237,7 +237,7 @@ void subscriptions_end_steps(struct subscriptions *subscriptions, const struct s
 void subscriber_send_position(struct subscriptions *subscriptions, struct subscriber *subscriber,
                               const struct state *state)
 {
-    if (subscriber->told_zxid >= state_zxid(state) || subscriber->must_restart)
+    if (subscriber->sent_zxid >= state_zxid(state) || subscriber->must_restart)
         return;
     subscriber_step(subscriptions, subscriber);
     subscriptions_end_steps(subscriptions, state, 0, 0);
@@ -284,7 +284,8 @@ void subscriber_make_known(struct subscriptions *subscriptions, struct subscribe
 {
     if (!directory || subscription_find(subscriber, node_own_id(directory)))
         return;
-    /* A subscriber that acts as a user is not told the contents of a directory it may not list, whatever it holds. */
+    /* A subscriber that acts as a user is not sent the contents of a directory it may not list, whatever it subscribes
+     * to. */
     const bool user = subscriber_is_user(subscriber, state);
     if (!user && subscriber_covers(subscriptions, state, subscriber, directory)) {
         subscriber_write_way(subscriptions, subscriber, state, directory);

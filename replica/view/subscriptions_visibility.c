@@ -56,20 +56,20 @@ static const struct node *listed_name(const struct subscriber *subscriber, const
     return name;
 }
 
-enum sight subscriber_visibility(const struct subscriber *subscriber, const struct state *state,
-                                 const struct node *node, bool by_id)
+enum visibility subscriber_visibility(const struct subscriber *subscriber, const struct state *state,
+                                      const struct node *node, bool by_id)
 {
     if (!subscriber->limited || !node_parent_id(node) || VIEW_BUG(NO_BORDER))
-        return SIGHT_PLACE;
+        return VISIBLE_IN_PLACE;
     const unsigned rights = rights_now(subscriber, state, node_parent_id(node));
     if ((rights & DIRECTORY_LIST) != 0 || subscriber_is_on_way(subscriber, state, node))
-        return SIGHT_PLACE;
+        return VISIBLE_IN_PLACE;
     if (node_is_hard_link(node))
-        return SIGHT_NONE;
+        return INVISIBLE;
     if (by_id && (rights & DIRECTORY_SEARCH) != 0)
-        return SIGHT_PLACE;
+        return VISIBLE_IN_PLACE;
     const bool has_other = node_next_name(node) && !subscriber_may_not_read(subscriber, state, node);
-    return has_other || listed_name(subscriber, state, node) ? SIGHT_SHELF : SIGHT_NONE;
+    return has_other || listed_name(subscriber, state, node) ? VISIBLE_ON_SHELF : INVISIBLE;
 }
 
 /* --- changes --- */
@@ -172,7 +172,7 @@ static bool lives_on(const struct look *look, const struct change *change)
     return change->node_kind != KIND_DIRECTORY && listed_name(look->subscriber, look->state, file);
 }
 
-/* A move out of sight is shown as a removal. */
+/* A move to an invisible place is shown as a removal. */
 static void show_going(const struct look *look, const struct change *change)
 {
     struct change *shown = changes_add_copy(look->shown, change);
@@ -183,7 +183,7 @@ static void show_going(const struct look *look, const struct change *change)
     shown->linked = shown->hidden && lives_on(look, change);
 }
 
-/* A move into sight is shown as a creation. */
+/* A move from an invisible place is shown as a creation. */
 static void show_coming(const struct look *look, const struct change *change)
 {
     struct change *shown = changes_add_copy(look->shown, change);
@@ -218,7 +218,7 @@ static void show_plain(const struct look *look, const struct change *change)
 }
 
 /* Takes one rename, a removal and the rename that causes it, or the two renames of an exchange. Unless all of their
- * names are in sight, the removals come first, since a creation may need the name. */
+ * names are visible, the removals come first, since a creation may need the name. */
 static void show_renames(const struct look *look, const struct change *list, size_t count)
 {
     bool from[2], to[2], all = true;
@@ -258,7 +258,7 @@ void subscriber_show_change(const struct subscriber *subscriber, const struct st
         show_plain(&look, change);
 }
 
-/* --- what comes into sight --- */
+/* --- what becomes visible --- */
 
 static bool is_placed_now(const struct subscriptions *subscriptions, const struct node *name)
 {
@@ -303,7 +303,7 @@ void subscriber_reveal(struct subscriptions *subscriptions, struct subscriber *s
     changes_clear(&subscriptions->shown);
 }
 
-/* --- what goes out of sight --- */
+/* --- what becomes invisible --- */
 
 static void drop_node(struct subscriptions *subscriptions, struct subscriber *subscriber, uint64_t id)
 {
@@ -314,17 +314,18 @@ static void drop_node(struct subscriptions *subscriptions, struct subscriber *su
     subscriber_note_unsubscribed(subscriber, id);
 }
 
-/* A file of which one name goes out of sight stays in the view if the subscriber may use another of its names, since
+/* A file of which one name becomes invisible stays in the view if the subscriber may use another of its names, since
  * the file may be open. */
 static void hide_file_name(struct subscriptions *subscriptions, struct subscriber *subscriber,
                            const struct state *state, const struct node *name)
 {
     const struct node *file = node_znode(name);
     const uint64_t id = node_own_id(file);
-    const enum sight sight = subscriber_visibility(subscriber, state, file, subscription_find(subscriber, id));
-    if (name != file && sight != SIGHT_NONE)
+    const enum visibility visibility =
+        subscriber_visibility(subscriber, state, file, subscription_find(subscriber, id));
+    if (name != file && visibility != INVISIBLE)
         return;
-    if (sight == SIGHT_SHELF) {
+    if (visibility == VISIBLE_ON_SHELF) {
         subscription_add(subscriptions, subscriber, id, SUBSCRIBE_NODE);
         subscriber_write_file(subscriptions, subscriber, state, file, NULL);
         return;
@@ -401,8 +402,8 @@ static void check_indirect(struct subscriptions *subscriptions, const struct sta
     const struct node *file = state_node(state, subscription->id);
     if (!file || subscriber->must_restart)
         return;
-    const enum sight sight = subscriber_visibility(subscriber, state, file, true);
-    if (sight == SIGHT_NONE) {
+    const enum visibility visibility = subscriber_visibility(subscriber, state, file, true);
+    if (visibility == INVISIBLE) {
         view_write_id(subscriber_step(subscriptions, subscriber), VIEW_GONE, subscription->id);
         drop_node(subscriptions, subscriber, subscription->id);
     } else if (subscription->withheld != subscriber_withholds(subscriber, state, file)) {
@@ -456,6 +457,6 @@ bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct st
     if (from == 0 && to != 0 && stat.subtree_nodes > LIMIT_MISSED_CHANGES &&
         subscriber_covers(subscriber->home, state, subscriber, directory))
         return true; /* One step cannot hold a creation for each of these names. */
-    const bool stays_in_sight = on_way || (from != 0 && to != 0);
-    return stays_in_sight && had != has;
+    const bool stays_visible = on_way || (from != 0 && to != 0);
+    return stays_visible && had != has;
 }

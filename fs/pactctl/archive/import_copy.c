@@ -98,7 +98,7 @@ static int copy_link(struct import_copy *copy, struct copied_id *file, struct wh
 }
 
 /* A name that moves while the query runs can appear twice in the result. Its first appearance is copied. */
-static void copy_told(struct import_copy *copy, const struct query_item *item)
+static void copy_item(struct import_copy *copy, const struct query_item *item)
 {
     const struct node_stat *stat = &item->node.stat;
     const struct copied_id *parent = find_copied(copy, stat->parent);
@@ -170,7 +170,7 @@ int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *
         struct reply reply = {0};
         const int code = ask(tool, &query, &reply);
         for (struct query_item item; code == ERR_OK && reply_next(&reply, &item);)
-            copy_told(copy, &item);
+            copy_item(copy, &item);
         reply_free(&reply);
         if (code != ERR_OK && code != ERR_NO_NODE) /* A name can have gone meanwhile. */
             return code;

@@ -24,7 +24,7 @@ struct import_copy {
     uint8_t *filler;       /* LIMIT_DATA_BYTES bytes that stand in for real data. */
 };
 
-/* Starts the copy with the znode in `told`, and plain directories above it. `place` is its path from the root. Returns
+/* Starts the copy with the znode in `item`, and plain directories above it. `place` is its path from the root. Returns
  * ERR_OK or an error code. */
 int copy_begin(struct import_copy *copy, uint32_t state_version, struct where place, const struct query_item *item);
 /* Adds these children of the first znode, each with its subtree. Data is replaced by filler of the same size.

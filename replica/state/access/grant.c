@@ -3,7 +3,7 @@
 
 enum { MODE_READ = 04, MODE_WRITE = 02, MODE_SEARCH = 01, MODE_ALL = 07, MODE_STICKY = 01000, MODE_SET_GID = 02000 };
 
-static bool is_held_to_modes(const struct principal_info *who)
+static bool is_bound_by_modes(const struct principal_info *who)
 {
     return who->fixed && who->uid != 0;
 }
@@ -12,7 +12,7 @@ static bool is_held_to_modes(const struct principal_info *who)
 
 static unsigned mode_bits(const struct principal_info *who, uint32_t mode, uint32_t uid, uint32_t gid)
 {
-    if (!is_held_to_modes(who))
+    if (!is_bound_by_modes(who))
         return MODE_ALL;
     if (uid == who->uid)
         return mode >> 6 & MODE_ALL;
@@ -28,7 +28,7 @@ static unsigned mode_for(const struct principal_info *who, const struct node *no
 static unsigned perms_by_mode(const struct principal_info *who, const struct node *node)
 {
     unsigned mode = mode_for(who, node), perms = 0;
-    if (!is_held_to_modes(who))
+    if (!is_bound_by_modes(who))
         return ACL_ALL;
     if (node->attr.uid == who->uid)
         perms = node_is_directory(node) ? ACL_ADMIN : ACL_ADMIN | ACL_READ | ACL_WRITE;
@@ -129,7 +129,7 @@ unsigned grant_directory_rights(const struct principal_info *who, uint64_t id, d
 
 bool grant_reads_all(const struct principal_info *who)
 {
-    return is_granted(who, ROOT_ID, false) && !is_held_to_modes(who);
+    return is_granted(who, ROOT_ID, false) && !is_bound_by_modes(who);
 }
 
 bool grant_knows(const struct state *state, uint64_t id)
@@ -145,13 +145,13 @@ bool grant_knows(const struct state *state, uint64_t id)
 bool grant_may_take(const struct principal_info *who, const struct node *name)
 {
     const struct node *directory = name->parent;
-    return !is_held_to_modes(who) || (directory->attr.mode & MODE_STICKY) == 0 || directory->attr.uid == who->uid ||
+    return !is_bound_by_modes(who) || (directory->attr.mode & MODE_STICKY) == 0 || directory->attr.uid == who->uid ||
            node_target(name)->attr.uid == who->uid;
 }
 
 bool grant_may_give(const struct principal_info *who, const struct node *node, const struct op_set_attr *op)
 {
-    if (!is_held_to_modes(who))
+    if (!is_bound_by_modes(who))
         return true;
     return ((op->mask & ATTR_UID) == 0 || op->uid == node->attr.uid) &&
            ((op->mask & ATTR_GID) == 0 || op->gid == node->attr.gid || op->gid == who->gid);

@@ -141,7 +141,7 @@ static bool grantable(const struct apply *apply, const struct locked *locked)
 }
 
 /* A new waiter of one znode's closes a circle: in it somebody, of any znode's, now overtakes. */
-static void settle_circle(struct apply *apply, const struct locked *joined)
+static void settle_cycle(struct apply *apply, const struct locked *joined)
 {
     uint64_t id = 0;
     for (struct locked *locked; (locked = locked_from(apply->state, id)) != NULL;) {
@@ -185,8 +185,9 @@ static int join_queue(struct apply *apply, const struct op_lock *op)
     if (lock->space == LOCK_FLOCK)
         clear_range(apply->state, locked, lock);
     lock_enter(apply->state, lock);
-    if (lock->space == LOCK_POSIX && apply->state->version >= STATE_VERSION_CIRCLES && lock_circles(apply->state, lock))
-        settle_circle(apply, locked);
+    if (lock->space == LOCK_POSIX && apply->state->version >= STATE_VERSION_CIRCLES &&
+        lock_closes_cycle(apply->state, lock))
+        settle_cycle(apply, locked);
     else
         settle(apply, locked);
     return ERR_LOCK_WAITS;

@@ -52,8 +52,8 @@ static uint32_t version_of(const struct node *node)
     return node_target(node)->attr.version;
 }
 
-/* Versions at a path only grow, whatever znode is there: who compares them sees that the data are others, and a write
- * that expects the version of a replaced file fails. The znode has been touched. */
+/* The version at a path only grows, even if another znode takes the path. So a reader sees that the data has changed,
+ * and a write that expects the version of the replaced file fails. The znode must have been touched. */
 static void succeed(struct apply *apply, struct node *node, uint32_t version)
 {
     struct node *target = node_target(node);

@@ -1,7 +1,7 @@
-/* lock_wait.c - who waits for whom: a search from owner to owner, along the locks that keep each from what it waits for
- * (lock.h says what waiting is).
+/* lock_wait.c - searches the wait-for graph: from each owner to the owners of the locks that block it. lock.h defines
+ * waiting.
  *
- * Readers search too, several at once: what a search has seen is noted beside the state. */
+ * Several readers may search at once, so a search keeps its marks outside the state. */
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
@@ -54,7 +54,7 @@ static void search_end(struct search *search)
     free((void *)search->pending);
 }
 
-/* Whatever this owner waits for is looked at later: a process with several threads may wait for several things. */
+/* Queues the owner, so that the search follows its waits later. A process with threads may have several waits. */
 static void reach_owner(struct search *search, const struct lock_owner *owner)
 {
     if (search->reached[owner->at])
@@ -64,7 +64,7 @@ static void reach_owner(struct search *search, const struct lock_owner *owner)
         search->pending[search->pending_count++] = owner;
 }
 
-/* Whether an owner holds some of a znode; against `waiter`, if that is not NULL. */
+/* Returns whether an owner holds a lock on the znode. Unless `waiter` is NULL, the lock must conflict with it. */
 static bool holds_here(const struct lock_owner *owner, const struct locked *locked, const struct lock *waiter)
 {
     struct held_walk walk = held_walk(owner, locked);
@@ -80,7 +80,7 @@ static bool waits_once(const struct search *search, const struct lock_owner *own
     return owner->waits.next->next == &owner->waits && !(search->asks && owner == search->target);
 }
 
-/* Nobody is in the way of a shared lock but who has an exclusive one. */
+/* Only an exclusive lock can block a shared one. */
 static struct lock *first_holder(const struct locked *locked, const struct lock *lock)
 {
     return lock->exclusive || locked->exclusive > 0 ? lock_first(&locked->holders) : NULL;
@@ -163,8 +163,8 @@ static bool search_run(struct search *search)
     return false;
 }
 
-/* Whether somebody may wait for an owner: somebody waits where it holds something, or behind it. If not, no search can
- * find it, and most have but the one lock that they ask for. */
+/* Returns false if nobody can be waiting for the owner: no waiter is behind it, and no znode that it has locked has
+ * waiters. That is the usual case, and it needs no search. */
 static bool is_wanted(const struct lock_owner *owner)
 {
     if (owner == NULL)
@@ -198,8 +198,8 @@ static void search_all(const struct state *state, const struct lock_owner *from,
     search_end(&search);
 }
 
-/* Whether one owner waits for another. Many ask in a row whether the same one waits for them: the readers behind a
- * writer. */
+/* Returns whether one owner waits for another. The search from `from` is kept in `reach`, because all readers behind a
+ * writer ask about that writer. */
 static bool waits_for(const struct state *state, const struct lock_owner *from, const struct lock_owner *target,
                       struct lock_reach *reach)
 {
@@ -262,12 +262,12 @@ bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reac
     return true;
 }
 
-/* Up to version 4 a circle through the queue was a deadlock too. */
-static bool circle_before(struct search *search, const struct lock *lock)
+/* Up to state version 4, a cycle through the queue was a deadlock too. */
+static bool finds_cycle_before_v5(struct search *search, const struct lock *lock)
 {
     search->asks = true;
     if (search->state->version >= STATE_VERSION_DEADLOCKS)
-        reach_owner(search, search->target); /* who waits for one thing more is overtaken no more */
+        reach_owner(search, search->target); /* An owner with a second wait is no longer overtaken. */
     return follow_holders(search, lock) || follow_waiters(search, lock, search->target) || search_run(search);
 }
 
@@ -283,12 +283,12 @@ bool lock_deadlocks(const struct state *state, const struct lock *lock)
     if (search.holders_only)
         found = follow_holders(&search, lock) || search_run(&search);
     else
-        found = circle_before(&search, lock);
+        found = finds_cycle_before_v5(&search, lock);
     search_end(&search);
     return found;
 }
 
-bool lock_circles(const struct state *state, const struct lock *waiter)
+bool lock_closes_cycle(const struct state *state, const struct lock *waiter)
 {
     struct search search;
     if (!is_wanted(waiter->whose))

@@ -224,7 +224,7 @@ static int on_set_limits(struct apply *apply, const struct request *request)
     return tree_limit_set(apply->state, &request->set_limits);
 }
 
-/* A ZooKeeper client is told an outcome for each operation that a multi could contain. */
+/* A ZooKeeper client gets an outcome for each operation that a multi could contain. */
 static int handle(struct apply *apply, const struct request *request)
 {
     const struct request_type *type = type_of(request->kind);

@@ -279,7 +279,7 @@ static bool enter_ids(struct snapshot_loader *loader)
     return true;
 }
 
-/* A further name finds its znode. The id of one whose place was taken is nobody else's. */
+/* A hard link finds its znode. The id of one whose place was taken is nobody else's. */
 static bool find_target(const struct state *state, struct node *node)
 {
     const struct more_attr *more = &node->more->attr;

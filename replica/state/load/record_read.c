@@ -130,7 +130,7 @@ static bool target_ok(const struct data *data)
     return data_size(data) == len && target_check((struct bytes){target, len}) == ERR_OK;
 }
 
-/* What must hold of a znode by itself. */
+/* Checks the conditions that concern one znode alone. */
 static bool sane(const struct node *node, bool more)
 {
     const struct node_attr *attr = &node->attr;
@@ -403,7 +403,7 @@ int record_read_membership(struct bytes from, struct state *state)
     return state->membership->hash == hash ? ERR_OK : ERR_CORRUPT;
 }
 
-/* What must hold of a lock by itself. */
+/* Checks the conditions that concern one lock alone. */
 static bool lock_sane(const struct state *state, const struct lock *lock, uint64_t id, struct bytes command)
 {
     uint64_t last = lock->granted_zxid == 0 ? lock->name : lock->granted_zxid;
