@@ -70,11 +70,12 @@ static const struct command commands[] = {
      "If FILE is -, write to standard output.\n"
      "--at WHEN      export the state after a zxid, or at a time such as -10m or 2026-12-24T18:00\n"
      "--from BACKUP  read the directory from a backup instead of from the replicas"},
-    {"import", command_import, "fna:", "[-f] [-n] [-a FILE] SOURCE [PATH]",
+    {"import", command_import, "fnl:a:", "[-f] [-n] [-l DIR] [-a FILE] SOURCE [PATH]",
      "Copy znodes from SOURCE. SOURCE is a tar archive (- for standard input), the\n"
-     "directory version-2 of a stopped ZooKeeper, or HOST:PORT of a running one.\n"
+     "dataDir of a stopped ZooKeeper, or HOST:PORT of a running one.\n"
      "-f       replace existing znodes\n"
-     "-n       only report what SOURCE contains\n"
+     "-n       change nothing; report what SOURCE contains, and all that would not work\n"
+     "-l DIR   read ZooKeeper's transaction logs from DIR, its dataLogDir\n"
      "-a FILE  authenticate to ZooKeeper with the first line of FILE"},
     {"backup", command_backup, "", "[--check | --stale] FILE",
      "Write the whole state to FILE, for use with pactd --restore.\n"

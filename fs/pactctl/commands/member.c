@@ -292,7 +292,7 @@ int member_await(struct tool *tool, uint32_t id, const struct member_place *plac
 
 static void update_server_file(struct tool *tool)
 {
-    char text[256], list[SERVER_LIST_BYTES];
+    char text[256], list[SERVERS_TEXT_BYTES];
     struct message message;
     struct arena *arena = arena_new();
     status_query(tool, arena, &message, text, sizeof text);

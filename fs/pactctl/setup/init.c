@@ -23,7 +23,7 @@ static bool is_initialized(const struct host *host, const struct member_place *p
 static int check_unused(const struct host *host)
 {
     const struct replica_config *replica = &host->replica;
-    char servers[SERVER_LIST_BYTES];
+    char servers[SERVERS_TEXT_BYTES];
     if (replica->id != 0)
         return fail("this host is already replica %u of a cluster, at %s; see %s", replica->id,
                     place_text(&replica->place).text, host->dir.files[FILE_PACTD_CONF].path);

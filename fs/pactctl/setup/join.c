@@ -24,6 +24,7 @@ struct join {
     struct link_keys mount_keys, replica_keys; /* replica_keys is present if the host is invited as a replica. */
     struct member_place place;                 /* from --address; the host is empty without that option */
     struct cluster cluster;
+    struct membership members; /* the logged list, if the host is invited as a replica */
     bool has_added_member;
 };
 
@@ -57,7 +58,7 @@ static int read_invitation(struct join *join)
 /* Asks the cluster with each key. The tool keeps the stronger one. */
 static int ask_cluster(struct join *join)
 {
-    char text[SERVER_LIST_BYTES];
+    char text[SERVERS_TEXT_BYTES];
     struct tool *tool = join->host.tool;
     tool_use(tool, join->invitation.servers, &join->mount_keys);
     int code = cluster_ask(tool, &join->cluster, text, sizeof text);
@@ -106,7 +107,7 @@ static int check_same_cluster(const struct join *join)
 {
     const struct host *host = &join->host;
     const char *servers_path = host->dir.files[FILE_SERVERS].path;
-    char list[SERVER_LIST_BYTES], text[PATH_MAX];
+    char list[SERVERS_TEXT_BYTES], text[PATH_MAX];
     int code = check_key(join, FILE_REPLICA_KEY, &join->replica_keys);
     if (code == EXIT_DONE)
         code = check_key(join, FILE_MOUNT_KEY, &join->mount_keys);
@@ -134,19 +135,20 @@ static const struct cluster_member *find_by_address(const struct cluster *cluste
     return NULL;
 }
 
-/* Enters the replica in the list under the next free id. Another join may take an id first. */
-static int add_member(struct join *join)
+/* Enters the replica in the list, which changes nothing if it is there already. `former` is the replica that the
+ * cluster knows at this address, or NULL. Otherwise the next id is taken; another join may take an id first. */
+static int add_member(struct join *join, const struct cluster_member *former)
 {
     struct replica_config *replica = &join->host.replica;
     uint32_t highest = 0;
-    int code = ERR_EXISTS;
     for (size_t i = 0; i < join->cluster.count; i++)
         highest = join->cluster.members[i].id > highest ? join->cluster.members[i].id : highest;
-    for (uint32_t i = 0; i <= LIMIT_ENSEMBLE && code == ERR_EXISTS; i++) {
-        replica->id = (highest + i) % LIMIT_REPLICA_ID + 1;
+    replica->id = former != NULL ? former->id : highest % LIMIT_REPLICA_ID + 1;
+    int code = member_request(join->host.tool, MEMBER_ADD, replica->id, &replica->place);
+    for (size_t i = 0; i < LIMIT_ENSEMBLE && code == ERR_EXISTS; i++) {
+        replica->id = replica->id % LIMIT_REPLICA_ID + 1;
         code = member_request(join->host.tool, MEMBER_ADD, replica->id, &replica->place);
     }
-    join->has_added_member = code == ERR_OK;
     if (code == ERR_OK)
         return EXIT_DONE;
     return fail("cannot add a replica at %s: %s", place_text(&replica->place).text,
@@ -168,46 +170,57 @@ static int choose_place(struct join *join)
     return code;
 }
 
-/* Finds or creates the entry of a new replica, and stages its pactd.conf. */
+/* Finds or creates the entry of a new replica, and stages its pactd.conf. The entry exists if an earlier join was
+ * killed, or if the host was installed anew. Only the logged list says who is a member, because a status also shows
+ * former members that have made contact. */
 static int register_replica(struct join *join)
 {
     struct replica_config *replica = &join->host.replica;
-    struct membership members;
+    struct membership before = join->members;
     int code = choose_place(join);
     if (code != EXIT_DONE)
         return code;
-    const struct cluster_member *known = find_by_address(&join->cluster, &replica->place);
-    if (known != NULL && known->is_reachable)
-        return fail("replica %u is already running at %s", known->id, known->address);
-    if (known != NULL) /* An earlier join was killed, or the host was installed anew. */
-        replica->id = known->id;
-    code = connect_without_tree(join->host.tool, FOR_WRITES, NULL);
-    if (code == EXIT_DONE && known == NULL)
-        code = add_member(join);
+    const struct cluster_member *former = find_by_address(&join->cluster, &replica->place);
+    if (former != NULL && former->is_reachable && membership_find(&before, former->id) != NULL)
+        return fail("replica %u is already running at %s", former->id, former->address);
+    code = add_member(join, former);
     if (code == EXIT_DONE)
-        code = member_list(join->host.tool, &members);
+        code = member_list(join->host.tool, &join->members);
     if (code != EXIT_DONE)
         return code;
-    const struct listed *own = membership_find(&members, replica->id);
-    if (own == NULL || !member_is_same_place(&own->place, &replica->place))
-        return fail("the cluster already lists %s as replica %u; run pactctl member remove %u first",
-                    place_client_address(&replica->place).text, replica->id, replica->id);
-    if (known == NULL && strlen(join->cluster.servers) + SERVER_ADDRESS_BYTES < sizeof join->cluster.servers)
-        sprintf(strchr(join->cluster.servers, '\0'), ",%s", place_client_address(&replica->place).text);
-    return replica_config_stage(&join->host.dir, replica, &members);
+    if (membership_find(&join->members, replica->id) == NULL) /* The ensemble has logged no list, so it is a founder. */
+        return fail("the cluster already has replica %u at %s; run pactctl member remove %u first", replica->id,
+                    place_client_address(&replica->place).text, replica->id);
+    join->has_added_member = membership_find(&before, replica->id) == NULL;
+    const size_t len = strlen(join->cluster.servers);
+    if (former == NULL)
+        snprintf(join->cluster.servers + len, sizeof join->cluster.servers - len, ",%s",
+                 place_client_address(&replica->place).text);
+    return replica_config_stage(&join->host.dir, replica, &join->members);
 }
 
-/* Checks a replica that an earlier join has configured. */
-static int check_registered(const struct join *join)
+/* Checks a replica that is configured already. */
+static int check_registered(struct join *join)
 {
     const struct replica_config *replica = &join->host.replica;
     const struct cluster_member *known = find_by_address(&join->cluster, &replica->place);
     if (*join->place.host != '\0' && !member_is_same_place(&join->place, &replica->place))
         return fail("this host is already replica %u, at %s", replica->id, place_text(&replica->place).text);
-    if (known == NULL || known->id != replica->id)
+    if (known == NULL || known->id != replica->id ||
+        (join->members.count > 0 && membership_find(&join->members, replica->id) == NULL))
         return fail("replica %u is no longer a member; to join anew, stop it and delete %s and its data in %s",
                     replica->id, join->host.dir.files[FILE_PACTD_CONF].path, replica->data);
     return EXIT_DONE;
+}
+
+static int enter_replica(struct join *join)
+{
+    int code = connect_without_tree(join->host.tool, FOR_WRITES, NULL);
+    if (code == EXIT_DONE)
+        code = member_list(join->host.tool, &join->members);
+    if (code != EXIT_DONE)
+        return code;
+    return join->host.replica.is_configured ? check_registered(join) : register_replica(join);
 }
 
 /* --- the steps --- */
@@ -224,7 +237,7 @@ static int write_files(struct join *join)
     if (code == EXIT_DONE)
         code = stage_key(host, FILE_REPLICA_KEY, join->invitation.replica_key);
     if (code == EXIT_DONE && join->replica_keys.present)
-        code = host->replica.is_configured ? check_registered(join) : register_replica(join);
+        code = enter_replica(join);
     if (code == EXIT_DONE && !host_has(host, FILE_SERVERS))
         code = host_stage_servers(host, join->cluster.servers);
     if (code == EXIT_DONE && is_interrupted())
@@ -240,8 +253,6 @@ static int start(struct join *join)
     if (code != EXIT_DONE || !join->replica_keys.present)
         return code;
     code = unit_start(&host->replica_unit);
-    if (code == EXIT_DONE && host->tool->client == NULL)
-        code = connect_without_tree(host->tool, FOR_WRITES, NULL);
     return code == EXIT_DONE ? member_await(host->tool, host->replica.id, &host->replica.place) : code;
 }
 
@@ -261,7 +272,7 @@ static void undo(struct join *join)
 static void report(const struct join *join)
 {
     const struct host *host = &join->host;
-    const bool is_pair = join->cluster.count + join->has_added_member == 2;
+    const bool is_pair = join->members.count == 2;
     char *summary =
         !join->replica_keys.present
             ? mem_format("This host is a client of the cluster at %s.", join->cluster.servers)

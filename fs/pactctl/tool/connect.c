@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "fs/client/fetch.h"
 #include "fs/pactctl/tool/ask.h"
@@ -80,6 +81,7 @@ static int attach(struct tool *tool, const struct client_options *wanted)
     char text[256] = "";
     struct client_options options = *wanted;
     options.servers = tool->address;
+    options.author = (struct author){.uid = getuid(), .pid = (uint32_t)getpid(), .command = "pactctl"};
     options.keys = tool->keys;
     options.key_file = tool->key_file;
     options.events.progress = on_loading;
@@ -307,9 +309,4 @@ int tool_call(struct tool *tool, const struct request *request, const char *what
     if (result->code == ERR_OK)
         return EXIT_DONE;
     return fail("%s: %s", what, error_text(result->code));
-}
-
-int tool_write(struct tool *tool, const struct client_events *events)
-{
-    return connect_without_tree(tool, FOR_WRITES, events);
 }

@@ -55,9 +55,9 @@ static bool read_setting(const char *config_dir, const char *file, const char *w
     return found;
 }
 
-bool read_unit_servers(const char *config_dir, char list[SERVER_LIST_BYTES])
+bool read_unit_servers(const char *config_dir, char list[SERVERS_TEXT_BYTES])
 {
-    return read_setting(config_dir, "mount", "pactfs-servers", list, SERVER_LIST_BYTES) &&
+    return read_setting(config_dir, "mount", "pactfs-servers", list, SERVERS_TEXT_BYTES) &&
            strncmp(list, FILE_PREFIX, strlen(FILE_PREFIX)) != 0;
 }
 
@@ -77,7 +77,7 @@ size_t find_own_member(const char *id_text, char *ensemble, uint32_t *id, struct
 
 /* Finds the address of this host's replica, for a host that has no mount. A replica that listens elsewhere, as in a
  * container, is left to the default address. */
-static bool read_own_replica(const char *config_dir, char address[SERVER_LIST_BYTES])
+static bool read_own_replica(const char *config_dir, char address[SERVERS_TEXT_BYTES])
 {
     char id_text[16], ensemble[LIMIT_ENSEMBLE_BYTES];
     struct member_place place;
@@ -87,7 +87,7 @@ static bool read_own_replica(const char *config_dir, char address[SERVER_LIST_BY
         read_setting(config_dir, "pactd.conf", "ensemble", ensemble, sizeof ensemble))
         find_own_member(id_text, ensemble, &id, &place);
     if (id != 0)
-        snprintf(address, SERVER_LIST_BYTES, "%s:%u", place.host, place.client_port);
+        snprintf(address, SERVERS_TEXT_BYTES, "%s:%u", place.host, place.client_port);
     return id != 0 && address_is_here(address);
 }
 

@@ -8,14 +8,13 @@
 #include <signal.h>
 
 #include "fs/client/client.h"
+#include "fs/client/servers.h"
 
 #define DEFAULT_SERVERS    "127.0.0.1:7181"
 #define DEFAULT_CONFIG_DIR "/etc/pactfs"
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 enum { READY_TIMEOUT_MS = 10000 };
-
-enum { SERVER_LIST_BYTES = 2048 }; /* HOST:PORT,… including the NUL */
 
 struct tool {
     /* The options. */
@@ -26,7 +25,7 @@ struct tool {
     const sigset_t *mask; /* the signal mask while connecting; NULL leaves the mask unchanged */
 
     /* Set by tool_find or tool_use. */
-    char address[SERVER_LIST_BYTES]; /* the servers, with embedded: resolved */
+    char address[SERVERS_TEXT_BYTES]; /* the servers, with embedded: resolved */
     struct link_keys keys;
     struct link_keys less_keys;              /* for replica.key: the form in which an older replica accepts the key */
     const char *key_source;                  /* the file that tool_find has read the key from, or NULL */
@@ -34,7 +33,7 @@ struct tool {
     char default_key[PATH_MAX];              /* the path of mount.key in config_dir */
     char default_key_refusal[PATH_MAX + 32]; /* the message if the replicas refuse that key */
     bool key_is_default;                     /* No option or variable has named the key. */
-    char listed[SERVER_LIST_BYTES];          /* the servers that a file in config_dir names */
+    char listed[SERVERS_TEXT_BYTES];         /* the servers that a file in config_dir names */
     bool uses_server_file;                   /* That file is `servers`. */
     bool is_given;                           /* tool_use was called. */
 
@@ -58,8 +57,6 @@ char *read_input(FILE *file, size_t most, size_t *len);
 
 void tool_close(struct tool *tool);
 struct moment;
-/* The former names of the functions of connect.h. */
-int tool_write(struct tool *tool, const struct client_events *events);
 /* Submits a request and waits. A refusal is reported with `what`, such as a path. Returns an exit code. */
 int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result);
 
@@ -74,7 +71,7 @@ int find_key(struct tool *tool);
 /* Returns the text of a small file, which the caller frees. On failure returns NULL, with the reason in `text`. */
 char *read_config_file(const char *path, char *text, size_t text_len);
 /* Reads PACTFS_SERVERS from the units' environment file, CONFIG_DIR/mount. Returns false if it is not set there. */
-bool read_unit_servers(const char *config_dir, char list[SERVER_LIST_BYTES]);
+bool read_unit_servers(const char *config_dir, char list[SERVERS_TEXT_BYTES]);
 struct member_place;
 /* Finds a replica's entry in the `ensemble` of its pactd.conf, which is modified. *id is 0 if there is no such entry.
  * Returns the number of entries. */
@@ -98,7 +95,7 @@ int status_ask(struct tool *tool, struct arena *arena, struct message *message, 
 /* The same after tool_find, without checks or messages. */
 void status_query(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
 /* Writes the servers that a client should use from now on, given the members in a status. */
-void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVER_LIST_BYTES]);
+void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVERS_TEXT_BYTES]);
 /* Asks all servers. Copies to `newest` the one whose log goes furthest, or "" if one knows a leader or none answers.
  * EXIT_DONE, or the exit code after a message. */
 int status_find_newest(struct tool *tool, char *newest, size_t cap);

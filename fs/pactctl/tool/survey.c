@@ -86,18 +86,13 @@ int status_ask(struct tool *tool, struct arena *arena, struct message *message, 
     return code;
 }
 
-void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVER_LIST_BYTES])
+void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVERS_TEXT_BYTES])
 {
     struct servers servers;
     char text[256];
-    size_t len = 0;
     servers_parse(&servers, tool->address, 0, text, sizeof text);
     servers_follow(&servers, status->members, status->member_count);
-    *list = '\0';
-    for (size_t i = 0; i < servers.count && len < SERVER_LIST_BYTES; i++)
-        if (!servers.list[i].gone)
-            len += (size_t)snprintf(list + len, SERVER_LIST_BYTES - len, "%s%s", len > 0 ? "," : "",
-                                    servers.list[i].address);
+    servers_print(&servers, list);
 }
 
 static uint64_t own_zxid(const struct message_status *status)
