@@ -155,7 +155,7 @@ pact_library(pact_zk_sasl replica/zk/sasl pact_zk PkgConfig::SASL)
 pact_library(pact_zk_port replica/zk/port pact_zk PkgConfig::UV)
 
 pact_library(pact_runtime_core replica/runtime/core pact_zab pact_view pact_store pact_net PkgConfig::UV)
-pact_library(pact_runtime_history replica/runtime/history pact_runtime_core pact_backup)
+pact_library(pact_runtime_history replica/runtime/history pact_runtime_core pact_backup pact_zk_convert)
 pact_library(pact_runtime_leader replica/runtime/leader pact_runtime_history)
 pact_library(pact_runtime_zookeeper replica/runtime/zookeeper pact_runtime_leader pact_zk_port)
 pact_library(pact_runtime_mounts replica/runtime/mounts pact_runtime_zookeeper)

@@ -112,7 +112,7 @@ static void answer(struct cluster *cluster, struct client *client, const struct 
 static void forward_pending(struct server *server, const struct connection *link, const struct pending *pending)
 {
     const struct peer_forward message = {
-        link->session, pending->number, pending->number, {pending->bytes, pending->len}};
+        link->session, pending->number, pending->number, {pending->bytes, pending->len}, {0}};
     submit_request(server->replica, &message, NULL, 0);
 }
 
