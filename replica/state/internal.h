@@ -25,102 +25,11 @@
 #include "replica/state/base/path.h"
 #include "replica/state/base/table.h"
 #include "replica/state/base/treap.h"
+#include "replica/state/node/node.h"
 #include "replica/state/principal.h"
 #include "replica/state/state.h"
 #include "replica/state/tree_limit.h"
 #include "replica/state/view.h"
-
-/* --- a znode: 152 bytes --- */
-
-enum { NAME_NEAR_BYTES = 16 }; /* a name shorter than this is kept inside */
-
-union name {
-    char near[NAME_NEAR_BYTES]; /* NUL-terminated */
-    struct blob *far;
-};
-
-enum { KIND_LINK = 4 }; /* beside those of enum node_kind */
-
-enum touch { TOUCHED = 1, ADDED = 2, REMOVED = 4 }; /* by the entry being applied */
-
-enum node_flag {
-    NODE_ANY_KIND = 1, /* as in op_create, as the next */
-    NODE_NO_DATA = 2,
-    NODE_OPEN = 4,     /* its ACL list is the one that nearly all have: everybody may everything */
-    NODE_WITHHELD = 8, /* in a view: of a file that may not be read its content and attributes are not here */
-    NODE_FLAGS = 15
-};
-
-/* What an image in the journal restores. */
-struct node_attr {
-    struct data *data; /* NULL if empty */
-    uint64_t czxid, mzxid, change_zxid;
-    int64_t btime_ns, mtime_ns, ctime_ns;
-    uint32_t version, aversion, uid, gid;
-    uint16_t mode;
-    uint8_t kind, name_len, touch;
-    uint8_t flags;  /* enum node_flag */
-    uint16_t links; /* hard links */
-};
-
-struct node {
-    struct link by_id, by_name;
-    struct node *parent, *prev, *next; /* siblings in the order of arrival */
-    union name name;
-    uint64_t id;
-    struct more *more; /* a struct directory, or the struct leaf that few others have; NULL: nothing of it */
-    struct node_attr attr;
-};
-
-struct more_attr {
-    uint64_t ephemeral_owner, unborn_of; /* sessions */
-    uint64_t ttl_ms;
-    int64_t ttl_from_ns;
-    int64_t atime_ns; /* if atime_set; else atime is mtime: reading moves neither */
-    struct blob *xattrs;
-    struct blob *acl; /* the list, shared with the parent if it has the same; NULL: none, or NODE_OPEN */
-    union {
-        uint64_t name_id; /* of a znode that took a hard link's place: the id of that; else 0 */
-        uint64_t target;  /* of a hard link: the znode */
-    };
-    bool atime_set;
-};
-
-struct more {
-    struct more_attr attr;
-    struct node *node;
-    struct hook owned, unborn; /* in its sessions' lists */
-    struct branch due;         /* in state.due (expiry.c); else its key is 0 */
-};
-
-/* Of what is no directory. */
-struct leaf {
-    struct more more;    /* first, as in struct directory */
-    struct node *target; /* of a hard link; else NULL */
-    struct hook links;   /* of a hard link: in its target's list; else the list, by age */
-    struct branch named; /* in state.named, if it has a name_id; else its key is 0 */
-    uint32_t names;      /* in a view: how many it has in all, also where the view has none; 0: those that are here */
-};
-
-struct directory_attr {
-    uint64_t pzxid, sequence, max_bytes, max_nodes;
-    int64_t data_mtime_ns; /* mtime moves with the children too, this one does not (ZooKeeper's mtime) */
-    struct blob *policy;
-    uint32_t cversion;
-    uint16_t reach; /* at least the height of what is below; 0 if there is nothing */
-    bool container;
-    bool had_children;
-};
-
-struct directory {
-    struct more more; /* first: node.more of a directory points here */
-    struct directory_attr attr;
-    struct node *first, *last;
-    uint32_t children, subdirs, unborn_children;
-    uint64_t subtree_bytes, subtree_nodes;
-    uint64_t touched_zxid;
-    bool partial; /* in a view: not all of its names are here */
-};
 
 /* --- sessions --- */
 
@@ -241,35 +150,6 @@ struct state {
 
 struct state *state_blank(void); /* without even a root: what the loader starts with */
 
-/* --- node.c: one znode --- */
-
-struct node *node_new(uint64_t id, unsigned kind); /* of enum node_kind, or KIND_LINK */
-void node_free(struct node *node);                 /* also gives up its data, name and blobs */
-struct node *node_of(const struct link *by_id);
-struct directory *node_directory(const struct node *node); /* which must be one */
-bool node_is_directory(const struct node *node);
-bool node_is_link(const struct node *node);
-struct leaf *node_leaf(const struct node *node); /* of what is no directory and has a `more` */
-/* The znode that a name means: of a hard link its target, else the node itself. */
-struct node *node_target(const struct node *node);
-struct node *node_oldest_link(const struct node *node); /* of a znode; NULL: it has no hard link */
-void node_list_link(struct node *link);                 /* with its target */
-void node_unlist_link(struct node *link);
-/* Its `more`, made if it has none yet. */
-struct more *node_need_more(struct node *node);
-bool more_is_plain(const struct more_attr *more); /* says nothing */
-void more_ref(const struct more_attr *more);      /* what it counts */
-void more_unref(const struct more_attr *more);
-void node_trim(struct node *node);                        /* frees a `more` that says nothing */
-void node_set_data(struct node *node, struct data *data); /* takes over the count */
-void name_set(union name *name, struct bytes from);
-struct bytes name_bytes(const union name *name, uint8_t len);
-void name_free(union name *name, uint8_t len);
-uint32_t node_children(const struct node *node);
-bool node_is_unborn(const struct node *node);
-uint64_t node_touched_zxid(const struct node *node);
-uint64_t node_last_change(const struct node *node); /* zxid: of itself or of its children; op_delete.expect_zxid */
-
 /* --- tree.c: the links between znodes --- */
 
 uint64_t tree_hash_of(uint64_t id);
@@ -344,12 +224,8 @@ int quota_check(struct state *state, const struct node *directory, const struct 
 /* Whether a directory has more than a quota would allow. */
 bool quota_below_use(const struct node *directory, const struct op_set_quota *quota);
 
-/* --- node_cost.c and tree_limit.c --- */
+/* --- tree_limit.c --- */
 
-/* Returns the bytes of memory that one name counts for. The result is the same on every replica. */
-uint64_t node_cost(const struct node *node);
-/* Returns what a file counts for after a write that gives it this size. */
-uint64_t node_cost_written(const struct node *file, uint64_t size);
 /* Judges the entry in the journal: ERR_OK, or ERR_TREE_FULL if it grows the tree too far. */
 int tree_limit_check(const struct state *state, const struct entry *entry, uint32_t *failed);
 int tree_limit_set(struct state *state, const struct op_set_limits *op);
@@ -446,11 +322,6 @@ uint64_t digest_lock(const struct lock *lock);
 
 /* --- access.c --- */
 
-/* Gives a znode this ACL list, shared with `like` if that has the same; empty: none. */
-void access_set(struct node *node, struct bytes acl, const struct node *like);
-void access_share(struct node *node, const struct node *like);
-bool access_is_open(struct bytes acl); /* the list that NODE_OPEN stands for */
-
 /* The sender of a request. */
 struct actor {
     const struct session *client;        /* a ZooKeeper client's session; NULL: no ACL list applies */
@@ -491,11 +362,6 @@ void snapshot_save_session(struct state *state, const struct session *session);
 void snapshot_save_locks(struct state *state, const struct locked *locked);
 void snapshot_skip_session(struct state *state, const struct session *session); /* it is about to be freed */
 
-/* --- xattr.c: all xattrs of a znode in one blob --- */
-
-bool xattr_valid(struct bytes packed);                /* well formed and within the limits */
-enum node_special xattr_special(struct bytes packed); /* of a file: what they make it */
-
 /* --- request_check.c --- */
 
 /* As request_check; of a multi, *failed is the index of the malformed operation (else untouched). */
@@ -505,7 +371,6 @@ int request_check_all(const struct request *request, uint32_t *failed);
 int target_check(struct bytes target); /* of a symlink */
 int host_check(struct bytes host);
 int timeout_check(uint32_t timeout_ms, bool client); /* A ZooKeeper client may have a longer timeout. */
-int xattr_name_check(struct bytes name);
 int set_member_check(const struct op_set_member *op);
 int principal_name_check(struct bytes name);
 int principal_key_check(struct bytes key);

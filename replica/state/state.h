@@ -18,6 +18,7 @@
 #include "proto/request.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/base/data.h"
+#include "replica/state/node/attributes.h"
 
 /* The versions of the rules that this code can apply; proto/README.md says what each one adds. A state begins at
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
@@ -174,13 +175,6 @@ const struct node *node_child(const struct state *state, const struct node *pare
 const struct node *state_find(const struct state *state, struct where at, int *code);
 
 /* ZooKeeper's stat and POSIX's, by value. */
-/* A fifo or a socket: a file with this attribute, whose value says which. What it connects is in the kernel of one
- * host; the others see its name, and who does not know of the attribute sees an empty file. */
-#define SPECIAL_XATTR  "user.pactfs.special"
-#define SPECIAL_FIFO   "fifo"
-#define SPECIAL_SOCKET "socket"
-enum node_special { SPECIAL_NONE, SPECIAL_IS_FIFO, SPECIAL_IS_SOCKET };
-
 struct node_stat {
     uint64_t id, parent; /* the root's parent is 0 */
     uint32_t names;      /* hard links: 1 … LIMIT_FILE_NAMES */
@@ -237,8 +231,6 @@ const struct node *state_each_name(const struct state *state, uint64_t *cursor);
 /* What a name keeps for as long as it is there, wherever it moves: the znode's id for the name it was made with, an id
  * of its own for each further one. */
 uint64_t node_name_id(const struct node *node);
-/* The next name of the same znode, by age; state_node gives the first. NULL after the last. */
-const struct node *node_next_name(const struct node *name);
 const struct node *state_named(const struct state *state, uint64_t name_id); /* NULL: it is gone */
 
 /* Whether an operation is part of the state's version: others, who have no newer one, could not read it. */
@@ -247,14 +239,8 @@ bool state_knows(const struct state *state, const struct request *request);
 bool node_xattr(const struct node *node, struct bytes name, struct bytes *value); /* borrowed */
 /* The index-th xattr; false past the last. */
 bool node_xattr_at(const struct node *node, size_t index, struct bytes *name, struct bytes *value);
-/* All of them, packed and borrowed. The next two functions read that, or a copy of it. */
+/* All of them, packed and borrowed. The functions of node/attributes.h read that, or a copy of it. */
 struct bytes node_xattrs(const struct node *node);
-/* Takes the first off. False at the end, or if what follows is malformed. */
-bool xattr_next(struct bytes *packed, struct bytes *name, struct bytes *value);
-bool xattr_find(struct bytes packed, struct bytes name, struct bytes *value);
-/* Packs them anew into *to (blob.h), with `name` set, or without it if `value` is NULL. ERR_OK or ERR_XATTR_SPACE. */
-struct blob;
-int xattr_edit(struct bytes packed, struct bytes name, const struct bytes *value, struct blob **to);
 
 /* --- znodes of any kind (op_create.any_kind) ---
  *
@@ -265,8 +251,6 @@ int xattr_edit(struct bytes packed, struct bytes name, const struct bytes *value
  * a create in it is NOT_DIR. */
 
 /* --- who may do what: ZooKeeper's ACL lists; principal.h has the rest --- */
-
-struct bytes node_acl(const struct node *node); /* borrowed until the next apply; see acl.h. Empty: no list */
 
 /* Whether a session may do any of `perms` (enum acl_perm, acl.h) with a znode. A mount's session may do what its
  * principal may: its kernel has looked at the modes. 0 may all. A client is judged by the znode's list. Of one without

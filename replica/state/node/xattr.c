@@ -3,7 +3,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/base/wire.h"
-#include "replica/state/internal.h"
+#include "replica/state/node/node.h"
 
 enum { FRAME_BYTES = 5 };
 
