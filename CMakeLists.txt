@@ -183,7 +183,7 @@ pact_library(pact_ops_commit fs/mount/ops/commit pact_ops_common)
 pact_library(pact_ops fs/mount/ops pact_ops_commit)
 pact_library(pact_mount fs/mount/session pact_ops)
 
-pact_library(pact_import fs/pactctl/zookeeper pact_jute pact_load pact_net PkgConfig::ZLIB PkgConfig::SNAPPY)
+pact_library(pact_import fs/pactctl/zookeeper pact_zk_convert pact_net PkgConfig::ZLIB PkgConfig::SNAPPY)
 pact_library(pact_tar fs/pactctl/tar pact_load PkgConfig::ARCHIVE PkgConfig::ZLIB PkgConfig::SODIUM)
 pact_library(pact_tool fs/pactctl/tool pact_client pact_replica PkgConfig::JANSSON)
 pact_library(pact_archive fs/pactctl/archive pact_tool pact_import pact_tar)
