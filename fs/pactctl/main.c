@@ -64,6 +64,7 @@ static const struct command commands[] = {
      "--if-version N  delete the znode only if it has version N"},
     {"txn", command_txn, "", "FILE",
      "Run the create, set, rm and check lines of FILE as one transaction.\n"
+     "A check line is: check [--if-version N | --absent] PATH\n"
      "If FILE is -, read the lines from standard input."},
     {"export", command_export, "", "[--at WHEN | --from BACKUP] [PATH] FILE",
      "Write a directory and everything below it to a tar archive.\n"
