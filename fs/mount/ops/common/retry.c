@@ -60,6 +60,15 @@ enum retry retry_take(fuse_req_t req, uint64_t id)
     return expected ? RETRY_EXPECTED : RETRY_NONE;
 }
 
+enum retry retry_peek(fuse_req_t req, uint64_t id)
+{
+    uint64_t value;
+    if (!inodes_take_current(mount_of(req)->inodes, id, fuse_req_ctx(req)->pid))
+        return find_slot(req, &value) ? RETRY_EXPECTED : RETRY_NONE;
+    retry_found(req, id);
+    return RETRY_CURRENT;
+}
+
 void retry_expect(fuse_req_t req, uint64_t id)
 {
     fill_slot(req, (uint32_t)((clock_ms() + RETRY_MS) / 1000));

@@ -20,6 +20,8 @@ enum retry {
 
 /* Ends the expectation. Call it once, when a handler begins. `id` is the znode that the path has led to, or 0. */
 enum retry retry_take(fuse_req_t req, uint64_t id);
+/* Returns the same, but the expectation goes on. A lookup uses this, because the rest of its call is still to come. */
+enum retry retry_peek(fuse_req_t req, uint64_t id);
 /* Call this before answering ESTALE because the path to znode `id` is out of date. A thread that comes to the same
  * inode again without a lookup has it by a descriptor, as through /proc/self/fd. */
 void retry_expect(fuse_req_t req, uint64_t id);
