@@ -169,6 +169,8 @@ int form_check_request(const struct request *request)
     }
     case OP_SET_MEMBERS:
         return check_set_members(&request->set_members);
+    case OP_DRAFT:
+        return request->draft.data.len > LIMIT_DATA_BYTES ? ERR_TOO_BIG : ERR_OK;
     case OP_LOCK:
         return check_lock(&request->lock);
     case OP_UNLOCK:

@@ -181,6 +181,7 @@ static Pact__Status *pack_status(struct arena *arena, const struct message_statu
     to->queries = from->queries;
     to->tree_bytes = from->tree_bytes;
     to->tree_limit_bytes = from->tree_limit_bytes;
+    to->file_limit_bytes = from->file_limit_bytes;
     to->tree_default_bytes = from->tree_default_bytes;
     to->tree_limit_is_set = from->tree_limit_is_set;
     to->zookeeper = from->zookeeper;
@@ -401,6 +402,7 @@ static bool unpack_status(struct arena *arena, const Pact__Status *from, struct 
     to->queries = from->queries;
     to->tree_bytes = from->tree_bytes;
     to->tree_limit_bytes = from->tree_limit_bytes;
+    to->file_limit_bytes = from->file_limit_bytes;
     to->tree_default_bytes = from->tree_default_bytes;
     to->tree_limit_is_set = from->tree_limit_is_set;
     to->zookeeper = from->zookeeper;

@@ -239,6 +239,16 @@ static Pact__SetLimits *pack_set_limits(struct arena *arena, const struct op_set
     to->mask = from->mask;
     to->tree_bytes = from->tree_bytes;
     to->tree_default_bytes = from->tree_default_bytes;
+    to->file_bytes = from->file_bytes;
+    return to;
+}
+
+static Pact__Draft *pack_draft(struct arena *arena, const struct op_draft *from)
+{
+    NEW(Pact__Draft, draft);
+    to->size = from->size;
+    to->offset = from->offset;
+    to->data = pack_bytes(from->data);
     return to;
 }
 
@@ -414,6 +424,9 @@ static Pact__Request__RequestCase pack_session_case(struct arena *arena, const s
         }
         to->add_id_as = pack_add_id(arena, &from->add_id);
         return PACT__REQUEST__REQUEST_ADD_ID_AS;
+    case OP_DRAFT:
+        to->draft = pack_draft(arena, &from->draft);
+        return PACT__REQUEST__REQUEST_DRAFT;
     case OP_LOCK:
         to->lock = pack_lock(arena, &from->lock);
         return PACT__REQUEST__REQUEST_LOCK;
@@ -460,6 +473,7 @@ static Pact__Request__RequestCase pack_ensemble_case(struct arena *arena, const 
 Pact__Request *pack_request(struct arena *arena, const struct request *from)
 {
     NEW(Pact__Request, request);
+    to->drafted = from->drafted;
     to->request_case = pack_session_case(arena, from, to);
     if (to->request_case == PACT__REQUEST__REQUEST__NOT_SET)
         to->request_case = pack_ensemble_case(arena, from, to);

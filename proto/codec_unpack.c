@@ -228,6 +228,7 @@ static bool unpack_revoke(const Pact__Revoke *from, struct op_revoke *to)
 static bool unpack_op(struct arena *arena, const Pact__Op *from, struct request *to)
 {
     to->kind = (enum op_kind)from->op_case; /* numbered alike */
+    to->drafted = 0;
     switch (from->op_case) {
     case PACT__OP__OP_CREATE:
         return unpack_create(from->create, &to->create);
@@ -291,7 +292,7 @@ static bool unpack_ensemble_request(const Pact__Request *from, struct request *t
     case PACT__REQUEST__REQUEST_SET_LIMITS:
         to->kind = OP_SET_LIMITS;
         to->set_limits = (struct op_set_limits){from->set_limits->mask, from->set_limits->tree_bytes,
-                                                from->set_limits->tree_default_bytes};
+                                                from->set_limits->tree_default_bytes, from->set_limits->file_bytes};
         return true;
     case PACT__REQUEST__REQUEST_GRANT:
         to->kind = OP_GRANT;
@@ -328,6 +329,10 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
         to->kind = OP_CLOSE_SESSION;
         to->close_session = (struct op_close_session){from->close_session->session, from->close_session->reason};
         return true;
+    case PACT__REQUEST__REQUEST_DRAFT:
+        to->kind = OP_DRAFT;
+        to->draft = (struct op_draft){from->draft->size, from->draft->offset, unpack_bytes(from->draft->data)};
+        return true;
     case PACT__REQUEST__REQUEST_LOCK:
         to->kind = OP_LOCK;
         return unpack_lock(from->lock, &to->lock);
@@ -355,7 +360,8 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
 int unpack_request(struct arena *arena, const Pact__Request *from, struct request *to)
 {
     *to = (struct request){0};
-    if (unpack_any(arena, from, to))
-        return ERR_OK;
-    return arena->full ? ERR_TOO_BIG : ERR_CORRUPT;
+    if (!unpack_any(arena, from, to))
+        return arena->full ? ERR_TOO_BIG : ERR_CORRUPT;
+    to->drafted = from->drafted;
+    return ERR_OK;
 }

@@ -186,7 +186,8 @@ struct message_status {
     /* The memory of the tree (replica/state/tree_limit.h). An older replica leaves all of these 0. */
     uint64_t tree_bytes, tree_limit_bytes, tree_default_bytes;
     bool tree_limit_is_set;
-    uint32_t zookeeper; /* enum zookeeper_feature */
+    uint32_t zookeeper;        /* enum zookeeper_feature */
+    uint64_t file_limit_bytes; /* state_file_limit; 0 from an older replica */
 };
 
 struct message_query {

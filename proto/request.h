@@ -81,6 +81,7 @@ enum op_kind {
     OP_REKEY = 26,
     OP_SET_MEMBERS = 27, /* changes the list of members (state version 8); not in a multi */
     OP_SET_LIMITS = 28,  /* the limits of the whole tree (state version 12); not in a multi */
+    OP_DRAFT = 29,       /* a part of a large request (state version 13); not in a multi */
 };
 
 /*
@@ -434,16 +435,28 @@ struct op_set_members {
     struct bytes list;  /* only in the leader's own entry */
 };
 
-enum limits_mask { LIMITS_TREE = 1, LIMITS_TREE_DEFAULT = 2, LIMITS_ALL = 3 };
+enum limits_mask { LIMITS_TREE = 1, LIMITS_TREE_DEFAULT = 2, LIMITS_FILE = 4, LIMITS_ALL = 7 };
 
 /*
  * Sets the limits that `mask` selects (replica/state/tree_limit.h). The other fields must be 0, else INVALID.
- * LIMITS_TREE needs a key with full access, and only replicas may set LIMITS_TREE_DEFAULT, else NOT_PERMITTED.
+ * The request needs a key with full access, and only replicas may set LIMITS_TREE_DEFAULT, else NOT_PERMITTED.
  */
 struct op_set_limits {
     uint32_t mask;               /* enum limits_mask; not 0 */
     uint64_t tree_bytes;         /* 0 restores the default. Both sizes are at most LIMIT_TREE_BYTES. */
     uint64_t tree_default_bytes; /* what the member with the least memory has room for; not 0 */
+    /* LIMIT_FILE_MIN_BYTES … LIMIT_FILE_BYTES; 0 restores the default, which is the latter. State version 13. */
+    uint64_t file_bytes;
+};
+
+/*
+ * Adds bytes to the session's draft (replica/state/state.h). An offset of 0 begins a new draft. Any other part must
+ * continue the draft, else INVALID.
+ */
+struct op_draft {
+    uint32_t size;     /* bytes of the whole draft; at most LIMIT_DRAFT_BYTES */
+    uint32_t offset;   /* bytes of the parts before this one */
+    struct bytes data; /* not empty */
 };
 
 /* flock(2) and fcntl(2) locks do not see each other. */
@@ -511,6 +524,11 @@ struct op_multi {
 
 struct request {
     enum op_kind kind;
+    /*
+     * If this is not 0, the request's data, paths and ACL lists are in the session's draft, and this many bytes at the
+     * draft's end describe them. It is ignored in the operations of a multi. State version 13.
+     */
+    uint32_t drafted;
     union {
         struct op_create create;
         struct op_delete delete;
@@ -537,6 +555,7 @@ struct request {
         struct op_set_member set_member;
         struct op_set_members set_members;
         struct op_set_limits set_limits;
+        struct op_draft draft;
         struct op_lock lock;
         struct op_unlock unlock;
     };

@@ -9,11 +9,13 @@
 #define MIB (1024u * 1024u)
 
 /* The tree. */
-#define LIMIT_NAME_BYTES        255u       /* one path component, after its sequence number is filled in */
-#define LIMIT_PATH_BYTES        4096u      /* a path of a request */
-#define LIMIT_DEPTH             4096u      /* components between a znode and the root */
-#define LIMIT_FILE_NAMES        8192u      /* names (hard links) of one file or symlink */
-#define LIMIT_DATA_BYTES        (1u * MIB) /* a znode's data */
+#define LIMIT_NAME_BYTES        255u        /* one path component, after its sequence number is filled in */
+#define LIMIT_PATH_BYTES        4096u       /* a path of a request */
+#define LIMIT_DEPTH             4096u       /* components between a znode and the root */
+#define LIMIT_FILE_NAMES        8192u       /* names (hard links) of one file or symlink */
+#define LIMIT_FILE_BYTES        (16u * MIB) /* a znode's data; an operator may set a lower limit … */
+#define LIMIT_FILE_MIN_BYTES    (4u * KIB)  /* … down to this, which leaves room for the target of any symlink */
+#define LIMIT_DATA_BYTES        (1u * MIB) /* one operation's data within an entry; a znode's before state version 13 */
 #define LIMIT_BLOCK_BYTES       4096u      /* data is kept and hashed in blocks of this size */
 #define LIMIT_XATTR_NAME_BYTES  255u       /* including the prefix "user." */
 #define LIMIT_XATTR_VALUE_BYTES (64u * KIB)
@@ -57,6 +59,12 @@
 #define LIMIT_SESSION_LOCKS        16384u  /* locks held and waited for, of one session */
 #define LIMIT_NODE_LOCKS           4096u   /* the same, of one principal on one znode */
 #define LIMIT_PRINCIPAL_LOCKS      131072u /* the same, of one principal without full access */
+
+/* Requests that take several entries (replica/state/state.h). */
+#define LIMIT_DRAFT_BYTES       (LIMIT_FILE_BYTES + 1u * MIB) /* the data, paths and other fields of such a request */
+#define LIMIT_DRAFT_NAMES_BYTES (4u * MIB)                    /* its paths, ACL lists and extended attributes */
+#define DRAFT_PART_BYTES        (64u * KIB)                   /* A sender makes parts of this size … */
+#define LIMIT_DRAFT_WINDOW      2u                            /* … and has so many in flight. */
 
 /* Principals and their grants. */
 #define LIMIT_PRINCIPALS      1024u
@@ -181,6 +189,7 @@
 #define LIMIT_HANDLES       65536u      /* open files and directories of one mount */
 #define LIMIT_STAGED_BYTES  (64u * MIB) /* staged and not yet committed, all handles together */
 #define LIMIT_REMOVED_BYTES (32u * MIB) /* content of removed files that the kernel knows and nobody has open */
+#define LIMIT_VERSIONS      262144u     /* file versions and directory names that the kernel has with -o versions */
 #define LIMIT_GHOSTS        65536u      /* pending changes to announce */
 #define LIMIT_HOLDERS       16384u      /* processes that hold a lock, or own or made an ephemeral, of one mount */
 #define LIMIT_INHERITED_S   2u          /* the time to find the processes that inherited a lost lock */

@@ -14,7 +14,9 @@ enum {
     SEED_PRINCIPAL,
     SEED_MEMBERSHIP,
     SEED_TIME_BASE,
-    SEED_LIMITS
+    SEED_LIMITS,
+    SEED_FILE_LIMIT,
+    SEED_DRAFT
 };
 
 uint64_t digest_node(const struct node *node)
@@ -31,7 +33,8 @@ uint64_t digest_head(struct bytes head)
 uint64_t digest_session(const struct session *session)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES];
-    return hash_bytes(head, record_session(session, head), SEED_SESSION) + session->results_sum;
+    const uint64_t sum = hash_bytes(head, record_session(session, head), SEED_SESSION) + session->results_sum;
+    return sum + (session->draft == NULL ? 0 : hash_bytes(head, draft_record(session, head), SEED_DRAFT));
 }
 
 uint64_t digest_result(uint64_t number, const struct kept_result *result, uint64_t session)
@@ -67,9 +70,10 @@ static uint64_t digest_members(const struct state *state)
 
 static uint64_t digest_limits(const struct state *state)
 {
-    uint8_t record[TREE_LIMIT_RECORD_BYTES];
-    const size_t len = tree_limit_record(state, record);
-    return len == 0 ? 0 : hash_bytes(record, len, SEED_LIMITS);
+    uint8_t tree[TREE_LIMIT_RECORD_BYTES], file[FILE_LIMIT_RECORD_BYTES];
+    const size_t tree_len = tree_limit_record(state, tree), file_len = file_limit_record(state, file);
+    return (tree_len == 0 ? 0 : hash_bytes(tree, tree_len, SEED_LIMITS)) +
+           (file_len == 0 ? 0 : hash_bytes(file, file_len, SEED_FILE_LIMIT));
 }
 
 uint64_t digest_all_principals(const struct state *state)

@@ -43,7 +43,7 @@ struct kept_result {
  * have an account of their own, so that they cannot take the places of mount.key. */
 struct account {
     struct branch by_key;
-    uint64_t sessions, locks;
+    uint64_t sessions, locks, draft_bytes;
 };
 
 struct session {
@@ -55,6 +55,7 @@ struct session {
     uint64_t changed_zxid;
     struct account *account;
     struct blob *ids;            /* of a client; NULL: a mount's */
+    struct draft *draft;         /* NULL: it has none */
     uint64_t results_sum;        /* of the hashes of the kept results */
     struct kept_result *results; /* a ring: those of the last `kept` numbers */
     uint32_t head, kept, capacity;
@@ -134,6 +135,8 @@ struct state {
     uint64_t nodes_sum, sessions_sum;
     uint64_t tree_bytes; /* not kept in a view */
     struct tree_limit tree_limit;
+    uint64_t file_limit;  /* bytes; 0: the default applies */
+    uint64_t draft_bytes; /* reserved by all drafts */
     struct journal journal;
     struct ancestry ancestry; /* empty between entries */
     struct snapshot_cursor *cursors[LIMIT_SNAPSHOT_CURSORS];
@@ -264,6 +267,37 @@ uint64_t session_kept_number(const struct session *session, uint32_t index);
 struct session *session_first(const struct state *state); /* all, in the order of their ids; NULL at the end */
 struct session *session_next(const struct state *state, const struct session *session);
 
+/* --- draft.c: see state.h ---
+ *
+ * A draft begins with the request's *body*, which is its largest data. A body that replaces a file's data therefore
+ * becomes that data without a copy. The body is followed by each field in the order of request_each_field: a u32 length
+ * and the bytes, or only DRAFT_BODY for the body's field. request.drafted is the size of all that follows the body.
+ */
+
+#define DRAFT_BODY UINT32_MAX
+
+struct draft {
+    uint32_t size;     /* bytes, once all parts have come */
+    int refusal;       /* the error of the first part, after which the draft keeps no bytes; or ERR_OK */
+    struct data *data; /* the parts so far */
+};
+
+int file_limit_check(uint64_t bytes); /* of op_set_limits.file_bytes */
+/* Writes the limit as the digest and snapshots have it, and returns the length; 0 if no limit was set. */
+enum { FILE_LIMIT_RECORD_BYTES = 8 };
+size_t file_limit_record(const struct state *state, uint8_t to[FILE_LIMIT_RECORD_BYTES]);
+int file_limit_read(struct bytes from, struct state *state); /* ERR_OK or ERR_CORRUPT */
+
+/* Call these two between session_before_change and session_after_change. draft_begin needs a session without a draft.
+ */
+void draft_begin(struct state *state, struct session *session, uint32_t size, int refusal);
+void draft_end(struct state *state, struct session *session);
+void draft_free(struct draft *draft); /* NULL is allowed */
+/* Writes the head of a session's draft, and returns the length. In a snapshot the draft's bytes follow the head. */
+enum { DRAFT_RECORD_BYTES = 28 };
+size_t draft_record(const struct session *session, uint8_t to[DRAFT_RECORD_BYTES]);
+int draft_read(struct bytes from, struct state *state); /* ERR_OK or ERR_CORRUPT; the session must have been read */
+
 /* --- member.c --- */
 
 struct member_info *member_find(struct state *state, uint32_t id);
@@ -364,9 +398,10 @@ void snapshot_skip_session(struct state *state, const struct session *session); 
 
 /* --- request_check.c --- */
 
-/* As request_check; of a multi, *failed is the index of the malformed operation (else untouched). */
+/* As request_check; of a multi, *failed is the index of the malformed operation (else untouched). `max_data` is the
+ * most bytes that a znode can have in the state's version. */
+int request_check_all(const struct request *request, uint64_t max_data, uint32_t *failed);
 bool request_fits_multi(enum op_kind kind);
-int request_check_all(const struct request *request, uint32_t *failed);
 /* Parts of requests that snapshots hold as well: */
 int target_check(struct bytes target); /* of a symlink */
 int host_check(struct bytes host);
@@ -394,6 +429,7 @@ struct apply {
     const struct session *client; /* a ZooKeeper client's session; NULL: a mount's, or the replicas' own */
     struct actor actor;           /* who asks */
     bool reshapes;                /* znodes of any kind change it to suit the operation: a client's, or OP_RESTORE */
+    struct data *body;            /* of a drafted request; else NULL */
 };
 
 /* Each gives ERR_OK, or an error: then whatever it changed is rolled back by the caller. */
@@ -424,6 +460,17 @@ int apply_set_members(struct apply *apply, const struct op_set_members *op);
 /* ERR_LOCK_WAITS is no error: it stands. */
 int apply_lock(struct apply *apply, const struct op_lock *op);
 int apply_unlock(struct apply *apply, const struct op_unlock *op);
+
+/* apply_draft.c */
+int apply_draft(struct apply *apply, const struct op_draft *op);
+/* Ends a session's draft, unless the entry continues or uses the draft. */
+void apply_drop_draft(struct apply *apply, struct session *session);
+/* Works like apply_request for a request with `drafted`, and ends the draft. */
+int apply_drafted(struct apply *apply, const struct request *request);
+/* These two work like data_new and data_edit, but also accept the body of a drafted request. The second checks the
+ * limit of files. */
+struct data *apply_new_data(const struct apply *apply, struct bytes bytes);
+int apply_edits(const struct apply *apply, const struct data *from, const struct op_write *op, struct data **to);
 
 /* Touches a znode and notes that it itself was changed; or that its children were. */
 void apply_changed(struct apply *apply, struct node *node);

@@ -140,6 +140,7 @@ void session_free(struct session *session)
     for (uint32_t i = 0; i < session->kept; i++)
         blob_unref(session_kept(session, i)->name);
     blob_unref(session->ids);
+    draft_free(session->draft);
     if (--session->account->sessions == 0)
         free(session->account);
     free(session->results);
@@ -151,6 +152,7 @@ void session_remove(struct state *state, struct session *session)
     assert(hook_alone(&session->owned) && hook_alone(&session->unborn));
     assert(hook_alone(&session->held) && hook_alone(&session->waits));
     session_before_change(state, session);
+    draft_end(state, session);
     snapshot_skip_session(state, session);
     hook_remove(&session->order);
     table_remove(&state->sessions_by_id, &session->by_id);

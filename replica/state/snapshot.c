@@ -58,6 +58,9 @@ static void write_session(struct snapshot_cursor *cursor, const struct session *
                                        .first = blob_bytes(session->ids),
                                        .second = {results, len}});
     free(results);
+    if (session->draft != NULL)
+        record_queue_add(&cursor->queue, RECORD_DRAFT,
+                         &(struct payload){.head = {head, draft_record(session, head)}, .data = session->draft->data});
 }
 
 static void write_globals(struct snapshot_cursor *cursor)
@@ -116,10 +119,13 @@ static void write_principals(struct snapshot_cursor *cursor)
 
 static void write_limits(struct snapshot_cursor *cursor)
 {
-    uint8_t head[TREE_LIMIT_RECORD_BYTES];
-    const size_t len = tree_limit_record(cursor->state, head);
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    size_t len = tree_limit_record(cursor->state, head);
     if (len > 0)
         record_queue_add(&cursor->queue, RECORD_LIMITS, &(struct payload){.head = {head, len}});
+    len = file_limit_record(cursor->state, head);
+    if (len > 0)
+        record_queue_add(&cursor->queue, RECORD_FILE_LIMIT, &(struct payload){.head = {head, len}});
 }
 
 static void write_end(struct snapshot_cursor *cursor)

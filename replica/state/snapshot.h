@@ -6,7 +6,8 @@
  * record_membership, the list's text. NODE: record_node, its xattrs' bytes, its ACL
  * list, its data. SESSION: record_session, its ids, its results. LOCK (from state version 3 on): record_lock.
  * PRINCIPAL (from state version 8 on): record_principal. LIMITS (from state version 12 on, at most one):
- * tree_limit_record. END: u64 znodes, u64 digest. */
+ * tree_limit_record. FILE_LIMIT (from state version 13 on, at most one): file_limit_record. DRAFT (from state version
+ * 13 on, after its session): draft_record, the draft's bytes. END: u64 znodes, u64 digest. */
 #ifndef PACT_SNAPSHOT_H
 #define PACT_SNAPSHOT_H
 
@@ -23,12 +24,14 @@ enum record_kind {
     RECORD_PRINCIPAL = 7,
     RECORD_MEMBERSHIP = 8,
     RECORD_TIME_BASE = 9, /* from state version 12 on, at most one: record_time_base */
-    RECORD_LIMITS = 10
+    RECORD_LIMITS = 10,
+    RECORD_FILE_LIMIT = 11,
+    RECORD_DRAFT = 12
 };
 
 #define SNAPSHOT_MAGIC "pactsnap"
 enum { SNAPSHOT_MAGIC_BYTES = 8, SNAPSHOT_FORMAT = 1 };
-/* The largest payload: a znode's head, xattrs with their framing, data. A session with all its results is smaller. */
-enum { RECORD_MAX_BYTES = 4096 + 4 * LIMIT_XATTRS_BYTES + LIMIT_DATA_BYTES };
+/* The largest payload is a draft with its head. A znode with its xattrs and data is smaller. */
+enum { RECORD_MAX_BYTES = 4096 + LIMIT_DRAFT_BYTES };
 
 #endif

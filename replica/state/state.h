@@ -51,6 +51,7 @@ enum {
     STATE_VERSION_CLIENT_SESSIONS = 13, /* such a client may have a long timeout, and may change its principal */
     STATE_VERSION_INHERITED_TTL = 13,   /* an inherited TTL runs from the entry's stamp */
     STATE_VERSION_MULTI_LIMIT = 13,     /* only ZooKeeper's clients may exceed LIMIT_MULTI_OPS */
+    STATE_VERSION_DRAFTS = 13,          /* files and requests that are larger than an entry */
 };
 
 struct state;
@@ -302,6 +303,32 @@ uint64_t session_number_taken(uint64_t last_number);
 
 /* The kept result of a session's request; false if it is not kept (never applied, or no longer awaited). */
 bool state_result(const struct state *state, uint64_t session, uint64_t number, struct result *result);
+
+/* --- large files and requests (state version 13) ---
+ *
+ * A request that does not fit into one entry takes several. Its session first sends the request's data, paths and ACL
+ * lists in parts (OP_DRAFT), which the state collects in the session's *draft*. The last entry has the request without
+ * those fields. That entry fills the fields in from the draft and applies the request, so the whole is one change.
+ * apply/split.h makes such entries.
+ *
+ * A session has at most one draft. The draft ends with the session's next request that is not its next part, with
+ * OP_TAKE_SESSION, and with the session. Drafts are in snapshots and in the digest.
+ *
+ * Drafts do not count towards the tree's limit, so that a file in a full tree can still be replaced. All drafts
+ * together may take LIMIT_DRAFT_BYTES plus half of the room below that limit. A principal without full access gets one
+ * draft, and further ones up to half of that amount. The first part reserves the room, or is refused with
+ * ERR_TREE_FULL. The further parts and the request itself then get the same error.
+ */
+
+/* Returns the most bytes that a znode's data can have in a state version. */
+uint64_t file_size_max(uint32_t state_version);
+/* Returns the limit of a znode's data in bytes. It works on views too, as does the next function. */
+uint64_t state_file_limit(const struct state *state);
+/* Returns whether a znode's data may go from one size to another. Data above the limit may stay as large, or shrink. */
+bool state_file_fits(const struct state *state, uint64_t size_before, uint64_t size_after);
+
+/* Returns the bytes that all drafts have reserved. */
+uint64_t state_draft_bytes(const struct state *state);
 
 /* --- locks --- */
 

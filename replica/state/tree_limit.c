@@ -48,9 +48,12 @@ int set_limits_check(const struct op_set_limits *op)
     if (op->mask == 0 || (op->mask & ~(uint32_t)LIMITS_ALL) != 0)
         return ERR_INVALID;
     if (((op->mask & LIMITS_TREE) == 0 && op->tree_bytes != 0) ||
+        ((op->mask & LIMITS_FILE) == 0 && op->file_bytes != 0) ||
         ((op->mask & LIMITS_TREE_DEFAULT) != 0) != (op->tree_default_bytes != 0))
         return ERR_INVALID;
-    return op->tree_bytes > LIMIT_TREE_BYTES || op->tree_default_bytes > LIMIT_TREE_BYTES ? ERR_TOO_BIG : ERR_OK;
+    if (op->tree_bytes > LIMIT_TREE_BYTES || op->tree_default_bytes > LIMIT_TREE_BYTES)
+        return ERR_TOO_BIG;
+    return file_limit_check(op->file_bytes);
 }
 
 /*
@@ -86,7 +89,10 @@ uint64_t tree_limit_after(const struct state *state, const struct op_set_limits 
 
 int tree_limit_set(struct state *state, const struct op_set_limits *op)
 {
-    state->tree_limit = changed_limit(state, op);
+    if (op->mask & (LIMITS_TREE | LIMITS_TREE_DEFAULT))
+        state->tree_limit = changed_limit(state, op);
+    if (op->mask & LIMITS_FILE)
+        state->file_limit = op->file_bytes;
     return ERR_OK;
 }
 

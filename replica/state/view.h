@@ -43,6 +43,7 @@ enum view_record {
     VIEW_MISSED = 17, /* an entry that the client missed: u64 zxid, session and number, then its VIEW_CHANGE records */
     VIEW_MISSED_END = 18, /* u64 zxid: all entries after this one have been sent as VIEW_MISSED */
     VIEW_ROOM = 19,       /* u64 state_tree_room; only to a client that knows STATE_VERSION_LIMITS */
+    VIEW_FILE_LIMIT = 20, /* u64 state_file_limit, or 0 for the default; only to a client that knows drafts */
 };
 
 #define VIEW_SHELF_ID LIMIT_NODE_ID
@@ -57,12 +58,23 @@ enum view_content {
     VIEW_ABSENT = 3   /* No data is sent, and the view stores a placeholder. */
 };
 
+/* Data that belongs between the bytes of a buffer, before the byte `at`. */
+struct view_insert {
+    struct view_insert *prev, *next;
+    size_t at;
+    struct data *data; /* counted */
+};
+
 /* A growing buffer of records. Initialize it with {0}. */
 struct view_bytes {
     uint8_t *at;
     size_t len, capacity;
+    size_t copy_max;             /* If this is not 0, data of more bytes is not copied, but added to `inserts`. */
+    struct view_insert *inserts; /* a utlist */
+    uint64_t inserted;           /* bytes of all that were ever added */
 };
-void view_bytes_free(struct view_bytes *bytes);
+void view_drop_insert(struct view_bytes *bytes); /* Removes the first insert. */
+void view_bytes_free(struct view_bytes *bytes);  /* `inserted` keeps its value. */
 void view_append(struct view_bytes *to, struct bytes records);
 
 /* --- the replica's side --- */
@@ -120,11 +132,13 @@ void view_write_globals(struct view_bytes *to, const struct state *state);
  * nearest error that it knows. */
 void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id, uint32_t version);
 void view_write_room(struct view_bytes *to, uint64_t room_bytes);
+/* Returns the value of VIEW_FILE_LIMIT. */
+uint64_t view_file_limit(const struct state *state);
 void view_write_principal(struct view_bytes *to, const struct principal_info *info);
-/* VIEW_PATCHED needs the old data in `before`. It falls back to VIEW_WHOLE if that is shorter. */
+/* VIEW_PATCHED needs the old data in `before`. It falls back to VIEW_WHOLE unless view_patch_pays. */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before);
-/* Returns whether a patch is smaller than the file. If not, VIEW_PATCHED is written as VIEW_WHOLE. */
+/* Returns whether a patch is smaller than the file, and small enough to be copied for each view. */
 bool view_patch_pays(const struct node *file, const struct data *before);
 /* Says how a file or symlink is shown to a view. */
 struct view_form {
@@ -132,7 +146,8 @@ struct view_form {
     const struct data *before; /* for VIEW_PATCHED */
     bool withheld;             /* The principal may not read it, so content and extended attributes are omitted. */
     bool says_withheld;        /* With `withheld`, the record is marked NODE_WITHHELD. */
-    /* The ACL list is sent without digests (acl_mask.h). For a directory, only `masked` and `content` apply. */
+    bool too_large;            /* The client cannot take the data. It is omitted, and a file is marked NODE_WITHHELD. */
+    /* The ACL list is sent without digests (acl_mask.h). A directory uses only `masked`, `too_large` and `content`. */
     bool masked;
     bool shelved; /* it is placed in the shelf, whose record comes first */
 };

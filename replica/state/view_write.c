@@ -1,6 +1,7 @@
 /* view_write.c - encodes the records that update a view. See view.h. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "proto/base/memory.h"
 #include "replica/state/base/wire.h"
@@ -8,10 +9,20 @@
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 
+void view_drop_insert(struct view_bytes *bytes)
+{
+    struct view_insert *insert = bytes->inserts;
+    DL_DELETE(bytes->inserts, insert);
+    data_unref(insert->data);
+    free(insert);
+}
+
 void view_bytes_free(struct view_bytes *bytes)
 {
+    while (bytes->inserts != NULL)
+        view_drop_insert(bytes);
     free(bytes->at);
-    *bytes = (struct view_bytes){0};
+    *bytes = (struct view_bytes){.inserted = bytes->inserted};
 }
 
 /* Makes room for `len` more bytes, and returns where they begin. */
@@ -43,6 +54,18 @@ static void end_record(struct view_bytes *to, const struct writer *end)
     to->len = (size_t)(end->at - to->at);
 }
 
+/* Works like end_record for a record whose payload ends with `data`, which is not copied. */
+static void end_record_with(struct view_bytes *to, const struct writer *end, struct data *data)
+{
+    struct writer frame = {to->at + to->len};
+    struct view_insert *insert = mem_new(sizeof *insert);
+    put_u32(&frame, (uint32_t)((size_t)(end->at - frame.at) - RECORD_FRAME_BYTES + data_size(data)));
+    insert->at = to->len = (size_t)(end->at - to->at);
+    insert->data = data_ref(data);
+    to->inserted += data_size(data);
+    DL_APPEND(to->inserts, insert);
+}
+
 void view_write_globals(struct view_bytes *to, const struct state *state)
 {
     struct writer out = begin_record(to, VIEW_GLOBALS, RECORD_HEAD_MAX_BYTES);
@@ -62,6 +85,11 @@ void view_write_room(struct view_bytes *to, uint64_t room_bytes)
     struct writer out = begin_record(to, VIEW_ROOM, sizeof room_bytes);
     put_u64(&out, room_bytes);
     end_record(to, &out);
+}
+
+uint64_t view_file_limit(const struct state *state)
+{
+    return state->file_limit;
 }
 
 void view_write_session(struct view_bytes *to, const struct state *state, uint64_t id, uint32_t version)
@@ -93,15 +121,17 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
 
 enum { PATCH_HEAD_BYTES = 12 }; /* u64 offset, u32 length */
 
-/* Returns the size of a patch in bytes, or SIZE_MAX if either version of the data fits into one block. */
+/* Returns the size of a patch in bytes. Returns SIZE_MAX if either version of the data fits into one block, or if the
+ * patch exceeds LIMIT_DATA_BYTES. */
 static size_t patch_bytes(const struct data *before, const struct data *now)
 {
     size_t len, sum = 0;
     if (data_size(before) <= LIMIT_BLOCK_BYTES || data_size(now) <= LIMIT_BLOCK_BYTES)
         return SIZE_MAX;
-    for (uint64_t offset = 0; data_next_difference(before, now, &offset, &len); offset += len)
+    for (uint64_t offset = 0; sum <= LIMIT_DATA_BYTES && data_next_difference(before, now, &offset, &len);
+         offset += len)
         sum += PATCH_HEAD_BYTES + len;
-    return sum;
+    return sum <= LIMIT_DATA_BYTES ? sum : SIZE_MAX;
 }
 
 static void put_patch(struct writer *out, const struct data *before, const struct data *now)
@@ -130,11 +160,12 @@ void view_write_node(struct view_bytes *to, const struct node *node, enum view_c
     const struct more *more = node_is_link(node) ? NULL : node->more;
     struct bytes xattrs = blob_bytes(more == NULL ? NULL : more->attr.xattrs);
     struct bytes acl = blob_bytes(more == NULL ? NULL : more->attr.acl);
-    const struct data *data = node_is_link(node) ? NULL : node->attr.data;
+    struct data *data = node_is_link(node) ? NULL : node->attr.data;
     size_t size = data_size(data), patch = content == VIEW_PATCHED ? patch_bytes(before, data) : 0;
     if (content == VIEW_PATCHED && patch >= size)
         content = VIEW_WHOLE;
-    size_t tail = content == VIEW_WHOLE ? size : content == VIEW_PATCHED ? patch + 2 * sizeof(uint32_t) : 0;
+    const bool defers = content == VIEW_WHOLE && to->copy_max != 0 && size > to->copy_max;
+    size_t tail = content == VIEW_WHOLE && !defers ? size : content == VIEW_PATCHED ? patch + 2 * sizeof(uint32_t) : 0;
     struct writer out = begin_record(to, VIEW_NODE, 5 + RECORD_HEAD_MAX_BYTES + xattrs.len + acl.len + tail);
     put_u8(&out, (uint8_t)content);
     put_u32(&out, node_is_link(node) || node->attr.links == 0 ? 0 : node->attr.links + 1u);
@@ -143,6 +174,10 @@ void view_write_node(struct view_bytes *to, const struct node *node, enum view_c
     out.at += record_node(node, out.at);
     put_bytes(&out, xattrs.at, xattrs.len);
     put_bytes(&out, acl.at, acl.len);
+    if (defers) {
+        end_record_with(to, &out, data);
+        return;
+    }
     if (content == VIEW_WHOLE)
         out.at += data_read(data, 0, out.at, size);
     end_record(to, &out);
@@ -177,10 +212,10 @@ void view_write_file(struct view_bytes *to, const struct node *file, const struc
         const struct bytes masked = acl_mask(node_acl(file), room);
         copy.more.attr.acl = acl = blob_new(masked.at, masked.len);
     }
-    if (form->withheld) {
+    if (form->withheld || form->too_large)
         shown.attr.data = NULL;
-        shown.attr.flags |= form->says_withheld ? NODE_WITHHELD : 0;
-    }
+    if (form->withheld ? form->says_withheld : form->too_large && !node_is_directory(file))
+        shown.attr.flags |= NODE_WITHHELD;
     if (form->withheld)
         copy.more.attr.xattrs = NULL;
     if (form->shelved) { /* An id has at most 14 hexadecimal digits, so the name fits. */
@@ -188,7 +223,7 @@ void view_write_file(struct view_bytes *to, const struct node *file, const struc
         shown.parent = &shelf;
         shown.attr.name_len = (uint8_t)snprintf(shown.name.near, NAME_NEAR_BYTES, "%llx", file->id & LIMIT_NODE_ID);
     }
-    view_write_node(to, &shown, form->withheld ? VIEW_WHOLE : form->content, form->before);
+    view_write_node(to, &shown, form->withheld || form->too_large ? VIEW_WHOLE : form->content, form->before);
     blob_unref(acl);
 }
 

@@ -70,7 +70,7 @@ static struct node *make_hard_link(const struct state *view, const struct query_
 static bool is_sane(const struct query_item *item, const struct node *there, bool top)
 {
     const struct node_stat *stat = &item->node.stat;
-    const size_t most = stat->kind == KIND_SYMLINK ? LIMIT_PATH_BYTES : LIMIT_DATA_BYTES;
+    const size_t most = stat->kind == KIND_SYMLINK ? LIMIT_PATH_BYTES : LIMIT_FILE_BYTES;
     const bool root = top && stat->id == ROOT_ID;
     return item->kind == ITEM_NODE && stat->id > 0 && stat->id <= LIMIT_NODE_ID && item->node.data.len <= most &&
            (root || (stat->id != ROOT_ID && name_check(item->node.name) == ERR_OK)) &&

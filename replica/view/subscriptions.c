@@ -269,13 +269,17 @@ static void write_record(struct subscriptions *subscriptions, const struct state
 {
     const struct node *node = state_entry(state, touched->id);
     struct subscriber *subscriber = recipient->subscriber;
+    const struct file_news news = {touched, recipient};
+    const struct view_form form = {.masked = node_has_names(node) && acl_is_masked(state, subscriber->principal, node),
+                                   .too_large =
+                                       node_has_names(node) && subscriber_cannot_take(subscriber, node_data(node))};
     if (!node_has_names(node) && !node_is_hard_link(node))
-        subscriber_write_file(subscriptions, subscriber, state, node, &(struct file_news){touched, recipient});
+        subscriber_write_file(subscriptions, subscriber, state, node, &news);
     else if (subscriber_may_not_read(subscriber, state, node))
         subscriber_write_whole(subscriptions, subscriber, state, node);
-    else if (!node_is_hard_link(node) && acl_is_masked(state, subscriber->principal, node))
-        view_write_file(subscriber_step(subscriptions, subscriber), node, &(struct view_form){.masked = true});
-    else if (node_is_hard_link(node) || !subscriber_had_data(subscriber, state, recipient))
+    else if (form.masked || form.too_large)
+        view_write_file(subscriber_step(subscriptions, subscriber), node, &form);
+    else if (node_is_hard_link(node) || !subscriber_had_data(subscriber, state, &news))
         subscriber_write_shared(subscriptions, subscriber, node, VIEW_WHOLE, touched);
     else
         subscriber_write_shared(subscriptions, subscriber, node, touched->written ? VIEW_PATCHED : VIEW_KEPT, touched);

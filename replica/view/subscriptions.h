@@ -23,6 +23,8 @@
  *     (subscriptions_files.c).
  *  7. A mount that reconnects is sent the changes that it missed, if they are among the last LIMIT_MISSED_CHANGES
  *     (subscriptions_missed.c).
+ *  8. Data above LIMIT_DATA_BYTES, or in a longer step, waits by reference, and is copied in slices as the link takes
+ * them. A client that does not know STATE_VERSION_DRAFTS gets a file above that size as withheld.
  *
  * The module allocates memory but uses no clock and no links. It is not thread-safe.
  */
@@ -38,7 +40,8 @@ enum {
      * it while the next is written, and neither end needs a larger buffer than the one that it keeps.
      */
     SUBSCRIBER_SLICE_BYTES = 48 * 1024,
-    SUBSCRIBER_OWED_BYTES = 8 * 1024 * 1024, /* a subscriber with more than this unsent must start over */
+    SUBSCRIBER_OWED_BYTES = 8 * 1024 * 1024,          /* a subscriber with more than this unsent must start over */
+    SUBSCRIBER_INSERTED_BYTES = 3 * LIMIT_FILE_BYTES, /* of data that waits by reference: subscriber_must_restart */
     SUBSCRIPTIONS_OWED_BYTES =
         256 * 1024 * 1024,                 /* for all subscribers; beyond it, those over their share start over */
     SUBSCRIPTIONS_AHEAD_BYTES = 64 * 1024, /* the most that a listing prefetches */
@@ -102,14 +105,17 @@ void subscriptions_remember(struct subscriptions *subscriptions, const struct ch
 /*
  * Returns whether the subscriber's view must be rebuilt. That is so after an entry has:
  *  - moved or removed a grant of this subscriber,
- *  - changed the modes that let its user into a subscribed directory, or
- *  - brought more than LIMIT_MISSED_CHANGES names into a tree that it subscribes to as a whole.
+ *  - changed the modes that let its user into a subscribed directory,
+ *  - brought more than LIMIT_MISSED_CHANGES names into a tree that it subscribes to as a whole, or
+ *  - left more than SUBSCRIBER_INSERTED_BYTES of large content unsent. A slow mount thus skips versions of a file.
  * No records are written for the subscriber from that entry on. The caller must send the unsent records, and then make
  * the mount attach again. The subscriber's `wake` is called when this becomes true.
  */
 bool subscriber_must_restart(const struct subscriber *subscriber);
 
-/* subscriber_owed returns the bytes to send next; subscriber_sent records that `len` of them were sent. */
+bool subscriber_has_unsent(const struct subscriber *subscriber);
+/* subscriber_owed returns the bytes to send next, which are borrowed until the next call of this module. More may
+ * follow them. subscriber_sent records that `len` of them were sent. */
 struct bytes subscriber_owed(const struct subscriber *subscriber);
 void subscriber_sent(struct subscriptions *subscriptions, struct subscriber *subscriber, size_t len);
 bool subscriber_lags(const struct subscriptions *subscriptions,

@@ -126,13 +126,14 @@ static bool comes_whole(struct subscriptions *subscriptions, const struct subscr
                         const struct state *state, const struct node *name)
 {
     return subscriber_keeps(subscriptions, state, subscriber, name) ||
-           !is_in_large_directory(subscriptions, state, name);
+           (data_size(node_data(name)) <= LIMIT_DATA_BYTES && !is_in_large_directory(subscriptions, state, name));
 }
 
-bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state,
-                         const struct recipient *recipient)
+bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state, const struct file_news *news)
 {
-    return recipient->before && (!subscriber->jobs || VIEW_BUG(HALF_TOLD)) && !subscriber_is_user(subscriber, state);
+    return news->recipient->before && (!subscriber->jobs || VIEW_BUG(HALF_TOLD)) &&
+           !subscriber_is_user(subscriber, state) &&
+           !(news->touched->written && subscriber_cannot_take(subscriber, news->touched->before));
 }
 
 /* A file that the view had while it was small may be open, so it keeps its content when it grows. Other hosts cannot
@@ -161,7 +162,7 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     const struct node *file = node_znode(name);
     struct sent_file *sent = find_file(subscriber, node_own_id(file));
     const bool had = sent ? sent->has_content && !sent->owed && !VIEW_BUG(CONTENT_AGAIN)
-                          : news && subscriber_had_data(subscriber, state, news->recipient);
+                          : news && subscriber_had_data(subscriber, state, news);
     const bool needs = needs_content(subscriptions, subscriber, state, name, sent, news);
     const bool written = news && news->touched->written;
     const enum view_content content = !needs ? VIEW_ABSENT : !had ? VIEW_WHOLE : written ? VIEW_PATCHED : VIEW_KEPT;
@@ -175,7 +176,7 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     sent->owed = false;
     /* A view that has just dropped the content ignores a patch. */
     if (content == VIEW_WHOLE || (content == VIEW_PATCHED && !view_patch_pays(file, news->touched->before)))
-        sent->content_at = subscriber->owed_from + subscriber->owed.len;
+        sent->content_at = subscriber_written(subscriber);
     return content;
 }
 
@@ -186,9 +187,10 @@ void subscriber_write_file(struct subscriptions *subscriptions, struct subscribe
     struct view_form form = {.before = news ? news->touched->before : NULL,
                              .withheld = subscriber_withholds(subscriber, state, file),
                              .says_withheld = subscriber->knows_withheld,
+                             .too_large = subscriber_cannot_take(subscriber, node_data(file)),
                              .masked = acl_is_masked(state, subscriber->principal, file),
                              .shelved = subscriber_visibility(subscriber, state, file, true) == VISIBLE_ON_SHELF};
-    if (form.withheld)
+    if (form.withheld || form.too_large)
         subscriber_forget_file(subscriber, node_own_id(file));
     else
         form.content = choose_content(subscriptions, subscriber, state, name, news);
@@ -196,7 +198,7 @@ void subscriber_write_file(struct subscriptions *subscriptions, struct subscribe
     /* The view drops a record whose directory it lacks, and the table would be wrong then. */
     if (!form.shelved && (name != file || subscriber_has_file(subscriber, node_own_id(file))))
         subscriber_write_way(subscriptions, subscriber, state, node_parent(state, file));
-    if (news && !form.withheld && !form.masked && !form.shelved)
+    if (news && !form.withheld && !form.too_large && !form.masked && !form.shelved)
         subscriber_write_shared(subscriptions, subscriber, file, form.content, news->touched);
     else
         view_write_file(subscriber_step(subscriptions, subscriber), file, &form);

@@ -52,8 +52,9 @@ struct subscriber {
     bool limited; /* The subscriber sees only what `principal` may read. */
     uint64_t principal;
     bool knows_withheld, knows_content;
-    uint32_t version;   /* the newest state version that the client knows */
-    uint64_t sent_room; /* state_tree_room, as the client has it */
+    uint32_t version;         /* the newest state version that the client knows */
+    uint64_t sent_room;       /* state_tree_room, as the client has it */
+    uint64_t sent_file_limit; /* view_file_limit, as the client has it */
     bool must_restart;
     void (*wake)(void *arg);
     void *arg;
@@ -70,9 +71,11 @@ struct subscriber {
     size_t ahead;           /* bytes that may still be prefetched */
     struct view_bytes owed; /* records that are not sent yet, from `sent` on */
     size_t sent;
-    uint64_t owed_from; /* how many bytes were sent before those in `owed` */
-    uint64_t sent_zxid; /* the last position that was sent */
-    bool stepping;      /* A step is open. It began at offset `step_from` of `owed`. */
+    size_t insert_sent;    /* bytes of the first of owed.inserts */
+    uint64_t inserts_sent; /* bytes of all inserts so far */
+    uint64_t owed_from;    /* how many bytes were sent before those in `owed`, without inserts */
+    uint64_t sent_zxid;    /* the last position that was sent */
+    bool stepping;         /* A step is open. It began at offset `step_from` of `owed`. */
     size_t step_from;
     uint64_t serial;        /* the value of subscriptions.serial when the subscriber was last added to a span */
     size_t recipient_index; /* its index in subscriptions.recipients then */
@@ -95,6 +98,8 @@ struct span {
 
 struct subscriptions {
     uint64_t spread_room;          /* state_tree_room when all subscribers last received it */
+    uint64_t spread_file_limit;    /* the same of view_file_limit */
+    uint8_t *slice;                /* SUBSCRIBER_SLICE_BYTES of an insert, or NULL */
     struct subscribed_node *nodes; /* by id */
     struct subscriber *by_session; /* the subscribers that have a session */
     size_t subscribers, count;     /* `count` is the number of subscriptions of all subscribers. */
@@ -137,6 +142,11 @@ void subscription_add(struct subscriptions *subscriptions, struct subscriber *su
                       enum subscription_kind kind);
 void subscription_remove(struct subscriptions *subscriptions, struct subscription *subscription);
 
+/* Returns how many bytes have ever been written for the subscriber, and how many of them are not sent yet. */
+uint64_t subscriber_written(const struct subscriber *subscriber);
+uint64_t subscriber_unsent(const struct subscriber *subscriber);
+/* Returns whether the subscriber's client is too old for data of this size. */
+bool subscriber_cannot_take(const struct subscriber *subscriber, const struct data *data);
 /* Returns the buffer for the subscriber's current step. The first call begins the step. */
 struct view_bytes *subscriber_step(struct subscriptions *subscriptions, struct subscriber *subscriber);
 /* Writes the record of a touched node. It is encoded once for all subscribers that need the same content. */
@@ -235,8 +245,7 @@ void subscriber_write_linked(struct subscriptions *subscriptions, struct subscri
 /* Returns whether the view certainly has the data that a touched node had before the entry, going by the subscriptions
  * alone.
  */
-bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state,
-                         const struct recipient *recipient);
+bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state, const struct file_news *news);
 /* Returns whether the view is known to have this file, which has several names or is large. */
 bool subscriber_has_file(const struct subscriber *subscriber, uint64_t id);
 /* Notes that the mount asks for a file's content. The next record of the file has it. Returns false if the view is not
@@ -305,9 +314,11 @@ void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *s
 
 /* --- subscriptions_room.c --- */
 
-/* Adds the room below the tree's limit to the subscriber's step, if the value that the client has is too far off. */
+/* Adds the room below the tree's limit to the subscriber's step, if the value that the client has is too far off. Adds
+ * the limit of files if that has changed. */
 void subscriber_write_room(struct subscriber *subscriber, const struct state *state);
-/* Runs after each entry. While the tree is nearly full, it sends the room to writers that the entry did not concern. */
+/* Runs after each entry. It sends a new limit of files to writers that the entry did not concern, and also the room
+ * while the tree is nearly full. */
 void subscriptions_spread_room(struct subscriptions *subscriptions, const struct state *state);
 
 #endif

@@ -55,7 +55,8 @@ static void write_directory(struct subscriptions *subscriptions, struct subscrib
         view_write_passage(subscriber_step(subscriptions, subscriber), directory);
     else
         view_write_file(subscriber_step(subscriptions, subscriber), directory,
-                        &(struct view_form){.masked = acl_is_masked(state, subscriber->principal, directory)});
+                        &(struct view_form){.masked = acl_is_masked(state, subscriber->principal, directory),
+                                            .too_large = subscriber_cannot_take(subscriber, node_data(directory))});
 }
 
 void subscriber_write_whole(struct subscriptions *subscriptions, struct subscriber *subscriber,
@@ -140,7 +141,7 @@ static void write_child(struct subscriptions *subscriptions, struct subscriber *
 
 static bool has_room(const struct subscriber *subscriber)
 {
-    return subscriber->owed.len - subscriber->sent < SUBSCRIBER_SLICE_BYTES;
+    return subscriber_unsent(subscriber) < SUBSCRIBER_SLICE_BYTES;
 }
 
 /* Only the first job can have begun. A moved name becomes the last in its directory, even if it stays in the same
@@ -267,7 +268,7 @@ static bool list_names(struct subscriptions *subscriptions, struct subscriber *s
                        struct job *job)
 {
     const struct node *node = state_node(state, job->id);
-    const size_t owed = subscriber->owed.len;
+    const uint64_t owed = subscriber_written(subscriber);
     if (node && !node_has_names(node) &&
         !subscriber_sent_below(subscriptions, state, subscriber, node_parent(state, node)))
         subscriber_add_node(subscriptions, subscriber, state, node);
@@ -285,7 +286,7 @@ static bool list_names(struct subscriptions *subscriptions, struct subscriber *s
     if (!job->begun)
         begin_listing(subscriptions, subscriber, state, node, job);
     bool done = list_children(subscriptions, subscriber, state, node, job);
-    const size_t written = subscriber->owed.len - owed;
+    const size_t written = (size_t)(subscriber_written(subscriber) - owed);
     if (job->ahead)
         subscriber->ahead -= written < subscriber->ahead ? written : subscriber->ahead;
     if (!done)

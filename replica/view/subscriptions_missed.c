@@ -326,9 +326,9 @@ static void subscribe_to_moved_tree(struct subscriptions *subscriptions, struct 
 static void subscribe_to_followed(struct subscriptions *subscriptions, struct subscriber *subscriber,
                                   const struct state *state)
 {
-    const size_t until = subscriber->owed.len + SUBSCRIBER_OWED_BYTES / 2;
+    const uint64_t until = subscriber_written(subscriber) + SUBSCRIBER_OWED_BYTES / 2;
     const struct interest *interest = subscriber->interests;
-    for (; interest && subscriber->count < LIMIT_SUBSCRIPTIONS / 2 && subscriber->owed.len < until;
+    for (; interest && subscriber->count < LIMIT_SUBSCRIPTIONS / 2 && subscriber_written(subscriber) < until;
          interest = interest->hh.next) {
         const struct node *node = interest->followed ? state_node(state, interest->id) : NULL;
         if (node && !subscription_find(subscriber, interest->id) &&

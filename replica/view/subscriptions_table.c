@@ -22,6 +22,7 @@ void subscriptions_free(struct subscriptions *subscriptions)
     view_bytes_free(&subscriptions->record);
     free(subscriptions->recipients);
     free(subscriptions->spans);
+    free(subscriptions->slice);
     free(subscriptions->order);
     free(subscriptions->stepping);
     free(subscriptions);
@@ -160,21 +161,69 @@ bool subscriber_must_restart(const struct subscriber *subscriber)
     return subscriber->must_restart;
 }
 
+bool subscriber_cannot_take(const struct subscriber *subscriber, const struct data *data)
+{
+    return data_size(data) > file_size_max(subscriber->version);
+}
+
+/* --- unsent records --- */
+
+uint64_t subscriber_written(const struct subscriber *subscriber)
+{
+    return subscriber->owed_from + subscriber->owed.len + subscriber->owed.inserted;
+}
+
+uint64_t subscriber_unsent(const struct subscriber *subscriber)
+{
+    return subscriber->owed.len - subscriber->sent + subscriber->owed.inserted - subscriber->inserts_sent;
+}
+
+bool subscriber_has_unsent(const struct subscriber *subscriber)
+{
+    return subscriber_unsent(subscriber) > 0;
+}
+
 bool subscriber_is_idle(const struct subscriber *subscriber)
 {
-    return !subscriber->jobs && !subscriber->must_restart && subscriber->sent == subscriber->owed.len;
+    return !subscriber->jobs && !subscriber->must_restart && !subscriber_has_unsent(subscriber);
+}
+
+static bool is_at_insert(const struct subscriber *subscriber)
+{
+    return subscriber->owed.inserts && subscriber->owed.inserts->at == subscriber->sent;
 }
 
 struct bytes subscriber_owed(const struct subscriber *subscriber)
 {
-    return (struct bytes){subscriber->owed.at + subscriber->sent, subscriber->owed.len - subscriber->sent};
+    const struct view_bytes *owed = &subscriber->owed;
+    if (!is_at_insert(subscriber))
+        return (struct bytes){owed->at + subscriber->sent,
+                              (owed->inserts ? owed->inserts->at : owed->len) - subscriber->sent};
+    struct subscriptions *home = subscriber->home;
+    if (!home->slice)
+        home->slice = mem_alloc(SUBSCRIBER_SLICE_BYTES);
+    return (struct bytes){home->slice,
+                          data_read(owed->inserts->data, subscriber->insert_sent, home->slice, SUBSCRIBER_SLICE_BYTES)};
+}
+
+static void note_insert_sent(struct subscriber *subscriber, size_t len)
+{
+    subscriber->inserts_sent += len;
+    subscriber->insert_sent += len;
+    if (subscriber->insert_sent < data_size(subscriber->owed.inserts->data))
+        return;
+    view_drop_insert(&subscriber->owed);
+    subscriber->insert_sent = 0;
 }
 
 void subscriber_sent(struct subscriptions *subscriptions, struct subscriber *subscriber, size_t len)
 {
     enum { ROOM_KEPT = 64 * 1024 };
-    subscriber->sent += len;
-    if (subscriber->sent < subscriber->owed.len)
+    if (is_at_insert(subscriber))
+        note_insert_sent(subscriber, len);
+    else
+        subscriber->sent += len;
+    if (subscriber_has_unsent(subscriber))
         return;
     subscriptions->owed -= subscriber->owed.len;
     subscriber->owed_from += subscriber->owed.len;
@@ -194,6 +243,10 @@ bool subscriber_lags(const struct subscriptions *subscriptions, const struct sub
 
 struct view_bytes *subscriber_step(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
+    enum { SMALL_BYTES = 256 };
+    /* The files of one multi can have more data together than a subscriber may be owed. */
+    const bool is_long = subscriber->stepping && subscriber->owed.len - subscriber->step_from > LIMIT_DATA_BYTES;
+    subscriber->owed.copy_max = is_long ? SMALL_BYTES : LIMIT_DATA_BYTES;
     if (subscriber->stepping)
         return &subscriber->owed;
     subscriptions->stepping = mem_reserve(subscriptions->stepping, &subscriptions->stepping_capacity,
@@ -210,14 +263,18 @@ struct view_bytes *subscriber_step(struct subscriptions *subscriptions, struct s
 void subscriber_write_shared(struct subscriptions *subscriptions, struct subscriber *subscriber,
                              const struct node *node, enum view_content content, const struct touched *touched)
 {
+    struct view_bytes *step = subscriber_step(subscriptions, subscriber);
+    if (data_size(node_data(node)) > step->copy_max) { /* The shared record would have a copy of the data. */
+        view_write_node(step, node, content, touched->before);
+        return;
+    }
     if (subscriptions->record_of != touched || subscriptions->record_content != content) {
         subscriptions->record.len = 0;
         view_write_node(&subscriptions->record, node, content, touched->before);
         subscriptions->record_of = touched;
         subscriptions->record_content = content;
     }
-    view_append(subscriber_step(subscriptions, subscriber),
-                (struct bytes){subscriptions->record.at, subscriptions->record.len});
+    view_append(step, (struct bytes){subscriptions->record.at, subscriptions->record.len});
 }
 
 void subscriptions_end_steps(struct subscriptions *subscriptions, const struct state *state, uint64_t session,
@@ -229,6 +286,7 @@ void subscriptions_end_steps(struct subscriptions *subscriptions, const struct s
         view_write_position(&subscriber->owed, state, session, number);
         subscriber->sent_zxid = state_zxid(state);
         subscriber->stepping = false;
+        subscriber->must_restart |= subscriber->owed.inserted - subscriber->inserts_sent > SUBSCRIBER_INSERTED_BYTES;
         subscriptions->owed += subscriber->owed.len - subscriber->step_from;
     }
     subscriptions->stepping_count = 0;

@@ -56,11 +56,9 @@ void view_leave(struct state *view, uint64_t id)
 
 /* --- znodes --- */
 
-/* A placeholder takes one pointer for each block. */
 static uint64_t weight_of(const struct node *node)
 {
-    const size_t size = data_size(node->attr.data);
-    return VIEW_NODE_BYTES + (data_is_absent(node->attr.data) ? size / LIMIT_BLOCK_BYTES * sizeof(void *) : size);
+    return VIEW_NODE_BYTES + (data_is_absent(node->attr.data) ? 0 : data_size(node->attr.data));
 }
 
 void view_drop_content(struct state *view, uint64_t id)
@@ -263,7 +261,7 @@ int view_put(struct state *view, struct node *fresh, uint64_t parent_id, uint32_
 static int patch_data(struct data *from, struct reader *in, struct data **data)
 {
     uint32_t size = get_u32(in), count = get_u32(in);
-    if (in->bad || size > LIMIT_DATA_BYTES || count > LIMIT_DATA_BYTES / LIMIT_BLOCK_BYTES)
+    if (in->bad || size > LIMIT_FILE_BYTES || count > LIMIT_FILE_BYTES / LIMIT_BLOCK_BYTES)
         return ERR_CORRUPT;
     struct edit *edits = mem_new((count + 1) * sizeof *edits);
     edits[0] = (struct edit){.kind = EDIT_TRUNCATE, .offset = size};
@@ -483,6 +481,9 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
     case VIEW_ROOM:
         view->view_room = get_u64(&in);
         return in.bad ? ERR_CORRUPT : ERR_OK;
+    case VIEW_FILE_LIMIT:
+        view->file_limit = get_u64(&in);
+        return in.bad || file_limit_check(view->file_limit) != ERR_OK ? ERR_CORRUPT : ERR_OK;
     case VIEW_POSITION:
         return ERR_OK; /* read_position handles it. */
     }

@@ -282,6 +282,12 @@ static void sample_other_request(struct sample *sample, struct request *to)
         to->set_limits.mask = small(sample);
         to->set_limits.tree_bytes = number(sample);
         to->set_limits.tree_default_bytes = number(sample);
+        to->set_limits.file_bytes = number(sample);
+        break;
+    case OP_DRAFT:
+        to->draft.size = small(sample);
+        to->draft.offset = small(sample);
+        to->draft.data = sample_bytes(sample, DRAFT_PART_BYTES);
         break;
     case OP_LOCK:
         sample_lock(sample, &to->lock);
@@ -432,6 +438,7 @@ static void sample_status(struct sample *sample, struct message_status *to)
     to->queries = small(sample);
     to->tree_bytes = number(sample);
     to->tree_limit_bytes = number(sample);
+    to->file_limit_bytes = number(sample);
     to->tree_default_bytes = number(sample);
     to->tree_limit_is_set = coin(sample);
     to->members = sample->members;

@@ -195,6 +195,12 @@ static void print_other_request(FILE *to, const struct request *from)
         PRINT(set_limits.mask);
         PRINT(set_limits.tree_bytes);
         PRINT(set_limits.tree_default_bytes);
+        PRINT(set_limits.file_bytes);
+        break;
+    case OP_DRAFT:
+        PRINT(draft.size);
+        PRINT(draft.offset);
+        PRINT_BYTES(draft.data);
         break;
     case OP_SET_MEMBERS:
         PRINT(set_members.change);
@@ -356,6 +362,7 @@ static void print_status(FILE *to, const struct message_status *from)
     PRINT(queries);
     PRINT(tree_bytes);
     PRINT(tree_limit_bytes);
+    PRINT(file_limit_bytes);
     PRINT(tree_default_bytes);
     PRINT(tree_limit_is_set);
     for (size_t i = 0; i < from->member_count; i++) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/state/internal.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_model_internal.h"
 
@@ -78,10 +79,16 @@ static bool is_of_seven(const struct request *request)
     return request->kind >= OP_SET_ACL || (request->kind == OP_CREATE_SESSION && request->create_session.ids.len > 0);
 }
 
+static int check_form(const struct model *model, const struct request *request)
+{
+    uint32_t failed;
+    return request_check_all(request, file_size_max(model->version), &failed);
+}
+
 static int carry_out(struct model *model, const struct entry *entry, struct result *result)
 {
     const struct request *request = &entry->request;
-    int code = request_check(request);
+    int code = check_form(model, request);
     if (request->kind == OP_SET_MEMBER && model->version == 1)
         return ERR_INVALID;
     if ((request->kind == OP_LOCK || request->kind == OP_UNLOCK) && model->version < 3)
@@ -92,7 +99,7 @@ static int carry_out(struct model *model, const struct entry *entry, struct resu
         links |= multi->ops[i].kind == OP_LINK;
     if ((links && model->version < 6) || (is_of_seven(request) && model->version < 7))
         return ERR_INVALID;
-    for (uint32_t i = 0; code != ERR_OK && request->kind == OP_MULTI && request_check(&multi->ops[i]) == ERR_OK;)
+    for (uint32_t i = 0; code != ERR_OK && request->kind == OP_MULTI && check_form(model, &multi->ops[i]) == ERR_OK;)
         result->failed = ++i;
     if (code != ERR_OK)
         return code;

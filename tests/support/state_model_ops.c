@@ -176,7 +176,7 @@ static struct bytes edited(struct model *model, struct bytes from, const struct 
         bool cuts = edit->kind == EDIT_TRUNCATE || edit->kind == EDIT_DROP;
         size_t at = edit->kind == EDIT_APPEND ? size : edit->kind == EDIT_DROP ? 0 : (size_t)edit->offset;
         size_t end = cuts ? at : at + edit->data.len;
-        if (end > LIMIT_DATA_BYTES)
+        if (end > file_size_max(model->version))
             *code = ERR_TOO_BIG;
         else if (cuts && at < size)
             memset(bytes + at, 0, size - at);

@@ -18,10 +18,13 @@ static void apply_next(struct workload *workload, struct state *state, struct su
     free(work);
 }
 
-static void take_owed(struct subscriptions *subscriptions, struct subscriber *subscriber, struct view_bytes *records)
+void view_take_owed(struct subscriptions *subscriptions, struct subscriber *subscriber, struct view_bytes *records)
 {
-    view_append(records, subscriber_owed(subscriber));
-    subscriber_sent(subscriptions, subscriber, subscriber_owed(subscriber).len);
+    while (subscriber_has_unsent(subscriber)) {
+        const struct bytes owed = subscriber_owed(subscriber);
+        view_append(records, owed);
+        subscriber_sent(subscriptions, subscriber, owed.len);
+    }
 }
 
 void view_sample(uint64_t seed, struct view_bytes *records)
@@ -38,12 +41,12 @@ void view_sample(uint64_t seed, struct view_bytes *records)
     subscriber_ask(subscriber, all.kind, all.id, 1);
     subscriber_ask_missed(subscriber, 0, &all, 1, 2);
     while (subscriber_work(subscriptions, subscriber, state))
-        take_owed(subscriptions, subscriber, records);
+        view_take_owed(subscriptions, subscriber, records);
     for (uint64_t id = 1; id < ENTRIES_BEFORE; id += 2) /* Their later records come without content. */
         subscriber_unsubscribe_content(subscriptions, subscriber, state, id, UINT64_MAX);
     for (int i = 0; i < ENTRIES_AFTER; i++)
         apply_next(&workload, state, subscriptions, &changes);
-    take_owed(subscriptions, subscriber, records);
+    view_take_owed(subscriptions, subscriber, records);
     subscriber_free(subscriptions, subscriber);
     subscriptions_free(subscriptions);
     changes_free(&changes);

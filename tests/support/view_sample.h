@@ -2,7 +2,10 @@
 #ifndef PACT_TEST_VIEW_SAMPLE_H
 #define PACT_TEST_VIEW_SAMPLE_H
 
-#include "replica/state/view.h"
+#include "replica/view/subscriptions.h"
+
+/* Appends all that a subscriber is owed to `records`, and counts it as sent. */
+void view_take_owed(struct subscriptions *subscriptions, struct subscriber *subscriber, struct view_bytes *records);
 
 /* What a mount that holds everything is sent while the tree changes, the same for the same seed; the caller frees it.
  */

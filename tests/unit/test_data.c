@@ -36,8 +36,11 @@ static struct data *edited(struct data *from, struct edit edit)
 
 /* --- against an array --- */
 
+/* Edits within this size cross the borders of blocks and of their groups. */
+enum { PLAIN_BYTES = MIB };
+
 struct plain {
-    uint8_t bytes[LIMIT_DATA_BYTES];
+    uint8_t bytes[PLAIN_BYTES];
     size_t size;
 };
 
@@ -46,7 +49,7 @@ static int plain_edit(struct plain *plain, const struct edit *edit)
 {
     uint64_t at = edit->kind == EDIT_APPEND ? plain->size : edit->offset;
     uint64_t end = edit->kind == EDIT_TRUNCATE ? at : at + edit->data.len;
-    if (end > LIMIT_DATA_BYTES)
+    if (end > PLAIN_BYTES)
         return ERR_TOO_BIG;
     if (edit->kind == EDIT_TRUNCATE) {
         if (end < plain->size)
@@ -61,11 +64,11 @@ static int plain_edit(struct plain *plain, const struct edit *edit)
 
 static struct edit random_edit(struct workload *dice)
 {
-    static const size_t spans[] = {5, 100, BLOCK, 3 * BLOCK, 20 * BLOCK, LIMIT_DATA_BYTES + 2};
+    static const size_t spans[] = {5, 100, BLOCK, 3 * BLOCK, 20 * BLOCK, PLAIN_BYTES + 2};
     struct edit edit = {.kind = (enum edit_kind)(1 + workload_random(dice, 3))};
     edit.offset = workload_random(dice, spans[workload_random(dice, 6)]);
     if (workload_random(dice, 4) == 0)
-        edit.offset -= edit.offset % BLOCK;
+        edit.offset -= edit.offset % (workload_random(dice, 2) == 0 ? BLOCK : 64 * BLOCK);
     size_t len = workload_random(dice, spans[workload_random(dice, 5)]);
     edit.data = (struct bytes){workload_bytes(workload_random(dice, LIMIT_DATA_BYTES)), len};
     return edit;
@@ -88,7 +91,8 @@ static void test_random_edits_against_an_array(void **unused)
         for (size_t e = 0; e < count; e++)
             edits[e] = random_edit(&dice);
         for (size_t e = 0; e < count && expected == ERR_OK; e++)
-            expected = plain_edit(&plain, &edits[e]);
+            if ((expected = plain_edit(&plain, &edits[e])) != ERR_OK)
+                edits[e] = (struct edit){EDIT_PUT, LIMIT_FILE_BYTES, {"x", 1}};
         assert_int_equal(data_edit(data, edits, count, &next), expected);
         if (expected != ERR_OK) {
             plain = *before; /* refused in the middle: nothing happened */
@@ -143,7 +147,7 @@ static void test_refused_edits_leave_all_as_it_was(void **unused)
 {
     (void)unused;
     struct data *from = data_new("abc", 3), *to = from;
-    struct edit edits[] = {{EDIT_APPEND, 0, {"d", 1}}, {EDIT_PUT, LIMIT_DATA_BYTES, {"x", 1}}};
+    struct edit edits[] = {{EDIT_APPEND, 0, {"d", 1}}, {EDIT_PUT, LIMIT_FILE_BYTES, {"x", 1}}};
     assert_int_equal(data_edit(from, edits, 2, &to), ERR_TOO_BIG);
     edits[1] = (struct edit){(enum edit_kind)9, 0, {"x", 1}};
     assert_int_equal(data_edit(from, edits, 2, &to), ERR_INVALID);

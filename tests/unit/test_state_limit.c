@@ -17,7 +17,7 @@ static const struct lifetime lock_entry = {.sequential = true, .ephemeral = true
 
 static int set_limit(struct story *story, uint64_t bytes)
 {
-    return story_apply(story, (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE, bytes, 0}});
+    return story_apply(story, (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE, bytes, 0, 0}});
 }
 
 static int set_default_as(struct story *story, uint64_t session, uint64_t bytes)
@@ -25,7 +25,7 @@ static int set_default_as(struct story *story, uint64_t session, uint64_t bytes)
     const uint64_t before = story->session;
     story->session = session;
     const int code =
-        story_apply(story, (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE_DEFAULT, 0, bytes}});
+        story_apply(story, (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE_DEFAULT, 0, bytes, 0}});
     story->session = before;
     return code;
 }
@@ -238,11 +238,12 @@ static void only_a_key_with_full_access_sets_the_limit(void **state)
 static void malformed_limits_are_refused(void **state)
 {
     struct story *story = *state;
-    const struct op_set_limits malformed[] = {{0, 0, 0},
-                                              {LIMITS_ALL + 1, 0, 0},
-                                              {LIMITS_TREE, 1, 1},
-                                              {LIMITS_TREE_DEFAULT, 1, 1},
-                                              {LIMITS_TREE_DEFAULT, 0, 0}};
+    const struct op_set_limits malformed[] = {{0, 0, 0, 0},
+                                              {LIMITS_ALL + 1, 0, 0, 0},
+                                              {LIMITS_TREE, 1, 1, 0},
+                                              {LIMITS_TREE, 1, 0, MIB},
+                                              {LIMITS_TREE_DEFAULT, 1, 1, 0},
+                                              {LIMITS_TREE_DEFAULT, 0, 0, 0}};
     story->session = 0;
     for (size_t i = 0; i < sizeof malformed / sizeof *malformed; i++)
         assert_int_equal(story_apply(story, (struct request){.kind = OP_SET_LIMITS, .set_limits = malformed[i]}),

@@ -72,7 +72,8 @@ static struct request create(enum node_kind kind)
 static void test_create(void **unused)
 {
     (void)unused;
-    static const uint8_t bytes[LIMIT_DATA_BYTES + 1] = {1};
+    static uint8_t bytes[LIMIT_FILE_BYTES + 1];
+    bytes[0] = 1;
     struct request request = create(KIND_FILE);
     assert_int_equal(check(request), ERR_OK);
     request.create.mode = 010000;
@@ -141,9 +142,9 @@ static void test_writes(void **unused)
         .write = {.at = {ROOT_ID, {"f", 1}}, .version = NO_VERSION_CHECK, .edits = edits, .count = 1}};
     edits[0] = (struct edit){EDIT_PUT, UINT64_MAX, {"x", 1}};
     assert_int_equal(check(request), ERR_TOO_BIG);
-    edits[0] = (struct edit){EDIT_PUT, LIMIT_DATA_BYTES, {"x", 1}};
+    edits[0] = (struct edit){EDIT_PUT, LIMIT_FILE_BYTES, {"x", 1}};
     assert_int_equal(check(request), ERR_TOO_BIG);
-    edits[0] = (struct edit){EDIT_TRUNCATE, LIMIT_DATA_BYTES, {NULL, 0}};
+    edits[0] = (struct edit){EDIT_TRUNCATE, LIMIT_FILE_BYTES, {NULL, 0}};
     assert_int_equal(check(request), ERR_OK);
     edits[0].kind = (enum edit_kind)5;
     assert_int_equal(check(request), ERR_INVALID);

@@ -128,14 +128,16 @@ static void take_step(struct run *run, struct mount *mount, struct bytes step)
 
 static void take_owed(struct run *run, struct mount *mount)
 {
-    struct bytes owed = subscriber_owed(mount->subscriber);
+    struct view_bytes records = {0};
+    view_take_owed(run->subscriptions, mount->subscriber, &records);
+    struct bytes owed = {records.at, records.len};
     size_t len;
     for (; owed.len > 0; owed = (struct bytes){(const uint8_t *)owed.at + len, owed.len - len}) {
         assert_int_equal(view_step_len(owed, &len), ERR_OK);
         assert_true(len > 0);
         take_step(run, mount, (struct bytes){owed.at, len});
     }
-    subscriber_sent(run->subscriptions, mount->subscriber, subscriber_owed(mount->subscriber).len);
+    view_bytes_free(&records);
 }
 
 static void deliver(struct run *run, struct mount *mount)

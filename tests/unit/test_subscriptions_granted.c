@@ -15,6 +15,7 @@
 #include "replica/view/subscriptions_internal.h"
 #include "tests/support/effort.h"
 #include "tests/support/state_workload.h"
+#include "tests/support/view_sample.h"
 
 enum { SEEDS = TIMES(36), ENTRIES = 2000, IDS = 8192 };
 
@@ -119,8 +120,10 @@ static void deliver(struct run *run)
     bool more;
     do {
         more = subscriber_work(run->subscriptions, run->subscriber, run->state);
-        take_steps(run, subscriber_owed(run->subscriber));
-        subscriber_sent(run->subscriptions, run->subscriber, subscriber_owed(run->subscriber).len);
+        struct view_bytes records = {0};
+        view_take_owed(run->subscriptions, run->subscriber, &records);
+        take_steps(run, (struct bytes){records.at, records.len});
+        view_bytes_free(&records);
     } while (more);
     for (uint64_t cursor = 0; (node = state_each_name(run->view, &cursor)) != NULL;)
         assert_may_have(run, node);

@@ -55,7 +55,7 @@ static void apply_held(struct story *story, struct subscriptions *subscriptions,
 
 static struct request limit_request(uint64_t bytes)
 {
-    return (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE, bytes, 0}};
+    return (struct request){.kind = OP_SET_LIMITS, .set_limits = {LIMITS_TREE, bytes, 0, 0}};
 }
 
 static struct request create_request(const char *path)

@@ -12,6 +12,7 @@
  *  6. No request gets a number later than 7/8 of the session's timeout after the sending of the last heartbeat that
  *     was acknowledged. (A session is *declared* expired by learner_tick alone, so that acknowledgements which arrived
  *     while this process stood still are seen before.)
+ *  7. The parts of a draft are followed by their request, or else by another request or a no-op, which ends the draft.
  *
  *  phase     event                          → phase      what is done
  *  DOWN      up                             → ATTACHING  ATTACH, with the session or the nonce of a new one; as long as
@@ -223,6 +224,7 @@ static enum learner_verdict on_tree(struct learner *learner, const struct messag
 {
     switch (message->kind) {
     case MESSAGE_RECORDS:
+        learner_note_records(learner, message->chunk.len);
         return learner->phase == ATTACHED && learner->viewed ? LEARNER_RECORDS : LEARNER_NOTHING;
     case MESSAGE_ENTRIES:
         return learner->loading ? object(learner, output) : LEARNER_APPLY;

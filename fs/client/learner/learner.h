@@ -123,6 +123,11 @@ uint64_t learner_deadline(const struct learner *learner);
  * refused at once: READ_ONLY (an observer), SESSION_EXPIRED, NO_QUORUM, TOO_MANY; then none follows. */
 int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
                    client_done done, void *arg, uint64_t *ticket, struct learner_output *output);
+/* The same for the `count` requests of a split (replica/state/apply/split.h), which complete as one. Each part that is
+ * answered gives all waiting requests a new op_timeout. */
+int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
+                         const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
+                         struct learner_output *output);
 /* True: it had no number yet and completes with INTERRUPTED. */
 bool learner_withdraw(struct learner *learner, uint64_t now_ms, uint64_t ticket, struct learner_output *output);
 /* ERR_OK: a COMPLETE will follow, once all is applied that was committed before this call. Else as learner_submit. */

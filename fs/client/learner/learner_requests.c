@@ -6,9 +6,12 @@
 
 #include "proto/base/memory.h"
 
-bool requests_have_room(const struct requests *requests, size_t bytes)
+bool requests_have_room(const struct requests *requests, const struct bytes *list, size_t count)
 {
-    return requests->unsent_count < LIMIT_UNSENT && requests->unsent_bytes + bytes <= LIMIT_UNSENT_BYTES;
+    size_t bytes = requests->unsent_bytes;
+    for (size_t i = 0; i < count; i++)
+        bytes += list[i].len;
+    return requests->unsent_count + count <= LIMIT_UNSENT && bytes <= LIMIT_UNSENT_BYTES;
 }
 
 static struct pending *append(struct requests *requests, struct bytes request, uint64_t deadline_ms)
@@ -25,15 +28,20 @@ static struct pending *append(struct requests *requests, struct bytes request, u
     return pending;
 }
 
-struct pending *requests_add(struct requests *requests, struct bytes request, uint64_t deadline_ms)
+struct pending *requests_add(struct requests *requests, const struct bytes *list, size_t count, uint64_t deadline_ms)
 {
-    struct pending *pending = append(requests, request, deadline_ms);
-    pending->ticket = ++requests->last_ticket;
-    if (requests->unsent == NULL)
-        requests->unsent = pending;
-    requests->unsent_count++;
-    requests->unsent_bytes += request.len;
-    return pending;
+    requests->last_ticket++;
+    for (size_t i = 0; i < count; i++) {
+        struct pending *pending = append(requests, list[i], deadline_ms);
+        pending->ticket = requests->last_ticket;
+        pending->part = i + 1 < count;
+        if (requests->unsent == NULL)
+            requests->unsent = pending;
+        requests->unsent_count++;
+        requests->unsent_bytes += list[i].len;
+    }
+    requests->last->has_parts = count > 1;
+    return requests->last;
 }
 
 void requests_restore(struct requests *requests, struct bytes request, uint64_t tag)
@@ -50,7 +58,8 @@ void requests_restore(struct requests *requests, struct bytes request, uint64_t 
 struct pending *requests_send_next(struct requests *requests)
 {
     struct pending *pending = requests->unsent;
-    if (pending == NULL || requests->sent_count >= LIMIT_IN_FLIGHT)
+    if (pending == NULL || requests->sent_count >= LIMIT_IN_FLIGHT ||
+        (pending->part && requests->sent_parts >= LIMIT_DRAFT_WINDOW))
         return NULL;
     /* A request larger than the room for bytes goes alone. */
     if (requests->sent_count > 0 && requests->sent_bytes + pending->request.len > LIMIT_IN_FLIGHT_BYTES)
@@ -60,6 +69,8 @@ struct pending *requests_send_next(struct requests *requests)
     requests->unsent_bytes -= pending->request.len;
     requests->sent_count++;
     requests->sent_bytes += pending->request.len;
+    requests->sent_parts += pending->part;
+    requests->drafting = pending->part;
     pending->number = ++requests->last_number;
     return pending;
 }
@@ -85,6 +96,7 @@ void requests_remove(struct requests *requests, struct pending *pending)
 {
     if (pending->number != 0) {
         requests->sent_count--;
+        requests->sent_parts -= pending->part;
         requests->sent_bytes -= pending->request.len;
     } else {
         requests->unsent_count--;
@@ -101,7 +113,7 @@ void requests_remove(struct requests *requests, struct pending *pending)
 struct pending *requests_find_unsent(const struct requests *requests, uint64_t ticket)
 {
     struct pending *pending = requests->unsent;
-    while (pending != NULL && pending->ticket != ticket)
+    while (pending != NULL && (pending->ticket != ticket || pending->part))
         pending = pending->next;
     return pending;
 }
@@ -118,6 +130,7 @@ void requests_new_session(struct requests *requests)
 {
     assert(requests->sent_count == 0);
     requests->last_number = 0;
+    requests->drafting = false;
 }
 
 void requests_free(struct requests *requests)

@@ -14,6 +14,8 @@ struct pending {
     uint64_t deadline_ms;
     bool abandoned;       /* completed already; `request` is empty */
     bool late;            /* and completes again when the outcome is known */
+    bool part;            /* It is a part of a draft, and has the ticket of the request that follows the parts. */
+    bool has_parts;       /* It is that request. */
     uint64_t tag;         /* as in client_terms */
     struct author author; /* Its pid is 0 for a request that was inherited. */
     client_done done;     /* NULL: nobody waits; it was inherited */
@@ -26,14 +28,16 @@ struct requests {
     struct pending *unsent; /* the first without a number */
     size_t sent_count, unsent_count;
     size_t sent_bytes, unsent_bytes;
+    size_t sent_parts;
+    bool drafting;        /* The last number went to a part, so the session may have a draft. */
     uint64_t last_number; /* given */
     uint64_t last_ticket;
 };
 
-/* False: the queue is full. */
-bool requests_have_room(const struct requests *requests, size_t bytes);
-/* Appends a copy, without a number. Never NULL. */
-struct pending *requests_add(struct requests *requests, struct bytes request, uint64_t deadline_ms);
+/* Returns whether the queue can take all of these. */
+bool requests_have_room(const struct requests *requests, const struct bytes *list, size_t count);
+/* Appends copies without numbers, and returns the last. Those before the last are its parts. */
+struct pending *requests_add(struct requests *requests, const struct bytes *list, size_t count, uint64_t deadline_ms);
 /* Appends a copy with the next number, which it has had before; to what has numbers alone. */
 void requests_restore(struct requests *requests, struct bytes request, uint64_t tag);
 /* Gives the first one without a number the next number; NULL if there is none or too many are in flight. */
@@ -43,6 +47,7 @@ uint64_t requests_awaited(const struct requests *requests, uint64_t number);
 /* The caller has gone: only the number is left. */
 void requests_abandon(struct requests *requests, struct pending *pending);
 void requests_remove(struct requests *requests, struct pending *pending); /* and frees it */
+/* Returns the request with this ticket, and not one of its parts. Returns NULL if the request has a number. */
 struct pending *requests_find_unsent(const struct requests *requests, uint64_t ticket);
 /* The first that has not completed; NULL: none. */
 struct pending *requests_first_waiting(const struct requests *requests);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/view/subscriptions.h"
 
 /* --- requests --- */
 
@@ -23,6 +24,14 @@ static void fail_request(struct learner *learner, struct pending *pending, int c
 {
     complete(pending, &(struct result){.code = code}, output);
     requests_remove(&learner->requests, pending);
+}
+
+/* Fails a request without a number, and drops its parts that have none either. */
+static void fail_with_parts(struct learner *learner, struct pending *pending, int code, struct learner_output *output)
+{
+    while (pending->previous != NULL && pending->previous->number == 0 && pending->previous->ticket == pending->ticket)
+        requests_remove(&learner->requests, pending->previous);
+    fail_request(learner, pending, code, output);
 }
 
 void learner_fail_unsent(struct learner *learner, int code, struct learner_output *output)
@@ -59,6 +68,8 @@ void learner_send_waiting(struct learner *learner, struct learner_output *output
     if (learner->phase != ATTACHED || learner->reads || learner->closing ||
         learner->now_ms >= learner_expiry_ms(learner))
         return;
+    if (learner->requests.drafting && learner->requests.unsent == NULL) /* See invariant 7. */
+        requests_add(&learner->requests, &learner->noop, 1, learner->now_ms + learner->op_timeout_ms);
     struct pending *pending;
     while ((pending = requests_send_next(&learner->requests)) != NULL) {
         handover_sent(learner, pending);
@@ -89,11 +100,39 @@ void learner_time_out_requests(struct learner *learner, struct learner_output *o
         if (pending->number == 0) {
             fail_request(learner, pending, ERR_NO_QUORUM, output);
         } else if (!pending->abandoned) {
-            learner_add_complete(output, pending->done, pending->arg, &(struct result){.code = ERR_OUTCOME_UNKNOWN});
+            if (pending->done != NULL)
+                learner_add_complete(output, pending->done, pending->arg,
+                                     &(struct result){.code = ERR_OUTCOME_UNKNOWN});
             requests_abandon(&learner->requests, pending);
             handover_abandoned(learner, pending->number);
         }
     }
+}
+
+/* A large request may need longer than op_timeout on a slow link, and so may the requests that wait behind it. */
+static void renew_deadlines(struct learner *learner)
+{
+    for (struct pending *pending = learner->requests.first; pending != NULL; pending = pending->next)
+        if (!pending->abandoned)
+            pending->deadline_ms = learner->now_ms + learner->op_timeout_ms;
+}
+
+/* The result of a large write follows the file's new content, which comes in full slices. */
+void learner_note_records(struct learner *learner, size_t len)
+{
+    const struct pending *first = learner->requests.first;
+    if (first != NULL && first->has_parts && len >= SUBSCRIBER_SLICE_BYTES)
+        renew_deadlines(learner);
+}
+
+static void take_part_result(struct learner *learner, const struct pending *part, int code,
+                             struct learner_output *output)
+{
+    renew_deadlines(learner);
+    const bool is_refused = code != ERR_OK && code != ERR_OUTCOME_UNKNOWN;
+    struct pending *last = is_refused ? requests_find_unsent(&learner->requests, part->ticket) : NULL;
+    if (last != NULL)
+        fail_with_parts(learner, last, code, output);
 }
 
 /* The result of the session's request `number`. The state machine takes numbers in order and so do we: it is the
@@ -105,6 +144,8 @@ void learner_answer(struct learner *learner, uint64_t number, const struct resul
     if (pending == NULL || pending->number != number)
         return;
     handover_answered(learner, number, result);
+    if (pending->part)
+        take_part_result(learner, pending, result->code, output);
     complete(pending, result, output);
     requests_remove(&learner->requests, pending);
 }
@@ -186,15 +227,23 @@ int learner_writable(const struct learner *learner)
 int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
                    client_done done, void *arg, uint64_t *ticket, struct learner_output *output)
 {
+    return learner_submit_parts(learner, now_ms, &request, 1, terms, done, arg, ticket, output);
+}
+
+int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
+                         const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
+                         struct learner_output *output)
+{
     int code = learner_writable(learner);
     if (code == ERR_OK && terms->session != 0 && terms->session != learner->session)
         code = ERR_SESSION_EXPIRED;
     if (code != ERR_OK)
         return code;
-    if (!requests_have_room(&learner->requests, request.len))
+    if (!requests_have_room(&learner->requests, requests, count))
         return ERR_TOO_MANY;
     learner_pass_time(learner, now_ms);
-    struct pending *pending = requests_add(&learner->requests, request, learner->now_ms + learner->op_timeout_ms);
+    struct pending *pending =
+        requests_add(&learner->requests, requests, count, learner->now_ms + learner->op_timeout_ms);
     pending->done = done;
     pending->arg = arg;
     pending->late = terms->late;
@@ -214,7 +263,8 @@ bool learner_withdraw(struct learner *learner, uint64_t now_ms, uint64_t ticket,
     learner_send_waiting(learner, output); /* what only waits for others is as good as sent */
     if (pending->number != 0)
         return false;
-    fail_request(learner, pending, ERR_INTERRUPTED, output);
+    fail_with_parts(learner, pending, ERR_INTERRUPTED, output);
+    learner_send_waiting(learner, output);
     return true;
 }
 

@@ -21,8 +21,9 @@ static void on_submit(struct replica *replica, struct attachment *attachment, co
         return;
     }
     struct buffer instead = {0};
+    const struct bytes authorized = removed_authorize(replica, attachment, submit->request, &instead);
     struct peer_forward request = {attachment->session, submit->number, submit->awaited,
-                                   removed_authorize(replica, attachment, submit->request, &instead), submit->author};
+                                   views_guard_write(replica, attachment, authorized, &instead), submit->author};
     /* The latest submitter is served first: it waits for its result, while the others only wait for updates. */
     DL_DELETE(replica->mounts.attachments, attachment);
     DL_PREPEND(replica->mounts.attachments, attachment);

@@ -1,5 +1,6 @@
 #include "replica/runtime/mounts/views.h"
 
+#include <assert.h>
 #include <string.h>
 #include <utlist.h>
 
@@ -159,7 +160,7 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
         subscriber_send_position(replica->mounts.subscriptions, attachment->subscriber, replica->state);
         attachment->due_zxid = 0;
     }
-    while (attachment->subscriber && attachment->peer && subscriber_owed(attachment->subscriber).len) {
+    while (attachment->subscriber && attachment->peer && subscriber_has_unsent(attachment->subscriber)) {
         if (peer_queued_bytes(attachment->peer) >= STREAM_AHEAD_BYTES) {
             if (subscriber_lags(replica->mounts.subscriptions, attachment->subscriber))
                 attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount has stopped reading its updates");
@@ -168,7 +169,7 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
         send_owed(replica, attachment);
     }
     if (attachment->subscriber && subscriber_must_restart(attachment->subscriber))
-        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the path to a directory of its grants has changed");
+        attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount must load its view again");
     return more;
 }
 
@@ -193,6 +194,38 @@ void views_take_leave(struct replica *replica)
         views_await(replica, attachment, pipeline_applied(replica));
         views_pump(replica, attachment);
     }
+}
+
+/* Appending needs no knowledge of the file, and neither does replacing all of it. */
+static bool edits_unseen_data(const struct state *state, const struct request *op)
+{
+    int code;
+    const struct node *file = op->kind == OP_WRITE ? state_find(state, op->write.at, &code) : NULL;
+    for (size_t i = 0; file && data_size(node_data(file)) > LIMIT_DATA_BYTES && i < op->write.count; i++) {
+        const struct edit *edit = &op->write.edits[i];
+        if (edit->kind != EDIT_APPEND)
+            return edit->kind == EDIT_PUT || edit->offset > 0;
+    }
+    return false;
+}
+
+struct bytes views_guard_write(const struct replica *replica, const struct attachment *attachment, struct bytes encoded,
+                               struct buffer *instead)
+{
+    struct request request;
+    if (!attachment->subscriber || attachment->asked.state_version_max >= STATE_VERSION_DRAFTS)
+        return encoded;
+    arena_reset(replica->request_arena);
+    if (decode_request(encoded, replica->request_arena, &request) != ERR_OK || request_check(&request) != ERR_OK)
+        return encoded;
+    bool is_unsafe = edits_unseen_data(replica->state, &request);
+    for (size_t i = 0; request.kind == OP_MULTI && i < request.multi.count; i++)
+        is_unsafe |= edits_unseen_data(replica->state, &request.multi.ops[i]);
+    if (!is_unsafe)
+        return encoded;
+    const int code = encode_request(&(struct request){.kind = OP_CHECK}, instead); /* No znode has the id 0. */
+    assert(code == ERR_OK);
+    return (struct bytes){instead->at, instead->len};
 }
 
 void views_applied(struct replica *replica, const struct entry *entry, const struct result *result)

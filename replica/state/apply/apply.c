@@ -107,7 +107,8 @@ static void carry_out(struct apply *apply)
 {
     struct result *result = apply->result;
     uint64_t next_id = apply->state->next_id;
-    result->code = apply_request(apply, &apply->entry->request);
+    const struct request *request = &apply->entry->request;
+    result->code = request->drafted != 0 ? apply_drafted(apply, request) : apply_request(apply, request);
     if (result->code == ERR_OK)
         result->code = tree_limit_check(apply->state, apply->entry, &result->failed);
     if (result->code == ERR_OK || result->code == ERR_LOCK_WAITS) {
@@ -171,6 +172,7 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
     apply.actor.ancestry = &state->ancestry;
     apply.client = apply.actor.client;
     apply.reshapes = apply.client != NULL;
+    apply_drop_draft(&apply, session);
     carry_out(&apply);
     session = session_find(state, entry->session); /* it may have closed itself */
     if (session != NULL)

@@ -140,6 +140,8 @@ static int may_create(struct apply *apply, const struct op_create *op, const str
         return ERR_NAME_TOO_LONG;
     if (apply->state->next_id > LIMIT_NODE_ID)
         return ERR_NO_SPACE;
+    if (!state_file_fits(apply->state, 0, op->data.len))
+        return ERR_TOO_BIG;
     return quota_check(apply->state, parent, NULL, (int64_t)op->data.len, 1);
 }
 
@@ -154,7 +156,7 @@ static struct node *make(struct apply *apply, const struct op_create *op, enum n
     attr->czxid = attr->mzxid = attr->change_zxid = apply->state->zxid;
     attr->btime_ns = attr->mtime_ns = attr->ctime_ns = apply->now_ns;
     if (op->data.len > 0)
-        attr->data = data_new(op->data.at, op->data.len);
+        attr->data = apply_new_data(apply, op->data);
     if (kind == KIND_DIRECTORY) {
         struct directory *directory = node_directory(node);
         directory->attr.pzxid = apply->state->zxid;

@@ -73,6 +73,7 @@ int apply_take_session(struct apply *apply, const struct op_take_session *op)
         return ERR_TOO_MANY;
     session_before_change(apply->state, session);
     session_drop_results(session);
+    draft_end(apply->state, session);
     session->info.last_number = number;
     session->info.timeout_ms = op->timeout_ms;
     blob_unref(session->ids);

@@ -92,7 +92,7 @@ static int write_data(struct apply *apply, struct node *node, const struct op_wr
         return ERR_OK;
     }
     struct data *data;
-    int code = data_edit(node->attr.data, op->edits, op->count, &data);
+    int code = apply_edits(apply, node->attr.data, op, &data);
     return code == ERR_OK ? replace_data(apply, node, data, op->edits[op->count - 1].kind == EDIT_DROP) : code;
 }
 

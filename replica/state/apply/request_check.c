@@ -57,7 +57,7 @@ static int place_check(struct where at, const struct lifetime *lifetime)
     return where_check((struct where){at.id, before});
 }
 
-static int new_znode_check(const struct op_create *op)
+static int new_znode_check(const struct op_create *op, uint64_t max_data)
 {
     bool file = op->kind == KIND_FILE;
     if (op->kind < KIND_DIRECTORY || op->kind > KIND_SYMLINK || op->mode > 07777)
@@ -66,7 +66,7 @@ static int new_znode_check(const struct op_create *op)
         return ERR_INVALID;
     if (op->lifetime.container && op->kind != KIND_DIRECTORY)
         return ERR_INVALID;
-    if (op->data.len > LIMIT_DATA_BYTES)
+    if (op->data.len > max_data)
         return ERR_TOO_BIG;
     if ((op->any_kind && op->kind != KIND_DIRECTORY) || (op->no_data && op->data.len > 0))
         return ERR_INVALID;
@@ -74,21 +74,21 @@ static int new_znode_check(const struct op_create *op)
     return code == ERR_OK && op->kind == KIND_SYMLINK ? target_check(op->data) : code;
 }
 
-static int create_check(const struct op_create *op)
+static int create_check(const struct op_create *op, uint64_t max_data)
 {
-    int code = new_znode_check(op);
+    int code = new_znode_check(op, max_data);
     return code == ERR_OK ? place_check(op->at, &op->lifetime) : code;
 }
 
 /* What is replaced may be the root, or named by its id. */
-static int restore_check(const struct op_restore *op)
+static int restore_check(const struct op_restore *op, uint64_t max_data)
 {
     const struct op_create *create = &op->create;
     const struct lifetime *lifetime = &create->lifetime;
     if (create->unborn || create->open_existing || create->for_lock || lifetime->sequential || lifetime->ephemeral ||
         op->sequence > LIMIT_SEQUENCE + 1)
         return ERR_INVALID;
-    int code = new_znode_check(create);
+    int code = new_znode_check(create, max_data);
     if (code != ERR_OK)
         return code;
     return op->replace && create->at.path.len == 0 ? where_check(create->at) : place_check(create->at, lifetime);
@@ -99,7 +99,7 @@ static int delete_check(const struct op_delete *op)
     return op->type > DELETE_OWNED ? ERR_INVALID : version_check(op->at, op->version);
 }
 
-static int write_check(const struct op_write *op)
+static int write_check(const struct op_write *op, uint64_t max_data)
 {
     if (op->count > LIMIT_EDITS)
         return ERR_TOO_BIG;
@@ -108,7 +108,7 @@ static int write_check(const struct op_write *op)
         if (edit->kind < EDIT_PUT || edit->kind > EDIT_DROP || (edit->kind == EDIT_DROP && i + 1 < op->count))
             return ERR_INVALID;
         uint64_t start = edit->kind == EDIT_APPEND ? 0 : edit->offset;
-        if (start > LIMIT_DATA_BYTES || edit->data.len > LIMIT_DATA_BYTES - start)
+        if (start > max_data || edit->data.len > max_data - start)
             return ERR_TOO_BIG;
     }
     return op->end > WRITE_CLOSES ? ERR_INVALID : version_check(op->at, op->version);
@@ -287,14 +287,23 @@ static int rekey_check(const struct op_rekey *op)
     return code == ERR_OK && op->key.len > 0 ? principal_key_check(op->key) : code;
 }
 
-static int multi_check(const struct op_multi *op, uint32_t *failed)
+static int draft_check(const struct op_draft *op)
+{
+    if (op->size > LIMIT_DRAFT_BYTES)
+        return ERR_TOO_BIG;
+    return op->data.len == 0 || op->offset > op->size || op->data.len > op->size - op->offset ? ERR_INVALID : ERR_OK;
+}
+
+static int multi_check(const struct op_multi *op, uint64_t max_data, uint32_t *failed)
 {
     if (op->count > LIMIT_LARGE_MULTI)
         return ERR_TOO_BIG;
     size_t closes = 0;
     for (size_t i = 0; i < op->count; i++) {
         closes += op->ops[i].kind == OP_WRITE && op->ops[i].write.end == WRITE_CLOSES;
-        int code = closes > 1 || !request_fits_multi(op->ops[i].kind) ? ERR_INVALID : request_check(&op->ops[i]);
+        int code = closes > 1 || !request_fits_multi(op->ops[i].kind)
+                       ? ERR_INVALID
+                       : request_check_all(&op->ops[i], max_data, failed);
         *failed = (uint32_t)i;
         if (code != ERR_OK)
             return code;
@@ -303,13 +312,13 @@ static int multi_check(const struct op_multi *op, uint32_t *failed)
     return ERR_OK;
 }
 
-int request_check_all(const struct request *request, uint32_t *failed)
+int request_check_all(const struct request *request, uint64_t max_data, uint32_t *failed)
 {
     switch (request->kind) {
     case OP_NOOP:
         return ERR_OK;
     case OP_MULTI:
-        return multi_check(&request->multi, failed);
+        return multi_check(&request->multi, max_data, failed);
     case OP_CREATE_SESSION:
         return create_session_check(&request->create_session);
     case OP_CLOSE_SESSION:
@@ -324,6 +333,8 @@ int request_check_all(const struct request *request, uint32_t *failed)
         return set_members_check(&request->set_members);
     case OP_SET_LIMITS:
         return set_limits_check(&request->set_limits);
+    case OP_DRAFT:
+        return draft_check(&request->draft);
     case OP_LOCK:
         return lock_check(&request->lock);
     case OP_UNLOCK:
@@ -339,11 +350,11 @@ int request_check_all(const struct request *request, uint32_t *failed)
     case OP_REKEY:
         return rekey_check(&request->rekey);
     case OP_CREATE:
-        return create_check(&request->create);
+        return create_check(&request->create, max_data);
     case OP_DELETE:
         return delete_check(&request->delete);
     case OP_WRITE:
-        return write_check(&request->write);
+        return write_check(&request->write, max_data);
     case OP_SET_ATTR:
         return set_attr_check(&request->set_attr);
     case OP_RENAME:
@@ -360,15 +371,18 @@ int request_check_all(const struct request *request, uint32_t *failed)
     case OP_SET_ACL:
         return set_acl_check(&request->set_acl);
     case OP_RESTORE:
-        return restore_check(&request->restore);
+        return restore_check(&request->restore, max_data);
     case OP_CHECK:
         return condition_check(&request->check);
     }
     return ERR_INVALID;
 }
 
+/* A drafted request is checked when it is applied, since its fields are not known before. */
 int request_check(const struct request *request)
 {
     uint32_t failed;
-    return request_check_all(request, &failed);
+    if (request->drafted != 0)
+        return request->kind == OP_MULTI || request_fits_multi(request->kind) ? ERR_OK : ERR_INVALID;
+    return request_check_all(request, LIMIT_FILE_BYTES, &failed);
 }

@@ -96,6 +96,12 @@ static uint32_t of_add_id(const struct request *request)
     return request->add_id.principal != 0 ? STATE_VERSION_CLIENT_SESSIONS : 0;
 }
 
+static uint32_t of_limits(const struct request *request)
+{
+    const struct op_set_limits *op = &request->set_limits;
+    return (op->mask & LIMITS_FILE) != 0 || op->file_bytes != 0 ? STATE_VERSION_DRAFTS : 0;
+}
+
 static uint32_t of_multi(const struct request *request)
 {
     const struct op_multi *op = &request->multi;
@@ -114,7 +120,8 @@ static uint32_t of_multi(const struct request *request)
 
 bool state_knows(const struct state *state, const struct request *request)
 {
-    return state->version >= version_needed(request);
+    return state->version >= version_needed(request) &&
+           (request->drafted == 0 || state->version >= STATE_VERSION_DRAFTS);
 }
 
 /* --- senders --- */
@@ -193,6 +200,7 @@ HANDLER(grant, grant)
 HANDLER(revoke, revoke)
 HANDLER(rekey, rekey)
 HANDLER(set_members, set_members)
+HANDLER(draft, draft)
 
 static int on_noop(struct apply *apply, const struct request *request)
 {
@@ -288,7 +296,8 @@ static const struct request_type types[] = {
     [OP_REVOKE] = {STATE_VERSION_PRINCIPALS, ADMIN, ALONE, on_revoke, NULL, NULL},
     [OP_REKEY] = {STATE_VERSION_PRINCIPALS, REPLICA | ADMIN, ALONE, on_rekey, NULL, permits_rekey},
     [OP_SET_MEMBERS] = {STATE_VERSION_MEMBERSHIP, REPLICA | ADMIN, ALONE, on_set_members, NULL, NULL},
-    [OP_SET_LIMITS] = {STATE_VERSION_LIMITS, REPLICA | ADMIN, ALONE, on_set_limits, NULL, permits_limits},
+    [OP_SET_LIMITS] = {STATE_VERSION_LIMITS, REPLICA | ADMIN, ALONE, on_set_limits, of_limits, permits_limits},
+    [OP_DRAFT] = {STATE_VERSION_DRAFTS, ADMIN | TEAM | CLIENT, ALONE, on_draft, NULL, NULL},
 };
 
 /* An unknown kind gets an empty row, which no sender may use. */
@@ -307,7 +316,7 @@ int apply_request(struct apply *apply, const struct request *request)
 {
     if (!state_knows(apply->state, request))
         return ERR_INVALID;
-    const int code = request_check_all(request, &apply->result->failed);
+    const int code = request_check_all(request, file_size_max(apply->state->version), &apply->result->failed);
     if (code != ERR_OK)
         return code;
     return is_permitted(apply, request) ? handle(apply, request) : ERR_NOT_PERMITTED;

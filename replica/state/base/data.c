@@ -10,31 +10,44 @@
 #include "proto/base/memory.h"
 #include "replica/state/base/hash.h"
 
-enum { BLOCK = LIMIT_BLOCK_BYTES, BLOCKS_MAX = LIMIT_DATA_BYTES / LIMIT_BLOCK_BYTES };
+enum {
+    BLOCK = LIMIT_BLOCK_BYTES,
+    GROUP_BLOCKS = 64,
+    GROUP = GROUP_BLOCKS * BLOCK,
+    GROUPS_MAX = (LIMIT_DRAFT_BYTES + GROUP - 1) / GROUP
+};
 
 /* A part of larger data; all but the last hold BLOCK bytes. Its hash includes its index: blocks never move. */
 struct block {
     atomic_uint refs;
-    uint32_t len;
     uint64_t hash;
     uint8_t bytes[];
 };
 
-/* Up to one block the bytes are inside, beyond it pointers to blocks; a NULL block is a hole, all zeros. A
- * placeholder has only holes, except for a first block of length 0. */
+/* Versions share whole groups of blocks, so a small edit copies two short tables and not one long table. */
+struct group {
+    atomic_uint refs;
+    uint32_t count;         /* GROUP_BLOCKS in all groups but the last */
+    uint64_t hash;          /* the sum over its blocks */
+    struct block *blocks[]; /* A NULL block is a hole, all zeros. */
+};
+
+/* Up to one block the bytes are inside, and beyond that the pointers to groups. A NULL group has only holes. */
 struct data {
     atomic_uint refs;
-    uint32_t size;
+    unsigned size : 31, absent : 1;
     uint64_t hash;
     uint8_t bytes[];
 };
 
-/* A new version in the making. */
-struct draft {
+/* A new version while it is being made. */
+struct editor {
     const struct data *from;
-    uint64_t size; /* bytes, now */
-    uint64_t kept; /* this much of `from` still counts; what follows is zeros or in `fresh` */
-    struct block *fresh[BLOCKS_MAX];
+    uint64_t limit;                    /* bytes */
+    uint64_t size;                     /* bytes, now */
+    uint64_t kept;                     /* this much of `from` still counts; what follows is zeros or in `fresh` */
+    struct block **fresh[GROUPS_MAX];  /* the written blocks of each group; NULL if it has none */
+    struct block *first[GROUP_BLOCKS]; /* fresh[0], so that small data needs no allocation for it */
 };
 
 static const uint8_t zeros[BLOCK];
@@ -44,27 +57,46 @@ static size_t min_size(uint64_t a, uint64_t b)
     return (size_t)(a < b ? a : b);
 }
 
-static struct block **blocks_of(const struct data *data)
-{
-    assert(data->size > BLOCK);
-    return (struct block **)(void *)(uintptr_t)data->bytes;
-}
-
 static size_t block_count(uint64_t size)
 {
     return (size_t)((size + BLOCK - 1) / BLOCK);
 }
+
+static size_t group_count(uint64_t size)
+{
+    return (size_t)((size + GROUP - 1) / GROUP);
+}
+
+static struct group **groups_of(const struct data *data)
+{
+    assert(data->size > BLOCK);
+    return (struct group **)(void *)(uintptr_t)data->bytes;
+}
+
+/* This and the next return NULL for a hole, and past the end. */
+static struct group *group_at(const struct data *data, size_t index)
+{
+    return index < group_count(data->size) ? groups_of(data)[index] : NULL;
+}
+
+static struct block *block_at(const struct data *data, size_t index)
+{
+    const struct group *group = group_at(data, index / GROUP_BLOCKS);
+    return group == NULL || index % GROUP_BLOCKS >= group->count ? NULL : group->blocks[index % GROUP_BLOCKS];
+}
+
+/* --- hashes --- */
 
 static uint64_t block_hash(const void *at, size_t len, size_t index)
 {
     return hash_bytes(at, len, index);
 }
 
-/* A sparse file has up to BLOCKS_MAX holes, and every write sums their hashes, so each hash is computed once. Threads
- * that race store the same value. */
+/* Every write of a sparse file sums the hashes of its holes, so each hash is computed once, here and in the next
+ * function. Threads that race store the same value. */
 static uint64_t hole_hash(size_t index)
 {
-    static _Atomic uint64_t known[BLOCKS_MAX]; /* 0: not computed yet */
+    static _Atomic uint64_t known[GROUPS_MAX * GROUP_BLOCKS]; /* 0: not computed yet */
     uint64_t hash = atomic_load_explicit(&known[index], memory_order_relaxed);
     if (hash == 0) {
         hash = block_hash(zeros, BLOCK, index);
@@ -73,9 +105,34 @@ static uint64_t hole_hash(size_t index)
     return hash;
 }
 
-static struct block *block_new(void)
+static uint64_t empty_group_hash(size_t index)
 {
-    struct block *block = mem_alloc(sizeof *block + BLOCK);
+    static _Atomic uint64_t known[GROUPS_MAX];
+    uint64_t hash = atomic_load_explicit(&known[index], memory_order_relaxed);
+    if (hash == 0) {
+        for (size_t i = 0; i < GROUP_BLOCKS; i++)
+            hash += hole_hash(index * GROUP_BLOCKS + i);
+        atomic_store_explicit(&known[index], hash, memory_order_relaxed);
+    }
+    return hash;
+}
+
+/* --- counts --- */
+
+static void count_up(atomic_uint *refs)
+{
+    atomic_fetch_add_explicit(refs, 1, memory_order_relaxed);
+}
+
+/* Returns whether that was the last count. */
+static bool count_down(atomic_uint *refs)
+{
+    return atomic_fetch_sub_explicit(refs, 1, memory_order_acq_rel) == 1;
+}
+
+static struct block *block_new(size_t len)
+{
+    struct block *block = mem_alloc(sizeof *block + len);
     atomic_init(&block->refs, 1);
     return block;
 }
@@ -83,31 +140,38 @@ static struct block *block_new(void)
 static struct block *block_ref(struct block *block)
 {
     if (block != NULL)
-        atomic_fetch_add_explicit(&block->refs, 1, memory_order_relaxed);
+        count_up(&block->refs);
     return block;
 }
 
 static void block_unref(struct block *block)
 {
-    if (block != NULL && atomic_fetch_sub_explicit(&block->refs, 1, memory_order_acq_rel) == 1)
+    if (block != NULL && count_down(&block->refs))
         free(block);
 }
 
-/* Replaces a block that nobody shares by a shorter copy. realloc would leave a gap behind it, too small for a block. */
-static struct block *block_shorten(struct block *block, size_t len)
+static struct group *group_ref(struct group *group)
 {
-    struct block *shorter = mem_alloc(sizeof *shorter + len);
-    atomic_init(&shorter->refs, 1);
-    memcpy(shorter->bytes, block->bytes, len);
-    free(block);
-    return shorter;
+    if (group != NULL)
+        count_up(&group->refs);
+    return group;
+}
+
+static void group_unref(struct group *group)
+{
+    if (group == NULL || !count_down(&group->refs))
+        return;
+    for (size_t i = 0; i < group->count; i++)
+        block_unref(group->blocks[i]);
+    free(group);
 }
 
 static struct data *data_blank(size_t size, size_t room)
 {
     struct data *data = mem_alloc(sizeof *data + room);
     atomic_init(&data->refs, 1);
-    data->size = (uint32_t)size;
+    data->size = (unsigned)size & INT32_MAX;
+    data->absent = false;
     data->hash = 0;
     return data;
 }
@@ -115,19 +179,21 @@ static struct data *data_blank(size_t size, size_t room)
 struct data *data_ref(struct data *data)
 {
     if (data != NULL)
-        atomic_fetch_add_explicit(&data->refs, 1, memory_order_relaxed);
+        count_up(&data->refs);
     return data;
 }
 
 void data_unref(struct data *data)
 {
-    if (data == NULL || atomic_fetch_sub_explicit(&data->refs, 1, memory_order_acq_rel) != 1)
+    if (data == NULL || !count_down(&data->refs))
         return;
     if (data->size > BLOCK)
-        for (size_t i = 0; i < block_count(data->size); i++)
-            block_unref(blocks_of(data)[i]);
+        for (size_t i = 0; i < group_count(data->size); i++)
+            group_unref(groups_of(data)[i]);
     free(data);
 }
+
+/* --- reading --- */
 
 size_t data_size(const struct data *data)
 {
@@ -136,20 +202,18 @@ size_t data_size(const struct data *data)
 
 struct data *data_absent(size_t size, uint64_t hash)
 {
-    assert(size > BLOCK && size <= LIMIT_DATA_BYTES);
-    const size_t room = block_count(size) * sizeof(struct block *);
+    assert(size > BLOCK && size <= LIMIT_FILE_BYTES);
+    const size_t room = group_count(size) * sizeof(struct group *);
     struct data *data = data_blank(size, room);
-    struct block *mark = mem_new(sizeof *mark);
-    atomic_init(&mark->refs, 1);
     memset(data->bytes, 0, room);
-    blocks_of(data)[0] = mark;
+    data->absent = true;
     data->hash = hash;
     return data;
 }
 
 bool data_is_absent(const struct data *data)
 {
-    return data_size(data) > BLOCK && blocks_of(data)[0] != NULL && blocks_of(data)[0]->len == 0;
+    return data != NULL && data->absent;
 }
 
 uint64_t data_hash(const struct data *data)
@@ -163,8 +227,8 @@ static const uint8_t *piece(const struct data *data, uint64_t offset, size_t *le
     *len = min_size(BLOCK - offset % BLOCK, data->size - offset);
     if (data->size <= BLOCK)
         return data->bytes + offset;
-    const struct block *block = blocks_of(data)[offset / BLOCK];
-    return (block == NULL || block->len == 0 ? zeros : block->bytes) + offset % BLOCK;
+    const struct block *block = block_at(data, offset / BLOCK);
+    return (block == NULL ? zeros : block->bytes) + offset % BLOCK;
 }
 
 size_t data_read(const struct data *data, uint64_t offset, void *to, size_t len)
@@ -184,159 +248,232 @@ bool data_next_difference(const struct data *before, const struct data *after, u
 {
     assert(data_size(before) > BLOCK && data_size(after) > BLOCK);
     for (size_t i = block_count(*offset); i < block_count(after->size); i++) {
-        const struct block *was = i < block_count(before->size) ? blocks_of(before)[i] : NULL;
-        *offset = (uint64_t)i * BLOCK;
-        *len = min_size(BLOCK, after->size - *offset);
-        if (was != blocks_of(after)[i])
+        if (group_at(before, i / GROUP_BLOCKS) == group_at(after, i / GROUP_BLOCKS)) {
+            i += GROUP_BLOCKS - 1 - i % GROUP_BLOCKS;
+        } else if (block_at(before, i) != block_at(after, i)) {
+            *offset = (uint64_t)i * BLOCK;
+            *len = min_size(BLOCK, after->size - *offset);
             return true;
+        }
     }
     return false;
 }
 
-/* Bytes of the draft before its fresh blocks: from `from` as far as it is kept, then zeros. */
-static void read_kept(const struct draft *draft, uint64_t offset, uint8_t *to, size_t len)
+/* --- editing --- */
+
+/* Reads the bytes that lie under the written blocks: those of `from` as far as it is kept, and then zeros. */
+static void read_kept(const struct editor *editor, uint64_t offset, uint8_t *to, size_t len)
 {
-    size_t old = offset < draft->kept ? min_size(len, draft->kept - offset) : 0;
+    size_t old = offset < editor->kept ? min_size(len, editor->kept - offset) : 0;
     if (old > 0)
-        data_read(draft->from, offset, to, old);
+        data_read(editor->from, offset, to, old);
     memset(to + old, 0, len - old);
 }
 
-static struct block *fresh_block(struct draft *draft, size_t index)
+/* Returns NULL if the block has not been written. */
+static struct block *written_block(const struct editor *editor, size_t index)
 {
-    if (draft->fresh[index] == NULL) {
-        draft->fresh[index] = block_new();
-        read_kept(draft, (uint64_t)index * BLOCK, draft->fresh[index]->bytes, BLOCK);
-    }
-    return draft->fresh[index];
+    struct block **blocks = editor->fresh[index / GROUP_BLOCKS];
+    return blocks == NULL ? NULL : blocks[index % GROUP_BLOCKS];
 }
 
-static int put(struct draft *draft, uint64_t offset, struct bytes bytes)
+/* Returns the block to write to. With `overwrites`, the caller sets all its bytes. */
+static struct block *fresh_block(struct editor *editor, size_t index, bool overwrites)
 {
-    if (offset > LIMIT_DATA_BYTES || bytes.len > LIMIT_DATA_BYTES - offset)
+    struct block ***blocks = &editor->fresh[index / GROUP_BLOCKS];
+    if (*blocks == NULL)
+        *blocks = index < GROUP_BLOCKS ? editor->first : (struct block **)mem_array(GROUP_BLOCKS, sizeof(void *));
+    struct block **block = &(*blocks)[index % GROUP_BLOCKS];
+    if (*block == NULL) {
+        *block = block_new(BLOCK);
+        if (!overwrites)
+            read_kept(editor, (uint64_t)index * BLOCK, (*block)->bytes, BLOCK);
+    }
+    return *block;
+}
+
+/* Frees the written blocks from `index` on. */
+static void drop_written(struct editor *editor, size_t index)
+{
+    for (size_t i = index; i < block_count(editor->size); i++) {
+        struct block **blocks = editor->fresh[i / GROUP_BLOCKS];
+        if (blocks == NULL) {
+            i += GROUP_BLOCKS - 1 - i % GROUP_BLOCKS;
+            continue;
+        }
+        free(blocks[i % GROUP_BLOCKS]);
+        blocks[i % GROUP_BLOCKS] = NULL;
+    }
+}
+
+static int put(struct editor *editor, uint64_t offset, struct bytes bytes)
+{
+    if (offset > editor->limit || bytes.len > editor->limit - offset)
         return ERR_TOO_BIG;
     for (size_t done = 0; done < bytes.len;) {
         const size_t at = (size_t)offset + done;
         size_t part = min_size(BLOCK - at % BLOCK, bytes.len - done);
-        memcpy(fresh_block(draft, at / BLOCK)->bytes + at % BLOCK, (const uint8_t *)bytes.at + done, part);
+        struct block *block = fresh_block(editor, at / BLOCK, part == BLOCK);
+        memcpy(block->bytes + at % BLOCK, (const uint8_t *)bytes.at + done, part);
         done += part;
     }
-    if (bytes.len > 0 && offset + bytes.len > draft->size)
-        draft->size = offset + bytes.len;
+    if (bytes.len > 0 && offset + bytes.len > editor->size)
+        editor->size = offset + bytes.len;
     return ERR_OK;
 }
 
-static int truncate_to(struct draft *draft, uint64_t size)
+static int truncate_to(struct editor *editor, uint64_t size)
 {
-    if (size > LIMIT_DATA_BYTES)
+    if (size > editor->limit)
         return ERR_TOO_BIG;
-    for (size_t i = block_count(size); i < block_count(draft->size); i++) {
-        block_unref(draft->fresh[i]);
-        draft->fresh[i] = NULL;
-    }
-    if (size < draft->size && size % BLOCK != 0 && draft->fresh[size / BLOCK] != NULL)
-        memset(draft->fresh[size / BLOCK]->bytes + size % BLOCK, 0, BLOCK - size % BLOCK);
-    draft->kept = min_size(draft->kept, size);
-    draft->size = size;
+    drop_written(editor, block_count(size));
+    struct block *last = size < editor->size && size % BLOCK != 0 ? written_block(editor, size / BLOCK) : NULL;
+    if (last != NULL)
+        memset(last->bytes + size % BLOCK, 0, BLOCK - size % BLOCK);
+    editor->kept = min_size(editor->kept, size);
+    editor->size = size;
     return ERR_OK;
 }
 
-static int edit_one(struct draft *draft, const struct edit *edit)
+static int edit_one(struct editor *editor, const struct edit *edit)
 {
     switch (edit->kind) {
     case EDIT_PUT:
-        return put(draft, edit->offset, edit->data);
+        return put(editor, edit->offset, edit->data);
     case EDIT_TRUNCATE:
-        return truncate_to(draft, edit->offset);
+        return truncate_to(editor, edit->offset);
     case EDIT_APPEND:
-        return put(draft, draft->size, edit->data);
+        return put(editor, editor->size, edit->data);
     case EDIT_DROP:
-        return truncate_to(draft, 0);
+        return truncate_to(editor, 0);
     default:
         return ERR_INVALID;
     }
 }
 
-/* The block of the finished version: the fresh one, the old one if it is whole and unchanged, or a hole. */
-static struct block *seal_block(struct draft *draft, size_t index, size_t len)
+/* Returns whether `from` has a block or group with exactly these bytes, if they were not written. `unit` is the size of
+ * a full one. */
+static bool is_kept(const struct editor *editor, uint64_t start, size_t len, size_t unit)
 {
-    uint64_t start = (uint64_t)index * BLOCK;
-    if (draft->fresh[index] == NULL) {
-        if (start >= draft->kept && len == BLOCK)
-            return NULL;
-        bool whole = data_size(draft->from) > BLOCK && start + len <= draft->kept &&
-                     (len == BLOCK || start + len == data_size(draft->from));
-        if (whole)
-            return block_ref(blocks_of(draft->from)[index]);
+    const size_t size = data_size(editor->from);
+    return size > BLOCK && start + len <= editor->kept && (len == unit || start + len == size);
+}
+
+/* The block of the finished version: the written one, the old one if it is whole and unchanged, or a hole. */
+static struct block *seal_block(struct editor *editor, size_t index)
+{
+    const uint64_t start = (uint64_t)index * BLOCK;
+    const size_t len = min_size(BLOCK, editor->size - start);
+    struct block *written = written_block(editor, index), *block = written;
+    if (written == NULL && start >= editor->kept && len == BLOCK)
+        return NULL;
+    if (written == NULL && is_kept(editor, start, len, BLOCK))
+        return block_ref(block_at(editor->from, index));
+    if (written == NULL) {
+        block = block_new(len);
+        read_kept(editor, start, block->bytes, len);
+    } else if (len < BLOCK) { /* realloc would leave a gap behind the block, too small for another. */
+        block = block_new(len);
+        memcpy(block->bytes, written->bytes, len);
+    } else {
+        editor->fresh[index / GROUP_BLOCKS][index % GROUP_BLOCKS] = NULL;
     }
-    struct block *block = fresh_block(draft, index);
-    if (len < BLOCK)
-        block = block_shorten(block, len);
-    draft->fresh[index] = NULL;
-    block->len = (uint32_t)len;
     block->hash = block_hash(block->bytes, len, index);
     return block;
 }
 
-static struct data *seal_small(struct draft *draft)
+static struct group *seal_group(struct editor *editor, size_t index)
 {
-    size_t size = (size_t)draft->size;
+    const uint64_t start = (uint64_t)index * GROUP;
+    const size_t len = min_size(GROUP, editor->size - start), count = block_count(len);
+    if (editor->fresh[index] == NULL && start >= editor->kept && len == GROUP)
+        return NULL;
+    if (editor->fresh[index] == NULL && is_kept(editor, start, len, GROUP))
+        return group_ref(group_at(editor->from, index));
+    struct group *group = mem_alloc(sizeof *group + count * sizeof(struct block *));
+    atomic_init(&group->refs, 1);
+    group->count = (uint32_t)count;
+    group->hash = 0;
+    for (size_t i = 0; i < count; i++) {
+        const size_t at = index * GROUP_BLOCKS + i;
+        group->blocks[i] = seal_block(editor, at);
+        group->hash += group->blocks[i] != NULL ? group->blocks[i]->hash : hole_hash(at);
+    }
+    return group;
+}
+
+static struct data *seal_small(const struct editor *editor)
+{
+    size_t size = (size_t)editor->size;
     struct data *data = data_blank(size, size);
-    if (draft->fresh[0] != NULL)
-        memcpy(data->bytes, draft->fresh[0]->bytes, size);
+    if (editor->first[0] != NULL)
+        memcpy(data->bytes, editor->first[0]->bytes, size);
     else
-        read_kept(draft, 0, data->bytes, size);
+        read_kept(editor, 0, data->bytes, size);
     data->hash = block_hash(data->bytes, size, 0);
     return data;
 }
 
-static struct data *seal_large(struct draft *draft)
+static struct data *seal_large(struct editor *editor)
 {
-    size_t count = block_count(draft->size);
-    struct data *data = data_blank((size_t)draft->size, count * sizeof(struct block *));
+    size_t count = group_count(editor->size);
+    struct data *data = data_blank((size_t)editor->size, count * sizeof(struct group *));
+    data->absent = data_is_absent(editor->from) && editor->kept >= BLOCK && editor->first[0] == NULL;
     for (size_t i = 0; i < count; i++) {
-        size_t len = min_size(BLOCK, draft->size - (uint64_t)i * BLOCK);
-        struct block *block = seal_block(draft, i, len);
-        blocks_of(data)[i] = block;
-        data->hash += block != NULL ? block->hash : hole_hash(i);
+        struct group *group = seal_group(editor, i);
+        groups_of(data)[i] = group;
+        data->hash += group != NULL ? group->hash : empty_group_hash(i);
     }
     return data;
 }
 
-static struct data *seal(struct draft *draft)
+static struct data *seal(struct editor *editor)
 {
-    if (draft->size == 0)
+    if (editor->size == 0)
         return NULL;
-    return draft->size <= BLOCK ? seal_small(draft) : seal_large(draft);
+    return editor->size <= BLOCK ? seal_small(editor) : seal_large(editor);
+}
+
+static int edit_within(uint64_t limit, const struct data *from, const struct edit *edits, size_t count,
+                       struct data **to)
+{
+    struct editor editor = {.from = from, .limit = limit, .size = data_size(from), .kept = data_size(from)};
+    uint64_t largest = 0;
+    int code = ERR_OK;
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        code = edit_one(&editor, &edits[i]);
+        largest = editor.size > largest ? editor.size : largest;
+    }
+    if (code == ERR_OK)
+        *to = seal(&editor);
+    drop_written(&editor, 0);
+    for (size_t i = 1; i < group_count(largest); i++)
+        free((void *)editor.fresh[i]);
+    return code;
 }
 
 int data_edit(const struct data *from, const struct edit *edits, size_t count, struct data **to)
 {
-    struct draft draft = {.from = from, .size = data_size(from), .kept = data_size(from)};
-    int code = ERR_OK;
-    for (size_t i = 0; i < count && code == ERR_OK; i++)
-        code = edit_one(&draft, &edits[i]);
-    if (code == ERR_OK)
-        *to = seal(&draft);
-    for (size_t i = 0; i < block_count(draft.size); i++)
-        block_unref(draft.fresh[i]);
-    return code;
+    return edit_within(LIMIT_FILE_BYTES, from, edits, count, to);
+}
+
+struct data *data_append(const struct data *from, struct bytes bytes)
+{
+    struct data *data = NULL;
+    int code = edit_within(LIMIT_DRAFT_BYTES, from, &(struct edit){EDIT_APPEND, 0, bytes}, 1, &data);
+    assert(code == ERR_OK);
+    return data;
 }
 
 struct data *data_new(const void *at, size_t len)
 {
-    assert(len <= LIMIT_DATA_BYTES);
+    assert(len <= LIMIT_FILE_BYTES);
     if (len == 0)
         return data_blank(0, 0);
-    if (len <= BLOCK) {
-        struct data *data = data_blank(len, len);
-        memcpy(data->bytes, at, len);
-        data->hash = block_hash(at, len, 0);
-        return data;
-    }
-    struct edit edit = {EDIT_PUT, 0, {at, len}};
-    struct data *data = NULL;
-    int code = data_edit(NULL, &edit, 1, &data);
-    assert(code == ERR_OK);
+    if (len > BLOCK)
+        return data_append(NULL, (struct bytes){at, len});
+    struct data *data = data_blank(len, len);
+    memcpy(data->bytes, at, len);
+    data->hash = block_hash(at, len, 0);
     return data;
 }

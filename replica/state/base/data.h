@@ -1,4 +1,4 @@
-/* data.h - a znode's data: one immutable, reference-counted version of at most LIMIT_DATA_BYTES.
+/* data.h - a znode's data: one immutable, reference-counted version of at most LIMIT_FILE_BYTES.
  *
  * Data is held in blocks of LIMIT_BLOCK_BYTES that versions share, so that an append or a small edit of a large file
  * costs its own size. Counts are atomic: a reader in another thread may keep a version while the tree moves on. */
@@ -9,11 +9,11 @@
 
 struct data;
 
-/* A version holding a copy of the bytes. len ≤ LIMIT_DATA_BYTES (asserted). Never NULL; the caller owns one count. */
+/* A version holding a copy of the bytes. len ≤ LIMIT_FILE_BYTES (asserted). Never NULL; the caller owns one count. */
 struct data *data_new(const void *at, size_t len);
 
 /* Returns a placeholder for content that a view does not have. It has the size and the hash of the content, and reads
- * as zeros. LIMIT_BLOCK_BYTES < size ≤ LIMIT_DATA_BYTES (asserted). The caller owns one count. */
+ * as zeros. LIMIT_BLOCK_BYTES < size ≤ LIMIT_FILE_BYTES (asserted). The caller owns one count. */
 struct data *data_absent(size_t size, uint64_t hash);
 
 /* NULL is allowed in all of the following and means empty. */
@@ -32,6 +32,9 @@ size_t data_read(const struct data *data, uint64_t offset, void *to, size_t len)
  * `from` is untouched.
  * ERR_OK, or ERR_TOO_BIG or ERR_INVALID with *to untouched. Blocks not edited are shared. */
 int data_edit(const struct data *from, const struct edit *edits, size_t count, struct data **to);
+
+/* Works like data_edit with one EDIT_APPEND, for a draft. The result has at most LIMIT_DRAFT_BYTES (asserted). */
+struct data *data_append(const struct data *from, struct bytes bytes);
 
 /* Whether `after` has bytes at or after *offset that `before` does not share with it: where, a block at most. Only of
  * versions of more than one block; then both have their sizes, and each block that is not told is the same. */

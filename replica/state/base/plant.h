@@ -16,6 +16,7 @@ enum state_bug {
     STATE_BUG_EPHEMERAL_LEFT,  /* the last of a session's ephemerals outlives it */
     STATE_BUG_TTL_BY_MTIME,    /* a TTL runs from the time that users can set */
     STATE_BUG_NUMBERS_GO_ON,   /* a client's new connection goes on with the numbers of the old one */
+    STATE_BUG_DRAFT_LEFT,      /* a draft outlives its session's next request */
 };
 extern enum state_bug state_planted;
 #define STATE_BUG(name) (state_planted == STATE_BUG_##name)

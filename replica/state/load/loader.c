@@ -83,7 +83,7 @@ static bool acceptable(const struct state *state, const struct node *node)
     bool linked = node_is_link(node) || (node->more != NULL && node->more->attr.name_id != 0);
     if (state->version < STATE_VERSION_CLIENTS && (attr->flags != 0 || (node->more != NULL && node->more->attr.acl)))
         return false;
-    if ((attr->flags & NODE_WITHHELD) != 0)
+    if ((attr->flags & NODE_WITHHELD) != 0 || data_size(attr->data) > file_size_max(state->version))
         return false;
     if (linked && (state->version < STATE_VERSION_LINKS || node->more->attr.name_id >= state->next_id))
         return false;
@@ -160,6 +160,10 @@ static int read_record(struct snapshot_loader *loader, uint8_t kind, struct byte
         return record_read_principal(payload, loader->state);
     case RECORD_LIMITS:
         return tree_limit_read(payload, loader->state);
+    case RECORD_FILE_LIMIT:
+        return file_limit_read(payload, loader->state);
+    case RECORD_DRAFT:
+        return draft_read(payload, loader->state);
     case RECORD_END:
         return read_end(loader, payload);
     default:

@@ -70,11 +70,9 @@ static void add_memory(struct pager *pager, uint64_t bytes)
         fail_with(pager, ERR_TOO_BIG);
 }
 
-/* A placeholder has one pointer for each block. */
 static void count_node(struct pager *pager, const struct node *node)
 {
-    const size_t size = data_size(node->attr.data);
-    const size_t content = data_is_absent(node->attr.data) ? size / LIMIT_BLOCK_BYTES * sizeof(void *) : size;
+    const size_t content = data_is_absent(node->attr.data) ? 0 : data_size(node->attr.data);
     add_memory(pager, pager_node_memory(node) + content);
 }
 

@@ -92,7 +92,7 @@ static struct blob *check_blob(struct reader *in, struct blob *blob, uint64_t ha
 static struct data *blank_data(size_t size)
 {
     static const uint8_t zeros[LIMIT_BLOCK_BYTES];
-    if (size == 0 || size > LIMIT_DATA_BYTES)
+    if (size == 0 || size > LIMIT_FILE_BYTES)
         return NULL;
     return size > LIMIT_BLOCK_BYTES ? data_absent(size, 0) : data_new(zeros, size);
 }
@@ -101,9 +101,9 @@ static void get_tail(struct reader *in, struct node *node, const struct tail *ta
 {
     struct bytes xattrs = get_bytes(in, tail->xattrs_len), acl = get_bytes(in, tail->acl_len);
     struct bytes data = get_bytes(in, tail->has_data ? 0 : tail->data_len);
-    in->bad |= data.len > LIMIT_DATA_BYTES || !xattr_valid(xattrs) || acl_check(acl) != ERR_OK || access_is_open(acl);
+    in->bad |= data.len > LIMIT_FILE_BYTES || !xattr_valid(xattrs) || acl_check(acl) != ERR_OK || access_is_open(acl);
     in->bad |= tail->absent && (node->attr.kind != KIND_FILE || tail->data_len <= LIMIT_BLOCK_BYTES ||
-                                tail->data_len > LIMIT_DATA_BYTES);
+                                tail->data_len > LIMIT_FILE_BYTES);
     if (in->bad)
         return;
     if (xattrs.len > 0)

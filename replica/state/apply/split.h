@@ -1,0 +1,23 @@
+/*
+ * split.h - turns a request that is too large for one entry into the parts of a draft and a last request (state.h).
+ *
+ * The session must send these requests in order, under consecutive numbers. The last one has the result of the whole.
+ * At most LIMIT_DRAFT_WINDOW parts should be in flight, so that the entries of other sessions get between them.
+ */
+#ifndef PACT_SPLIT_H
+#define PACT_SPLIT_H
+
+#include "replica/state/apply/request_fields.h"
+
+struct split;
+
+/*
+ * Sets *split to NULL unless request_is_large, or if the state version has no drafts. The caller then sends the
+ * request as it is. A split borrows the bytes of the request's fields until split_free. Returns ERR_OK or ERR_TOO_BIG.
+ */
+int split_new(uint32_t state_version, const struct request *request, struct split **split);
+size_t split_count(const struct split *split); /* of requests, the last one included */
+void split_request(const struct split *split, size_t index, struct request *to); /* *to borrows from the split */
+void split_free(struct split *split);                                            /* NULL is allowed */
+
+#endif
