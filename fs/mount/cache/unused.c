@@ -281,13 +281,15 @@ static void settle_doubts(struct mount *mount)
 
 /* --- unsubscribing --- */
 
+/* An uncommitted file of this mount counts too, because the mount must remove it if no writer is left. */
 static bool has_known_entry(struct mount *mount, uint64_t directory)
 {
     struct node_stat stat;
     const struct node *node = state_node(client_lock(mount->client), directory);
     for (node = node ? node_first_child(node) : NULL; node; node = node_next_sibling(node)) {
         node_stat(node, &stat);
-        if (inodes_known(mount->inodes, stat.id))
+        if (inodes_known(mount->inodes, stat.id) ||
+            (stat.unborn_of && stat.unborn_of == atomic_load(&mount->own_session)))
             break;
     }
     client_unlock(mount->client);
