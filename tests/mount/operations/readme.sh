@@ -88,8 +88,8 @@ cd "$root" || exit 1
 documents=(README.md {replica,fs,tests,examples}/README.md tests/*/README.md)
 # shellcheck disable=SC2016  # backquotes are meant
 while IFS=: read -r document path; do
-    [[ -e $path ]] || { echo "FAIL: $document names $path, which is not there" && exit 1; }
-done < <(grep -oE '`(proto|replica|fs|tests|examples)/[A-Za-z0-9_./-]+' "${documents[@]}" | tr -d '`' | sort -u)
+    compgen -G "$path" >/dev/null || { echo "FAIL: $document names $path, which is not there" && exit 1; }
+done < <(grep -oE '`(proto|replica|fs|tests|examples)/[A-Za-z0-9_./*-]+' "${documents[@]}" | tr -d '`' | sort -u)
 
 # leads LINK FROM: whether a link of that page leads somewhere
 leads() {

@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl backup: all of a running ensemble as it was at one moment, in a file that is whole or not there.
+# pactctl export --from takes one directory out of such a file.
 . "$(dirname "$0")/../support/lib.sh"
 
 backup=$WORK/backup
@@ -63,5 +64,23 @@ else
 fi
 check "a large one is whole" test "$(fact "$backup" znodes)" = 8
 
+echo "# export --from"
+ctl mkdir -p /app/sub
+ctl create /app/sub/config old >/dev/null
+ctl export /app "$WORK/live.tar" >/dev/null
+ctl backup "$backup" >/dev/null
+ctl rm -r /app >/dev/null
+check "a deleted directory comes back from a backup" ctl import - /app < <(ctl export --from "$backup" /app -)
+check "the directory has its old content" test "$(ctl get /app/sub/config)" = old
 stop_ensemble
+KEYS=''
+check "without a replica and a key, the archive is that of the live tree" cmp "$WORK/live.tar" <(ctl export --from "$backup" /app -)
+check "the backup may come through a pipe" cmp "$WORK/live.tar" <(ctl export --from - /app - <"$backup")
+before=$(sha256sum <"$backup")
+check "a missing path is refused" ctl_refuses 'no such znode' 1 export --from "$backup" /none "$WORK/x.tar"
+check "half a backup gives no archive" ctl_refuses 'the rest is missing' 1 export --from "$WORK/half" /app "$WORK/x.tar"
+check "--at is refused beside --from" ctl_refuses 'either --at or --from' 2 export --from "$backup" --at -1m /app "$WORK/x.tar"
+check "a refusal leaves no file" test ! -e "$WORK/x.tar" -a ! -e "$WORK/x.tar.partial"
+check "the archive cannot replace the backup" ctl_refuses 'the backup itself' 2 export --from "$backup" /app "$backup"
+check "the backup is as it was" is_untouched
 finish

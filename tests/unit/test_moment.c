@@ -1,0 +1,127 @@
+/* The forms in which a user names a point in the tree's history. */
+#include "fs/client/text/moment.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <cmocka.h>
+
+#include "proto/base/errors.h"
+#include "replica/os/clock.h"
+
+#define SECOND   INT64_C(1000000000)
+#define LEAP_DAY (1709164800 * SECOND) /* 2024-02-29T00:00:00Z */
+#define HOUR     (3600 * SECOND)
+
+static void expect_time(const char *text, int64_t ns)
+{
+    struct moment moment;
+    if (moment_parse(text, &moment) != ERR_OK || moment.zxid != 0 || moment.ns != ns)
+        fail_msg("%s is not read as %lld", text, (long long)ns);
+}
+
+static void expect_refusal(const char *text, int code)
+{
+    struct moment moment;
+    if (moment_parse(text, &moment) != code)
+        fail_msg("\"%s\" is not refused with %s", text, error_name(code));
+}
+
+static void a_number_is_a_zxid(void **state)
+{
+    (void)state;
+    struct moment moment;
+    assert_int_equal(moment_parse("0x500000012", &moment), ERR_OK);
+    assert_true(moment.zxid == 0x500000012 && moment.ns == 0);
+    assert_int_equal(moment_parse("21474836498", &moment), ERR_OK);
+    assert_true(moment.zxid == 0x500000012 && moment.ns == 0);
+}
+
+static void an_age_counts_back_from_now(void **state)
+{
+    (void)state;
+    struct moment moment;
+    const int64_t before_ns = clock_wall_ns() - SECOND;
+    assert_int_equal(moment_parse("-2h", &moment), ERR_OK);
+    assert_in_range(moment.ns + 2 * HOUR, before_ns, clock_wall_ns());
+    assert_true(moment_is_relative("-2h"));
+    assert_false(moment_is_relative("2024-02-29"));
+}
+
+static void a_time_may_name_its_zone(void **state)
+{
+    (void)state;
+    expect_time("2024-02-29T18:00Z", LEAP_DAY + 18 * HOUR);
+    expect_time("2024-02-29 18:00:07.25 UTC", LEAP_DAY + 18 * HOUR + 7 * SECOND + SECOND / 4);
+    expect_time("2024-02-29T18:00+01", LEAP_DAY + 17 * HOUR);
+    expect_time("2024-02-29T18:00+0530", LEAP_DAY + 12 * HOUR + HOUR / 2);
+    expect_time("2024-02-29T18:00:00 -08:00", LEAP_DAY + 26 * HOUR);
+    expect_time("@1709164800.000000001", LEAP_DAY + 1);
+}
+
+static void a_time_without_a_zone_is_local(void **state)
+{
+    (void)state;
+    assert_int_equal(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
+    tzset();
+    expect_time("2024-02-29", LEAP_DAY - HOUR);
+    expect_time("2024-02-29T18:00", LEAP_DAY + 17 * HOUR);
+    expect_time("2024-04-01T18:00", LEAP_DAY + (32 * 24 + 16) * HOUR); /* Summer time has begun. */
+}
+
+static void the_earliest_time_does_not_mean_now(void **state)
+{
+    (void)state;
+    expect_time("@0", 1);
+    expect_time("1960-01-01T00:00Z", 1);
+}
+
+static void other_texts_are_refused(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"",
+                                        "0",
+                                        "-",
+                                        "@",
+                                        "@-1",
+                                        "@1x",
+                                        "12x",
+                                        "yesterday",
+                                        "-100000d",
+                                        "18446744073709551616",
+                                        "2023-02-29",
+                                        "2024-00-10",
+                                        "2024-01-00",
+                                        "2024-13-01",
+                                        "2024-2-9",
+                                        "2024-02-29T",
+                                        "2024-02-29T18",
+                                        "2024-02-29T24:00",
+                                        "2024-02-29T18:60",
+                                        "2024-02-29T18:00:",
+                                        "2024-02-29T18:00:07.",
+                                        "2024-02-29T18:00+1",
+                                        "2024-02-29T18:00+01:",
+                                        "2024-02-29T18:00Zx"};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        expect_refusal(texts[i], ERR_INVALID);
+    expect_refusal("9999-12-31T00:00Z", ERR_TOO_LATE);
+    expect_refusal("@99999999999999999999", ERR_TOO_LATE);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_number_is_a_zxid),
+        cmocka_unit_test(an_age_counts_back_from_now),
+        cmocka_unit_test(a_time_may_name_its_zone),
+        cmocka_unit_test(a_time_without_a_zone_is_local),
+        cmocka_unit_test(the_earliest_time_does_not_mean_now),
+        cmocka_unit_test(other_texts_are_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
