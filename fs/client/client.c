@@ -14,6 +14,7 @@
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
+#include "replica/state/apply/split.h"
 
 /* --- opening --- */
 
@@ -225,26 +226,52 @@ uint64_t client_submit(struct client *client, const struct request *request, cli
     return client_submit_on(client, request, &(struct client_terms){0}, done, arg);
 }
 
+/* Encodes a request, or its parts if it is large. The caller frees *list and its *count elements, also after an error.
+ */
+static int encode_parts(struct client *client, const struct request *request, struct bytes **list, size_t *count)
+{
+    struct split *split = NULL;
+    int code = request_check(request);
+    if (code == ERR_OK && request_is_large(request)) {
+        const uint32_t version = state_version(client_lock(client));
+        client_unlock(client);
+        code = split_new(version, request, &split);
+    }
+    const size_t parts = split != NULL ? split_count(split) : 1;
+    *list = mem_alloc(parts * sizeof **list);
+    for (*count = 0; *count < parts && code == ERR_OK; ++*count) {
+        struct request part = *request;
+        struct buffer encoded = {0};
+        if (split != NULL)
+            split_request(split, *count, &part);
+        code = encode_request(&part, &encoded);
+        (*list)[*count] = (struct bytes){encoded.at, encoded.len};
+    }
+    split_free(split);
+    return code;
+}
+
 uint64_t client_submit_on(struct client *client, const struct request *request, const struct client_terms *terms,
                           client_done done, void *arg)
 {
-    struct buffer encoded = {0};
+    struct bytes *parts;
+    size_t count;
     uint64_t ticket = 0;
-    int code = request_check(request);
-    if (code == ERR_OK)
-        code = encode_request(request, &encoded);
+    int code = encode_parts(client, request, &parts, &count);
     if (code == ERR_OK) {
-        struct bytes bytes = {encoded.at, encoded.len};
         struct client_terms full = *terms;
         if (full.author.pid == 0)
             full.author = client->author;
         pthread_mutex_lock(&client->mutex);
-        code = learner_submit(client->learner, clock_boot_ms(), bytes, &full, done, arg, &ticket, &client->output);
+        code = learner_submit_parts(client->learner, clock_boot_ms(), parts, count, &full, done, arg, &ticket,
+                                    &client->output);
         client_carry_out(client);
         client_wake(client);
         pthread_mutex_unlock(&client->mutex);
     }
-    buffer_free(&encoded);
+    for (size_t i = 0; i < count; i++)
+        free((void *)parts[i].at);
+    free(parts);
     if (code != ERR_OK)
         refuse(code, done, arg);
     return ticket;

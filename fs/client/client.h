@@ -109,7 +109,7 @@ const char *client_ready_text(const struct link_keys *keys, int code); /* such a
 /* Sends a request under the session. The result's code is what apply gave; or, if it never got a number: NO_QUORUM
  * (no leader for NO_LEADER_GRACE_MS, or op_timeout over while unsent), SESSION_EXPIRED, TOO_MANY, INVALID …; or
  * OUTCOME_UNKNOWN at op_timeout. Encodes at once: the request may go on return. Returns a ticket for
- * client_withdraw. */
+ * client_withdraw. A large request goes in parts, and op_timeout counts from the last part that was answered. */
 uint64_t client_submit(struct client *client, const struct request *request, client_done done, void *arg);
 uint64_t client_submit_on(struct client *client, const struct request *request, const struct client_terms *terms,
                           client_done done, void *arg);

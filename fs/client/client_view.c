@@ -398,12 +398,16 @@ void client_view_take(struct client *client, struct bytes records)
     }
     for (size_t len = 1; len > 0 && code == ERR_OK;)
         code = take_step(client, &records, &len);
-    if (waits)
+    if (waits && records.len < pending->len)
         memmove(pending->at, records.at, records.len);
-    else if (code == ERR_OK && records.len > 0)
+    else if (!waits && code == ERR_OK && records.len > 0)
         view_append(pending, records);
     if (waits)
         pending->len = records.len;
+    if (pending->len > LIMIT_DATA_BYTES) /* Large content is arriving. */
+        prolong_waits(client);
+    if (pending->len == 0 && pending->capacity > LIMIT_DATA_BYTES)
+        view_bytes_free(pending);
     if (code != ERR_OK)
         client_broken(client, code);
 }
