@@ -29,3 +29,19 @@ bool control_writable(enum control kind)
 {
     return kind == CONTROL_CHILDREN || kind == CONTROL_QUOTA || kind == CONTROL_DATA;
 }
+
+const char *control_file_name(enum control kind)
+{
+    static const char *const names[CONTROL_END] = {[CONTROL_DIRECTORY] = CONTROL_NAME,
+                                                   [CONTROL_STAT] = "stat",
+                                                   [CONTROL_CHILDREN] = "children",
+                                                   [CONTROL_QUOTA] = "quota",
+                                                   [CONTROL_DATA] = "data",
+                                                   [CONTROL_LOCKS] = "locks",
+                                                   [CONTROL_SESSION] = "session",
+                                                   [CONTROL_ENSEMBLE] = "ensemble",
+                                                   [CONTROL_CALLS] = "calls",
+                                                   [CONTROL_METRICS] = "metrics",
+                                                   [CONTROL_AT] = "at"};
+    return names[kind];
+}

@@ -27,6 +27,8 @@ enum control {
 
 bool control_is(fuse_ino_t ino);
 bool control_writable(enum control kind);
+/* Returns the name of a file in .pact, or that of .pact itself for CONTROL_DIRECTORY. */
+const char *control_file_name(enum control kind);
 enum control control_kind(fuse_ino_t ino);
 uint64_t control_id(fuse_ino_t ino); /* Returns the id of the directory. */
 fuse_ino_t control_ino(enum control kind, uint64_t id);

@@ -14,6 +14,7 @@
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
  *   retries             threads whose call the kernel is expected to repeat
  *   refused             directories in which systemd got ENOENT because no replica answered
+ *   versions            with -o versions, the versions and names that the kernel may have cached
  *   known               a bit for each inode that the kernel has looked up: it may be watched */
 #ifndef PACT_HANDOVER_H
 #define PACT_HANDOVER_H
@@ -105,6 +106,7 @@ struct handover {
     _Atomic uint64_t retries[HANDOVER_RETRIES]; /* See fs/mount/ops/common/retry.c. 0 in a free slot. */
     _Atomic uint64_t refused[HANDOVER_REFUSED]; /* See fs/mount/events/path_units.c. 0 in a free slot. */
     _Atomic bool has_refused;
+    struct version_store *versions; /* A shared mapping (version_store.h), or NULL without -o versions. */
     _Atomic uint64_t last_past;
     struct handover_past pasts[LIMIT_PASTS];
     _Atomic uint64_t announced; /* All changes up to this zxid have been announced. */

@@ -71,3 +71,18 @@ void inode_attr(const struct mount *mount, const struct node_stat *stat, struct 
         .st_ctim = inode_time(stat->ctime_ns),
     };
 }
+
+void inode_set_attr(struct node_stat *stat, const struct op_set_attr *op, int64_t now_ns)
+{
+    if (op->mask & ATTR_MODE)
+        stat->mode = op->mode;
+    if (op->mask & ATTR_UID)
+        stat->uid = op->uid;
+    if (op->mask & ATTR_GID)
+        stat->gid = op->gid;
+    if (op->mask & (ATTR_ATIME | ATTR_ATIME_NOW))
+        stat->atime_ns = op->mask & ATTR_ATIME ? op->atime_ns : now_ns;
+    if (op->mask & (ATTR_MTIME | ATTR_MTIME_NOW))
+        stat->mtime_ns = op->mask & ATTR_MTIME ? op->mtime_ns : now_ns;
+    stat->ctime_ns = now_ns;
+}

@@ -18,5 +18,7 @@ struct timespec inode_time(int64_t ns);
 int64_t inode_ns(struct timespec time);
 mode_t inode_type(const struct node_stat *stat); /* S_IFREG … */
 void inode_attr(const struct mount *mount, const struct node_stat *stat, struct stat *attr);
+/* Changes a stat as the replicas would at the time `now_ns`. */
+void inode_set_attr(struct node_stat *stat, const struct op_set_attr *op, int64_t now_ns);
 
 #endif

@@ -54,9 +54,13 @@ struct mount {
     struct authors *authors;        /* command names of callers: author.h */
     struct pasts *pasts;            /* directories as they were: past.h */
     struct calls *calls;            /* counts of the kernel's requests: calls.h */
+    struct versions *versions;      /* the versions of files that the kernel has, or NULL: versions.h */
+    struct lost_names *lost_names;  /* names that other hosts have just removed, or NULL: close_to_open.h */
+    _Atomic int64_t cached_ns;      /* While the tree is the copy from cache=FILE, the date of that copy. Else 0. */
     dev_t device;                   /* st_dev of the mount; 0 until it answers */
     uint64_t memory;                /* Above this many bytes, unused nodes are dropped. */
     bool read_only, tokens, linearizable, background;
+    bool close_to_open;      /* consistency=open */
     bool writes_through;     /* commit=0: each write and truncation is committed before its call returns */
     bool kernel_permissions; /* default_permissions is on (root); else the daemon checks */
     bool init_patched;       /* the reply to INIT has been seen: start.c */
