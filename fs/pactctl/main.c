@@ -122,9 +122,9 @@ static const struct command commands[] = {
     {"member", command_member, "", "add ID=HOST:PEERPORT:CLIENTPORT [--observer] | remove ID | replace ID=…",
      "Change the members of a running ensemble. Wait until a new member has caught up.\n"
      "--observer  add a member that never votes"},
-    {"limits", command_limits, "", "[tree=SIZE|tree=default]",
-     "Show the memory limit of the whole tree and the amount in use.\n"
-     "With an argument such as tree=512M, set the limit."},
+    {"limits", command_limits, "", "[tree=SIZE|default] [file=SIZE|default]",
+     "Show the memory limit of the whole tree with the amount in use, and the limit of a file.\n"
+     "With an argument such as tree=512M or file=1M, set that limit."},
     {"digest", command_digest, "", "", "Print a hash of the whole state, and the zxid of that state."},
     {"completion", command_completion, "", "bash|zsh", "Print a shell script that completes commands and paths."},
 };

@@ -49,10 +49,22 @@ static int make_plain_directory(struct import_copy *copy, struct where at, uint6
     return copy_apply(copy, &(struct request){.kind = OP_CREATE, .create = op}, id);
 }
 
+/* The filler has no zeros, because a symlink's target cannot contain any. */
+static struct bytes filler_of(struct import_copy *copy, size_t len)
+{
+    if (len > copy->filler_bytes) {
+        copy->filler = memset(mem_grow(copy->filler, len), 'x', len);
+        copy->filler_bytes = len;
+    }
+    return (struct bytes){copy->filler, len};
+}
+
 /* A znode with any_kind, as ZooKeeper clients create it, is restored as a directory if it has had children, and as a
  * file only if it has data. An empty file is therefore restored with one byte and then truncated. */
 static int copy_znode(struct import_copy *copy, struct where at, const struct node_stat *stat, struct bytes acl)
 {
+    if (stat->size > LIMIT_FILE_BYTES)
+        return ERR_CORRUPT;
     const bool is_emptied = stat->any_kind && stat->kind == KIND_FILE && stat->size == 0;
     struct op_restore op = {.create = {.at = at,
                                        .kind = stat->any_kind ? KIND_DIRECTORY : stat->kind,
@@ -61,13 +73,11 @@ static int copy_znode(struct import_copy *copy, struct where at, const struct no
                                        .uid = stat->uid,
                                        .gid = stat->gid,
                                        .lifetime = {.container = stat->container, .ttl_ms = stat->ttl_ms},
-                                       .data = {copy->filler, is_emptied ? 1 : (size_t)stat->size},
+                                       .data = filler_of(copy, is_emptied ? 1 : (size_t)stat->size),
                                        .acl = acl},
                             .replace = at.path.len == 0,
                             .cversion = stat->kind == KIND_DIRECTORY};
     uint64_t here;
-    if (stat->size > LIMIT_DATA_BYTES)
-        return ERR_CORRUPT;
     const int code = copy_apply(copy, &(struct request){.kind = OP_RESTORE, .restore = op}, &here);
     if (code != ERR_OK)
         return code;
@@ -147,8 +157,6 @@ int copy_begin(struct import_copy *copy, uint32_t state_version, struct where pl
     const char *name = place.path.at, *end = name + place.path.len;
     uint64_t directory = ROOT_ID;
     copy->state = state_new();
-    /* A symlink's target cannot contain zeros. */
-    copy->filler = memset(mem_alloc(LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES);
     int code = copy_apply(copy, &(struct request){.kind = OP_SET_STATE_VERSION, .state_version = state_version}, NULL);
     for (const char *slash; code == ERR_OK && (slash = memchr(name, '/', (size_t)(end - name))) != NULL;
          name = slash + 1)
@@ -180,7 +188,7 @@ int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *
     return ERR_OK;
 }
 
-/* --- rights --- */
+/* --- limits and rights --- */
 
 static int act_as(struct import_copy *copy, uint64_t principal)
 {
@@ -188,6 +196,15 @@ static int act_as(struct import_copy *copy, uint64_t principal)
     le_put(op.nonce, state_zxid(copy->state), sizeof(uint64_t));
     copy->session = copy->number = 0;
     return copy_apply(copy, &(struct request){.kind = OP_CREATE_SESSION, .create_session = op}, &copy->session);
+}
+
+int copy_file_limit(struct import_copy *copy, uint64_t bytes)
+{
+    const struct request request = {.kind = OP_SET_LIMITS, .set_limits = {.mask = LIMITS_FILE, .file_bytes = bytes}};
+    if (bytes == state_file_limit(copy->state))
+        return ERR_OK;
+    const int code = act_as(copy, 0);
+    return code == ERR_OK ? copy_apply(copy, &request, NULL) : code;
 }
 
 int copy_rights(struct import_copy *copy, const struct query_item *access)

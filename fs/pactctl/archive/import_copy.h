@@ -21,7 +21,8 @@ struct import_copy {
     struct copied_name *names; /* Each name comes after its directory. */
     size_t count, capacity;
     struct copied_id *ids; /* The first is that of the znode with which the copy began. */
-    uint8_t *filler;       /* LIMIT_DATA_BYTES bytes that stand in for real data. */
+    uint8_t *filler;       /* These bytes stand in for real data. */
+    size_t filler_bytes;
 };
 
 /* Starts the copy with the znode in `item`, and plain directories above it. `place` is its path from the root. Returns
@@ -31,6 +32,8 @@ int copy_begin(struct import_copy *copy, uint32_t state_version, struct where pl
  * Attributes, policies and ACLs are copied with TELL_CONTENT, but not with TELL_STAT. Returns ERR_OK or the error of a
  * query. */
 int copy_names(struct import_copy *copy, struct tool *tool, const struct paths *names, enum query_detail detail);
+/* Sets the limit of a file. Call it after copy_names, since existing files may be larger. */
+int copy_file_limit(struct import_copy *copy, uint64_t bytes);
 /* Restricts later requests to the permissions in `access`, the result of a QUERY_ACCESS. Returns ERR_OK or an error
  * code. */
 int copy_rights(struct import_copy *copy, const struct query_item *access);

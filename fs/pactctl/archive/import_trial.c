@@ -166,9 +166,13 @@ static int copy_top(struct trial *trial)
 
 static int make_copy(struct trial *trial, enum query_detail detail)
 {
+    const uint64_t file_limit = state_file_limit(client_lock(trial->tool->client));
+    client_unlock(trial->tool->client);
     int code = copy_top(trial);
     if (code == ERR_OK)
         code = copy_names(trial->copy, trial->tool, &trial->plan->names, detail);
+    if (code == ERR_OK)
+        code = copy_file_limit(trial->copy, file_limit);
     return code == ERR_OK ? copy_rights(trial->copy, &trial->access) : code;
 }
 

@@ -72,7 +72,7 @@ static bool read_copy(const struct editing *editing, struct text *text)
     const struct text *before = &editing->before;
     FILE *file = fopen(editing->copy, "re");
     /* Reading just past the limit is enough for the write to be refused. */
-    text->at = file != NULL ? read_input(file, LIMIT_DATA_BYTES + 2, &text->len) : NULL;
+    text->at = file != NULL ? read_input(file, LIMIT_FILE_BYTES + 2, &text->len) : NULL;
     bool whole = text->at != NULL && !ferror(file);
     if (!whole)
         fail("%s: %s", editing->copy, strerror(errno));

@@ -1,4 +1,4 @@
-/* limits: prints the limits of the whole tree with their use, and sets them. They are read from a replica's status, so
+/* limits: prints the limits of the whole tree and of one file, and sets them. They are read from a replica's status, so
  * any key may see them, also without a majority. */
 #include <poll.h>
 #include <stdio.h>
@@ -13,23 +13,31 @@
 
 enum { AGAIN_MS = 20 };
 
-#define NOT_YET "the tree can have a limit only once all replicas and mounts are upgraded: see pactctl status"
+#define NOT_YET      "the tree can have a limit only once all replicas and mounts are upgraded: see pactctl status"
+#define FILE_NOT_YET "the limit of a file can change only once all replicas are upgraded: see pactctl status"
+
+/* Reads the SIZE or "default" of NAME=VALUE. The default is 0. */
+static int parse_size(const char *word, uint64_t least, uint64_t most, const char *hint, uint64_t *bytes)
+{
+    const char *value = strchr(word, '=') + 1;
+    if (strcmp(value, "default") == 0 ||
+        (size_parse(value, strlen(value), bytes) == ERR_OK && *bytes >= least && *bytes <= most))
+        return EXIT_DONE;
+    return usage("limits: %s: give a size %s, or default", word, hint);
+}
 
 /* Adds one NAME=VALUE to the operation. */
 static int parse_limit(const char *word, struct op_set_limits *op)
 {
-    static const char tree[] = "tree=";
-    if (strncmp(word, tree, strlen(tree)) != 0)
-        return usage("limits: %s is not a limit; give tree=SIZE or tree=default", word);
-    if (op->mask & LIMITS_TREE)
-        return usage("limits: tree is given twice");
-    op->mask |= LIMITS_TREE;
-    const char *value = word + strlen(tree);
-    if (strcmp(value, "default") == 0)
-        return EXIT_DONE;
-    if (size_parse(value, strlen(value), &op->tree_bytes) != ERR_OK || op->tree_bytes > LIMIT_TREE_BYTES)
-        return usage("limits: %s: give a size such as 512M or 2G, or default", word);
-    return EXIT_DONE;
+    const bool is_tree = bytes_begin_with(bytes_of_text(word), "tree=");
+    if (!is_tree && !bytes_begin_with(bytes_of_text(word), "file="))
+        return usage("limits: %s is not a limit; give tree=SIZE or file=SIZE", word);
+    const uint32_t bit = is_tree ? LIMITS_TREE : LIMITS_FILE;
+    if (op->mask & bit)
+        return usage("limits: %s is given twice", is_tree ? "tree" : "file");
+    op->mask |= bit;
+    return is_tree ? parse_size(word, 1, LIMIT_TREE_BYTES, "such as 512M or 2G", &op->tree_bytes)
+                   : parse_size(word, LIMIT_BLOCK_BYTES, LIMIT_FILE_BYTES, "from 4K to 16M", &op->file_bytes);
 }
 
 /* Returns the exit code. *zxid is the entry that has set the limits. */
@@ -42,7 +50,7 @@ static int set_limits(struct tool *tool, const struct request *request, uint64_t
     const bool known = state_knows(client_lock(tool->client), request);
     client_unlock(tool->client);
     if (!known)
-        return fail("limits: " NOT_YET);
+        return fail("limits: %s", request->set_limits.mask & LIMITS_FILE ? FILE_NOT_YET : NOT_YET);
     client_call(tool->client, request, &result);
     *zxid = result.zxid;
     if (result.code == ERR_NOT_PERMITTED)
@@ -81,6 +89,12 @@ static const char *source_of(const struct message_status *status)
     return status->tree_limit_bytes > status->tree_default_bytes ? "existing" : "default";
 }
 
+/* An older replica reports no limit, and allows what fits into one entry. */
+static uint64_t file_limit_of(const struct message_status *status)
+{
+    return status->file_limit_bytes != 0 ? status->file_limit_bytes : LIMIT_DATA_BYTES;
+}
+
 static json_t *bytes_or_null(uint64_t bytes)
 {
     return bytes == 0 ? json_null() : json_integer((json_int_t)bytes);
@@ -96,7 +110,8 @@ static void print_limits_json(const struct message_status *status)
         json_pack("{s:o,s:I,s:o,s:s,s:b}", "limit", bytes_or_null(status->tree_limit_bytes), "used",
                   (json_int_t)status->tree_bytes, "default", bytes_or_null(status->tree_default_bytes), "source",
                   source_of(status), "nearly_full", tree_is_nearly_full(status->tree_bytes, status->tree_limit_bytes));
-    json_print(json_pack("{s:o,s:o,s:I}", "tree", tree, "members", members, "zxid", (json_int_t)status->zxid));
+    json_print(json_pack("{s:o,s:{s:I},s:o,s:I}", "tree", tree, "file", "limit", (json_int_t)file_limit_of(status),
+                         "members", members, "zxid", (json_int_t)status->zxid));
 }
 
 static void print_limits_text(const struct message_status *status)
@@ -125,6 +140,7 @@ static void print_limits_text(const struct message_status *status)
         else
             printf("member %-2u has memory for a tree of %s\n", member->id, size_text(member->tree_room_bytes, size));
     }
+    printf("file      at most %s\n", size_text(file_limit_of(status), size));
 }
 
 /* A limit that is unsafe, or below the current usage, is still set, because the operator may know better. */
@@ -152,7 +168,7 @@ int command_limits(struct tool *tool, int count, char **words)
         return code;
     struct arena *arena = arena_new();
     code = ask_limits(tool, zxid, arena, &message);
-    if (code == EXIT_DONE && count > 1)
+    if (code == EXIT_DONE && (request.set_limits.mask & LIMITS_TREE))
         warn_of_limit(&message.status);
     if (code == EXIT_DONE)
         (tool->json ? print_limits_json : print_limits_text)(&message.status);

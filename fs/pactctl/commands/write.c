@@ -33,7 +33,7 @@ static int take_input(const char *value, struct bytes *data, char **input)
     *input = NULL;
     if (value == NULL || strcmp(value, "-") != 0)
         return EXIT_DONE;
-    *input = read_input(stdin, LIMIT_DATA_BYTES + 1, &data->len); /* one more than fits: it is refused */
+    *input = read_input(stdin, LIMIT_FILE_BYTES + 1, &data->len); /* one more than fits: it is refused */
     data->at = *input;
     return *input == NULL || ferror(stdin) ? fail("cannot read standard input") : EXIT_DONE;
 }

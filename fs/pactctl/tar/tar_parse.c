@@ -7,7 +7,7 @@
 
 #define DAMAGED_HEADER "a header is damaged"
 #define DAMAGED_MAP    "its map of holes is damaged"
-#define TOO_LARGE      "it has more than 1 MiB, which is the limit of a file here"
+#define TOO_LARGE      "it has more than 16 MiB, which is the limit of a file here"
 
 #define GET_FIELD(field, number) tar_get_number((field), sizeof(field), (number))
 
@@ -332,7 +332,8 @@ static const char *read_file_content(struct tar_parser *parser, int64_t size, st
     if (!override_number(parser, "GNU.sparse.size", &real_size) ||
         !override_number(parser, "GNU.sparse.realsize", &real_size))
         return DAMAGED_MAP;
-    if (real_size > LIMIT_DATA_BYTES || size > (real_size < 0 ? LIMIT_DATA_BYTES : LIMIT_TAR_HEADER_BYTES))
+    /* A sparse file may store its map in front of its content. */
+    if (real_size > LIMIT_FILE_BYTES || size > LIMIT_FILE_BYTES + (real_size < 0 ? 0 : LIMIT_TAR_HEADER_BYTES))
         return TOO_LARGE;
     wrong = append_content(parser, &parser->stored, (size_t)size);
     *data = buffer_bytes(&parser->stored);

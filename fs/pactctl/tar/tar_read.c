@@ -252,7 +252,7 @@ static bool take_znode(const struct tar_reader *reader, struct tar_znode *znode)
 static bool take_more(const struct tar_reader *reader, struct tar_znode *znode, struct bytes more)
 {
     const size_t len = znode->data.len + more.len;
-    if (znode->stat.kind != KIND_DIRECTORY || len > LIMIT_DATA_BYTES)
+    if (znode->stat.kind != KIND_DIRECTORY || len > LIMIT_FILE_BYTES)
         return refuse_member(reader, znode->path, TAR_MORE " does not fit to what is before");
     char *data = mem_grow((void *)(uintptr_t)znode->data.at, len + 1);
     memcpy(data + znode->data.len, more.at, more.len);

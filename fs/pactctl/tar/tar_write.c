@@ -30,8 +30,9 @@ struct tar_writer {
     FILE *to;
     struct first_name *first_names;
     struct tar_written counted;
-    uint8_t *data; /* A buffer of LIMIT_DATA_BYTES + 1 bytes. */
-    char *path;    /* The path of the current name. A directory's path ends in '/'. */
+    uint8_t *data; /* The data of the current znode, and one more byte. */
+    size_t data_capacity;
+    char *path; /* The path of the current name. A directory's path ends in '/'. */
     size_t path_capacity;
     struct tar_xattr *xattrs; /* The attributes of the current member. The writer owns their names. */
     size_t xattr_count, xattr_capacity;
@@ -102,7 +103,8 @@ static bool put_znode(struct tar_writer *writer, const struct node *node, struct
                       struct tar_member member, bool is_top)
 {
     const bool is_symlink = stat.kind == KIND_SYMLINK; /* Linux has no user attributes on a symlink. */
-    const size_t len = data_read(node_data(node), 0, writer->data, LIMIT_DATA_BYTES);
+    writer->data = mem_reserve(writer->data, &writer->data_capacity, (size_t)stat.size + 1, 1);
+    const size_t len = data_read(node_data(node), 0, writer->data, (size_t)stat.size);
     struct bytes name, value;
     char text[TAR_STAT_BYTES];
     stat.subtree_nodes = is_top ? writer->counted.members : 0;
@@ -225,7 +227,7 @@ static bool visit_tree(struct tar_writer *writer, const struct node *top, name_v
 
 bool tar_write(const struct node *top, FILE *to, struct tar_written *written, char *text, size_t text_len)
 {
-    struct tar_writer writer = {.to = to, .data = mem_alloc(LIMIT_DATA_BYTES + 1), .text = text, .text_len = text_len};
+    struct tar_writer writer = {.to = to, .text = text, .text_len = text_len};
     struct first_name *first, *next;
     bool put = visit_tree(&writer, top, count_name) && visit_tree(&writer, top, put_name);
     if (put && !(put = tar_pack_end(to)))

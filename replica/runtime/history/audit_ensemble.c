@@ -92,17 +92,27 @@ static bool describe_principal(struct audit_page *page, const struct state *stat
     return entry->session && asks_for_everything(page);
 }
 
+static void append_limit(const char *name, uint64_t bytes, char detail[DETAIL_BYTES])
+{
+    char size[SIZE_TEXT_BYTES];
+    const size_t len = strlen(detail);
+    snprintf(detail + len, DETAIL_BYTES - len, "%s%s=%s", len ? ", " : "", name,
+             bytes ? size_text(bytes, size) : "default");
+}
+
 /* Returns whether the request changes the members or an operator's limit. */
 static bool describe_ensemble(const struct state *state, const struct entry *entry, struct audit_change *change,
                               char detail[DETAIL_BYTES])
 {
     const struct request *request = &entry->request;
-    char size[SIZE_TEXT_BYTES];
     if (request->kind == OP_SET_LIMITS) {
-        const uint64_t bytes = request->set_limits.tree_bytes;
+        const struct op_set_limits *op = &request->set_limits;
         change->event = AUDIT_LIMITS;
-        snprintf(detail, DETAIL_BYTES, "tree=%s", bytes ? size_text(bytes, size) : "default");
-        return request->set_limits.mask & LIMITS_TREE;
+        if (op->mask & LIMITS_TREE)
+            append_limit("tree", op->tree_bytes, detail);
+        if (op->mask & LIMITS_FILE)
+            append_limit("file", op->file_bytes, detail);
+        return *detail != '\0';
     }
     change->event = AUDIT_MEMBERS;
     if (!entry->session)

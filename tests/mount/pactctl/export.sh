@@ -83,7 +83,7 @@ check "and one that ends within a header" refused 'its end is missing' 1 "$WORK/
 ctl backup "$WORK/backup" >/dev/null
 check "a backup is refused, with what takes it" refused 'pactd --restore' 1 "$WORK/backup" /half
 mkfifo "$WORK/fifo"
-head -c 1048577 /dev/zero >"$WORK/huge"
+head -c 16777217 /dev/zero >"$WORK/huge"
 tar -cPf "$WORK/absolute.tar" "$WORK/large"
 tar -cf "$WORK/fifo.tar" -C "$WORK" fifo
 tar -cf "$WORK/huge.tar" -C "$WORK" huge
@@ -91,7 +91,7 @@ tar -cf "$WORK/huge.tar" -C "$WORK" huge
 check "an absolute path is refused" refused 'an absolute path' 1 "$WORK/absolute.tar" /bad
 check "a path that leads out is refused" refused 'leads out of the archive' 1 "$WORK/up.tar" /bad
 check "a fifo is refused" refused 'a device, fifo or socket' 1 "$WORK/fifo.tar" /bad
-check "a file that is too large is refused" refused 'more than 1 MiB' 1 "$WORK/huge.tar" /bad
+check "a file that is too large is refused" refused 'more than 16 MiB' 1 "$WORK/huge.tar" /bad
 check "a missing file is refused" refused '' 1 "$WORK/none.tar" /bad
 check "and nothing was changed" test "$(ctl digest)" = "$before"
 cd /

@@ -84,8 +84,8 @@ exits 2 "no command frobnicate" ctl frobnicate
 exits 2 "bad option" "$PACT_BIN/pactctl" --frobnicate
 exits 2 "which command?" "$PACT_BIN/pactctl"
 exits 1 "nowhere" "$PACT_BIN/pactctl" -s embedded:"$WORK/nowhere" ls
-head -c 1048577 /dev/zero >"$WORK/large"
-check "a value over 1 MiB" not ctl set /app/name - <"$WORK/large"
+head -c 16777217 /dev/zero >"$WORK/large"
+check "a value over 16 MiB" not ctl set /app/name - <"$WORK/large"
 gives "changed nothing" "" ctl get /app/name
 check "of create, too" not ctl create /app/large - <"$WORK/large"
 exits 1 "/app/large: no such znode" ctl get /app/large

@@ -43,9 +43,9 @@ check "another has replaced it" grep -q 'another has removed or replaced it' "$W
 gives "  which stays" 1 ctl get /number
 gives "  and so does the text" 8 kept number
 rm -r "$WORK"/tmp/*
-edits 1 "head -c 1048577 /dev/zero >" /number
+edits 1 "head -c 16777217 /dev/zero >" /number
 check "too large" grep -q 'larger than the limit' "$WORK/out"
-check "  it is kept" test "$(kept number | wc -c)" = 1048577
+check "  it is kept" test "$(kept number | wc -c)" = 16777217
 rm -r "$WORK"/tmp/*
 edits 3 "sh -c 'echo 9 >\"\$1\"; exit 3' -" /number
 gives "the editor fails: nothing is written" 1 ctl get /number
