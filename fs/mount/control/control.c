@@ -24,20 +24,18 @@
 #include "proto/base/text.h"
 
 static const struct {
-    const char *name;
     mode_t mode;
     bool root_only;
 } files[CONTROL_END] = {
-    [CONTROL_STAT] = {"stat", 0444, false},        [CONTROL_CHILDREN] = {"children", 0644, false},
-    [CONTROL_QUOTA] = {"quota", 0644, false},      [CONTROL_DATA] = {"data", 0666, false},
-    [CONTROL_LOCKS] = {"locks", 0444, false},      [CONTROL_SESSION] = {"session", 0444, true},
-    [CONTROL_ENSEMBLE] = {"ensemble", 0444, true}, [CONTROL_CALLS] = {"calls", 0444, true},
-    [CONTROL_METRICS] = {"metrics", 0444, true},   [CONTROL_AT] = {"at", 0555, false},
+    [CONTROL_STAT] = {0444, false},    [CONTROL_CHILDREN] = {0644, false}, [CONTROL_QUOTA] = {0644, false},
+    [CONTROL_DATA] = {0666, false},    [CONTROL_LOCKS] = {0444, false},    [CONTROL_SESSION] = {0444, true},
+    [CONTROL_ENSEMBLE] = {0444, true}, [CONTROL_CALLS] = {0444, true},     [CONTROL_METRICS] = {0444, true},
+    [CONTROL_AT] = {0555, false},
 };
 
 const char *control_name(const struct mount *mount, uint64_t id, enum control kind)
 {
-    return files[kind].root_only && id != mount->root ? NULL : files[kind].name;
+    return files[kind].root_only && id != mount->root ? NULL : control_file_name(kind);
 }
 
 enum control control_named(const struct mount *mount, uint64_t id, const char *name)

@@ -454,6 +454,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .background = options->background,
         .tokens = !options->literal,
         .linearizable = options->linearizable,
+        .close_to_open = options->close_to_open,
         .kernel_permissions = geteuid() == 0,
     };
     mount->cache = cache_new(mount);

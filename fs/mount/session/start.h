@@ -37,7 +37,10 @@ struct mount_options {
     bool read_only; /* The mount enforces this itself, because on an ro file system the kernel would refuse ghosts. */
     bool literal;   /* Tokens in names are not interpreted. */
     bool linearizable;
-    bool embedded; /* The replica runs in this process, so the mount waits longer for it to start. */
+    bool close_to_open;     /* consistency=open */
+    bool versioned;         /* -o versions */
+    const char *cache_file; /* cache=FILE, as an absolute path, or NULL. */
+    bool embedded;          /* The replica runs in this process, so the mount waits longer for it to start. */
     /* Above this many bytes, the mount drops cached znodes that are not in use. 0 means the default. */
     uint64_t memory;
     int lost; /* The signal for fenced processes, or 0. */
