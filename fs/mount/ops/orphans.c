@@ -66,6 +66,27 @@ void orphans_watch(struct orphans *orphans, uint64_t id)
     add_watched(orphans, (struct watched){.id = id});
 }
 
+/* A file that is still to be watched, and the mount that watches it. */
+struct late_file {
+    struct mount *mount;
+    uint64_t id;
+};
+
+static void watch_subscribed(void *arg, const struct result *result)
+{
+    const struct late_file file = *(struct late_file *)arg;
+    free(arg);
+    (void)result;
+    orphans_watch(file.mount->orphans, file.id);
+}
+
+void orphans_created_late(struct mount *mount, uint64_t id)
+{
+    struct late_file *file = mem_alloc(sizeof *file);
+    *file = (struct late_file){mount, id};
+    client_subscribe(mount->client, SUBSCRIBE_NODE, id, watch_subscribed, file);
+}
+
 void orphans_changed(struct mount *mount, const struct changes *changes)
 {
     if (changes->session != atomic_load(&mount->own_session))

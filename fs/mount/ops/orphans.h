@@ -15,6 +15,8 @@ void orphans_free(struct orphans *orphans);
 
 /* Watches a file until it is committed or removed. Any thread may call this. */
 void orphans_watch(struct orphans *orphans, uint64_t id);
+/* Watches the file that a create has made or found after its caller got ETIMEDOUT. The view may lack the file. */
+void orphans_created_late(struct mount *mount, uint64_t id);
 /* Watches the uncommitted files that this mount's session has created in an entry. */
 void orphans_changed(struct mount *mount, const struct changes *changes);
 /* Watches the uncommitted files of a view that has just been loaded. */

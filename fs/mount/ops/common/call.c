@@ -68,11 +68,19 @@ static void on_interrupt(fuse_req_t req, void *arg)
         client_withdraw(call->mount->client, ticket);
 }
 
+/* Returns whether `done` is called a second time after ERR_OUTCOME_UNKNOWN. */
+static bool waits_for_outcome(const struct call *call)
+{
+    return call->owning.key || call->late;
+}
+
 static void done(void *arg, const struct result *result)
 {
     struct call *call = arg;
     if (call->answered) { /* after "outcome unknown": a node created after all must still end with its process */
         owner_settle(call->mount, &call->owning, result);
+        if (call->late && result->code == ERR_OK && result->id)
+            call->late(call->mount, result->id);
         unref(call);
         return;
     }
@@ -81,7 +89,7 @@ static void done(void *arg, const struct result *result)
         fuse_req_interrupt_func(call->req, NULL, NULL);
     if (call->submitted_ns)
         calls_wrote(call->mount->calls, clock_ns() - call->submitted_ns);
-    bool again = call->owning.key && result->code == ERR_OUTCOME_UNKNOWN;
+    bool again = waits_for_outcome(call) && result->code == ERR_OUTCOME_UNKNOWN;
     request_set_unique(call->unique);
     call->finish(call, result);
     request_set_unique(0);
@@ -110,6 +118,7 @@ static bool is_resumed(struct call *call)
     if (!request_resumed(call->mount, call->unique, &result))
         return false;
     call->interruptible = false;
+    call->late = NULL;
     if (result.code == ERR_OUTCOME_UNKNOWN)
         owner_settle(call->mount, &call->owning, &result); /* nobody will hear more */
     done(call, &result);
@@ -118,7 +127,7 @@ static bool is_resumed(struct call *call)
 
 void call_submit(struct call *call, const struct request *request)
 {
-    struct client_terms terms = {.late = call->owning.key, .tag = call->unique};
+    struct client_terms terms = {.late = waits_for_outcome(call), .tag = call->unique};
     if (is_resumed(call))
         return;
     int code = look_at_session(call, request, &terms.session);

@@ -17,6 +17,8 @@ struct call {
     /* Replies, and must not wait. It runs in the client thread, or in the handler's if the request is refused at
      * once. */
     void (*finish)(struct call *call, const struct result *result);
+    /* Unless it is NULL, this gets the result's znode if the request succeeds after the call has timed out. */
+    void (*late)(struct mount *mount, uint64_t id);
     void (*again)(struct call *call); /* Continues the call once what it waited for is there (hold.h). */
     uint64_t awaited;                 /* The znode that it waits for, or 0. */
     bool interruptible;               /* a signal withdraws the request as long as it is unsent */
@@ -34,6 +36,7 @@ struct call {
     struct owning owning;     /* For a create, the process that owns the new znode. */
     bool was_unborn, appends; /* These describe a commit. */
     bool closes;              /* The commit is for the writer's close of the file. */
+    bool sets_attr;           /* The commit carries the staged attributes (file_attr.h). */
     bool probes;              /* The commit sends no staged data, and only checks the path of the open. */
     void *arg;                /* Borrowed, for `finish`. */
     struct stage *stage;      /* A periodic commit's data. It is staged again unless the commit is known to be done. */

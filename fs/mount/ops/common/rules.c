@@ -21,11 +21,7 @@ int mount_may_change(fuse_req_t req)
 
 bool mount_visible(struct mount *mount, const struct node_stat *stat)
 {
-    if (!stat->unborn_of)
-        return true;
-    if (files_is_deleting(mount->files, stat->id))
-        return false;
-    return stat->unborn_of == atomic_load(&mount->own_session) || files_is_open(mount->files, stat->id);
+    return !stat->unborn_of || (files_is_open(mount->files, stat->id) && !files_is_deleting(mount->files, stat->id));
 }
 
 /* Tells the kernel a file's new size. Past the end of file that the kernel knows, a mapping raises SIGBUS without
