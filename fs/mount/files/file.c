@@ -158,6 +158,8 @@ void files_close(struct files *files, struct handle *handle)
     pthread_mutex_lock(&files->lock);
     if (handle->staged.writes)
         DL_DELETE2(file->writers, handle, staged.writer_prev, staged.writer_next);
+    if (!file->writers) /* No commit is left to carry them. */
+        file->attr.mask = 0;
     if (file->handles == 1 && file->removed && !handle->orphaned) /* an O_PATH descriptor may open it again */
         inodes_set_data(handle->mount->inodes, file->ino, file->last);
     if (!--file->handles)

@@ -17,6 +17,15 @@
 struct files;
 struct handle;
 
+/* Attributes that are set and not committed yet (file_attr.h). */
+struct staged_attr {
+    uint32_t mask; /* enum attr_mask; 0 if nothing is staged */
+    uint32_t mode, uid, gid;
+    int64_t atime_ns, mtime_ns, ctime_ns;
+    unsigned senders; /* The number of requests in flight that carry the attributes. */
+    bool stored;      /* One such request has succeeded. */
+};
+
 struct file {
     fuse_ino_t ino;
     uint64_t id; /* The znode that has the file's data. */
@@ -33,7 +42,8 @@ struct file {
     bool deleting;         /* The file is unborn and abandoned, and about to be removed. No new writer is admitted. */
     struct data *last;     /* The newest version seen. The file owns this reference. */
     struct handle *staged; /* The list of handles whose writes are staged or in flight. */
-    bool queued;           /* The file is closing, and its commit is not submitted yet. */
+    struct staged_attr attr;
+    bool queued; /* The file is closing, and its commit is not submitted yet. */
     struct file *queue_prev, *queue_next;
     UT_hash_handle hh;
 };

@@ -8,6 +8,7 @@
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/commit/close_report.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/new_attr.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
@@ -57,6 +58,7 @@ static void give_birth(fuse_req_t req, uint64_t id)
     struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
     if (mount_stat(mount, id, &stat) != ERR_OK || !stat.unborn_of)
         return;
+    new_attr_send(req, id, NULL, NULL);
     request.write.end = close_report_end(mount, WRITE_STAYS_OPEN);
     client_submit_on(mount->client, &request, &(struct client_terms){.author = author_of(req)}, ignore, NULL);
 }

@@ -1,15 +1,18 @@
 /* Handles chmod, chown, utimes and truncate. All changes of one request form one transaction. A size that is set
- * through a handle is staged in that handle instead. */
+ * through a handle is staged in that handle instead, and so are most attributes of a new file (new_attr.h). */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/new_attr.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/by_path.h"
@@ -17,6 +20,7 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
+#include "proto/base/memory.h"
 
 /* Extracts the attribute changes from the kernel's request. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)
@@ -76,7 +80,7 @@ static void reply_attr(fuse_req_t req, fuse_ino_t ino)
         fuse_reply_attr(req, &attr, 0);
 }
 
-/* Works like reply_attr, for a handler that has changed nothing. */
+/* Works like reply_attr, for a handler that has not changed the tree. */
 static void reply_attr_unchanged(fuse_req_t req, fuse_ino_t ino)
 {
     struct cache *cache = mount_of(req)->cache;
@@ -181,6 +185,40 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     by_path_submit(req, change);
 }
 
+/* A change that waits until the file's staged attributes are committed, because they would undo it otherwise. */
+struct waiting_change {
+    fuse_req_t req;
+    uint64_t unique;
+    fuse_ino_t ino;
+    struct stat attr;
+    int to_set;
+    enum retry retry;
+};
+
+/* Another request may still carry the staged attributes. They are then sent again, which waits for that request. */
+static void submit_after_staged(void *arg, int code)
+{
+    struct waiting_change *change = arg;
+    if (code == ERR_OK && new_attr_send(change->req, change->ino, submit_after_staged, change))
+        return;
+    request_set_unique(change->unique);
+    if (code == ERR_OK)
+        submit_attr(change->req, change->ino, &change->attr, change->to_set, change->retry);
+    else
+        reply_code(change->req, code);
+    free(change);
+}
+
+static void change_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
+{
+    const struct op_set_attr set = attributes(znode_of(mount_of(req), ino), attr, to_set);
+    const struct waiting_change change = {req, request_unique(), ino, *attr, to_set, retry};
+    if (!(to_set & FUSE_SET_ATTR_SIZE) && new_attr_stage(req, ino, &set))
+        reply_attr_unchanged(req, ino);
+    else
+        submit_after_staged(mem_copy(&change, sizeof change), ERR_OK);
+}
+
 static void finish_control(struct call *call, const struct result *result)
 {
     if (result->code != ERR_OK)
@@ -265,7 +303,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)
-        submit_attr(req, ino, attr, to_set, fi ? RETRY_CURRENT : retry);
+        change_attr(req, ino, attr, to_set, fi ? RETRY_CURRENT : retry);
     else if (through_handle && mount->writes_through)
         commit_through(call_opening(call_new(req, NULL), ino, fi), fi->fh, reply_resized);
     else

@@ -13,6 +13,7 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/file_attr.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
@@ -88,6 +89,8 @@ static int settle_commit(struct call *call, int code)
 {
     struct handle *handle = call->handle;
     struct mount *mount = call->mount;
+    if (call->sets_attr)
+        files_end_attr(mount, handle->file, code);
     if (code == ERR_NO_NODE && files_lost(mount->files, handle->file))
         code = ERR_SESSION_EXPIRED;
     if (code == ERR_NO_NODE) { /* The file was just removed, but it lives on while it is open. */
@@ -164,6 +167,8 @@ static void commit_removed(struct handle *handle, struct data *last, const struc
     struct mount *mount = handle->mount;
     struct data *data = appended(handle, last, append);
     int64_t mtime_ns;
+    if (files_send_attr(mount->files, handle->file, &(struct op_set_attr){0}))
+        files_end_attr(mount, handle->file, ERR_NO_NODE);
     bool given = files_staged_mtime(mount->files, handle, &mtime_ns);
     if (append || handle->written)
         inodes_written(mount->inodes, handle->id, handle->by_user, given ? &mtime_ns : NULL);
@@ -186,13 +191,14 @@ static int refusal(const struct handle *handle)
 
 /* Fills in the attribute changes that go with the data: times set while it was staged, and the set-ID bits that a write
  * clears. `changes` says that the data differs from what the file was created with. */
-static void attributes(const struct handle *handle, bool changes, struct op_set_attr *set)
+static void attributes(const struct handle *handle, bool changes, bool appends, struct op_set_attr *set)
 {
     struct node_stat stat;
     *set = (struct op_set_attr){.at = {.id = handle->id}, .aversion = NO_VERSION_CHECK};
     if (mount_stat(handle->mount, handle->id, &stat) != ERR_OK)
         return;
-    if (files_staged_mtime(handle->mount->files, handle, &set->mtime_ns)) {
+    files_show_attr(handle->mount->files, handle->ino, &stat);
+    if (!appends && files_staged_mtime(handle->mount->files, handle, &set->mtime_ns)) {
         set->mask |= ATTR_MTIME | ATTR_ATIME;
         set->atime_ns = stat.atime_ns;
     }
@@ -221,7 +227,8 @@ static void take_staged(struct handle *handle, const struct edit *append, struct
 
 /* What a commit sends, once the handle is unlocked. */
 struct commit {
-    struct request request, ops[2];
+    struct request request;
+    struct request ops[3]; /* the staged attributes, the write, and the attributes that follow from the write */
     struct edit *edits;
     void *bytes;                   /* The data that `edits` point to. */
     char room[CONTROL_TEXT_BYTES]; /* Storage for a control file's request. */
@@ -247,7 +254,7 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
 {
     /* Besides the ranges there may be three truncations and an append. */
     struct edit *edits = mem_alloc((handle->stage.count + 4) * sizeof *edits);
-    struct request *ops = commit->ops;
+    struct request *ops = commit->ops + 1;
     size_t count = 0;
     bool made_empty = handle->unborn && !handle->written; /* A new file is empty already, with or without O_TRUNC. */
     /* A write-only creator started from an empty file, so it replaces what another process or host has written since. A
@@ -264,13 +271,16 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
         .write = {.at = {.id = handle->id}, .version = NO_VERSION_CHECK, .edits = edits, .count = count}};
     ops[0].write.end = note_end(handle, call, count);
     ops[1] = (struct request){.kind = OP_SET_ATTR};
-    attributes(handle, count, &ops[1].set_attr);
+    attributes(handle, count, append, &ops[1].set_attr);
     bool is_file = handle->control == CONTROL_NONE; /* To the kernel, a directory's own data is a separate file. */
     if (is_file && call->req && call->finish_value < 0 && handle->voider &&
         handle->voider == fuse_req_ctx(call->req)->pid)
         cache_written(handle->mount->cache, handle->id);
-    commit->request =
-        ops[1].set_attr.mask ? (struct request){.kind = OP_MULTI, .multi = {.ops = ops, .count = 2}} : ops[0];
+    /* Staged attributes come first. The file is still unborn then, so other hosts get no event for them. */
+    commit->ops[0] = (struct request){.kind = OP_SET_ATTR};
+    call->sets_attr = !commit->checks && files_send_attr(handle->mount->files, handle->file, &commit->ops[0].set_attr);
+    const struct op_multi all = {ops - call->sets_attr, 1u + call->sets_attr + (ops[1].set_attr.mask != 0)};
+    commit->request = all.count > 1 ? (struct request){.kind = OP_MULTI, .multi = all} : ops[0];
     commit->edits = edits;
     commit->sends = true;
     take_staged(handle, append, call->stage);
@@ -280,8 +290,8 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
 static void prepare_probe(struct handle *handle, struct call *call, struct commit *commit)
 {
     const enum write_end end = call->closes ? WRITE_CLOSES : WRITE_STAYS_OPEN;
-    commit->ops[0] = (struct request){.kind = OP_WRITE, .write = {.version = NO_VERSION_CHECK, .end = end}};
-    commit->ops[1] = (struct request){.kind = OP_SET_ATTR};
+    commit->ops[1] = (struct request){.kind = OP_WRITE, .write = {.version = NO_VERSION_CHECK, .end = end}};
+    commit->ops[2] = (struct request){.kind = OP_SET_ATTR};
     commit->sends = call->probes = handle->in_flight = true;
 }
 
@@ -350,7 +360,7 @@ static void commit_owed(struct handle *handle, struct call *call)
     if (waits)
         return;
     if (commit.checks) {
-        origin_commit(call, commit.ops, commit.edits, commit.bytes);
+        origin_commit(call, commit.ops + 1, commit.edits, commit.bytes);
         return;
     }
     if (commit.sends) {

@@ -5,7 +5,7 @@
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/files/file.h"
+#include "fs/mount/files/file_attr.h"
 #include "fs/mount/processes/process.h"
 
 /* Avoids fuse_req_getgroups, which in libfuse 3.14 searches uninitialized memory. */
@@ -26,9 +26,19 @@ int access_allowed_for(const struct fuse_ctx *ctx, const struct node_stat *stat,
     return ((unsigned)mask & ~bits & 7) ? ERR_ACCESS : ERR_OK;
 }
 
+/* Returns the stat with the attributes that a new file has staged. */
+static struct node_stat as_staged(fuse_req_t req, const struct node_stat *stat)
+{
+    struct node_stat staged = *stat;
+    if (stat->unborn_of)
+        files_show_attr(mount_of(req)->files, stat->id, &staged);
+    return staged;
+}
+
 int access_allowed(fuse_req_t req, const struct node_stat *stat, int mask)
 {
-    return access_allowed_for(fuse_req_ctx(req), stat, mask);
+    const struct node_stat staged = as_staged(req, stat);
+    return access_allowed_for(fuse_req_ctx(req), &staged, mask);
 }
 
 /* The kernel checks against the attributes it was last told. The caller may since have seen on this mount that they
@@ -47,7 +57,7 @@ int access_check(fuse_req_t req, const struct node_stat *stat, int mask)
 static bool owns(fuse_req_t req, const struct node_stat *stat)
 {
     uid_t uid = fuse_req_ctx(req)->uid;
-    return uid == 0 || uid == stat->uid;
+    return uid == 0 || uid == as_staged(req, stat).uid;
 }
 
 /* An owner may give a file to one of the owner's own groups. Only root may give it to another user. */
@@ -82,6 +92,8 @@ int access_check_setattr(fuse_req_t req, const struct node_stat *stat, struct st
     const struct fuse_ctx *ctx = fuse_req_ctx(req);
     if (kernel_has_judged(req, stat))
         return ERR_OK;
+    const struct node_stat staged = as_staged(req, stat);
+    stat = &staged;
     if ((to_set & (FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID)) && !may_give(req, stat, attr, to_set))
         return ERR_NOT_PERMITTED;
     if ((to_set & FUSE_SET_ATTR_MODE) && !clears_set_id(req, stat, attr, to_set)) {

@@ -5,7 +5,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
-#include "fs/mount/files/file.h"
+#include "fs/mount/files/file_attr.h"
 #include "fs/mount/ops/common/rules.h"
 
 void attr_set_size(struct stat *attr, struct data *view)
@@ -15,12 +15,33 @@ void attr_set_size(struct stat *attr, struct data *view)
     data_unref(view);
 }
 
+/* All processes of this host see the staged attributes. */
+static bool add_staged_attr(struct mount *mount, fuse_ino_t ino, struct stat *attr)
+{
+    struct node_stat stat = {.mode = attr->st_mode & 07777,
+                             .uid = attr->st_uid,
+                             .gid = attr->st_gid,
+                             .atime_ns = inode_ns(attr->st_atim),
+                             .mtime_ns = inode_ns(attr->st_mtim)};
+    if (!files_show_attr(mount->files, ino, &stat))
+        return false;
+    attr->st_mode = (attr->st_mode & S_IFMT) | stat.mode;
+    attr->st_uid = stat.uid;
+    attr->st_gid = stat.gid;
+    attr->st_atim = inode_time(stat.atime_ns);
+    attr->st_mtim = inode_time(stat.mtime_ns);
+    if (stat.ctime_ns > inode_ns(attr->st_ctim))
+        attr->st_ctim = inode_time(stat.ctime_ns);
+    return true;
+}
+
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr)
 {
     struct looked looked;
+    const bool differs = add_staged_attr(mount, ino, attr);
     /* A ghost descends from no writer, and learning that from /proc would cost more than the rest of its request. */
     if (!files_look(mount, ino, mount_ghost(mount, req) ? -1 : fuse_req_ctx(req)->pid, &looked))
-        return false;
+        return differs;
     attr_set_size(attr, looked.view);
     if (looked.clears_set_id)
         attr->st_mode = inode_without_set_id(attr->st_mode);

@@ -11,7 +11,7 @@
  * Pass NULL for keep_s if it must not cache them. */
 int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr, double *keep_s);
 
-/* Sets size and mode as the caller sees them. Returns true if the caller's view is not the common one. */
+/* Adds what is staged, as the caller sees it. Returns true if the result is not the committed state. */
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr);
 /* Sets the size from `view` and takes over the reference to it. */
 void attr_set_size(struct stat *attr, struct data *view);
