@@ -47,12 +47,15 @@ static const char help[] =
     "  root=/DIR              mount this directory of the tree instead of its root\n"
     "  keep=/DIR              always cache everything below this directory, so that it is readable without a replica\n"
     "  memory=SIZE            evict what is not in use when the cache exceeds this size (default 64M)\n"
-    "  consistency=LEVEL      sequential (default), or linearizable: each open and lookup sees all completed writes\n"
+    "  cache=FILE             save what keep= names in this file, and start from the file if no replica answers\n"
+    "  consistency=LEVEL      sequential (default); open: each open sees all completed writes;\n"
+    "                         linearizable: each lookup does too\n"
     "  key=FILE               authenticate with this key: mount.key, or a key from pactctl grant\n"
     "  lost=SIGNAL            send this signal (such as SIGTERM or 15) to the processes that lose a lock or an\n"
     "                         ephemeral node when the session is lost\n"
     "  templates=off          treat tokens in names, such as {seq}, as ordinary text\n"
     "  ro                     mount read-only\n"
+    "  versions               with ro: the kernel serves unchanged files alone, and an open file keeps its content\n"
     "  bg                     if no replica answers within op_timeout, stay mounted and wait in the background\n"
     "  wait                   mount at once, and return when a replica answers, however long that takes\n"
     "Options of mount(8) that need no support from the filesystem, such as noexec, noatime and _netdev, work too.\n"
@@ -122,6 +125,14 @@ static bool read_choice(const char *name, const char *value, const char *no, con
     return !strcmp(value, yes);
 }
 
+static void read_consistency(struct mount_options *mount, const char *value)
+{
+    mount->close_to_open = !strcmp(value, "open");
+    mount->linearizable = !strcmp(value, "linearizable");
+    if (!mount->close_to_open && !mount->linearizable && strcmp(value, "sequential"))
+        usage_error("consistency=%s: must be sequential, open or linearizable", value);
+}
+
 /* A signal by name, with or without SIG, or by number. */
 static int read_signal(const char *name, const char *value)
 {
@@ -184,7 +195,9 @@ static bool read_own(struct options *options, const char *name, const char *valu
     else if (!strcmp(name, "memory"))
         mount->memory = read_size(name, value);
     else if (!strcmp(name, "consistency"))
-        mount->linearizable = read_choice(name, value, "sequential", "linearizable");
+        read_consistency(mount, value);
+    else if (!strcmp(name, "cache"))
+        mount->cache_file = absolute(value);
     else if (!strcmp(name, "templates"))
         mount->literal = !read_choice(name, value, "off", "on");
     else if (!strcmp(name, "lost"))
@@ -264,6 +277,10 @@ static void read_option(struct options *options, char *option)
         options->mount.read_only = true;
         return;
     }
+    if (!strcmp(option, "versions")) {
+        options->mount.versioned = true;
+        return;
+    }
     if (!strcmp(option, "bg") || !strcmp(option, "wait")) {
         options->mount.patience = *option == 'b' ? MOUNT_IN_BACKGROUND : MOUNT_WAITS;
         return;
@@ -335,7 +352,29 @@ static void read_servers(struct options *options, char *servers)
     } else {
         text_tighten(servers, ",");
     }
-    check_servers(options->addresses, options->mount.patience != MOUNT_GIVES_UP);
+    check_servers(options->addresses, options->mount.patience != MOUNT_GIVES_UP || options->mount.cache_file);
+}
+
+/* Refuses options that need or exclude one another. */
+static void check_together(const struct options *options)
+{
+    const struct mount_options *mount = &options->mount;
+    if (options->directory && mount->key_file)
+        usage_error("key=%s: an embedded replica makes its own", mount->key_file);
+    if (options->replica.zookeeper && !options->directory)
+        usage_error("zookeeper=: only an embedded replica can serve its clients; else it is `pactd --zookeeper`");
+    if (options->replica.history.span_ms && !options->directory)
+        usage_error("history=: only an embedded replica keeps one here; else it is `pactd --history`");
+    if (options->replica.history.max_bytes && !options->replica.history.span_ms)
+        usage_error("history_size=: it is for history=, which is missing");
+    if (mount->cache_file && options->directory)
+        usage_error("cache=: an embedded replica has the whole tree on this disk already");
+    if (mount->cache_file && !mount->keep[0])
+        usage_error("cache=: it saves what keep= names, and keep= is missing");
+    if (mount->versioned && !mount->read_only)
+        usage_error("versions: such a mount cannot be written, so it needs ro");
+    if (mount->versioned && (mount->close_to_open || mount->linearizable))
+        usage_error("versions: the kernel opens files without asking, so consistency= must be sequential");
 }
 
 /* Where the command line stands, for options_set_title. */
@@ -374,14 +413,7 @@ void options_read(int argc, char **argv, struct options *options)
     read_servers(options, kept_copy(argv[optind]));
     options->mountpoint = kept_copy(argv[optind + 1]);
     const char *key_file = options->mount.key_file;
-    if (options->directory && key_file)
-        usage_error("key=%s: an embedded replica makes its own", key_file);
-    if (options->replica.zookeeper && !options->directory)
-        usage_error("zookeeper=: only an embedded replica can serve its clients; else it is `pactd --zookeeper`");
-    if (options->replica.history.span_ms && !options->directory)
-        usage_error("history=: only an embedded replica keeps one here; else it is `pactd --history`");
-    if (options->replica.history.max_bytes && !options->replica.history.span_ms)
-        usage_error("history_size=: it is for history=, which is missing");
+    check_together(options);
     char text[512];
     if (key_file && keys_read(key_file, &options->mount.keys, text, sizeof text) != ERR_OK)
         usage_error("key=%s: %s", key_file, text);
