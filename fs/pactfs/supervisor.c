@@ -45,6 +45,7 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/versions/version_store.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
 #include "replica/os/clock.h"
@@ -340,12 +341,22 @@ static int open_signals(void)
     return signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
+/* Returns NULL if there is no memory. */
+static struct handover *make_handover(const struct mount_options *options)
+{
+    struct handover *handover = handover_new();
+    if (!handover || !options->versioned)
+        return handover;
+    handover->versions = version_store_new();
+    return handover->versions ? handover : NULL;
+}
+
 int supervise(struct options *options, int ready)
 {
     struct supervisor supervisor = {.options = options, .ready = ready, .signals = open_signals()};
     int status = 1 << 8;
     options->mount.device = -1;
-    options->mount.handover = handover_new();
+    options->mount.handover = make_handover(&options->mount);
     if (!options->mount.handover || supervisor.signals < 0) {
         stderr_line("pactfs", "cannot start: %s", strerror(errno));
         return 1;

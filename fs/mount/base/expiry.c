@@ -1,0 +1,163 @@
+#include "fs/mount/base/expiry.h"
+
+#include <errno.h>
+#include <linux/close_range.h>
+#include <pthread.h>
+#include <sched.h>
+#include <unistd.h>
+
+#include "fs/mount/base/log.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
+#include "replica/os/signals.h"
+
+enum { STOP_MS = 1000 };
+
+struct name {
+    uint64_t parent;
+    char *name;
+    struct name *next;
+};
+
+struct expiry {
+    expiry_sender *send;
+    struct fuse_session *session;
+    uint64_t root;
+    bool background;
+    pthread_t thread;
+
+    pthread_mutex_t lock;
+    pthread_cond_t work, progress; /* CLOCK_MONOTONIC */
+    struct name *list, **tail;
+    uint64_t added, sent; /* These count names. */
+    bool running, stopping;
+};
+
+static void free_names(struct name *list)
+{
+    while (list) {
+        struct name *next = list->next;
+        free(list->name);
+        free(list);
+        list = next;
+    }
+}
+
+/* Gives the thread its own descriptor table. It may be blocked in the kernel when the process is killed, and must not
+ * keep open the files that the next worker locks. In the foreground stderr stays open for the sanitizers. */
+static bool separate(const struct expiry *expiry)
+{
+    unsigned device = (unsigned)fuse_session_fd(expiry->session);
+    return !unshare(CLONE_FILES) && (device <= 3 || !close_range(3, device - 1, 0)) &&
+           !close_range(device + 1, ~0u, 0) && (!expiry->background || log_leave_standard());
+}
+
+/* The caller holds the lock, which is released meanwhile. */
+static void send_queued(struct expiry *expiry)
+{
+    struct name *list = expiry->list;
+    const uint64_t added = expiry->added;
+    expiry->list = NULL;
+    expiry->tail = &expiry->list;
+    pthread_mutex_unlock(&expiry->lock);
+    for (const struct name *name = list; name; name = name->next)
+        expiry->send(expiry->session, name->parent == expiry->root ? FUSE_ROOT_ID : name->parent, name->name,
+                     strlen(name->name));
+    free_names(list);
+    pthread_mutex_lock(&expiry->lock);
+    expiry->sent = added;
+    pthread_cond_broadcast(&expiry->progress);
+}
+
+static void *expire_main(void *arg)
+{
+    struct expiry *expiry = arg;
+    if (!separate(expiry))
+        log_line("the expiry of names keeps files open: %s", strerror(errno));
+    pthread_mutex_lock(&expiry->lock);
+    while (!expiry->stopping)
+        if (expiry->list)
+            send_queued(expiry);
+        else
+            pthread_cond_wait(&expiry->work, &expiry->lock);
+    expiry->running = false;
+    pthread_cond_broadcast(&expiry->progress);
+    pthread_mutex_unlock(&expiry->lock);
+    return NULL;
+}
+
+struct expiry *expiry_new(expiry_sender *send)
+{
+    struct expiry *expiry = mem_new(sizeof *expiry);
+    expiry->send = send;
+    expiry->tail = &expiry->list;
+    pthread_mutex_init(&expiry->lock, NULL);
+    condition_init(&expiry->work);
+    condition_init(&expiry->progress);
+    return expiry;
+}
+
+bool expiry_start(struct expiry *expiry, const struct mount *mount)
+{
+    pthread_mutex_lock(&expiry->lock);
+    expiry->session = mount->session;
+    expiry->root = mount->root;
+    expiry->background = mount->background;
+    const bool running = expiry->running = thread_start_unsignalled(&expiry->thread, expire_main, expiry);
+    pthread_mutex_unlock(&expiry->lock);
+    return running;
+}
+
+/* Returns false if the kernel holds the thread. */
+static bool end_expiry_thread(struct expiry *expiry)
+{
+    const struct timespec until = clock_at_ms(clock_ms() + STOP_MS);
+    pthread_mutex_lock(&expiry->lock);
+    const bool started = expiry->running;
+    expiry->stopping = true;
+    pthread_cond_signal(&expiry->work);
+    while (expiry->running && !pthread_cond_timedwait(&expiry->progress, &expiry->lock, &until))
+        ;
+    const bool ended = !expiry->running;
+    pthread_mutex_unlock(&expiry->lock);
+    if (!ended)
+        pthread_detach(expiry->thread);
+    else if (started)
+        pthread_join(expiry->thread, NULL);
+    return ended;
+}
+
+void expiry_free(struct expiry *expiry)
+{
+    if (!end_expiry_thread(expiry)) /* The thread goes with the process, and so does what it uses. */
+        return;
+    free_names(expiry->list);
+    pthread_cond_destroy(&expiry->work);
+    pthread_cond_destroy(&expiry->progress);
+    pthread_mutex_destroy(&expiry->lock);
+    free(expiry);
+}
+
+void expiry_add(struct expiry *expiry, uint64_t parent, const char *name)
+{
+    struct name *added = mem_alloc(sizeof *added);
+    *added = (struct name){parent, mem_text(name), NULL};
+    pthread_mutex_lock(&expiry->lock);
+    *expiry->tail = added;
+    expiry->tail = &added->next;
+    expiry->added++;
+    pthread_mutex_unlock(&expiry->lock);
+    pthread_cond_signal(&expiry->work);
+}
+
+bool expiry_wait(struct expiry *expiry, uint64_t ms)
+{
+    const struct timespec until = clock_at_ms(clock_ms() + ms);
+    pthread_mutex_lock(&expiry->lock);
+    const uint64_t added = expiry->added;
+    while (expiry->running && expiry->sent < added && !pthread_cond_timedwait(&expiry->progress, &expiry->lock, &until))
+        ;
+    const bool sent = expiry->sent >= added;
+    pthread_mutex_unlock(&expiry->lock);
+    return sent;
+}

@@ -1,0 +1,31 @@
+/* expiry.h - a thread that makes the kernel give up cached names.
+ *
+ * The notification for a name takes its directory's lock. A call that holds that lock may itself wait for the client
+ * thread, so the client thread only queues the names, and waits for a limited time.
+ *
+ * While the thread is blocked in the kernel, the process cannot exit. If the process is killed then, /dev/fuse stays
+ * open, and the call that holds the directory waits until another process serves the mount or the connection is
+ * aborted. The functions are thread-safe. */
+#ifndef PACT_EXPIRY_H
+#define PACT_EXPIRY_H
+
+#include "fs/mount/base/mount.h"
+
+struct expiry;
+
+/* Sends one notification, as fuse_lowlevel_notify_inval_entry does. */
+typedef int expiry_sender(struct fuse_session *session, fuse_ino_t parent, const char *name, size_t len);
+
+struct expiry *expiry_new(expiry_sender *send);
+/* Starts the thread, once the mount has its session and its root. Returns false if the thread cannot start. */
+bool expiry_start(struct expiry *expiry, const struct mount *mount);
+/* A thread that is blocked in the kernel is left behind. */
+void expiry_free(struct expiry *expiry);
+
+/* Queues a copy of a name in the directory with this znode id. */
+void expiry_add(struct expiry *expiry, uint64_t parent, const char *name);
+/* Waits until the names that were queued before this call are sent. Returns false after `ms` milliseconds, and at once
+ * if the thread has not been started. */
+bool expiry_wait(struct expiry *expiry, uint64_t ms);
+
+#endif

@@ -1,0 +1,202 @@
+#include "fs/mount/events/ghost_versions.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/events/ghost_thread.h"
+#include "fs/mount/versions/versions.h"
+
+enum { NAME_BYTES = 24 };
+
+/* --- performing --- */
+
+/* Tells the handlers which version the change's name leads to. That is the change's id. */
+static void show_version(struct ghost_thread *thread, const struct ghost_change *touch)
+{
+    pthread_mutex_lock(&thread->lock);
+    thread->change = touch;
+    pthread_mutex_unlock(&thread->lock);
+}
+
+/* These calls raise the same events as those in ghost_perform.c. A running program cannot be opened for writing. */
+static void touch_in_place(int at, const struct ghost_change *touch)
+{
+    const struct timespec times[2] = {{.tv_nsec = touch->kind == GHOST_ATTR ? UTIME_NOW : UTIME_OMIT},
+                                      {.tv_nsec = UTIME_NOW}};
+    const bool closes = touch->kind == GHOST_DATA && !touch->stays_open;
+    const int fd = closes ? ghost_open_name(at, touch->name, O_WRONLY | O_NONBLOCK, 0) : -1;
+    if (!touch->unmodified && (fd < 0 || fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) < 0))
+        utimensat(at, touch->name, times, AT_SYMLINK_NOFOLLOW);
+    if (fd >= 0)
+        close(fd);
+}
+
+static void touch_version(int at, const struct ghost_change *touch)
+{
+    if (touch->kind == GHOST_DELETE)
+        unlinkat(at, touch->name, 0);
+    else if (touch->kind == GHOST_RENAME)
+        renameat(at, touch->name, at, touch->to_name);
+    else
+        touch_in_place(at, touch);
+}
+
+/* The ghost's name would keep the version in the kernel, so the name is then looked up again, and not found. */
+static void touch_and_forget(struct ghost_thread *thread, int at, const struct ghost_change *touch)
+{
+    struct statx stat;
+    show_version(thread, touch);
+    touch_version(at, touch);
+    show_version(thread, NULL);
+    statx(at, touch->kind == GHOST_RENAME ? touch->to_name : touch->name, AT_SYMLINK_NOFOLLOW, 0, &stat);
+}
+
+/* A thread that ghosts_stop has left behind may outlive the mount, so the mount is read only while `stopping` is
+ * false. */
+static fuse_ino_t *earlier_versions(struct ghosts *ghosts, uint64_t id, size_t *count)
+{
+    *count = 0;
+    pthread_mutex_lock(&ghosts->lock);
+    fuse_ino_t *inos = ghosts->stopping ? NULL : versions_of(ghosts->mount->versions, id, false, count);
+    pthread_mutex_unlock(&ghosts->lock);
+    return inos;
+}
+
+/* Each thread has two names of its own in the directory. */
+static void touch_earlier(struct ghost_thread *thread, uint64_t id, struct ghost_change touch)
+{
+    char name[NAME_BYTES], to_name[NAME_BYTES];
+    size_t count;
+    fuse_ino_t *inos = earlier_versions(thread->ghosts, id, &count);
+    if (!count)
+        return;
+    snprintf(name, sizeof name, "%d", thread->tid);
+    snprintf(to_name, sizeof to_name, "%d-to", thread->tid);
+    touch.name = name;
+    touch.to_name = to_name;
+    show_version(thread, &touch);
+    const int at = ghost_open_name(AT_FDCWD, CONTROL_NAME "/" VERSIONS_DIRECTORY_NAME, O_PATH | O_DIRECTORY, 0);
+    show_version(thread, NULL);
+    for (size_t i = 0; at >= 0 && i < count && !thread->ghosts->stopping; i++) {
+        touch.id = inos[i];
+        touch_and_forget(thread, at, &touch);
+    }
+    if (at >= 0)
+        close(at);
+    free(inos);
+}
+
+static void touch_as(struct ghost_thread *thread, uint64_t id, enum ghost_kind kind)
+{
+    touch_earlier(thread, id, (struct ghost_change){.kind = kind});
+}
+
+static void touch_content(struct ghost_thread *thread, const struct ghost_change *change)
+{
+    touch_earlier(
+        thread, change->id,
+        (struct ghost_change){.kind = GHOST_DATA, .stays_open = change->stays_open, .unmodified = change->unmodified});
+    if (change->reopened)
+        touch_earlier(thread, change->id, (struct ghost_change){.kind = GHOST_DATA, .stays_open = true});
+}
+
+void ghost_touch_versions(struct ghost_thread *thread, const struct ghost_change *change)
+{
+    const enum ghost_kind unlinked = change->linked ? GHOST_ATTR : GHOST_DELETE;
+    switch (change->kind) {
+    case GHOST_CREATE: /* Changes of a new file's content may have been merged into its creation. */
+        if (change->name_id)
+            touch_as(thread, change->id, GHOST_ATTR);
+        else
+            touch_content(thread, change);
+        break;
+    case GHOST_DATA:
+    case GHOST_TOUCH:
+        touch_content(thread, change);
+        break;
+    case GHOST_ATTR:
+        touch_as(thread, change->id, GHOST_ATTR);
+        break;
+    case GHOST_DELETE:
+        touch_as(thread, change->id, unlinked);
+        break;
+    case GHOST_RENAME:
+    case GHOST_EXCHANGE:
+        touch_as(thread, change->id, GHOST_RENAME);
+        touch_as(thread, change->other, change->kind == GHOST_EXCHANGE ? GHOST_RENAME : unlinked);
+        break;
+    }
+}
+
+/* --- answering --- */
+
+/* Returns for how many seconds the kernel may cache the attributes. */
+static double describe_version(struct mount *mount, const struct version *version, struct stat *attr)
+{
+    inode_attr(mount, &version->stat, attr);
+    return version->is_fixed ? VERSIONS_KEEP_S : 0;
+}
+
+static struct stat versions_directory_attr(void)
+{
+    return (struct stat){.st_ino = VERSIONS_DIRECTORY,
+                         .st_mode = S_IFDIR | 0700,
+                         .st_nlink = 2,
+                         .st_uid = geteuid(),
+                         .st_gid = getegid()};
+}
+
+/* The kernel ends the watches of a file when its last link is removed, so a version to be removed has one link. */
+static void reply_shown(struct mount *mount, fuse_req_t req, const char *name)
+{
+    struct ghost_thread *thread = ghosts_thread(mount->ghosts, req);
+    struct fuse_entry_param entry = {0};
+    struct version version;
+    pthread_mutex_lock(&thread->lock);
+    const struct ghost_change *touch = thread->change;
+    const bool removes = touch && touch->kind == GHOST_DELETE;
+    entry.ino = touch && !strcmp(name, touch->name) ? touch->id : 0;
+    pthread_mutex_unlock(&thread->lock);
+    if (!versions_count(mount->versions, entry.ino, &version)) {
+        fuse_reply_err(req, ENOENT);
+        return;
+    }
+    entry.attr_timeout = describe_version(mount, &version, &entry.attr);
+    if (removes)
+        entry.attr.st_nlink = 1;
+    if (fuse_reply_entry(req, &entry))
+        versions_forget(mount->versions, entry.ino, 1);
+}
+
+bool ghost_versions_look_up(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+    if (version_is(parent)) {
+        reply_shown(mount, req, name);
+        return true;
+    }
+    if (parent != control_ino(CONTROL_DIRECTORY, mount->root) || strcmp(name, VERSIONS_DIRECTORY_NAME) != 0)
+        return false;
+    fuse_reply_entry(req, &(struct fuse_entry_param){.ino = VERSIONS_DIRECTORY,
+                                                     .attr = versions_directory_attr(),
+                                                     .attr_timeout = VERSIONS_KEEP_S});
+    return true;
+}
+
+void ghost_versions_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
+{
+    struct stat attr = versions_directory_attr();
+    struct version version;
+    if (ino == VERSIONS_DIRECTORY)
+        fuse_reply_attr(req, &attr, VERSIONS_KEEP_S);
+    else if (versions_get(mount->versions, ino, &version))
+        fuse_reply_attr(req, &attr, describe_version(mount, &version, &attr));
+    else
+        fuse_reply_err(req, ESTALE);
+}
