@@ -182,7 +182,8 @@ pact_library(pact_mount_control fs/mount/control pact_mount_events pact_mount_fi
 pact_library(pact_ops_common fs/mount/ops/common pact_mount_control pact_mount_locks)
 pact_library(pact_ops_commit fs/mount/ops/commit pact_ops_common)
 pact_library(pact_ops fs/mount/ops pact_ops_commit)
-pact_library(pact_mount fs/mount/session pact_ops)
+pact_library(pact_ops_versions fs/mount/ops/versions pact_ops_common)
+pact_library(pact_mount fs/mount/session pact_ops pact_ops_versions)
 
 pact_library(pact_import fs/pactctl/zookeeper pact_zk_convert pact_net PkgConfig::ZLIB PkgConfig::SNAPPY)
 pact_library(pact_tar fs/pactctl/tar pact_load PkgConfig::ARCHIVE PkgConfig::ZLIB PkgConfig::SODIUM)
