@@ -122,10 +122,10 @@ client.connect(sys.argv[1])' "$A/s"
 
 echo "# what cannot work"
 echo x >"$A/tree/x"
-head -c 2000000 /dev/urandom >"$WORK/large"
-row_fails cp "a file over 1 MiB" "File too large" cp "$WORK/large" "$A/tree/too-large"
-row_fails "truncate -s" "to over 1 MiB" "File too large" truncate -s 2M "$A/tree/x"
+head -c 17000000 /dev/urandom >"$WORK/large"
+row_fails cp "a file over 16 MiB" "File too large" cp "$WORK/large" "$A/tree/too-large"
+row_fails "truncate -s" "to over 16 MiB" "File too large" truncate -s 17M "$A/tree/x"
 git_large() { cp "$WORK/large" "$WORK/clone/l" && git -C "$WORK/clone" add l && git -C "$WORK/clone" commit -q -m l && git -C "$WORK/clone" push -q; }
-row_fails "git push" "an object over 1 MiB" "File too large" git_large
+row_fails "git push" "an object over 16 MiB" "File too large" git_large
 row_fails mknod "a device" "Operation not permitted" mknod "$A/tree/null" c 1 3
 finish_rows

@@ -91,11 +91,11 @@ static void too_big_changes_nothing(void **unused)
 {
     struct stage stage = {0};
     (void)unused;
-    assert_int_equal(stage_write(&stage, NULL, LIMIT_DATA_BYTES - 1, "x", 1), ERR_OK);
-    assert_int_equal(stage_write(&stage, NULL, LIMIT_DATA_BYTES, "x", 1), ERR_TOO_BIG);
+    assert_int_equal(stage_write(&stage, NULL, LIMIT_FILE_BYTES - 1, "x", 1), ERR_OK);
+    assert_int_equal(stage_write(&stage, NULL, LIMIT_FILE_BYTES, "x", 1), ERR_TOO_BIG);
     assert_int_equal(stage_write(&stage, NULL, UINT64_MAX, "xy", 2), ERR_TOO_BIG);
-    assert_int_equal(stage_truncate(&stage, NULL, LIMIT_DATA_BYTES + 1), ERR_TOO_BIG);
-    assert_int_equal(data_size(stage.view), LIMIT_DATA_BYTES);
+    assert_int_equal(stage_truncate(&stage, NULL, LIMIT_FILE_BYTES + 1), ERR_TOO_BIG);
+    assert_int_equal(data_size(stage.view), LIMIT_FILE_BYTES);
     assert_int_equal(stage.bytes, 1);
     stage_clear(&stage);
 }
@@ -124,7 +124,7 @@ static void many_holes_are_bounded(void **unused)
 /* A model: plain bytes with the same operations. */
 struct model {
     size_t size;
-    char at[LIMIT_DATA_BYTES];
+    char at[MIB];
 };
 
 static void model_truncate(struct model *model, size_t size)

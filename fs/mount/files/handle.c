@@ -55,7 +55,7 @@ static void give_back(struct handles *handles, struct handover_handle *left)
 static void destroy(struct handle *handle)
 {
     struct mount *mount = handle->mount;
-    atomic_fetch_sub(&mount->staged_bytes, handle->stage.bytes);
+    atomic_fetch_sub(&mount->staged_bytes, handle->stage.bytes + handle->sent_bytes);
     stage_clear(&handle->stage);
     stage_clear(&handle->sent);
     writeback_remove(mount->writeback, handle);

@@ -90,6 +90,7 @@ struct handle {
     struct staged staged;
     bool in_flight;       /* A commit is not answered yet. The handle shows the result as `version` meanwhile. */
     struct stage sent;    /* The writes of that commit. */
+    uint64_t sent_bytes;  /* What that commit adds to the mount's staged_bytes. */
     bool writing_back;    /* That commit is a periodic one, and may be repeated. */
     struct call *waiting; /* Calls that wait for that commit, because a second commit could overtake it. */
     struct {
@@ -183,6 +184,8 @@ int handle_truncate(struct handle *handle, uint64_t size);
 int handle_resize(struct handle *handle, uint64_t size);
 /* Returns whether what the handle staged, created or held locked was lost with its session. */
 bool handle_lost(const struct handle *handle);
+/* Returns whether the ensemble's limit for files allows a file to go from one size to another. */
+bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after);
 /* Returns ERR_OK if `len` more bytes can be staged for a file size of `size`, otherwise the error. */
 int handle_may_stage(struct handle *handle, const struct data *base, uint64_t size, uint64_t len);
 /* Begins a commit and moves the stage to *stage, if that is not NULL. The writes are in flight and stay visible until

@@ -164,6 +164,13 @@ static bool tree_allows(struct handle *handle, uint64_t size)
     return allowed;
 }
 
+bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after)
+{
+    const bool fits = state_file_fits(client_lock(mount->client), before, after);
+    client_unlock(mount->client);
+    return fits;
+}
+
 bool handle_lost(const struct handle *handle)
 {
     if (handle->orphaned)
@@ -183,11 +190,11 @@ int handle_may_stage(struct handle *handle, const struct data *base, uint64_t si
     if (handle_lost(handle))
         return ERR_SESSION_EXPIRED;
     if (files_removed(mount->files, handle->file, NULL))
-        return size > LIMIT_DATA_BYTES ? ERR_TOO_BIG : ERR_OK;
+        return file_size_fits(mount, data_size(base), size) ? ERR_OK : ERR_TOO_BIG;
     int code = mount_writable(mount);
     if (code != ERR_OK)
         return code;
-    if (size > LIMIT_DATA_BYTES)
+    if (!file_size_fits(mount, data_size(base), size))
         return ERR_TOO_BIG;
     if (atomic_load(&mount->staged_bytes) + len > LIMIT_STAGED_BYTES)
         return ERR_NO_SPACE;
@@ -317,6 +324,9 @@ void handle_take(struct handle *handle, struct stage *stage)
     handle->in_flight = true;
     handle->sent_ns = handle->written_ns;
     stage_copy(&handle->stage, &handle->sent);
+    /* The bytes count until they are answered. A full queue then fails a write(2), and not a close(2). */
+    handle->sent_bytes = handle->stage.bytes;
+    atomic_fetch_add(&handle->mount->staged_bytes, handle->sent_bytes);
     handle->unborn = false;
     handle_give(handle, stage);
     files_commit(handle->mount->files, handle);
@@ -335,7 +345,8 @@ void handle_restage(struct handle *handle, struct stage *stage)
 void handle_settle(struct handle *handle)
 {
     handle->in_flight = false;
-    handle->sent_ns = 0;
+    atomic_fetch_sub(&handle->mount->staged_bytes, handle->sent_bytes);
+    handle->sent_ns = handle->sent_bytes = 0;
     writeback_wake(handle->mount->writeback, handle->ino);
     stage_clear(&handle->sent);
     if (handle->file)

@@ -80,7 +80,7 @@ int stage_write(struct stage *stage, struct data *base, uint64_t offset, const v
 {
     if (!len)
         return ERR_OK;
-    if (offset > LIMIT_DATA_BYTES || len > LIMIT_DATA_BYTES - offset)
+    if (offset > LIMIT_FILE_BYTES || len > LIMIT_FILE_BYTES - offset)
         return ERR_TOO_BIG;
     int code = view_edit(stage, base, &(struct edit){EDIT_PUT, offset, {at, len}});
     if (code == ERR_OK)
@@ -90,7 +90,7 @@ int stage_write(struct stage *stage, struct data *base, uint64_t offset, const v
 
 int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
 {
-    if (size > LIMIT_DATA_BYTES)
+    if (size > LIMIT_FILE_BYTES)
         return ERR_TOO_BIG;
     int code = view_edit(stage, base, &(struct edit){.kind = EDIT_TRUNCATE, .offset = size});
     if (code != ERR_OK)

@@ -145,7 +145,7 @@ static int allocate_range(struct handle *handle, int mode, uint64_t offset, uint
     data_unref(base);
     if (mode & FALLOC_FL_PUNCH_HOLE)
         return punch_hole(handle, size, offset, end);
-    if (end > LIMIT_DATA_BYTES)
+    if (!file_size_fits(handle->mount, size, end))
         return ERR_TOO_BIG;
     if (!(mode & FALLOC_FL_KEEP_SIZE) && end > size)
         code = handle_resize(handle, end);

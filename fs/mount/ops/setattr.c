@@ -68,6 +68,12 @@ static int check(fuse_req_t req, uint64_t id, struct stat *attr, int to_set)
     return access_check_setattr(req, &stat, attr, to_set);
 }
 
+static bool may_resize(struct mount *mount, uint64_t id, uint64_t size)
+{
+    struct node_stat stat;
+    return file_size_fits(mount, inode_stat(mount, id, &stat) == ERR_OK ? stat.size : 0, size);
+}
+
 /* Replies with a timeout of 0: the kernel accepts a SETATTR reply even if it has since been told that the attributes
  * changed. */
 static void reply_attr(fuse_req_t req, fuse_ino_t ino)
@@ -255,7 +261,7 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
     int code = to_set & FUSE_SET_ATTR_SIZE ? ERR_OK : ERR_NOT_PERMITTED;
     if (code == ERR_OK)
         code = control_writable(kind) ? check(req, id, attr, FUSE_SET_ATTR_SIZE) : ERR_ACCESS;
-    if (code == ERR_OK && size > LIMIT_DATA_BYTES)
+    if (code == ERR_OK && !may_resize(mount_of(req), id, size))
         code = ERR_TOO_BIG;
     if (code == ERR_OK && kind != CONTROL_DATA)
         code = cut_text(mount_of(req), ino, size, room, &request);
@@ -298,7 +304,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     bool submits = (to_set & changes) && !control_is(ino);
     if (code == ERR_OK && submits)
         code = check(req, id, attr, to_set);
-    if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && attr->st_size > (off_t)LIMIT_DATA_BYTES)
+    if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr->st_size))
         code = ERR_TOO_BIG;
     if (code != ERR_OK)
         reply_code(req, code);

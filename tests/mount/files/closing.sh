@@ -165,6 +165,8 @@ for how in write append; do
         check "$how: another writer of it, on mount $other, keeps it" test "$(cat "$f")" == whole
     done
 done
+ctl limits file=1M >/dev/null
+sync "$a"
 lost=0
 for ((i = 0; i < 30; i++)); do
     head -c 1048577 /dev/zero >"$a/again-$i" 2>/dev/null

@@ -65,7 +65,7 @@ cp "$WORK/blob" d/.pact/data
 check "cp" cmp "$WORK/blob" d/.pact/data
 truncate -s 10 d/.pact/data
 check "truncate" test "$(stat -c %s d/.pact/data)" == 10
-check "over 1 MiB" answers EFBIG write d/.pact/data $(((1 << 20) + 1))
+check "over 16 MiB" answers EFBIG write d/.pact/data $(((16 << 20) + 1))
 check "truncate(2)" answers OK truncate d/.pact/data 5
 check "cuts it" test "$(stat -c %s d/.pact/data)" == 5
 check "and is a version" test "$(value d/.pact/stat version)" == 5
@@ -73,7 +73,7 @@ settle
 check "on another mount" cmp <(head -c 5 "$WORK/blob") "$b/d/.pact/data"
 check "and makes it longer" answers OK truncate d/.pact/data 8
 check "with zeros" cmp <(head -c 5 "$WORK/blob" && head -c 3 /dev/zero) d/.pact/data
-check "over 1 MiB" answers EFBIG truncate d/.pact/data $(((1 << 20) + 1))
+check "over 16 MiB" answers EFBIG truncate d/.pact/data $(((16 << 20) + 1))
 check "the children are untouched" test "$(names d)" == "one two "
 
 echo "# quota"

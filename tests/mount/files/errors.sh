@@ -70,15 +70,15 @@ gives OK file regular
 check "mknod makes a regular file" test -f regular
 
 echo "# sizes"
-gives OK write big $((1 << 20))
-gives EFBIG write big1 $(((1 << 20) + 1))
+gives OK write big $((16 << 20))
+gives EFBIG write big1 $(((16 << 20) + 1))
 check "a part of a new file is no file" eventually not test -e big1
-gives EFBIG write big $(((1 << 20) + 1))
-check "1 MiB is there whole" test "$(stat -c %s big)" == $((1 << 20))
+gives EFBIG write big $(((16 << 20) + 1))
+check "16 MiB are there whole" test "$(stat -c %s big)" == $((16 << 20))
 gives EFBIG append big 1
-gives EFBIG truncate big $(((1 << 20) + 1))
-gives EFBIG fallocate big $(((1 << 20) + 1))
-check "nothing of it was done" test "$(stat -c %s big)" == $((1 << 20))
+gives EFBIG truncate big $(((16 << 20) + 1))
+gives EFBIG fallocate big $(((16 << 20) + 1))
+check "nothing of it was done" test "$(stat -c %s big)" == $((16 << 20))
 gives OK fallocate file 100
 check "fallocate makes a file longer" test "$(stat -c %s file)" == 100
 gives OK truncate file 5

@@ -260,7 +260,8 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     /* A write-only creator started from an empty file, so it replaces what another process or host has written since. A
      * creator that also reads, such as a database, shares the file with them. */
     bool anew = handle->unborn && handle->write_only && handle->written && !files_joined(handle->mount->files, handle);
-    if (files_take_emptied(handle->mount->files, handle->ino, handle) || anew)
+    const bool stage_empties = handle->stage.truncated && !handle->stage.low && !made_empty;
+    if ((files_take_emptied(handle->mount->files, handle->ino, handle) || anew) && !stage_empties)
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE};
     if (handle->stage.open && !made_empty)
         count += stage_edits(&handle->stage, edits + count, &commit->bytes);

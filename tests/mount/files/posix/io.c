@@ -145,7 +145,7 @@ static void allocates(void)
     see_text("file");
 }
 
-/* Up to the largest size that a file has here. */
+/* Files of many blocks, with and without holes. */
 static void large(void)
 {
     static char text[MIB];
