@@ -1,4 +1,4 @@
-#include "fs/mount/ops/version_read.h"
+#include "fs/mount/ops/versions/version_read.h"
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/control/control.h"

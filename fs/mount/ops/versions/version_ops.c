@@ -1,4 +1,4 @@
-#include "fs/mount/ops/version_ops.h"
+#include "fs/mount/ops/versions/version_ops.h"
 
 #include <errno.h>
 
@@ -13,7 +13,7 @@
 #include "fs/mount/ops/common/past_access.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
-#include "fs/mount/ops/version_read.h"
+#include "fs/mount/ops/versions/version_read.h"
 #include "fs/mount/versions/versions.h"
 
 static const struct fuse_lowlevel_ops *ordinary;
