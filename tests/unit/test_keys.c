@@ -94,7 +94,7 @@ static void keys_are_never_replaced(void **state)
 static void a_key_that_others_can_read_is_refused(void **state)
 {
     (void)state;
-    static const mode_t open_modes[] = {0640, 0604, 0620, 0602, 0666, 0601};
+    static const mode_t open_modes[] = {0650, 0660, 0604, 0620, 0602, 0666, 0601};
     assert_int_equal(keys_generate(directory, text, sizeof text), ERR_OK);
     for (size_t i = 0; i < sizeof open_modes / sizeof open_modes[0]; i++) {
         assert_int_equal(chmod(mount_path, open_modes[i]), 0);
@@ -103,6 +103,14 @@ static void a_key_that_others_can_read_is_refused(void **state)
     }
     assert_int_equal(chmod(mount_path, 0400), 0);
     assert_int_equal(read_keys(mount_path), ERR_OK);
+
+    /* Only a key that root owns may be readable by its group. */
+    assert_int_equal(chmod(mount_path, 0440), 0);
+    if (geteuid() == 0) {
+        assert_int_equal(read_keys(mount_path), ERR_OK);
+        assert_int_equal(chown(mount_path, 1, 1), 0);
+    }
+    assert_int_equal(read_keys(mount_path), ERR_ACCESS);
 }
 
 static void what_is_not_a_key_is_said_to_be_none(void **state)

@@ -22,7 +22,8 @@
 #define SANITIZED 0
 #endif
 
-enum { TREE_BYTES = 24 * MIB, MOST_PERCENT = 105 };
+/* The index of an ACL list is not counted, and adds 6 % to the shape that has lists. */
+enum { TREE_BYTES = 24 * MIB, MOST_PERCENT = 108 };
 
 static const char filler[LIMIT_DATA_BYTES];
 

@@ -153,8 +153,7 @@ static void say_entry(const struct replica *replica, uint64_t zxid, int code, ch
 {
     if (code == ERR_BAD_FORMAT)
         snprintf(text, text_len,
-                 "at zxid %" PRIx64
-                 " its ensemble moved to a newer state version, but this replica knows only %u to %u",
+                 "at zxid %" PRIx64 " its ensemble moved to a newer state version, but this replica knows %u to %u",
                  zxid, (unsigned)STATE_VERSION_MIN, replica->state_version_max);
     else
         snprintf(text, text_len, "the log's entry at zxid %" PRIx64 ": %s", zxid, error_text(code));

@@ -154,7 +154,7 @@ start_replica $f
 says_why() { ! kill -0 "${REPLICA_PIDS[$f]}" 2>/dev/null; }
 check "a replica with a damaged log refuses to start" eventually says_why
 check "and names file and offset: $(tail -1 "$WORK/replica-$f.log")" grep -qE "${log##*/}.*(offset|byte) [0-9]+" <(tail -1 "$WORK/replica-$f.log")
-check "and what to do" grep -q 'The other members have what was here: move the directory away' <(tail -1 "$WORK/replica-$f.log")
+check "and what to do" grep -q 'The other members have a copy of this data: move the directory away' <(tail -1 "$WORK/replica-$f.log")
 rm -rf "$WORK/data-$f"
 start_replica $f
 check "with an empty directory it is rebuilt from the others" eventually follows $f
@@ -202,7 +202,7 @@ mkdir "$WORK/other-keys"
 "$PACT_BIN/pactctl" keygen "$WORK/other-keys" >/dev/null
 KEYS=$WORK/other-keys start_replica $f
 check "another key: both sides say so" eventually eval \
-    "logged $l 'replica $l and member $f at .* do not fit: ' || logged $g 'replica $g and member $f at .* do not fit: '"
+    "logged $l 'replica $l and member $f at .* are incompatible: ' || logged $g 'replica $g and member $f at .* are incompatible: '"
 stop_replica $f
 
 port=$(free_ports 4)

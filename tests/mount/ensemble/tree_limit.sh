@@ -65,7 +65,8 @@ check "and pactctl elect" ctl elect /locks/election true
 begin a
 is "a ZooKeeper client gets a session" new a connect "$zookeeper"
 is "its write is refused" "error -125" a create /locks/persistent value
-is "it can lock" /locks/lock-0000000001 a create /locks/lock- '' ephemeral_sequential
+# The number counts the four children that were created in /locks before.
+is "it can lock" /locks/lock-0000000004 a create /locks/lock- '' ephemeral_sequential
 is "and read" new a get /config
 
 echo "# a backup and a restart"
