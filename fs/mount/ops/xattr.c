@@ -17,6 +17,7 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/versions/versions.h"
 
 #define USER    "user."
 #define VIRTUAL "user.pact."
@@ -89,6 +90,13 @@ static void reply_value(fuse_req_t req, const struct node_stat *stat, const stru
     free(acl);
 }
 
+/* A version keeps the attributes that it had, so user.pact.version describes the content that its reader gets. */
+static int xattrs_of(struct mount *mount, fuse_ino_t ino, struct node_stat *stat, struct xattrs *xattrs)
+{
+    return version_is(ino) ? versions_xattrs(mount->versions, ino, stat, xattrs)
+                           : inode_xattrs(mount, znode_of(mount, ino), stat, xattrs);
+}
+
 static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct node_stat stat;
@@ -97,7 +105,7 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
         reply_code(req, has_prefix(name, USER) ? ERR_NO_XATTR : ERR_NOT_SUPPORTED);
         return;
     }
-    int code = inode_xattrs(mount, znode_of(mount, ino), &stat, &xattrs);
+    int code = xattrs_of(mount, ino, &stat, &xattrs);
     if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
     if (code == ERR_OK)
@@ -176,7 +184,7 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
     struct node_stat stat;
     struct xattrs xattrs;
     cache_begin_read(mount->cache);
-    const int code = inode_xattrs(mount, znode_of(mount, ino), &stat, &xattrs);
+    const int code = xattrs_of(mount, ino, &stat, &xattrs);
     cache_end_read(mount->cache);
     if (code == ERR_OK)
         reply_xattr(req, names, list_names(&stat, &xattrs, names), size);
