@@ -3,52 +3,18 @@
 # Label: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/kerberos.common
+. "$(dirname "$0")/../support/kerberos.common"
+# shellcheck source=tests/mount/support/zookeeper_clients.common
+. "$(dirname "$0")/../support/zookeeper_clients.common"
 
-packages=(krb5-kdc krb5-admin-server libzookeeper-java default-jdk-headless)
-[[ $(dpkg-query -Wf '${db:Status-Status}\n' "${packages[@]}" 2>&1 | sort -u) == installed ]] ||
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "${packages[@]}" >"$WORK/apt.log" 2>&1 ||
-    fail "the packages cannot be installed"
-classes=$WORK:/usr/share/java/zookeeper.jar:/usr/share/java/zookeeper-jute.jar:/usr/share/java/slf4j-nop.jar
-javac -cp "$classes" -d "$WORK" "$(dirname "$0")/SaslClient.java" 2>"$WORK/javac.log" || fail "the client does not compile"
-
-kdc_port=$(free_ports 1) port=$(free_ports 1)
-export KRB5_CONFIG=$WORK/krb5.conf KRB5_KDC_PROFILE=$WORK/krb5.conf KRB5RCACHEDIR=$WORK
-cat >"$KRB5_CONFIG" <<EOF
-[libdefaults]
-    default_realm = PACT.TEST
-    dns_lookup_kdc = false
-    dns_lookup_realm = false
-    dns_canonicalize_hostname = false
-    udp_preference_limit = 1
-[realms]
-    PACT.TEST = {
-        kdc = 127.0.0.1:$kdc_port
-        kdc_listen = 127.0.0.1:$kdc_port
-        kdc_tcp_listen = 127.0.0.1:$kdc_port
-        database_name = $WORK/principals
-        key_stash_file = $WORK/stash
-    }
-[logging]
-    kdc = FILE:$WORK/kdc.out
-EOF
+compile SaslClient
+port=$(free_ports 1)
 # A replica whose own default realm is another one sees the clients as users of a foreign realm.
 sed 's/default_realm = .*/default_realm = OTHER.TEST/' "$KRB5_CONFIG" >"$WORK/other.conf"
 
-# new_keys PRINCIPAL NAME: gives the principal new keys, and adds them to NAME.keytab
-new_keys() { kadmin.local ktadd -k "$WORK/$2.keytab" "$1" >>"$WORK/kadmin.log" 2>&1 || fail "$1 gets no keys"; }
-# principal PRINCIPAL NAME: also writes NAME.jaas for a client
-principal() {
-    kadmin.local addprinc -randkey "$1" >>"$WORK/kadmin.log" 2>&1 || fail "$1 is not created"
-    new_keys "$1" "$2"
-    echo "Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
-        keyTab=\"$WORK/$2.keytab\" principal=\"$1\"; };" >"$WORK/$2.jaas"
-}
-
 # run_client NAME ARGUMENT...
-run_client() {
-    java -XX:TieredStopAtLevel=1 -cp "$classes" -Djava.security.krb5.conf="$WORK/krb5.conf" -Djava.security.auth.login.config="$WORK/$1.jaas" \
-        -Dzookeeper.server.principal=zookeeper/replica.pact.test SaslClient "127.0.0.1:$port" "${@:2}" 2>>"$WORK/client.log"
-}
+run_client() { (java_as "$1" SaslClient "127.0.0.1:$port" "${@:2}" 2>>"$WORK/client.log"); }
 
 # sees WHAT EXPECTED NAME PATH
 sees() {
@@ -62,8 +28,6 @@ restart() {
     start_pactd --zookeeper "$port" "$@"
 }
 
-kdb5_util create -s -P "$RANDOM$RANDOM" >"$WORK/kadmin.log" 2>&1 || fail "the KDC has no database"
-principal zookeeper/replica.pact.test server
 principal kafka/broker1.pact.test broker1
 principal kafka/broker2.pact.test broker2
 principal admin admin
@@ -71,9 +35,6 @@ for password in right wrong; do
     echo "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=bob password=$password; };" >"$WORK/$password.jaas"
 done
 { sed s/Client/Server/ "$WORK/server.jaas" | sed 's/; };$/;/' && echo 'DigestLoginModule optional user_bob="right"; };'; } >"$WORK/both.jaas"
-krb5kdc -n &
-kdc=$!
-eventually grep -qs 'commencing operation' "$WORK/kdc.out" || fail "the KDC does not start"
 
 echo "# without SASL"
 start_pactd --zookeeper "$port"
@@ -91,6 +52,25 @@ sees "new keys in the keytab need no restart" "SaslAuthenticated admin@PACT.TEST
 restart --zookeeper-keytab "$WORK/old.keytab"
 sees "a ticket for another key is refused" AuthFailed admin /whole
 check "the log gives the reason" grep -q 'warn .*SASL authentication failed: .*GSSAPI' "$WORK/pactd.log"
+
+echo "# a keytab that does not answer"
+# shellcheck disable=SC2317  # called by eventually
+opens_fifo() { grep -qsE 'fifo_open|wait_for_partner' "/proc/$PACTD_PID"/task/*/{wchan,stack}; }
+cp "$WORK/server.keytab" "$WORK/stuck.keytab"
+restart --zookeeper-keytab "$WORK/stuck.keytab"
+rm "$WORK/stuck.keytab" && mkfifo "$WORK/stuck.keytab"
+run_client broker1 /whole >"$WORK/stuck" &
+client=$!
+check "the check of a ticket waits for the keytab" eventually opens_fifo
+begin plain
+is "another client connects meanwhile" new plain connect "$port"
+is "another client writes meanwhile" /meanwhile plain create /meanwhile
+check "the check still waits" opens_fifo
+exec {fifo}<>"$WORK/stuck.keytab"
+mv "$WORK/old.keytab" "$WORK/stuck.keytab"
+exec {fifo}>&-
+wait $client
+check "the waiting client gets its answer" grep -q AuthFailed "$WORK/stuck"
 
 echo "# shortened principals"
 restart --zookeeper-keytab "$WORK/server.keytab" --zookeeper-sasl-remove host
@@ -112,5 +92,5 @@ restart "${options[@]}"
 wait $client
 check "the client authenticates again and reads" test "$(xargs <"$WORK/again")" == "SaslAuthenticated kafka secret SaslAuthenticated secret"
 stop_pactd
-kill $kdc
+stop_kdc
 finish
