@@ -11,6 +11,7 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/listing.h"
+#include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
@@ -125,18 +126,23 @@ static void open_synced(struct call *call)
     open_names(call->req, call->fi.fh, &call->fi);
 }
 
+static void open_checked(struct call *call)
+{
+    struct opening *opening = call->copy;
+    open_names(call->req, opening->ino, &opening->fi);
+}
+
 void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
-    if (mount_ghost(mount, req)) {
+    if (mount_ghost(mount, req))
         open_listed(req, ino, fi);
-        return;
-    }
-    if (!mount->linearizable) {
+    else if (mount->linearizable)
+        call_sync(call_opening(subscribe_call(req, open_synced), ino, fi));
+    else if (mount->close_to_open && !control_is(ino))
+        close_to_open_sync(req, &(struct opening){.ino = ino, .fi = *fi}, znode_of(mount, ino), open_checked);
+    else
         open_names(req, ino, fi);
-        return;
-    }
-    call_sync(call_opening(subscribe_call(req, open_synced), ino, fi));
 }
 
 void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)

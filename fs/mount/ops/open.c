@@ -157,7 +157,7 @@ int open_handle(fuse_req_t req, struct opening *opening)
     if (code == ERR_OK)
         code = make_handle(req, opening, data, removed);
     content_unpin(mount, opening->ino);
-    if (code == ERR_NO_NODE && writes && !opening->current)
+    if (code == ERR_NO_NODE && (writes || mount->close_to_open) && !opening->current)
         retry_expect(req, znode_of(mount, opening->ino));
     origin_free(mount, opening->origin);
     data_unref(data);

@@ -14,6 +14,7 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/retry.h"
@@ -265,13 +266,24 @@ static void open_synced(struct call *call)
     open_with_sums(call->req, call->copy);
 }
 
+/* Returns whether other hosts can change what the file shows. */
+static bool is_replicated(fuse_ino_t ino)
+{
+    if (control_is(ino))
+        return control_kind(ino) != CONTROL_SESSION && control_kind(ino) != CONTROL_CALLS;
+    return !unnamed_is(ino);
+}
+
 static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
+    struct mount *mount = mount_of(req);
     struct opening opening = {.ino = ino, .fi = *fi};
     if (open_writes(fi->flags))
         open_to_write(req, &opening);
-    else if (mount_of(req)->linearizable)
+    else if (mount->linearizable)
         call_sync(carry(subscribe_call(req, open_synced), &opening));
+    else if (mount->close_to_open && is_replicated(ino))
+        close_to_open_sync(req, &opening, znode_to_open(mount, ino), open_synced);
     else
         open_with_sums(req, &opening);
 }

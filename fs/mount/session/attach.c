@@ -111,17 +111,16 @@ static const struct fuse_lowlevel_ops operations = {
     .flock = op_flock,
 };
 
-/* Joins the options into the single list that libfuse takes. The caller frees it. */
+/* Joins the options into the single list that libfuse takes. The caller frees it. A read-only mount stays rw in the
+ * kernel, so that ghosts can raise events. */
 static char *join_options(const struct mount_options *options)
 {
     char name[1024], *list = NULL;
     bool root = geteuid() == 0;
     snprintf(name, sizeof name, "fsname=%s", options->name);
     int failed = fuse_opt_add_opt_escaped(&list, name) || fuse_opt_add_opt(&list, "subtype=pactfs,nosuid,nodev");
-    if (root) /* The mount stays rw, so that ghosts can raise events. */
+    if (root)
         failed |= fuse_opt_add_opt(&list, "allow_other,default_permissions");
-    else if (options->read_only)
-        failed |= fuse_opt_add_opt(&list, "ro");
     for (const char *const *flag = options->flags; *flag; flag++)
         if (strcmp(*flag, MOUNT_NOSYMFOLLOW) != 0)
             failed |= fuse_opt_add_opt_escaped(&list, *flag);

@@ -77,13 +77,13 @@ static void translate(const struct mount *mount, struct fuse_in_header *in, size
 }
 
 /* Notes the symlinks that a thread reads (route.h). A call that opens a directory or closes a file shows that the path
- * which they were on has ended without a change. */
+ * which they were on has ended without a change. With consistency=open, the handler of OPENDIR checks them itself. */
 static void follow_links(const struct mount *mount, const struct fuse_in_header *in)
 {
     struct trail unused;
     if (in->opcode == FUSE_READLINK && !past_is(in->nodeid))
         routes_note_link(mount->routes, (pid_t)in->pid, znode_of(mount, in->nodeid));
-    else if (in->opcode == FUSE_FLUSH || in->opcode == FUSE_OPENDIR)
+    else if (in->opcode == FUSE_FLUSH || (in->opcode == FUSE_OPENDIR && !mount->close_to_open))
         routes_take_links(mount->routes, (pid_t)in->pid, &unused);
 }
 

@@ -34,6 +34,7 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
+#include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
@@ -436,6 +437,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .unused = unused_new(),
         .files = files_new(),
         .routes = routes_new(),
+        .lost_names = options->close_to_open ? lost_names_new() : NULL,
         .origins = origins_new(),
         .orphans = orphans_new(),
         .contents = contents_new(),
@@ -546,6 +548,7 @@ void mount_stop(struct mount *mount)
     origins_free(mount->origins);
     orphans_free(mount->orphans);
     routes_free(mount->routes);
+    free(mount->lost_names);
     contents_free(mount->contents);
     backlog_close(&serving->backlog);
     fdtables_free(mount->fdtables);

@@ -14,6 +14,7 @@
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock.h"
+#include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
@@ -64,6 +65,7 @@ static void on_changed(void *arg, const struct changes *changes)
     if (changes) {
         inodes_follow_changes(mount, changes);
         routes_changed(mount, changes);
+        lost_names_changed(mount, changes);
     }
     cache_changed(mount->cache, changes);
 }

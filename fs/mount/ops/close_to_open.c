@@ -1,0 +1,150 @@
+#include "fs/mount/ops/close_to_open.h"
+
+#include <errno.h>
+
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode.h"
+#include "fs/mount/ops/common/retry.h"
+#include "fs/mount/processes/process.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
+#include "replica/state/base/hash.h"
+
+enum {
+    /* A busy host may stop a thread for this long in the middle of a path. A change has the replicas check its path,
+     * but a read relies on the recent moves alone, so a read looks further back. */
+    STALL_MS = 1000,
+    LOST_NAMES = 1024, /* Names share these slots, and the latest wins. */
+};
+
+/* The gate of cache.h guards them. */
+struct lost_names {
+    struct lost_name {
+        uint64_t hash, ms;
+    } slots[LOST_NAMES];
+};
+
+static void begin_trail(fuse_req_t req, struct trail *trail)
+{
+    routes_take_links(mount_of(req)->routes, fuse_req_ctx(req)->pid, trail);
+    trail->began_ms -= number_min(trail->began_ms, STALL_MS);
+}
+
+/* Ends the trail at the znode. Nothing moves the mount's root. */
+static void end_trail(const struct mount *mount, struct trail *trail, uint64_t id)
+{
+    if (id != mount->root)
+        trail->ids[trail->count++] = id;
+}
+
+/* --- opens --- */
+
+bool close_to_open_gives_up(const struct result *result)
+{
+    return result->code == ERR_OUTCOME_UNKNOWN;
+}
+
+static void finish_open_sync(struct call *call, const struct result *result)
+{
+    const struct opening *opening = call->copy;
+    if (result->code != ERR_OK && !close_to_open_gives_up(result)) {
+        reply_code(call->req, result->code);
+    } else if (result->code == ERR_OK && !opening->current && opening->trail.count &&
+               routes_have_moved(call->mount, &opening->trail)) {
+        retry_expect(call->req, call->awaited);
+        fuse_reply_err(call->req, ESTALE);
+    } else {
+        call->again(call);
+    }
+}
+
+/* A current path needs a sync too, because the thread may have come by a descriptor, long after its lookup. */
+void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, void (*again)(struct call *call))
+{
+    struct call *call = call_new(req, finish_open_sync);
+    const enum retry retry = retry_take(req, id);
+    opening->current = retry == RETRY_CURRENT || (retry == RETRY_EXPECTED && id == call->mount->root);
+    begin_trail(req, &opening->trail);
+    end_trail(call->mount, &opening->trail, id);
+    call->copy = mem_copy(opening, sizeof *opening);
+    call->awaited = id;
+    call->again = again;
+    call_sync(call);
+}
+
+/* --- lost names --- */
+
+struct lost_names *lost_names_new(void)
+{
+    return mem_new(sizeof(struct lost_names));
+}
+
+static uint64_t hash_of_name(uint64_t parent, const char *name)
+{
+    return hash_bytes(name, strlen(name), parent);
+}
+
+void lost_names_changed(struct mount *mount, const struct changes *changes)
+{
+    if (!mount->lost_names || changes->session == atomic_load(&mount->own_session))
+        return;
+    for (const struct change *change = changes->list; change < changes->list + changes->count; change++) {
+        if ((change->kind != CHANGE_DELETE && change->kind != CHANGE_RENAME) ||
+            !inodes_known(mount->inodes, change->id))
+            continue;
+        const uint64_t hash = hash_of_name(change->parent, change->name);
+        mount->lost_names->slots[hash % LOST_NAMES] = (struct lost_name){hash, clock_ms()};
+    }
+}
+
+static bool is_lost(const struct lost_names *names, uint64_t parent, const char *name, uint64_t since_ms)
+{
+    const uint64_t hash = hash_of_name(parent, name);
+    const struct lost_name *slot = &names->slots[hash % LOST_NAMES];
+    return slot->hash == hash && slot->ms >= since_ms;
+}
+
+/* --- lookups --- */
+
+/* A trail follows only the oldest name of a file, so the directory of the name that was used is added like a symlink.
+ * The kernel caches no name of such a file, so each open comes this way. */
+void close_to_open_found(fuse_req_t req, uint64_t parent, const struct node_stat *stat)
+{
+    struct mount *mount = mount_of(req);
+    if (stat->names > 1 && parent != mount->root)
+        routes_note_link(mount->routes, fuse_req_ctx(req)->pid, parent);
+}
+
+/* Returns whether the kernel can come to the directory without a lookup, even when it follows the path anew. */
+static bool begins_path(fuse_req_t req, uint64_t directory)
+{
+    const struct mount *mount = mount_of(req);
+    return directory == mount->root || directory == process_cwd(fuse_req_ctx(req)->pid, mount->device);
+}
+
+/* The kernel repeats a call once, so a second ESTALE would reach the program. The exception is a name that the kernel
+ * still has. The first lookup only revalidates that name: the kernel drops it at any error, and looks it up again in
+ * the same directory. So a name that has just been lost gets ESTALE twice. */
+bool close_to_open_is_stale(fuse_req_t req, uint64_t parent, const char *name)
+{
+    struct mount *mount = mount_of(req);
+    const enum retry retry = retry_peek(req, parent);
+    struct trail trail;
+    if (retry == RETRY_CURRENT)
+        return false;
+    begin_trail(req, &trail);
+    const size_t links = trail.count;
+    end_trail(mount, &trail, parent);
+    cache_begin_read(mount->cache);
+    const bool moved = trail.count && routes_have_moved(mount, &trail);
+    const bool lost = moved && is_lost(mount->lost_names, parent, name, trail.began_ms);
+    cache_end_read(mount->cache);
+    const bool stale = moved && (retry == RETRY_NONE || (lost && !begins_path(req, parent)));
+    if (stale)
+        retry_expect(req, retry == RETRY_NONE ? 0 : parent);
+    /* The call goes on in the same directory, with a second lookup or with a create, which checks the same symlinks. */
+    for (size_t i = 0; i < links && (!moved || (lost && retry == RETRY_NONE)); i++)
+        routes_note_link(mount->routes, fuse_req_ctx(req)->pid, trail.ids[i]);
+    return stale;
+}

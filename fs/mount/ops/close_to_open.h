@@ -1,0 +1,30 @@
+/* close_to_open.h - consistency=open: an open sees every write that had returned on any host before the open.
+ *
+ * The kernel follows the path through its caches and the view, which may both lag. The request that ends the walk then
+ * syncs: an OPEN, an OPENDIR, or a LOOKUP that would fail. If the synced view shows that something on the path has just
+ * moved or is gone (files/route.h), the answer is ESTALE, and the kernel follows the path anew (common/retry.h).
+ * Without a leader the request is answered from the view. */
+#ifndef PACT_CLOSE_TO_OPEN_H
+#define PACT_CLOSE_TO_OPEN_H
+
+#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/open.h"
+
+/* Syncs for an open that only reads. It then answers the request itself, or calls `again` in the client thread with a
+ * copy of `opening` in call->copy. `id` is the znode that the path has led to. */
+void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, void (*again)(struct call *call));
+/* Returns whether a sync with this result has failed for want of a leader. The call then reads the view. */
+bool close_to_open_gives_up(const struct result *result);
+
+/* Call this when a lookup has found a znode in the directory `parent`. */
+void close_to_open_found(fuse_req_t req, uint64_t parent, const struct node_stat *stat);
+/* Call this outside the gate of cache.h when the view lacks a name. Returns whether the lookup must be answered with
+ * ESTALE, because the caller's path may lead to another directory than `parent` by now. */
+bool close_to_open_is_stale(fuse_req_t req, uint64_t parent, const char *name);
+
+/* The names that other hosts have just taken from inodes that the kernel knows. The caller frees them with free(). */
+struct lost_names *lost_names_new(void);
+/* Follows the changes of an entry, unless mount->lost_names is NULL. The client thread calls it inside the gate. */
+void lost_names_changed(struct mount *mount, const struct changes *changes);
+
+#endif
