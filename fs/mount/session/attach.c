@@ -22,6 +22,7 @@
 #include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
+#include "fs/mount/ops/versions/version_ops.h"
 #include "fs/mount/session/replace_dead.h"
 #include "fs/mount/session/start.h"
 
@@ -132,9 +133,10 @@ struct fuse_session *attach_session(const struct mount_options *options, struct 
 {
     char *list = join_options(options), *argv[] = {"pactfs", "-o", list, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(3, argv);
-    static struct fuse_lowlevel_ops living;
+    static struct fuse_lowlevel_ops living, ordinary;
     living = ghost_route(&operations);
-    const struct fuse_lowlevel_ops routed = past_route(&living);
+    ordinary = past_route(&living);
+    const struct fuse_lowlevel_ops routed = options->versioned ? version_route(&ordinary) : ordinary;
     struct fuse_session *session = fuse_session_new(&args, &routed, sizeof routed, mount);
     fuse_opt_free_args(&args);
     free(list);

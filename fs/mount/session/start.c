@@ -49,6 +49,7 @@
 #include "fs/mount/session/attach.h"
 #include "fs/mount/session/resend.h"
 #include "fs/mount/session/serving.h"
+#include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
 #include "replica/os/clock.h"
@@ -388,7 +389,7 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         cache_start(mount->cache);
         resume_resend(mount); /* This precedes the first read of a call, or that call would be resent too. */
     }
-    if (pthread_create(&serving->loop, NULL, run_loop, serving))
+    if (!versions_start(mount->versions) || pthread_create(&serving->loop, NULL, run_loop, serving))
         return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
     serving->looping = true;
     if (!writeback_start(mount->writeback))
@@ -398,6 +399,7 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         return code;
     if (!mount->resumed)
         cache_start(mount->cache);
+    versions_settle(mount->versions);
     code = ghosts_start(mount, mount->resumed && !atomic_load(&serving->backlog.active), &ghosts);
     if (code != ERR_OK)
         snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
@@ -460,6 +462,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .kernel_permissions = geteuid() == 0,
     };
     mount->cache = cache_new(mount);
+    mount->versions = versions_new(mount, (struct version_inodes){inodes_count, inodes_kept});
     mount->holders = holders_new(mount, LIMIT_HOLDERS);
     mount->locks = locks_new(mount);
     return mount->holders && mount->locks;
@@ -535,6 +538,7 @@ void mount_stop(struct mount *mount)
     if (mount->client)
         client_close(mount->client);
     cache_free(mount->cache);
+    versions_free(mount->versions);
     locks_free(mount->locks);
     if (mount->session) {
         fuse_session_unmount(mount->session);

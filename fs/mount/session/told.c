@@ -22,6 +22,7 @@
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/record.h"
 #include "fs/mount/session/serving.h"
+#include "fs/mount/versions/versions.h"
 #include "replica/os/clock.h"
 
 static void drop_changed_pages(struct mount *mount, const struct changes *changes)
@@ -66,8 +67,10 @@ static void on_changed(void *arg, const struct changes *changes)
         inodes_follow_changes(mount, changes);
         routes_changed(mount, changes);
         lost_names_changed(mount, changes);
+        versions_changed(mount->versions, changes);
     }
     cache_changed(mount->cache, changes);
+    versions_settle(mount->versions);
 }
 
 static void on_replaced(void *arg)
@@ -75,7 +78,9 @@ static void on_replaced(void *arg)
     struct mount *mount = arg;
     inodes_follow_all(mount);
     routes_changed(mount, NULL);
+    versions_changed(mount->versions, NULL);
     cache_replaced(mount->cache);
+    versions_settle(mount->versions);
     orphans_replaced(mount);
     backlog_replaced(backlog_of(arg));
 }
