@@ -114,6 +114,7 @@ static void on_idle(void *arg)
     struct serving *serving = arg;
     struct mount *mount = &serving->mount;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    versions_settle(mount->versions);
     backlog_idle(backlog_of(arg));
     if (serving->in_use && !mount->read_only)
         outage_look(&serving->outage, mount->client, ghosts);
