@@ -75,7 +75,7 @@ void cache_start(struct cache *cache)
     inodes_follow_all(mount);
     if (caches) {
         forget_all_attrs(cache);
-        cache->names = cache_names_new(mount);
+        cache->names = mount->versions ? NULL : cache_names_new(mount); /* versions.h keeps its own names. */
     }
     pthread_rwlock_unlock(&cache->gate);
     atomic_store(&cache->on, caches);

@@ -194,28 +194,12 @@ void inodes_begin_state(struct inodes *inodes, const struct node_stat *stat)
     pthread_mutex_unlock(&inodes->lock);
 }
 
-static void set_attr(struct node_stat *stat, const struct op_set_attr *op)
-{
-    const int64_t now_ns = clock_wall_ns();
-    if (op->mask & ATTR_MODE)
-        stat->mode = op->mode;
-    if (op->mask & ATTR_UID)
-        stat->uid = op->uid;
-    if (op->mask & ATTR_GID)
-        stat->gid = op->gid;
-    if (op->mask & (ATTR_ATIME | ATTR_ATIME_NOW))
-        stat->atime_ns = op->mask & ATTR_ATIME ? op->atime_ns : now_ns;
-    if (op->mask & (ATTR_MTIME | ATTR_MTIME_NOW))
-        stat->mtime_ns = op->mask & ATTR_MTIME ? op->mtime_ns : now_ns;
-    stat->ctime_ns = now_ns;
-}
-
 void inodes_set_attr(struct inodes *inodes, uint64_t id, const struct op_set_attr *op)
 {
     pthread_mutex_lock(&inodes->lock);
     struct inode *inode = find_with_state(inodes, id);
     if (inode)
-        set_attr(&inode->last.stat, op);
+        inode_set_attr(&inode->last.stat, op, clock_wall_ns());
     pthread_mutex_unlock(&inodes->lock);
 }
 

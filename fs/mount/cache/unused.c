@@ -10,6 +10,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
@@ -206,6 +207,11 @@ static void add_known(const struct mount *mount, uint64_t id, struct ids *known)
 {
     if (inodes_kept(mount->inodes, id))
         note_id(known, inode_of(mount, id));
+    size_t count;
+    fuse_ino_t *versions = versions_of(mount->versions, id, true, &count);
+    for (size_t i = 0; i < count; i++)
+        note_id(known, versions[i]);
+    free(versions);
 }
 
 /* Adds a directory's entries and then the directory, because cached entries would keep it in the kernel's cache. */
@@ -275,7 +281,8 @@ static void settle_doubts(struct mount *mount)
     mount->unused->asked_ms = now_ms;
     uint64_t *ids = inodes_doubted(mount->inodes, now_ms - DOUBT_MS, &count);
     for (size_t i = 0; i < count; i++)
-        inodes_settle(mount->inodes, ids[i], now_ms - DOUBT_MS, cache_forget_attr(mount, ids[i]));
+        inodes_settle(mount->inodes, ids[i], now_ms - DOUBT_MS,
+                      cache_forget_attr(mount, ids[i]) || versions_exist(mount->versions, ids[i]));
     free(ids);
 }
 
