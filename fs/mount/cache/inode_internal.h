@@ -43,6 +43,7 @@ struct inode {
     uint64_t found_in;      /* The directory of the last lookup that found it, or 0. */
     char *found_as;         /* The name of that lookup, which the inode owns. */
     struct finder *finders; /* The inode owns this list. */
+    struct dentry *dentry;  /* The inode owns this record (inode_dentry.h). NULL if there is none. */
     uint64_t named_id; /* For a file that was opened without a name, its znode once it has been linked. Otherwise 0. */
     UT_hash_handle hh;
 };
@@ -64,5 +65,6 @@ struct inodes {
 struct inode *inode_find(struct inodes *inodes, uint64_t id);
 void inode_free_last(struct inodes *inodes, struct inode *inode);
 void inode_free_path(struct inode *inode);
+void inode_free_dentry(struct inode *inode);
 
 #endif

@@ -43,6 +43,7 @@ void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent
     struct inode *inode = inode_find(inodes, id);
     if (inode) {
         take_finder(inode, tid);
+        inode_free_dentry(inode);
         inode->found_in = parent;
     }
     if (inode && (!inode->found_as || strcmp(inode->found_as, name) != 0)) {

@@ -1,9 +1,11 @@
 /* This file decides which changes are announced, and as which events. */
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/base/control_ino.h"
-#include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_dentry.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/processes/owner.h"
+#include "fs/mount/versions/versions.h"
 #include "replica/os/clock.h"
 
 static bool kernel_knows(struct mount *mount, uint64_t id)
@@ -118,24 +120,41 @@ static void push_control(struct ghosts *ghosts, const struct change *change)
 {
     static const enum control of_meta[] = {CONTROL_CHILDREN, CONTROL_QUOTA}, of_data[] = {CONTROL_DATA};
     bool meta = change->kind == CHANGE_META;
-    if (!inodes_known_with_control(ghosts->mount->inodes, change->id))
-        return;
-    for (size_t i = 0; i < (meta ? 2 : 1); i++)
-        ghost_queue_push(ghosts->queue,
-                         &(struct ghost_change){.kind = GHOST_TOUCH,
-                                                .node_kind = KIND_FILE,
-                                                .id = control_ino(meta ? of_meta[i] : of_data[i], change->id),
-                                                .name = ""});
+    for (size_t i = 0; i < (meta ? 2 : 1); i++) {
+        const fuse_ino_t ino = control_ino(meta ? of_meta[i] : of_data[i], change->id);
+        if (inodes_kept(ghosts->mount->inodes, ino))
+            ghost_queue_push(ghosts->queue, &(struct ghost_change){
+                                                .kind = GHOST_TOUCH, .node_kind = KIND_FILE, .id = ino, .name = ""});
+    }
 }
 
 typedef void push_function(struct ghost_queue *queue, const struct ghost_change *change);
 
+/* The kernel keeps the names that a change takes away, until a ghost has repeated the change. */
+static void keep_dentries(struct inodes *inodes, const struct ghost_change *change)
+{
+    if (change->kind == GHOST_DELETE || change->kind == GHOST_RENAME || change->kind == GHOST_EXCHANGE)
+        inodes_begin_dentry(inodes, change->id, change->parent, change->name);
+    if (change->other)
+        inodes_begin_dentry(inodes, change->other, change->to_parent, change->to_name);
+}
+
+/* No ghost brings the recorded names up to date after this change, so the tree's names are used from now on. */
+static void drop_dentries(struct inodes *inodes, const struct ghost_change *change)
+{
+    inodes_drop_dentry(inodes, change->id);
+    inodes_drop_dentry(inodes, change->other);
+}
+
 static void queue_change(struct ghosts *ghosts, push_function *to_queue, const struct ghost_change *change)
 {
-    if (ghosts_wanted(ghosts->mount, change))
+    if (ghosts_wanted(ghosts->mount, change)) {
+        keep_dentries(ghosts->mount->inodes, change);
         to_queue(ghosts->queue, change);
-    else
+    } else {
+        drop_dentries(ghosts->mount->inodes, change);
         ghosts->skipped++;
+    }
 }
 
 /* Queues the change at `i` and the next one if they form a pair. Returns how many changes it consumed. */
@@ -171,10 +190,12 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
         ghost.other_name_id = hard_link(next);
         ghost.other_kind = next->node_kind;
     }
-    if (told)
+    if (told) {
+        drop_dentries(ghosts->mount->inodes, &ghost);
         ghost_queue_overtake(ghosts->queue, &ghost);
-    else
+    } else {
         queue_change(ghosts, to_queue, &ghost);
+    }
     return replaced || exchange ? 2 : 1;
 }
 
@@ -242,9 +263,12 @@ void ghosts_rename_template(struct ghosts *ghosts, uint64_t parent, const char *
                                                 .to_name = name});
 }
 
+/* The table of inodes does not count these files. The invalidation tells whether the kernel has the inode. */
 void ghosts_touch_virtual(struct ghosts *ghosts, fuse_ino_t ino)
 {
-    announce_one(ghosts, &(struct ghost_change){.kind = GHOST_TOUCH, .node_kind = KIND_FILE, .id = ino, .name = ""});
+    if (cache_forget_attr(ghosts->mount, ino) || versions_exist(ghosts->mount->versions, ino))
+        announce_one(ghosts,
+                     &(struct ghost_change){.kind = GHOST_TOUCH, .node_kind = KIND_FILE, .id = ino, .name = ""});
 }
 
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info)

@@ -1,7 +1,7 @@
 /* ghost.h - inotify events for what other hosts did.
  *
  * The client thread announces what an entry changed; ghost threads then perform the same operations on this very
- * mount, by directory handle; the kernel asks the daemon, the daemon recognises the ghost by its thread id, changes
+ * mount; the kernel asks the daemon, the daemon recognises the ghost by its thread id, changes
  * nothing, answers success, and the kernel raises the events.
  *
  * The rules: no handler and no apply ever waits for a ghost; ghost threads hold no lock that a handler needs. The one
@@ -55,7 +55,7 @@ struct ghosts_info {
     uint64_t coalesced; /* became part of one that was pending */
     uint64_t overflows; /* how often LIMIT_GHOSTS were pending */
     uint64_t failed;    /* refused by the kernel: something is mounted on the name, or it went meanwhile */
-    bool refused;       /* all of them are: this process lacks CAP_DAC_READ_SEARCH */
+    bool refused;       /* No event is raised, because a system call that ghosts need is refused. */
 };
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info);
 /* Returns whether the changes made while there was no worker are known. Until then the kernel must keep all its

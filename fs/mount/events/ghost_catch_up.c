@@ -12,7 +12,10 @@
  *
  * Changes of content and attributes are announced too. Some may have been announced already: twice is better than
  * never. A removed name that the kernel does not have leaves no trace but its directory's pzxid. So a directory that
- * gained or lost names gets an ATTRIB event, and its watchers look again. */
+ * gained or lost names gets an ATTRIB event, and its watchers look again.
+ *
+ * A process that may not use file handles cannot learn where the kernel has an inode. It announces no removals and no
+ * renames, so watchers hear of those only by that ATTRIB event. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -111,7 +114,7 @@ static char *path_of(const struct catching *catching, int fd, bool *unhashed)
 static void find_path(struct catching *catching, struct known *known)
 {
     struct statx stat;
-    int fd = known->id == catching->mount->root ? -1 : ghost_open_inode(known->id, O_PATH);
+    int fd = known->id == catching->mount->root ? -1 : ghost_open_handle(known->id, O_PATH);
     known->path = fd >= 0 ? path_of(catching, fd, &known->unhashed) : NULL;
     if (fd < 0 && known->id == catching->mount->root)
         known->path = strdup("");

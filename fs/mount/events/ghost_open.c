@@ -1,4 +1,5 @@
-/* This file opens inodes and directories for a ghost.
+/* This file opens inodes and directories for a ghost. It uses file handles where that is allowed, because a walk
+ * (ghost_walk.c) costs a request for each level.
  *
  * A watch keeps an inode in the kernel, but not its name. A directory without a name cannot be opened by its handle.
  * The kernel would find the name by listing the directory above, and watchers would hear that. So the mount refuses
@@ -9,6 +10,7 @@
 #include <inttypes.h>
 #include <linux/openat2.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -18,7 +20,7 @@
 
 enum { HANDLE_TYPE = 0x81 }; /* FUSE's file handle: the node id's high and low halves, and a generation. */
 
-int ghost_open_inode(fuse_ino_t ino, int flags)
+int ghost_open_handle(fuse_ino_t ino, int flags)
 {
     struct {
         unsigned bytes;
@@ -34,6 +36,14 @@ fuse_ino_t ghost_ino(const struct ghosts *ghosts, uint64_t id)
     return id == ghosts->root ? FUSE_ROOT_ID : id == ROOT_ID ? 0 : id;
 }
 
+int ghost_open_inode(struct ghost_thread *thread, uint64_t id, int flags)
+{
+    if (!thread->ghosts->walks)
+        return ghost_open_handle(ghost_ino(thread->ghosts, id), flags);
+    const int fd = ghost_walk(thread, id, flags);
+    return fd == -EHOSTUNREACH ? -ESTALE : fd;
+}
+
 int ghost_open_name(int directory, const char *name, int flags, mode_t mode)
 {
     struct open_how how = {.flags = (unsigned)(flags | O_NOFOLLOW | O_CLOEXEC),
@@ -43,10 +53,31 @@ int ghost_open_name(int directory, const char *name, int flags, mode_t mode)
     return fd < 0 ? -errno : fd;
 }
 
+/* The kernel looks a name up before it creates it. The mkdir creates nothing, because the name exists. */
+void ghost_look_up(int directory, const char *name)
+{
+    mkdirat(directory, name, 0);
+}
+
 uint64_t ghost_hidden(const struct ghosts *ghosts, uint64_t id, char name[GHOST_HIDDEN_NAME_BYTES])
 {
     snprintf(name, GHOST_HIDDEN_NAME_BYTES, "%" PRIu64, id);
     return control_ino(CONTROL_DIRECTORY, ghosts->root);
+}
+
+uint64_t ghost_name_in_view(const struct ghosts *ghosts, uint64_t id, char name[LIMIT_NAME_BYTES + 1], bool *outside)
+{
+    const struct state *state = client_lock(ghosts->mount->client);
+    const struct node *node = state_node(state, id), *above = node;
+    while (above && node_own_id(above) != ghosts->root)
+        above = node_parent(state, above);
+    const uint64_t parent = above && above != node ? node_parent_id(node) : 0;
+    if (parent)
+        snprintf(name, LIMIT_NAME_BYTES + 1, "%s", (const char *)node_name(node).at);
+    if (outside)
+        *outside = node && !above;
+    client_unlock(ghosts->mount->client);
+    return parent;
 }
 
 /* --- directories --- */
@@ -65,16 +96,7 @@ static void find_place(struct ghosts *ghosts, uint64_t id, struct place *place)
     *place = (struct place){0};
     pthread_mutex_lock(&ghosts->lock);
     if (!ghosts->stopping) {
-        const struct state *state = client_lock(ghosts->mount->client);
-        const struct node *node = state_node(state, id), *above = node;
-        while (above && node_own_id(above) != ghosts->root)
-            above = node_parent(state, above);
-        if (above && above != node) {
-            place->parent = node_parent_id(node);
-            snprintf(place->name, sizeof place->name, "%s", (const char *)node_name(node).at);
-        }
-        place->outside = node && !above;
-        client_unlock(ghosts->mount->client);
+        place->parent = ghost_name_in_view(ghosts, id, place->name, &place->outside);
         place->known = inodes_known(ghosts->mount->inodes, id);
     }
     pthread_mutex_unlock(&ghosts->lock);
@@ -96,7 +118,7 @@ static int open_by_name(struct ghosts *ghosts, uint64_t id, uint64_t parent, con
     if (at < 0)
         return at;
     const int named = ghost_open_name(at, name, O_PATH | O_DIRECTORY, 0);
-    const int fd = ghost_open_inode(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
+    const int fd = ghost_open_handle(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
     if (named >= 0)
         close(named);
     close(at);
@@ -109,7 +131,7 @@ static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth)
     char hidden_name[GHOST_HIDDEN_NAME_BYTES];
     if (control_is(id))
         return ghost_open_name(AT_FDCWD, CONTROL_NAME, O_PATH | O_DIRECTORY, 0);
-    int fd = ghost_open_inode(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
+    int fd = ghost_open_handle(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
     if (fd != -ESTALE || depth > LIMIT_DEPTH) /* Concurrent renames can make the walk loop. */
         return fd;
     find_place(ghosts, id, &place);
@@ -119,7 +141,7 @@ static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth)
     return fd;
 }
 
-int ghost_open_directory(struct ghosts *ghosts, uint64_t id)
+int ghost_open_directory(struct ghost_thread *thread, uint64_t id)
 {
-    return open_directory(ghosts, id, 0);
+    return thread->ghosts->walks ? ghost_walk(thread, id, O_PATH | O_DIRECTORY) : open_directory(thread->ghosts, id, 0);
 }

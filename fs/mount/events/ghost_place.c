@@ -4,11 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "fs/mount/base/mountinfo.h"
@@ -24,7 +26,7 @@ static bool is_of_device(int fd, dev_t device)
            makedev(stat.stx_dev_major, stat.stx_dev_minor) == device;
 }
 
-int ghost_place_open(const char *mountpoint, dev_t device)
+static int clone_mount(const char *mountpoint, dev_t device)
 {
     /* The clone is private, or what others mount inside the mount would appear in it too. It is made writable because
      * the mount may be read-only. */
@@ -36,6 +38,49 @@ int ghost_place_open(const char *mountpoint, dev_t device)
         return fd;
     close(fd);
     return -1;
+}
+
+struct cloning {
+    const char *mountpoint;
+    dev_t device;
+    int fd; /* The child replaces this descriptor with the clone's. */
+};
+
+/* Runs in a child of a process with threads, so it makes nothing but system calls. Returns the exit status. */
+static int clone_in_child(void *arg)
+{
+    const struct cloning *cloning = arg;
+    const int fd = clone_mount(cloning->mountpoint, cloning->device);
+    if (fd < 0)
+        return 1;
+    const bool passed = dup3(fd, cloning->fd, O_CLOEXEC) >= 0;
+    close(fd);
+    return !passed;
+}
+
+/* An ordinary user may clone a mount only in a user namespace, and a process with threads cannot enter one. So a child
+ * makes the clone there. The child shares our descriptors, and the clone outlives the child's namespaces. */
+static int clone_as_user(const char *mountpoint, dev_t device)
+{
+    enum { STACK_BYTES = 256 * 1024 };
+    struct cloning cloning = {mountpoint, device, open("/", O_PATH | O_CLOEXEC)};
+    int status = 1;
+    if (cloning.fd < 0)
+        return -1;
+    char *stack = mem_alloc(STACK_BYTES);
+    const pid_t child = clone(clone_in_child, stack + STACK_BYTES, CLONE_FILES | CLONE_NEWUSER | CLONE_NEWNS, &cloning);
+    while (child > 0 && waitpid(child, &status, __WALL) < 0 && errno == EINTR)
+        ;
+    free(stack);
+    if (!status)
+        return cloning.fd;
+    close(cloning.fd);
+    return -1;
+}
+
+int ghost_place_open(const char *mountpoint, dev_t device)
+{
+    return geteuid() == 0 ? clone_mount(mountpoint, device) : clone_as_user(mountpoint, device);
 }
 
 void ghost_place_make_read_only(const char *mountpoint)

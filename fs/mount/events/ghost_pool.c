@@ -56,6 +56,7 @@ static void destroy(struct ghosts *ghosts)
         pthread_mutex_destroy(&ghosts->threads[i].lock);
     ghost_queue_free(ghosts->queue);
     execs_free(ghosts->execs);
+    id_map_free(ghosts->ids);
     pthread_cond_destroy(&ghosts->work);
     pthread_cond_destroy(&ghosts->rest);
     pthread_cond_destroy(&ghosts->stuck);
@@ -113,23 +114,39 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     ghosts_note_announced(ghosts);
 }
 
-/* Tests whether a ghost may open inodes by handle. It may not without CAP_DAC_READ_SEARCH, which containers lack by
- * default, nor in a user namespace on older kernels. The warning is logged while stderr is still open. */
-static void try_handle(struct ghosts *ghosts)
+static void note_refused(struct ghosts *ghosts, const char *call)
 {
-    int fd = ghost_open_inode(FUSE_ROOT_ID, O_PATH);
+    if (!atomic_exchange(&ghosts->refused, true))
+        log_line("other hosts' changes raise no inotify events here, because the system call %s is refused", call);
+}
+
+/* Returns whether a call failed because of a missing capability, a seccomp filter or the kernel's configuration. Closes
+ * the descriptor of a call that succeeded. */
+static bool is_forbidden(int fd)
+{
     if (fd >= 0)
         close(fd);
-    if (fd == -EPERM && !atomic_exchange(&ghosts->refused, true) && ghosts->mount->kernel_permissions)
-        log_line("what other hosts change raises no inotify events here: that needs CAP_DAC_READ_SEARCH");
+    return fd == -EPERM || fd == -ENOSYS;
+}
+
+/* Tests how a ghost may open inodes. Handles need CAP_DAC_READ_SEARCH in the first user namespace, which ordinary users
+ * and most containers lack. The warning is logged while stderr is still open. */
+static void try_opening(struct ghosts *ghosts)
+{
+    if (is_forbidden(ghost_open_handle(FUSE_ROOT_ID, O_PATH)))
+        ghosts->walks = true;
+    if (is_forbidden(ghost_open_name(AT_FDCWD, "", O_PATH, 0)))
+        note_refused(ghosts, "openat2");
 }
 
 /* In the foreground stderr stays open for the sanitizers. `place` is closed only after `stopping` is set, so if that is
  * still false after unshare, the copied descriptor table contains `place`. */
 bool ghosts_separate(struct ghosts *ghosts)
 {
-    if (unshare(CLONE_FS | CLONE_FILES) < 0)
+    if (unshare(CLONE_FS | CLONE_FILES) < 0) {
+        note_refused(ghosts, "unshare");
         return false;
+    }
     pthread_mutex_lock(&ghosts->lock);
     bool stopping = ghosts->stopping;
     pthread_mutex_unlock(&ghosts->lock);
@@ -137,7 +154,7 @@ bool ghosts_separate(struct ghosts *ghosts)
         return false;
     if (ghosts->place < 0) {
         bool closed = close_range(3, ~0u, 0) == 0;
-        try_handle(ghosts);
+        try_opening(ghosts);
         return closed && (!ghosts->mount->background || log_leave_standard());
     }
     /* fchdir may send a request to this daemon, which may be dead by then, so /dev/fuse must be closed first. */
@@ -146,7 +163,7 @@ bool ghosts_separate(struct ghosts *ghosts)
         return false;
     bool there = fchdir(ghosts->place) == 0;
     close(ghosts->place);
-    try_handle(ghosts);
+    try_opening(ghosts);
     return there && (!ghosts->mount->background || log_leave_standard());
 }
 
@@ -297,6 +314,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
     condition_init(&ghosts->ended);
     ghosts->queue = ghost_queue_new(LIMIT_GHOSTS, parent_of_znode, mount);
     ghosts->execs = execs_new();
+    ghosts->ids = id_map_new();
     ghosts->mountpoint = mem_text(mount->mountpoint);
     ghosts->place = -1;
     ghosts->stop = eventfd(0, EFD_CLOEXEC);

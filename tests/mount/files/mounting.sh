@@ -59,15 +59,6 @@ else
     eventually not kill -0 "$captured"
 fi
 
-echo "# without CAP_DAC_READ_SEARCH, as in a container by default, other hosts' changes raise no events"
-WITHIN=(setpriv --bounding-set=-dac_read_search --inh-caps=-dac_read_search)
-start_mount "$WORK/contained"
-WITHIN=()
-check "it says so" grep -q 'needs CAP_DAC_READ_SEARCH' "$WORK/contained.log"
-check "and .pact/session shows it" grep -qx 'events_refused 1' "$WORK/contained/.pact/session"
-check "which it does not elsewhere" grep -qx 'events_refused 0' "$a/.pact/session"
-stop_mount "$WORK/contained"
-
 echo "# umount"
 start_mount "$mnt"
 exec 5<"$mnt/file"

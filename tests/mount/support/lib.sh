@@ -8,6 +8,7 @@
 #   start_replica I [OPTION...]     starts one of them (again); kill_replica I, stop_replica I, stop_ensemble
 #   start_mount_on I MNT [OPTION...] a mount of all of them that begins at replica I
 #   NETNS[I]=NAME, within I         the network namespace of replica I; WITHIN: what runs a command in it
+#   PACT_NO_HANDLES=1               mounts lack CAP_DAC_READ_SEARCH, so their ghosts walk by name
 #   KEYS=DIR                        before start_ensemble: replicas, mounts and pactctl use the keys in there
 #   ctl ARGUMENT...                 pactctl on $SERVERS; status_of I, role I: what replica I says, and of itself
 #   same_digests, all_follow        of all replicas
@@ -338,7 +339,8 @@ mount_at() {
     local attempt
     for attempt in 1 2 3; do # on a machine that stands still no replica may answer for op_timeout
         : >"$mnt.log"
-        (cd / && exec ${WITHIN[@]+"${WITHIN[@]}"} "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
+        (cd / && exec ${WITHIN[@]+"${WITHIN[@]}"} ${PACT_NO_HANDLES:+setpriv --bounding-set=-dac_read_search --inh-caps=-dac_read_search} \
+            "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
         MOUNT_PIDS[$mnt]=$!
         eventually says_or_ended "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers'
         grep -q 'no replica can be reached' "$mnt.log" || break
