@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
@@ -40,10 +41,16 @@ static void reply_version(fuse_req_t req, const struct version *version, bool ke
 }
 
 /* Another name of a file can give a limited key the right to read the file, or take the right away. The view is told of
- * that without a change. */
+ * that without a change.
+ *
+ * A ghost opens the name for writing to announce a change. If the name were cached, the ghost would open the version,
+ * and execve would fail with ETXTBSY meanwhile. So a program's name is cached only after the announcement. */
 static bool may_keep_name(struct mount *mount, const struct node_stat *stat)
 {
     struct client_info info = {0};
+    const bool is_program = stat->kind == KIND_FILE && (stat->mode & (S_IXUSR | S_IXGRP | S_IXOTH));
+    if (is_program && stat->change_zxid > atomic_load(&mount->handover->announced))
+        return false;
     if (stat->names > 1)
         client_info(mount->client, &info);
     return !info.judged;
