@@ -139,29 +139,42 @@ if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without
 endif()
-foreach(script ${mount_scripts})
+# Further arguments go into the test's environment.
+function(add_mount_test test script)
   get_filename_component(name ${script} NAME_WE)
-  add_test(NAME mount.${name} COMMAND ${script})
+  add_test(NAME ${test} COMMAND ${script})
   set_tests_properties(
-    mount.${name}
+    ${test}
     PROPERTIES LABELS mount TIMEOUT 900 SKIP_RETURN_CODE 77
-               ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment}")
+               ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment};${ARGN}")
   if(name IN_LIST essential)
-    set_property(TEST mount.${name} APPEND PROPERTY LABELS essential)
+    set_property(TEST ${test} APPEND PROPERTY LABELS essential)
   endif()
   # A script with the line "# Label: soak" runs only with --soak.
   file(STRINGS ${script} is_long REGEX "^# Label: soak$")
   if(is_long)
-    set_property(TEST mount.${name} APPEND PROPERTY LABELS soak)
-    set_tests_properties(mount.${name} PROPERTIES TIMEOUT 3600)
+    set_property(TEST ${test} APPEND PROPERTY LABELS soak)
+    set_tests_properties(${test} PROPERTIES TIMEOUT 3600)
   endif()
   # drop_caches acts on the whole machine, so it must not happen beside a test that counts what a mount has kept.
   file(STRINGS ${script} uses_caches REGEX drop_caches)
   if(uses_caches OR name IN_LIST counts_kept)
-    set_tests_properties(mount.${name} PROPERTIES RESOURCE_LOCK kernel_caches)
+    set_tests_properties(${test} PROPERTIES RESOURCE_LOCK kernel_caches)
   endif()
   if(name IN_LIST alone)
-    set_tests_properties(mount.${name} PROPERTIES RUN_SERIAL TRUE)
+    set_tests_properties(${test} PROPERTIES RUN_SERIAL TRUE)
+  endif()
+endfunction()
+# The tests of events run a second time on mounts that may not use file handles. Only the short ones do so without --soak.
+set(short_by_name fanotify ghost_border ghost_both ghost_foreign ghost_forgotten ghost_kinds ghost_links missed)
+foreach(script ${mount_scripts})
+  get_filename_component(name ${script} NAME_WE)
+  add_mount_test(mount.${name} ${script})
+  if(script MATCHES "/mount/events/|/(fidelity|borders)[.]sh$" AND NOT name MATCHES "^(unprivileged|watch_anew)$")
+    add_mount_test(mount.${name}_by_name ${script} PACT_NO_HANDLES=1)
+    if(NOT name IN_LIST short_by_name)
+      set_property(TEST mount.${name}_by_name APPEND PROPERTY LABELS soak)
+    endif()
   endif()
 endforeach()
 
