@@ -58,6 +58,7 @@ static Pact__Create *pack_create(struct arena *arena, const struct op_create *fr
     to->no_data = from->no_data;
     to->backup_id = from->backup_id;
     to->for_lock = from->for_lock;
+    to->long_name = pack_bytes(from->long_name);
     to->acl = pack_bytes(from->acl);
     return to;
 }

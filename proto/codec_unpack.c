@@ -46,6 +46,7 @@ static bool unpack_create(const Pact__Create *from, struct op_create *to)
     to->no_data = from->no_data;
     to->backup_id = from->backup_id;
     to->for_lock = from->for_lock;
+    to->long_name = unpack_bytes(from->long_name);
     to->acl = unpack_bytes(from->acl);
     return unpack_where(from->at, &to->at);
 }

@@ -127,6 +127,11 @@ struct op_create {
      */
     uint64_t backup_id;
     bool for_lock; /* The znode is a lock file or its directory, so it may use the reserve of a full tree. */
+    /*
+     * Empty, or the full name of which `at` has the shortened form (replica/state/apply/long_name.h). A sequential
+     * znode's number is appended to it. A symlink cannot have one. State version 13.
+     */
+    struct bytes long_name;
 };
 
 enum delete_type {

@@ -10,6 +10,7 @@
 
 /* The tree. */
 #define LIMIT_NAME_BYTES        255u        /* one path component, after its sequence number is filled in */
+#define LIMIT_LONG_NAME_BYTES   (8u * KIB)  /* a name for ZooKeeper clients and pactctl; mounts see it shortened */
 #define LIMIT_PATH_BYTES        4096u       /* a path of a request */
 #define LIMIT_DEPTH             4096u       /* components between a znode and the root */
 #define LIMIT_FILE_NAMES        8192u       /* names (hard links) of one file or symlink */
@@ -76,13 +77,14 @@
 #define SHARE_RESERVE         32u
 
 /* The client. */
-#define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)  /* of requests sent and not answered: well within a link's queue */
-#define LIMIT_UNSENT                4096u       /* requests that wait to be sent */
-#define LIMIT_UNSENT_BYTES          (64u * MIB) /* of them */
-#define LIMIT_SYNCS                 1024u       /* syncs not answered */
-#define DEFAULT_VIEW_BYTES          (64u * MIB) /* a mount with a larger view drops the parts that are not in use */
-#define LIMIT_MISSED_BYTES          (64u * MIB) /* the changes that wait while the next view is loaded */
-#define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)  /* in a larger directory, large files are fetched at open */
+#define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)    /* of requests sent and not answered: well within a link's queue */
+#define LIMIT_UNSENT                4096u         /* requests that wait to be sent */
+#define LIMIT_UNSENT_BYTES          (320u * MIB)  /* of them: above LIMIT_STAGED_BYTES, so that a commit finds room */
+#define LIMIT_SYNCS                 1024u         /* syncs not answered */
+#define DEFAULT_VIEW_BYTES          (64u * MIB)   /* a mount with a larger view drops the parts that are not in use */
+#define LIMIT_CACHE_FILE_BYTES      (1024u * MIB) /* the file of a mount's option cache= */
+#define LIMIT_MISSED_BYTES          (64u * MIB)   /* the changes that wait while the next view is loaded */
+#define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)    /* in a larger directory, large files are fetched at open */
 
 /* Sessions. */
 #define LIMIT_SESSION_TIMEOUT_MIN_MS 1000u
@@ -142,11 +144,14 @@
 #define LIMIT_CLIENT_REQUESTS       1024u      /* of one connection, waiting for their answers … */
 #define LIMIT_CLIENT_REQUEST_BYTES  (4u * MIB) /* … and their size: beyond either no more are read */
 #define LIMIT_READS_BETWEEN         8u /* reads that wait before a write that is sent: all are answered at once */
-#define LIMIT_CLIENT_AHEAD_BYTES    (1u * MIB)  /* above this much unsent output, answers wait if they can */
-#define LIMIT_CLIENT_UNSENT_BYTES   (16u * MIB) /* a client with more unsent output is disconnected */
-#define LIMIT_SUBJECT_BYTES         2048u       /* the name in a client's certificate */
-#define LIMIT_CLIENT_TIMEOUT_MAX_MS 604800000u  /* the longest session timeout that an operator can allow: 7 days */
-#define LIMIT_CLIENT_ANSWER_BYTES   (64u * MIB) /* one reply; a larger one is replaced by an error */
+#define LIMIT_CLIENT_AHEAD_BYTES    (1u * MIB)   /* above this much unsent output, answers wait if they can */
+#define LIMIT_CLIENT_UNSENT_BYTES   (16u * MIB)  /* a client with more unsent output is disconnected */
+#define LIMIT_SUBJECT_BYTES         2048u        /* the name in a client's certificate */
+#define LIMIT_CLIENT_TIMEOUT_MAX_MS 604800000u   /* the longest session timeout that an operator can allow: 7 days */
+#define LIMIT_CLIENT_ANSWER_BYTES   (64u * MIB)  /* one reply; a larger one is replaced by an error */
+#define LIMIT_CLIENT_LISTING_BYTES  (256u * MIB) /* the same for a list of children */
+#define LIMIT_CLIENT_WRITE_BYTES    (17u * MIB)  /* a request that writes; any other may have LIMIT_ENTRY_BYTES */
+#define LIMIT_CLIENT_PATH_BYTES     (32u * KIB)  /* a path with its long names in full */
 #define LIMIT_CLIENT_SKIPPED_BYTES                                                                                     \
     (32u * MIB) /* an oversized request gets an error; above this the connection ends                                  \
                  */
@@ -186,15 +191,15 @@
 #define LIMIT_AUDIT_FOLLOW_STEPS 65536u     /* the directories that they may visit together for one entry */
 
 /* The mount. */
-#define LIMIT_HANDLES       65536u      /* open files and directories of one mount */
-#define LIMIT_STAGED_BYTES  (64u * MIB) /* staged and not yet committed, all handles together */
-#define LIMIT_REMOVED_BYTES (32u * MIB) /* content of removed files that the kernel knows and nobody has open */
-#define LIMIT_VERSIONS      262144u     /* file versions and directory names that the kernel has with -o versions */
-#define LIMIT_GHOSTS        65536u      /* pending changes to announce */
-#define LIMIT_HOLDERS       16384u      /* processes that hold a lock, or own or made an ephemeral, of one mount */
-#define LIMIT_INHERITED_S   2u          /* the time to find the processes that inherited a lost lock */
-#define LIMIT_KEPT_TABLES   16u         /* processes of which /proc is kept open */
-#define LIMIT_KEPT_INFOS    16u         /* descriptors of each */
+#define LIMIT_HANDLES       65536u       /* open files and directories of one mount */
+#define LIMIT_STAGED_BYTES  (256u * MIB) /* staged or in flight, all handles together */
+#define LIMIT_REMOVED_BYTES (32u * MIB)  /* content of removed files that the kernel knows and nobody has open */
+#define LIMIT_VERSIONS      262144u      /* file versions and directory names that the kernel has with -o versions */
+#define LIMIT_GHOSTS        65536u       /* pending changes to announce */
+#define LIMIT_HOLDERS       16384u       /* processes that hold a lock, or own or made an ephemeral, of one mount */
+#define LIMIT_INHERITED_S   2u           /* the time to find the processes that inherited a lost lock */
+#define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
+#define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
 #define LIMIT_LOOKED_FILES  16u /* descriptors of a process that are looked at to find its last close of a file */
 #define LIMIT_PASTS         64u /* directories and moments that .pact/at shows at once … */
 #define LIMIT_PAST_BYTES    (64u * MIB) /* … and their content; a larger directory is refused */

@@ -46,6 +46,7 @@ enum {
     STATE_VERSION_LIMITS = 12,      /* OP_SET_LIMITS and op_create.for_lock: tree_limit.h */
     STATE_VERSION_NEXT_MOUNT_KEY = 12,
     STATE_VERSION_NAME_RIGHTS = 12,
+    STATE_VERSION_LONG_NAMES = 13,      /* op_create.long_name */
     STATE_VERSION_AUTHORS = 13,         /* the leader writes the author into each entry */
     STATE_VERSION_CLIENT_SEQUENCE = 13, /* a ZooKeeper client's sequential names count all created children */
     STATE_VERSION_CLIENT_SESSIONS = 13, /* such a client may have a long timeout, and may change its principal */
@@ -113,6 +114,7 @@ struct change {
     char *name;                 /* never NULL; the root, a session: "" */
     char *to_name;              /* as to_parent; else NULL */
     struct lost_access *access; /* DELETE, with changes.for_clients: see change_allows; else NULL */
+    char *long_name;            /* DELETE and RENAME, with changes.for_clients: node_long_name, if any; else NULL */
 };
 
 struct changes {

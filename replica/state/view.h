@@ -138,6 +138,8 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
 /* VIEW_PATCHED needs the old data in `before`. It falls back to VIEW_WHOLE unless view_patch_pays. */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before);
+/* Does the same for a node of a view, whose file may have more names than the view has. */
+void view_copy_node(struct view_bytes *to, const struct node *node, enum view_content content);
 /* Returns whether a patch is smaller than the file, and small enough to be copied for each view. */
 bool view_patch_pays(const struct node *file, const struct data *before);
 /* Says how a file or symlink is shown to a view. */

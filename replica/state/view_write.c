@@ -154,8 +154,9 @@ bool view_patch_pays(const struct node *file, const struct data *before)
     return patch_bytes(before, file->attr.data) < data_size(file->attr.data);
 }
 
-void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
-                     const struct data *before)
+/* `names` counts the hard links of a file that has several, and is 0 otherwise. */
+static void write_node_record(struct view_bytes *to, const struct node *node, enum view_content content,
+                              const struct data *before, uint32_t names)
 {
     const struct more *more = node_is_link(node) ? NULL : node->more;
     struct bytes xattrs = blob_bytes(more == NULL ? NULL : more->attr.xattrs);
@@ -168,7 +169,7 @@ void view_write_node(struct view_bytes *to, const struct node *node, enum view_c
     size_t tail = content == VIEW_WHOLE && !defers ? size : content == VIEW_PATCHED ? patch + 2 * sizeof(uint32_t) : 0;
     struct writer out = begin_record(to, VIEW_NODE, 5 + RECORD_HEAD_MAX_BYTES + xattrs.len + acl.len + tail);
     put_u8(&out, (uint8_t)content);
-    put_u32(&out, node_is_link(node) || node->attr.links == 0 ? 0 : node->attr.links + 1u);
+    put_u32(&out, names);
     if (content == VIEW_PATCHED)
         put_patch(&out, before, data);
     out.at += record_node(node, out.at);
@@ -181,6 +182,20 @@ void view_write_node(struct view_bytes *to, const struct node *node, enum view_c
     if (content == VIEW_WHOLE)
         out.at += data_read(data, 0, out.at, size);
     end_record(to, &out);
+}
+
+void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
+                     const struct data *before)
+{
+    write_node_record(to, node, content, before,
+                      node_is_link(node) || node->attr.links == 0 ? 0 : node->attr.links + 1u);
+}
+
+void view_copy_node(struct view_bytes *to, const struct node *node, enum view_content content)
+{
+    struct node_stat stat;
+    node_stat(node, &stat);
+    write_node_record(to, node, content, NULL, node_is_link(node) || stat.names == 1 ? 0 : stat.names);
 }
 
 /* A view of an earlier release takes the shelf for a directory in the root. No mount can look its name up, because the

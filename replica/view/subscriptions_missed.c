@@ -60,6 +60,7 @@ static void fill_entry(struct past_entry *entry, const struct changes *changes, 
         *change = changes->list[i];
         change->name = copy_name(&text, change->name);
         change->to_name = copy_name(&text, change->to_name);
+        change->long_name = NULL;
         change++->access = NULL;
     }
     for (size_t i = 0; i < touches->count; i++)

@@ -94,6 +94,7 @@ static void sample_create(struct sample *sample, struct op_create *to)
     to->no_data = coin(sample);
     to->backup_id = number(sample);
     to->for_lock = coin(sample);
+    to->long_name = sample_bytes(sample, 2 * LIMIT_NAME_BYTES);
     to->acl = sample_bytes(sample, LIMIT_ACL_BYTES);
 }
 

@@ -45,6 +45,7 @@ static void print_create(FILE *to, const struct op_create *from)
     PRINT(no_data);
     PRINT(backup_id);
     PRINT(for_lock);
+    PRINT_BYTES(long_name);
     PRINT_BYTES(acl);
 }
 

@@ -249,20 +249,20 @@ static void a_snapshot_has_the_draft_of_its_moment(void **state)
 static void malformed_drafts_are_refused(void **state)
 {
     struct story *story = *state;
-    /* The fields of a creation are its path, its data and its ACL list. */
+    /* The fields of a creation are its path, its data, its ACL list and its long name. */
     const struct {
         struct bytes draft;
         uint32_t rest;
         enum node_kind kind;
         int code;
     } cases[] = {
-        {{"ab\1\0\0\0f\377\377\377\377\0\0\0\0", 15}, 13, KIND_SYMLINK, ERR_INVALID},
-        {{"ab\377\377\377\377\0\0\0\0\0\0\0\0", 14}, 12, KIND_FILE, ERR_INVALID},
-        {{"ab\1\0\0\0f\0\0\0\0\0\0\0\0", 15}, 13, KIND_FILE, ERR_INVALID},
-        {{"ab\1\0\0\0f\377\377\377\377\1\0\0\0", 15}, 13, KIND_FILE, ERR_INVALID},
-        {{"ab\1\0\0\0/\377\377\377\377\0\0\0\0", 15}, 13, KIND_FILE, ERR_INVALID},
-        {{"ab\1\0\0\0f\377\377\377\377\0\0\0\0", 15}, 16, KIND_FILE, ERR_INVALID},
-        {{"ab\1\0\0\0f\377\377\377\377\0\0\0\0", 15}, 13, KIND_FILE, ERR_OK},
+        {{"ab\1\0\0\0f\377\377\377\377\0\0\0\0\0\0\0\0", 19}, 17, KIND_SYMLINK, ERR_INVALID},
+        {{"ab\377\377\377\377\0\0\0\0\0\0\0\0\0\0\0\0", 18}, 16, KIND_FILE, ERR_INVALID},
+        {{"ab\1\0\0\0f\0\0\0\0\0\0\0\0\0\0\0\0", 19}, 17, KIND_FILE, ERR_INVALID},
+        {{"ab\1\0\0\0f\377\377\377\377\1\0\0\0\0\0\0\0", 19}, 17, KIND_FILE, ERR_INVALID},
+        {{"ab\1\0\0\0/\377\377\377\377\0\0\0\0\0\0\0\0", 19}, 17, KIND_FILE, ERR_INVALID},
+        {{"ab\1\0\0\0f\377\377\377\377\0\0\0\0\0\0\0\0", 19}, 20, KIND_FILE, ERR_INVALID},
+        {{"ab\1\0\0\0f\377\377\377\377\0\0\0\0\0\0\0\0", 19}, 17, KIND_FILE, ERR_OK},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const struct request part = {.kind = OP_DRAFT, .draft = {(uint32_t)cases[i].draft.len, 0, cases[i].draft}};

@@ -39,6 +39,7 @@ struct learner_options {
     struct bytes noop;                      /* an encoded OP_NOOP; copied */
     const struct client_identity *previous; /* as in client_options; copied */
     struct client_handover *handover;       /* the same; borrowed */
+    const struct state *saved;              /* The same. Only learner_new reads it. */
 };
 
 enum learner_action_kind {

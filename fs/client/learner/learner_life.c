@@ -51,6 +51,16 @@ void learner_set_state(struct learner *learner, enum client_state state, struct 
 
 /* --- beginning and end --- */
 
+/* A client that shows a saved view behaves as if it had lost its replica long ago: it refuses changes at once, and
+ * accepts only a tree that continues the view. */
+static void continue_saved(struct learner *learner, const struct state *saved)
+{
+    memcpy(learner->cluster, state_cluster(saved), sizeof learner->cluster);
+    learner->floor = state_zxid(saved);
+    learner->floor_ns = state_stamp_ns(saved);
+    learner->quiet_ms = NO_LEADER_GRACE_MS;
+}
+
 struct learner *learner_new(const struct learner_options *options, uint64_t now_ms)
 {
     struct learner *learner = calloc(1, sizeof *learner);
@@ -69,6 +79,8 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
         learner->previous = *options->previous;
     learner->handover = options->handover;
     handover_inherit(learner);
+    if (options->saved != NULL)
+        continue_saved(learner, options->saved);
     learner->syncs_end = &learner->syncs;
     learner->state = CLIENT_CONNECTING;
     learner->now_ms = now_ms;

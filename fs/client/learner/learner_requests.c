@@ -11,7 +11,7 @@ bool requests_have_room(const struct requests *requests, const struct bytes *lis
     size_t bytes = requests->unsent_bytes;
     for (size_t i = 0; i < count; i++)
         bytes += list[i].len;
-    return requests->unsent_count + count <= LIMIT_UNSENT && bytes <= LIMIT_UNSENT_BYTES;
+    return requests->unsent_count - requests->unsent_parts < LIMIT_UNSENT && bytes <= LIMIT_UNSENT_BYTES;
 }
 
 static struct pending *append(struct requests *requests, struct bytes request, uint64_t deadline_ms)
@@ -38,6 +38,7 @@ struct pending *requests_add(struct requests *requests, const struct bytes *list
         if (requests->unsent == NULL)
             requests->unsent = pending;
         requests->unsent_count++;
+        requests->unsent_parts += pending->part;
         requests->unsent_bytes += list[i].len;
     }
     requests->last->has_parts = count > 1;
@@ -70,6 +71,7 @@ struct pending *requests_send_next(struct requests *requests)
     requests->sent_count++;
     requests->sent_bytes += pending->request.len;
     requests->sent_parts += pending->part;
+    requests->unsent_parts -= pending->part;
     requests->drafting = pending->part;
     pending->number = ++requests->last_number;
     return pending;
@@ -100,6 +102,7 @@ void requests_remove(struct requests *requests, struct pending *pending)
         requests->sent_bytes -= pending->request.len;
     } else {
         requests->unsent_count--;
+        requests->unsent_parts -= pending->part;
         requests->unsent_bytes -= pending->request.len;
     }
     if (requests->unsent == pending)

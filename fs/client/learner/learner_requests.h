@@ -28,7 +28,7 @@ struct requests {
     struct pending *unsent; /* the first without a number */
     size_t sent_count, unsent_count;
     size_t sent_bytes, unsent_bytes;
-    size_t sent_parts;
+    size_t sent_parts, unsent_parts;
     bool drafting;        /* The last number went to a part, so the session may have a draft. */
     uint64_t last_number; /* given */
     uint64_t last_ticket;

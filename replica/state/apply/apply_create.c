@@ -2,6 +2,7 @@
 
 #include "proto/base/number.h"
 #include "replica/state/apply/inherit.h"
+#include "replica/state/apply/long_name.h"
 
 /* Puts the counter's ten digits into the name. False at the counter's end. */
 static bool number_name(struct place *place, struct bytes last, size_t at)
@@ -21,6 +22,13 @@ static bool number_name(struct place *place, struct bytes last, size_t at)
 static struct bytes place_name(const struct place *place)
 {
     return (struct bytes){place->name, place->name_len};
+}
+
+/* Returns the digits that number_name has put into the name, or no bytes if the name is not sequential. */
+static struct bytes number_in(const struct place *place, const struct lifetime *lifetime)
+{
+    return lifetime->sequential ? (struct bytes){place->name + lifetime->sequence_at, SEQUENCE_DIGITS}
+                                : bytes_of_text("");
 }
 
 /* ZooKeeper numbers a sequential name by the count of all children that were ever created. */
@@ -186,6 +194,7 @@ int apply_create_as(struct apply *apply, const struct op_create *op, enum node_k
     if (code != ERR_OK)
         return code;
     struct node *node = make(apply, op, kind);
+    long_name_store(node, op->long_name, number_in(&place, &op->lifetime));
     access_set(node, op->acl, place.parent);
     if (apply->actor.limits != NULL)
         grant_own(apply->actor.limits, node, place.parent);

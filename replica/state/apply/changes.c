@@ -1,12 +1,14 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/long_name.h"
 #include "replica/state/internal.h"
 
 static void change_free(struct change *change)
 {
     free(change->name);
     free(change->to_name);
+    free(change->long_name);
     access_lost_free(change->access);
 }
 
@@ -78,6 +80,8 @@ struct change *changes_add(struct changes *changes, enum change_kind kind, const
     change->name = changes_name(node_name(name));
     if (kind == CHANGE_DELETE && changes->for_clients)
         change->access = access_lose(node);
+    if ((kind == CHANGE_DELETE || kind == CHANGE_RENAME) && changes->for_clients && node_long_name(node).len > 0)
+        change->long_name = changes_name(node_long_name(node));
     return change;
 }
 
@@ -98,6 +102,7 @@ struct change *changes_add_copy(struct changes *changes, const struct change *ch
     copy->name = mem_text(change->name);
     copy->to_name = change->to_name == NULL ? NULL : mem_text(change->to_name);
     copy->access = NULL;
+    copy->long_name = NULL;
     return copy;
 }
 

@@ -1,5 +1,7 @@
 #include "replica/state/apply/inherit.h"
 
+#include "replica/state/apply/long_name.h"
+
 const struct node *inherit_find_backup(const struct apply *apply, const struct node *directory, uint64_t backup_id)
 {
     const struct node *backup = backup_id == 0 ? NULL : tree_node(apply->state, backup_id);
@@ -18,6 +20,8 @@ struct inheritance inheritance_of(const struct apply *apply, const struct node *
     const uint64_t owner = node->more->attr.ephemeral_owner;
     inheritance.ephemeral_owner = owner != 0 && session_find(apply->state, owner)->ids != NULL ? owner : 0;
     inheritance.ttl_ms = node->more->attr.ttl_ms;
+    if (apply->state->version >= STATE_VERSION_LONG_NAMES)
+        inheritance.long_name = node_long_name(node);
     return inheritance;
 }
 
@@ -35,9 +39,17 @@ static void inherit_lifetime(struct apply *apply, struct node *file, const struc
     lifetime_index(apply->state, file);
 }
 
+/* The long name belongs to the place and gives no access, so no right to the file is needed. */
+static void inherit_long_name(struct node *name, const struct inheritance *inheritance)
+{
+    if (name->attr.kind == KIND_FILE && name->attr.links == 0)
+        long_name_store(name, inheritance->long_name, bytes_of_text(""));
+}
+
 /* A file with several names inherits nothing, because the list and the lifetime would apply to its other names too. */
 void inherit(struct apply *apply, struct node *name, const struct inheritance *inheritance)
 {
+    inherit_long_name(name, inheritance);
     if (inheritance->acl.len == 0 || name->attr.kind != KIND_FILE || name->attr.links > 0 || node_acl(name).len > 0)
         return;
     access_set(name, inheritance->acl, name->parent);
@@ -53,4 +65,6 @@ void inherit_by_rename(struct apply *apply, struct node *name, const struct inhe
     const bool owns = user->root != 0 && (user->uid == 0 || user->uid == node_target(name)->attr.uid);
     if (inheritance->acl.len > 0 && owns && apply_may(apply, name, ACL_ADMIN) == ERR_OK)
         inherit(apply, name, inheritance);
+    else
+        inherit_long_name(name, inheritance);
 }

@@ -8,7 +8,8 @@
 #include "replica/state/internal.h"
 
 struct inheritance {
-    struct bytes acl; /* borrowed until the entry ends; empty: there is nothing to inherit */
+    struct bytes acl;       /* borrowed until the entry ends; empty: there is nothing to inherit */
+    struct bytes long_name; /* borrowed likewise, and inherited even without an ACL list */
     bool any_kind;
     uint64_t ephemeral_owner, ttl_ms;
 };

@@ -70,6 +70,10 @@ static int new_znode_check(const struct op_create *op, uint64_t max_data)
         return ERR_TOO_BIG;
     if ((op->any_kind && op->kind != KIND_DIRECTORY) || (op->no_data && op->data.len > 0))
         return ERR_INVALID;
+    if (op->long_name.len > LIMIT_LONG_NAME_BYTES - (op->lifetime.sequential ? SEQUENCE_DIGITS : 0))
+        return ERR_NAME_TOO_LONG;
+    if (has_nul(op->long_name) || (op->long_name.len > 0 && op->kind == KIND_SYMLINK))
+        return ERR_INVALID;
     int code = acl_check(op->acl);
     return code == ERR_OK && op->kind == KIND_SYMLINK ? target_check(op->data) : code;
 }

@@ -17,6 +17,7 @@ static void visit_create(const struct visitor *visitor, const struct op_create *
     visit_field(visitor, &op->at.path, FIELD_PATH);
     visit_field(visitor, &op->data, op->kind == KIND_SYMLINK ? FIELD_OTHER : FIELD_DATA);
     visit_field(visitor, &op->acl, FIELD_OTHER);
+    visit_field(visitor, &op->long_name, FIELD_OTHER);
 }
 
 static void visit_write(const struct visitor *visitor, const struct op_write *op)

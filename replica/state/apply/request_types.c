@@ -41,6 +41,8 @@ static uint32_t version_needed(const struct request *request)
 static uint32_t of_create(const struct request *request)
 {
     const struct op_create *op = &request->create;
+    if (op->long_name.len > 0)
+        return STATE_VERSION_LONG_NAMES;
     if (op->backup_id != 0)
         return STATE_VERSION_NAME_RIGHTS;
     if (op->for_lock)
@@ -73,6 +75,8 @@ static uint32_t of_check(const struct request *request)
 
 static uint32_t of_restore(const struct request *request)
 {
+    if (request->restore.create.long_name.len > 0)
+        return STATE_VERSION_LONG_NAMES;
     return request->restore.create.any_kind ? 0 : STATE_VERSION_BACKUPS;
 }
 
