@@ -28,7 +28,7 @@ services:
     user: root
     pid: host
     devices: [/dev/fuse]
-    cap_add: [SYS_ADMIN, DAC_READ_SEARCH, SYS_PTRACE]
+    cap_add: [SYS_ADMIN, SYS_PTRACE]
     security_opt: ["apparmor=unconfined"]
     depends_on: [pact1, pact2, pact3]
     restart: always
