@@ -137,11 +137,12 @@ void ghost_touch_versions(struct ghost_thread *thread, const struct ghost_change
 
 /* --- answering --- */
 
-/* Returns for how many seconds the kernel may cache the attributes. */
+/* Returns for how many seconds the kernel may cache the attributes. A substituted owner is only for this ghost. */
 static double describe_version(struct mount *mount, const struct version *version, struct stat *attr)
 {
     inode_attr(mount, &version->stat, attr);
-    return version->is_fixed ? VERSIONS_KEEP_S : 0;
+    const bool substituted = id_map_substitute(atomic_load(&mount->ghosts)->ids, attr);
+    return version->is_fixed && !substituted ? VERSIONS_KEEP_S : 0;
 }
 
 static struct stat versions_directory_attr(void)

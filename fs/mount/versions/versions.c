@@ -163,6 +163,15 @@ void versions_changed(struct versions *versions, const struct changes *changes)
     client_unlock(versions->mount->client);
 }
 
+void versions_retire(struct versions *versions, fuse_ino_t ino)
+{
+    pthread_mutex_lock(&versions->lock);
+    struct version_entry *entry = entry_find(versions, ino);
+    if (entry && entry->state == ENTRY_CACHED)
+        retire(versions, entry);
+    pthread_mutex_unlock(&versions->lock);
+}
+
 /* Ends the leaving of the names that were queued up to this round. */
 static void finish_leaving(struct versions *versions, uint64_t round)
 {

@@ -45,7 +45,7 @@ struct version_inodes {
 /* Takes over the records of the previous worker. Returns NULL if the handover has no store. */
 struct versions *versions_new(struct mount *mount, struct version_inodes inodes);
 
-/* --- following the view. These functions do nothing if `versions` is NULL --- */
+/* --- following the view. The first four functions do nothing if `versions` is NULL --- */
 
 /* Begins to invalidate names, once the mount has its session and its root. Returns false if no thread can start. */
 bool versions_start(struct versions *versions);
@@ -57,6 +57,9 @@ void versions_changed(struct versions *versions, const struct changes *changes);
 /* Waits for a limited time until the queued names are invalidated. Call it outside the gate, before anybody is told of
  * the changes. */
 void versions_settle(struct versions *versions);
+
+/* Queues the name of a cached version although the file is unchanged. */
+void versions_retire(struct versions *versions, fuse_ino_t ino);
 
 /* --- lookups. Call the first two inside the gate and under client_lock --- */
 

@@ -319,6 +319,22 @@ static void read_any_link(fuse_req_t req, fuse_ino_t ino)
         ordinary->readlink(req, ino);
 }
 
+/* A user's own mount is not read-only in the kernel, so a file can be opened for writing there. The kernel then puts
+ * the bytes into its cache before it asks, and may keep them after an error. So the name gets a new version before the
+ * write returns. The pages can be dropped only after the reply, because the writer may hold one. */
+static void refuse_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset,
+                         struct fuse_file_info *fi)
+{
+    struct mount *mount = mount_of(req);
+    (void)at, (void)len, (void)offset;
+    const bool by_mapping = fi->writepage; /* Dropping a page would write it back again. */
+    versions_retire(mount->versions, ino);
+    versions_settle(mount->versions);
+    reply_code(req, ERR_READ_ONLY);
+    if (!by_mapping)
+        fuse_lowlevel_notify_inval_inode(mount->session, ino, 0, 0);
+}
+
 /* --- requests with a fixed answer --- */
 
 /* Only a file that a ghost has created is released. */
@@ -333,13 +349,6 @@ static void refuse_for_good(fuse_req_t req, fuse_ino_t ino, struct fuse_file_inf
 {
     (void)ino, (void)fi;
     fuse_reply_err(req, ENOSYS);
-}
-
-static void refuse_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset,
-                         struct fuse_file_info *fi)
-{
-    (void)ino, (void)at, (void)len, (void)offset, (void)fi;
-    fuse_reply_err(req, EROFS);
 }
 
 static void allocate_nothing(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len,
