@@ -26,14 +26,31 @@ void path_units_refused(struct mount *mount, uint64_t directory)
     atomic_store(&mount->handover->has_refused, true);
 }
 
+/* Adds the changes of a directory that came and went. Its id is one that the tree will not reach. */
+static void add_alert(const struct state *state, const struct node *directory, struct changes *changes)
+{
+    static const enum change_kind kinds[] = {CHANGE_CREATE, CHANGE_DELETE};
+    const struct bytes name = bytes_of_text(PATH_UNITS_ALERT_NAME);
+    const uint64_t id = LIMIT_NODE_ID - changes->count;
+    if (node_child(state, directory, name.at, name.len))
+        return;
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        *changes_add(changes, kinds[i], NULL) = (struct change){.kind = kinds[i],
+                                                                .node_kind = KIND_DIRECTORY,
+                                                                .id = id,
+                                                                .name_id = id,
+                                                                .parent = node_own_id(directory),
+                                                                .name = changes_name(name)};
+}
+
 /* If the refused call was the check for read permission on the directory, systemd watches only the parent. */
 static void add_directory(const struct mount *mount, const struct state *state, uint64_t id, struct changes *changes)
 {
     const struct node *node = state_node(state, id);
     if (node)
-        changes_add(changes, CHANGE_ATTR, node);
+        add_alert(state, node, changes);
     if (node && id != mount->root && node_parent(state, node))
-        changes_add(changes, CHANGE_ATTR, node_parent(state, node));
+        add_alert(state, node_parent(state, node), changes);
 }
 
 void path_units_notify(struct mount *mount, struct ghosts *ghosts)
