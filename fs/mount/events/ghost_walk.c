@@ -131,7 +131,7 @@ static int take_step(struct ghost_thread *thread, int at, const struct ghost_ste
 /* Returns -EINTR or -ESTALE if another walk may succeed. */
 static int walk_once(struct ghost_thread *thread, uint64_t id, int flags, unsigned depth)
 {
-    struct ghost_step step = {.id = id, .kind = flags & O_DIRECTORY ? KIND_DIRECTORY : KIND_FILE};
+    struct ghost_step step = {.id = id};
     if (id == thread->ghosts->root)
         return ghost_open_name(AT_FDCWD, ".", flags, 0);
     plan_step(thread->ghosts, &step);

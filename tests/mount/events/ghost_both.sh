@@ -45,5 +45,6 @@ for round in 1 2 3 4; do
     seed=$((seed + 1))
 done
 none_refused
+check "no ghost of the first mount was refused" test "$(counter "$A" failed)" == 0
 stop_two
 finish
