@@ -2,9 +2,11 @@
 
 #include <string.h>
 
+#include "replica/state/base/path.h"
 #include "replica/state/principal.h"
 #include "replica/zk/builtin.h"
 #include "replica/zk/convert/convert_acl.h"
+#include "replica/zk/convert/short_name.h"
 #include "replica/zk/quota.h"
 #include "replica/zk/watch/visibility.h"
 
@@ -32,19 +34,21 @@ void answer_add_text(struct output *scratch, struct jute_list *list, struct jute
     *list = (struct jute_list){list->count + 1, scratch->at, scratch->len};
 }
 
-/* Uncommitted files are not listed. The root also lists "zookeeper", as it does in ZooKeeper. */
+/* Uncommitted files are not listed. The root also lists "zookeeper", as it does in ZooKeeper. The list ends early only
+ * if reply_fields will refuse its size. */
 static void fill_children(const struct node *node, const struct node_stat *stat, struct output *scratch,
                           struct zk_reply *reply)
 {
     const bool is_root = stat->id == ROOT_ID;
     char shown[SHOWN_NAME_BYTES];
-    for (const struct node *child = node_first_child(node); child; child = node_next_sibling(child)) {
+    for (const struct node *child = node_first_child(node); child && scratch->len <= LIMIT_CLIENT_LISTING_BYTES;
+         child = node_next_sibling(child)) {
         struct node_stat its = {0};
         const struct bytes name = node_name(child);
         if (stat->unborn_children > 0)
             node_stat(child, &its);
         if (its.unborn_of == 0 && !(is_root && bytes_are(name, BUILTIN_NAME)))
-            answer_add_text(scratch, &reply->texts, (struct jute_bytes){shown, (int32_t)convert_name(name, shown)});
+            answer_add_text(scratch, &reply->texts, convert_bytes(convert_node_name(child, shown)));
     }
     /* "zookeeper" comes last, because some clients assume that the first child was created by a user. */
     if (is_root)
@@ -165,7 +169,7 @@ static bool add_ephemeral(void *arg, uint64_t id)
 {
     const struct ephemerals *ephemerals = arg;
     const struct bytes prefix = ephemerals->prefix;
-    char room[LIMIT_PATH_BYTES];
+    char room[LIMIT_CLIENT_PATH_BYTES];
     struct bytes path;
     const struct state *state = ephemerals->state;
     const struct node *name = principal_first_name(state, ephemerals->principal, state_node(state, id));
@@ -210,14 +214,16 @@ void answer_identity(const struct asking *asking, struct output *scratch, struct
 
 /* --- writes --- */
 
-/* Uses the name that the state has given, because a sequential znode has a number appended. */
+/* Appends the number that the state has given to a sequential znode. */
 static void fill_path(const struct zk_request *request, const char *name, struct output *scratch,
                       struct zk_reply *reply)
 {
-    const char *path = request->path.at, *slash = memrchr(path, '/', (size_t)request->path.len);
+    struct bytes above, asked;
+    path_split(convert_jute(request->path), &above, &asked);
+    const struct bytes number = short_name_number(asked, bytes_of_text(name));
     scratch->len = 0;
-    output_add(scratch, path, (size_t)(slash + 1 - path));
-    output_add(scratch, name, strlen(name));
+    output_add(scratch, request->path.at, (size_t)request->path.len);
+    output_add(scratch, number.at, number.len);
     reply->path = (struct jute_bytes){scratch->at, (int32_t)scratch->len};
 }
 

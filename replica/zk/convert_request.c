@@ -4,8 +4,11 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/state/base/path.h"
 #include "replica/zk/builtin.h"
 #include "replica/zk/convert/convert_acl.h"
+#include "replica/zk/convert/short_name.h"
 #include "replica/zk/quota.h"
 
 /* Memory of one conversion. */
@@ -57,23 +60,43 @@ static enum zk_error convert_list(struct conversion *conversion, const struct ju
 
 /* --- the operations --- */
 
-/* Converts a path. An escaped name is resolved against the current state, which needs a buffer. */
+/* Converts a path. A name that is escaped or long needs a buffer. */
 static struct where request_place(struct conversion *conversion, struct jute_bytes path)
 {
-    const bool plain = memchr(path.at, '%', (size_t)path.len) == NULL;
-    return convert_path(conversion->state, path, plain ? NULL : conversion_take(conversion, 1, LIMIT_PATH_BYTES));
+    const size_t room = (size_t)number_min((size_t)path.len, LIMIT_PATH_BYTES);
+    return convert_path(conversion->state, path,
+                        convert_path_is_plain(path) ? NULL : conversion_take(conversion, 1, room));
+}
+
+/*
+ * Sets the path of a create, and its long name if it has one. A sequential name is not looked up, because its number is
+ * still missing.
+ */
+static void place_create(struct conversion *conversion, struct jute_bytes path, struct op_create *create)
+{
+    char shortened[LIMIT_NAME_BYTES];
+    struct bytes above, asked;
+    path_split(convert_jute(path), &above, &asked);
+    const struct bytes name = short_name(asked, create->lifetime.sequential, shortened);
+    if (name.len < asked.len)
+        create->long_name = asked;
+    if (!create->lifetime.sequential) {
+        create->at = request_place(conversion, path);
+        return;
+    }
+    const struct jute_bytes directory = {path.at, (int32_t)above.len + 1};
+    const struct bytes before = request_place(conversion, directory).path;
+    char *whole = conversion_take(conversion, 1, before.len + name.len);
+    memcpy(whole, before.at, before.len);
+    memcpy(whole + before.len, name.at, name.len);
+    create->at = (struct where){ROOT_ID, {whole, before.len + name.len}};
+    create->lifetime.sequence_at = (uint32_t)name.len;
 }
 
 /* Derives the mode that mounts see. "Others" get what the ACL list gives to everybody, under a umask of 022. */
 static uint32_t mode_of(struct bytes acl)
 {
     return acl_of_everybody(acl) & ACL_READ ? 0755 : 0750;
-}
-
-static bool is_sequential(int32_t flags)
-{
-    return flags == ZK_PERSISTENT_SEQUENTIAL || flags == ZK_EPHEMERAL_SEQUENTIAL ||
-           flags == ZK_PERSISTENT_SEQUENTIAL_TTL;
 }
 
 /*
@@ -87,16 +110,13 @@ static bool convert_mode(const struct zk_request *from, struct lifetime *lifetim
         return false;
     if (has_ttl && (from->op != ZK_OP_CREATE_TTL || from->ttl_ms <= 0 || (uint64_t)from->ttl_ms > LIMIT_TTL_MS))
         return false;
-    const char *path = from->path.at, *name = memrchr(path, '/', (size_t)from->path.len);
     *lifetime = (struct lifetime){
-        .sequential = is_sequential(from->flags),
+        .sequential = convert_is_sequential(from->flags),
         .ephemeral = from->op != ZK_OP_CREATE_CONTAINER &&
                      (from->flags == ZK_EPHEMERAL || from->flags == ZK_EPHEMERAL_SEQUENTIAL),
         .container = from->op == ZK_OP_CREATE_CONTAINER,
         .ttl_ms = has_ttl ? (uint64_t)from->ttl_ms : 0,
     };
-    if (lifetime->sequential)
-        lifetime->sequence_at = (uint32_t)(path + from->path.len - name - 1);
     return true;
 }
 
@@ -104,16 +124,16 @@ enum zk_error convert_create(struct conversion *conversion, const struct zk_requ
 {
     struct op_create *create = &to->create;
     to->kind = OP_CREATE;
-    if (!convert_path_is_valid(from->path, is_sequential(from->flags)))
+    if (!convert_path_is_valid(from->path, convert_is_sequential(from->flags)))
         return ZK_BADARGUMENTS;
-    if (from->path.len == 1 && !is_sequential(from->flags))
+    if (from->path.len == 1 && !convert_is_sequential(from->flags))
         return ZK_NODEEXISTS;
-    *create = (struct op_create){.at = request_place(conversion, from->path),
-                                 .kind = KIND_DIRECTORY,
-                                 .any_kind = true,
-                                 .data = convert_jute(from->data),
-                                 .no_data = from->data.len < 0};
+    *create = (struct op_create){
+        .kind = KIND_DIRECTORY, .any_kind = true, .data = convert_jute(from->data), .no_data = from->data.len < 0};
     if (!convert_mode(from, &create->lifetime))
+        return ZK_BADARGUMENTS;
+    place_create(conversion, from->path, create);
+    if (create->long_name.len > 0 && state_version(conversion->state) < STATE_VERSION_LONG_NAMES)
         return ZK_BADARGUMENTS;
     enum zk_error error = convert_list(conversion, &from->acl, &create->acl);
     create->mode = mode_of(create->acl);
@@ -170,6 +190,8 @@ enum zk_error convert_check(struct conversion *conversion, const struct zk_reque
 /* A quota change that expands to several operations is refused inside a multi. */
 static enum zk_error convert_quota(struct conversion *conversion, const struct zk_request *from, struct request *to)
 {
+    if ((size_t)from->path.len > LIMIT_PATH_BYTES)
+        return ZK_BADARGUMENTS;
     struct quota_change *change = conversion_take(conversion, 1, sizeof *change);
     change->ops = conversion_take(conversion, quota_ops_max(from->path), sizeof *change->ops);
     const enum zk_error error = quota_change(conversion->state, from, to->kind, change);

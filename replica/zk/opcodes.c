@@ -22,6 +22,8 @@ static enum zk_error convert_multi(struct conversion *conversion, const struct z
     size_t count;
     if (!count_operations(body, from->op, &count))
         return ZK_MARSHALLINGERROR;
+    if (count > LIMIT_LARGE_MULTI)
+        return ZK_BADARGUMENTS;
     struct request *ops = conversion_take(conversion, count, sizeof *ops);
     *to = (struct request){.kind = OP_MULTI, .multi = {ops, count}};
     for (int32_t i = 0; jute_next_op(&body, from->op, &one); i++) {

@@ -6,11 +6,14 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/split.h"
 #include "replica/zk/auth.h"
 #include "replica/zk/opcodes.h"
 #include "replica/zk/plant_zk.h"
 #include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
+
+enum { SCRATCH_KEPT_BYTES = 2 * MIB }; /* The memory of a larger reply is given back. */
 
 /* A request that waits. */
 struct zk_item {
@@ -31,6 +34,14 @@ struct zk_item {
     int32_t xid;
     size_t len;
     uint8_t frame[]; /* with its header */
+};
+
+/* The parts of a large write. Each takes one number, and the item has the number of the last. */
+struct zk_parts {
+    struct zk_item *item;
+    struct conversion conversion; /* owns what `split` borrows besides the item's frame */
+    struct split *split;
+    size_t sent, applied;
 };
 
 /* --- requests --- */
@@ -56,8 +67,25 @@ static bool brings_credentials(const struct zk_item *item)
     return item->opcode->kind == OPCODE_AUTH || item->opcode->kind == OPCODE_SASL;
 }
 
+/* Returns how many of the session's numbers a write takes. */
+static size_t count_numbers(const struct zk_queue *queue, const struct zk_item *item)
+{
+    return queue->parts && queue->parts->item == item ? split_count(queue->parts->split) : 1;
+}
+
+static void parts_free(struct zk_parts *parts)
+{
+    split_free(parts->split);
+    conversion_free(&parts->conversion);
+    free(parts);
+}
+
 static void item_remove(struct zk_queue *queue, struct zk_item *item)
 {
+    if (queue->parts && queue->parts->item == item) {
+        parts_free(queue->parts);
+        queue->parts = NULL;
+    }
     if (queue->unsent == item)
         queue->unsent = item->next;
     else if (item->kind == OPCODE_READ)
@@ -79,7 +107,58 @@ static bool is_backed_up(const struct zk_queue *queue)
 
 /* --- sending writes --- */
 
-/* Submits a write. Returns false if it can never succeed. Its error is then answered in order, like a read. */
+static uint64_t first_number(const struct zk_parts *parts)
+{
+    return parts->item->number - split_count(parts->split) + 1;
+}
+
+/*
+ * Submits the next parts. Only a few are in flight, so that the writes of other sessions get between them. Proposing
+ * may apply the last part, which frees them all.
+ */
+static void send_parts(struct zk_queue *queue)
+{
+    const struct zk_host *host = queue->common->host;
+    struct zk_parts *parts;
+    while (!queue->ended && (parts = queue->parts) && parts->sent < split_count(parts->split) &&
+           parts->sent < parts->applied + LIMIT_DRAFT_WINDOW) {
+        struct request part;
+        const size_t index = parts->sent++;
+        split_request(parts->split, index, &part);
+        host->propose(host->arg, queue->session, first_number(parts) + index, &part);
+    }
+}
+
+/* Records that a part before the last was applied. Its result does not matter, because the last part repeats an error.
+ */
+static void note_part(struct zk_parts *parts, uint64_t number)
+{
+    if (number < first_number(parts) || number >= parts->item->number)
+        return;
+    parts->applied = (size_t)(number - first_number(parts)) + 1;
+    parts->sent = parts->sent > parts->applied ? parts->sent : parts->applied;
+}
+
+/*
+ * Moves a conversion that exceeds one entry to queue->parts. The caller's conversion then owns nothing. A write that
+ * was sent whole before is sent whole again, because it has only one number.
+ */
+static enum zk_error split_large(struct zk_queue *queue, struct zk_item *item, struct conversion *conversion)
+{
+    struct split *split = NULL;
+    if (item->number != 0)
+        return ZK_OK;
+    const int code = split_new(state_version(conversion->state), &conversion->request, &split);
+    if (!split)
+        return convert_error(code);
+    queue->parts = mem_new(sizeof *queue->parts);
+    *queue->parts = (struct zk_parts){.item = item, .conversion = *conversion, .split = split};
+    conversion->blocks = NULL;
+    return ZK_OK;
+}
+
+/* Submits a write, unless it is large and left to send_parts. Returns false if it can never succeed. Its error is then
+ * answered in order, like a read. */
 static bool item_send(struct zk_queue *queue, struct zk_item *item)
 {
     const struct zk_host *host = queue->common->host;
@@ -93,26 +172,29 @@ static bool item_send(struct zk_queue *queue, struct zk_item *item)
                                         .principal = item->principal}};
     else if (error == ZK_OK)
         error = convert_operation(&conversion, item->opcode->convert, &call.request, &conversion.request);
+    if (error == ZK_OK)
+        error = split_large(queue, item, &conversion);
     item->error = error;
     item->failed = conversion.failed - 1;
     refusal_log_call(&call, item->failed, error);
     if (error == ZK_OK && item->number == 0) {
-        item->number = ++queue->number;
+        item->number = queue->number += count_numbers(queue, item);
         queue->writes++;
     }
-    if (error == ZK_OK)
+    if (error == ZK_OK && count_numbers(queue, item) == 1)
         host->propose(host->arg, queue->session, item->number, &conversion.request);
     conversion_free(&conversion);
     return error == ZK_OK;
 }
 
 /*
- * Enforces rule 1 of queue.h, and keeps the output bounded. Refused credentials end the connection, so the requests
- * after them are never sent.
+ * Enforces rules 1 and 3 of queue.h, and keeps the output bounded. Refused credentials end the connection, so the
+ * requests after them are never sent.
  */
 static bool may_send(const struct zk_queue *queue, const struct zk_item *item)
 {
-    if (item->kind == OPCODE_SYNC || item->kind == OPCODE_CLOSE || item->is_last)
+    if (item->kind == OPCODE_SYNC || item->kind == OPCODE_CLOSE || item->is_last ||
+        (queue->parts && item->kind != OPCODE_READ))
         return false;
     return item->kind == OPCODE_READ || queue->reads_between == 0 ||
            (queue->reads_between < LIMIT_READS_BETWEEN && !is_backed_up(queue));
@@ -157,7 +239,10 @@ static void send_again(struct zk_queue *queue)
         queue->items->ticket = 0;
     for (struct zk_item *item; !queue->ended && (item = sent_after(queue, last));) {
         last = item->number;
-        item_send(queue, item);
+        if (count_numbers(queue, item) > 1)
+            queue->parts->sent = queue->parts->applied;
+        else
+            item_send(queue, item);
     }
 }
 
@@ -183,6 +268,8 @@ static void answer_item(struct zk_queue *queue, const struct zk_item *item)
     else
         reply_header(queue, item->xid, error);
     queue->ended |= item->is_last;
+    if (call.scratch->capacity > SCRATCH_KEPT_BYTES)
+        output_free(call.scratch);
 }
 
 static bool is_ready(const struct zk_queue *queue, const struct zk_item *item)
@@ -248,6 +335,7 @@ void zk_queue_go_on(struct zk_queue *queue)
     do
         answer_all(queue);
     while (send_writes(queue));
+    send_parts(queue);
     ask_for_first(queue);
 }
 
@@ -351,11 +439,21 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
     zk_queue_go_on(queue);
 }
 
+/* Other requests are served in one step, and a large one would hold up the replica. */
+size_t zk_queue_request_limit(const struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEADER_BYTES])
+{
+    struct jute_reader reader = {.at = header, .left = ZK_REQUEST_HEADER_BYTES};
+    struct zk_request_header read;
+    jute_read_request_header(&reader, &read);
+    const bool writes = opcode_find(read.op)->kind == OPCODE_WRITE && (queue->has_sasl || !queue->needs_sasl);
+    return writes ? LIMIT_CLIENT_WRITE_BYTES : LIMIT_ENTRY_BYTES;
+}
+
 /* No caller waits for the reply to a request with a special xid, so only a closed connection shows that error. */
 void zk_queue_refuse(struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEADER_BYTES], size_t len)
 {
     struct zk_item *item = item_new(queue, header, ZK_REQUEST_HEADER_BYTES);
-    refusal_log(queue, "refused a request of %zu bytes; the limit is %u", len, LIMIT_ENTRY_BYTES);
+    refusal_log(queue, "refused a request of %zu bytes; the limit is %zu", len, zk_queue_request_limit(queue, header));
     item->error = ZK_BADARGUMENTS;
     item->is_last = item->xid < 0;
     item_append(queue, item);
@@ -408,6 +506,8 @@ void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct resu
 {
     struct zk_item *item = queue->items;
     struct call call;
+    if (queue->parts)
+        note_part(queue->parts, number);
     if (queue->ended || !item || item->number != number)
         return;
     enum zk_error error = begin_call(queue, item, &call);
@@ -444,8 +544,10 @@ void zk_queue_renumber(struct zk_queue *queue, uint64_t number)
     DL_FOREACH(queue->items, item)
     {
         if (item->number)
-            item->number = ++number;
+            item->number = number += count_numbers(queue, item);
     }
+    if (queue->parts)
+        queue->parts->sent = queue->parts->applied = 0; /* The replicas have dropped the earlier parts. */
     queue->number = number;
     queue->resend = true;
 }

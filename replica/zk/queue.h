@@ -8,7 +8,9 @@
  *     writes and by reads. So the session's next applied entry belongs to the first item.
  *  2. A read is answered after the earlier writes are applied, and before the next write is. So it sees the earlier
  *     writes and no later ones. For this, the caller must let the queue continue after each applied entry.
- *  3. The queue is bounded: see zk_queue_is_full.
+ *  3. A write that exceeds one entry is sent in parts (replica/state/apply/split.h). No later write is sent until its
+ * last part is applied.
+ *  4. The queue is bounded: see zk_queue_is_full.
  */
 #ifndef PACT_ZK_QUEUE_H
 #define PACT_ZK_QUEUE_H
@@ -52,6 +54,7 @@ struct zk_queue {
     uint64_t number;        /* of the newest write sent */
     struct zk_item *items;  /* a utlist */
     struct zk_item *unsent; /* the first item that was not yet considered for sending, or NULL */
+    struct zk_parts *parts; /* of the last sent write, or NULL if that fits one entry */
     size_t count, bytes, writes;
     size_t reads_between;
     bool resend;               /* The writes in flight must be sent again before anything else. */
@@ -76,6 +79,8 @@ struct zk_queue {
 void zk_queue_start(struct zk_queue *queue, uint64_t session, uint64_t number, struct bytes ids);
 void zk_queue_free(struct zk_queue *queue);
 
+/* Returns the most bytes that a request with this header may have. */
+size_t zk_queue_request_limit(const struct zk_queue *queue, const uint8_t header[ZK_REQUEST_HEADER_BYTES]);
 /* Queues a copy of a request frame, given without its length prefix. Pings are answered at once. */
 void zk_queue_take(struct zk_queue *queue, const void *at, size_t len);
 /* Queues an error for a request of `len` bytes, which is too large. Only its header is read. */

@@ -326,7 +326,7 @@ static bool limits_exceeded(const struct node *limits, const struct node *node, 
 /* Walks down the znode's path and the same path below /zookeeper/quota, and checks the limits at each level. */
 static bool node_exceeds(const struct state *state, const struct node *quotas, uint64_t id, char text[QUOTA_TEXT_BYTES])
 {
-    char room[LIMIT_PATH_BYTES];
+    char room[LIMIT_CLIENT_PATH_BYTES];
     struct bytes path, rest, name;
     const struct node *node = state_node(state, id), *above = state_node(state, ROOT_ID);
     if (!node || !convert_path_of(state, node, room, &path))

@@ -1,5 +1,6 @@
 #include "replica/zk/refusal.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -43,28 +44,35 @@ void refusal_log(const struct zk_queue *queue, const char *format, ...)
     common->host->tell(common->host->arg, warns ? ZK_NEWS_FAULT : ZK_NEWS_CLIENT, line);
 }
 
-static bool has_long_name(struct bytes path)
+/* Returns whether a name of the path has more than `limit` bytes, with the number of a sequential znode. */
+static bool has_longer_name(const struct zk_request *request, size_t limit)
 {
+    struct bytes path = convert_jute(request->path);
     for (struct bytes name; name_take(&path, &name);)
-        if (name.len > LIMIT_NAME_BYTES)
+        if (name.len + (path.len == 0 && convert_is_sequential(request->flags) ? SEQUENCE_DIGITS : 0) > limit)
             return true;
     return false;
 }
 
-static void log_arguments(const struct zk_queue *queue, const struct zk_request *request, enum zk_error error)
+static void log_arguments(const struct call *call, const struct zk_request *request, enum zk_error error)
 {
+    const struct zk_queue *queue = call->queue;
+    const uint64_t data_limit = state_file_limit(call->asking.state);
+    const bool has_long_names = state_version(call->asking.state) >= STATE_VERSION_LONG_NAMES;
+    const unsigned name_limit = has_long_names ? LIMIT_LONG_NAME_BYTES : LIMIT_NAME_BYTES;
     const struct bytes whole = convert_jute(request->path);
     const int len = whole.len < PATH_LOGGED_BYTES ? (int)whole.len : PATH_LOGGED_BYTES;
     const char *path = len > 0 ? whole.at : "";
     if (error == ZK_INVALIDACL)
         refusal_log(queue, "refused an ACL that is empty, malformed or longer than %u bytes: %.*s", LIMIT_ACL_BYTES,
                     len, path);
-    else if (whole.len > LIMIT_PATH_BYTES)
-        refusal_log(queue, "refused a path that is longer than %u bytes: %.*s", LIMIT_PATH_BYTES, len, path);
-    else if (has_long_name(whole))
-        refusal_log(queue, "refused a name that is longer than %u bytes: %.*s", LIMIT_NAME_BYTES, len, path);
-    else if (request->data.len > (int32_t)LIMIT_DATA_BYTES)
-        refusal_log(queue, "refused data of more than %u bytes: %.*s", LIMIT_DATA_BYTES, len, path);
+    else if (has_longer_name(request, name_limit))
+        refusal_log(queue, "refused a name that is longer than %u bytes: %.*s", name_limit, len, path);
+    else if (!convert_path_fits(whole))
+        refusal_log(queue, "refused a path that is longer than %u bytes, or %u with long names: %.*s", LIMIT_PATH_BYTES,
+                    LIMIT_CLIENT_PATH_BYTES, len, path);
+    else if (request->data.len > (int64_t)data_limit)
+        refusal_log(queue, "refused data of more than %" PRIu64 " bytes: %.*s", data_limit, len, path);
     else if (request->ttl_ms > (int64_t)LIMIT_TTL_MS)
         refusal_log(queue, "refused a TTL of more than %llu ms: %.*s", LIMIT_TTL_MS, len, path);
     else
@@ -86,7 +94,7 @@ void refusal_log_call(const struct call *call, int32_t failed, enum zk_error err
         refusal_log(call->queue, "refused a multi with more than %u operations, or with too much data",
                     LIMIT_LARGE_MULTI);
     else
-        log_arguments(call->queue, &request, error);
+        log_arguments(call, &request, error);
 }
 
 void refusal_log_entry(const struct zk_queue *queue, int code)

@@ -33,6 +33,8 @@ void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error)
 void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, const struct zk_reply *reply)
 {
     const struct zk_reply_header header = header_of(queue, xid, error);
+    const bool lists = reply->op == ZK_OP_GET_CHILDREN || reply->op == ZK_OP_GET_CHILDREN2;
+    const unsigned limit = lists ? LIMIT_CLIENT_LISTING_BYTES : LIMIT_CLIENT_ANSWER_BYTES;
     struct jute_writer writer;
     do {
         writer = output_begin(&queue->output);
@@ -40,9 +42,9 @@ void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, cons
         jute_write_reply_header(&writer, &header);
         jute_write_reply(&writer, reply);
         jute_end_frame(&writer, frame);
-    } while (writer.len <= LIMIT_CLIENT_ANSWER_BYTES && !output_end(&queue->output, &writer));
-    if (writer.len > LIMIT_CLIENT_ANSWER_BYTES) {
-        refusal_log(queue, "refused a read whose reply has more than %u bytes", LIMIT_CLIENT_ANSWER_BYTES);
+    } while (writer.len <= limit && !output_end(&queue->output, &writer));
+    if (writer.len > limit) {
+        refusal_log(queue, "refused a read whose reply has more than %u bytes", limit);
         reply_header(queue, xid, ZK_BADARGUMENTS);
     } else if (writer.len > queue->largest_reply) {
         queue->largest_reply = writer.len;

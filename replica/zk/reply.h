@@ -6,7 +6,7 @@
 
 /* Writes a reply with only a header, for an error or for an operation that returns no fields. */
 void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error);
-/* Writes a reply with its fields. One of more than LIMIT_CLIENT_ANSWER_BYTES is replaced by an error. */
+/* Writes a reply with its fields. One that exceeds its limit (limits.h) is replaced by an error. */
 void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, const struct zk_reply *reply);
 /* Writes a watch event. `type` is an enum zk_event_type. */
 void reply_event(struct zk_queue *queue, int32_t type, struct bytes path, uint64_t zxid);

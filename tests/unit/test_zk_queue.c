@@ -125,15 +125,17 @@ static struct jute_bytes text(const char *string)
 static void ask(struct world *world, struct zk_request request, const struct zk_acl *acl)
 {
     static const struct zk_acl open = {ZK_ALL, {{"world", 5}, {"anyone", 6}}};
-    uint8_t frame[4096], list[512];
-    struct jute_writer items = {list, sizeof list, 0}, writer = {frame, sizeof frame, 0};
+    const size_t size = 4096 + convert_jute(request.data).len;
+    uint8_t *frame = malloc(size), list[512];
+    struct jute_writer items = {list, sizeof list, 0}, writer = {frame, size, 0};
     const struct zk_request_header header = {++world->xid, request.op};
     jute_write_acl(&items, acl ? acl : &open);
     request.acl = (struct jute_list){1, list, items.len};
     jute_write_request_header(&writer, &header);
     jute_write_request(&writer, &request);
-    assert_true(writer.len <= sizeof frame);
+    assert_true(writer.len <= size);
     zk_queue_take(&world->queue, frame, writer.len);
+    free(frame);
 }
 
 static void create(struct world *world, const char *path, const char *data)
@@ -371,26 +373,91 @@ static void test_what_was_lost_is_sent_again_and_done_once(void **arg)
     assert_int_equal(stat.version, 2);
 }
 
-static void test_a_session_that_was_taken_twice_goes_on_with_new_numbers(void **arg)
+/* Takes the session again, which makes the requests in flight void. Returns the session's last number. */
+static uint64_t take_session(struct world *world)
 {
-    static const int32_t ops[] = {ZK_OP_CREATE};
-    struct world *world = *arg;
     uint8_t ids[LIMIT_IDS_BYTES];
     struct session_info info;
     size_t len = 0;
-    create(world, "/n", "");
     ids_add(ids, &len, (struct bytes){"ip", 2}, (struct bytes){"127.0.0.1", 9});
     struct request take = {.kind = OP_TAKE_SESSION};
     take.take_session =
         (struct op_take_session){.session = world->session, .timeout_ms = 5000, .ids = {ids, len}, .taker = 1};
     assert_int_equal(apply(world, &(struct entry){0}, &take).code, ERR_OK);
+    assert_true(state_session(world->state, world->session, &info));
+    return info.last_number;
+}
+
+static void test_a_session_that_was_taken_twice_goes_on_with_new_numbers(void **arg)
+{
+    static const int32_t ops[] = {ZK_OP_CREATE};
+    struct world *world = *arg;
+    create(world, "/n", "");
+    const uint64_t number = take_session(world);
     commit(world); /* void: it has an old number */
     assert_string_equal(heard(world, ops), "");
-    assert_true(state_session(world->state, world->session, &info));
-    zk_queue_renumber(&world->queue, info.last_number);
+    zk_queue_renumber(&world->queue, number);
     zk_queue_go_on(&world->queue);
     commit(world);
     assert_string_equal(heard(world, ops), "1=/n");
+}
+
+enum mishap { NO_MISHAP, PARTS_ARE_LOST, PARTS_ARE_DOUBLED, SESSION_IS_TAKEN, MISHAPS };
+
+static void cause(struct world *world, enum mishap mishap)
+{
+    if (mishap == PARTS_ARE_LOST)
+        world->proposed = world->applied;
+    if (mishap == SESSION_IS_TAKEN)
+        zk_queue_renumber(&world->queue, take_session(world));
+    else if (mishap != NO_MISHAP)
+        zk_queue_resend(&world->queue);
+    zk_queue_go_on(&world->queue);
+}
+
+/* A large write stands between two small ones, and a mishap comes after so many entries. Returns false if the large
+ * write was done before that. */
+static bool write_large(struct world *world, struct jute_bytes value, enum mishap mishap, size_t entries)
+{
+    static const int32_t ops[] = {ZK_OP_CREATE, ZK_OP_SET_DATA, ZK_OP_CREATE};
+    struct node_stat stat = {0};
+    create(world, "/n", "");
+    ask(world, (struct zk_request){.op = ZK_OP_SET_DATA, .path = text("/n"), .data = value, .version = 0}, NULL);
+    create(world, "/later", "");
+    for (size_t i = 0; i < entries && stat.version == 0; i++) {
+        assert_true(world->proposed - world->applied <= LIMIT_DRAFT_WINDOW + 1);
+        commit(world);
+        zk_queue_go_on(&world->queue);
+        node_stat(convert_find(world->state, text("/n")), &stat);
+        assert_int_equal(stat.size, stat.version == 0 ? 0 : value.len);
+    }
+    const bool was_open = stat.version == 0;
+    cause(world, mishap);
+    commit_all(world);
+    assert_string_equal(heard(world, ops), "1=/n 2:0 3=/later");
+    uint8_t *stored = calloc(1, (size_t)value.len);
+    data_read(node_data(convert_find(world->state, text("/n"))), 0, stored, (size_t)value.len);
+    assert_true(memcmp(stored, value.at, (size_t)value.len) == 0);
+    free(stored);
+    return was_open;
+}
+
+static void test_a_large_write_is_done_once_whatever_happens_to_its_parts(void **arg)
+{
+    enum { BYTES = LIMIT_ENTRY_BYTES + 1000 };
+    uint8_t *value = malloc(BYTES);
+    for (size_t i = 0; i < BYTES; i++)
+        value[i] = (uint8_t)(i % 251);
+    for (enum mishap mishap = NO_MISHAP; mishap < MISHAPS; mishap++) {
+        size_t entries = 0;
+        for (bool was_open = true; was_open; entries++) {
+            begin(arg);
+            was_open = write_large(*arg, (struct jute_bytes){value, BYTES}, mishap, entries);
+            end(arg);
+        }
+        assert_true(entries > 4);
+    }
+    free(value);
 }
 
 /* --- who asks --- */
@@ -592,7 +659,7 @@ static void test_paths(void **arg)
     static const char *const bad[] = {
         "",       "a",          "/a/",   "//",        "/a//b",         "/.",           "/a/../b", "/a\x01", "/\x7f",
         "/.pact", "/a/.pact/b", "/\xff", "/\xc0\x80", "/\xed\xa0\x80", "/\xee\x80\x80"};
-    char name[LIMIT_NAME_BYTES + 3] = "/";
+    char name[LIMIT_LONG_NAME_BYTES + 3] = "/";
     (void)arg;
     for (size_t i = 0; i < sizeof good / sizeof *good; i++)
         assert_true(convert_path_is_valid(text(good[i]), false));
@@ -606,9 +673,10 @@ static void test_paths(void **arg)
     assert_false(convert_path_is_valid(text("/a/./"), true));
     assert_false(convert_path_is_valid(text("/a/../b"), true));
     assert_false(convert_path_is_valid((struct jute_bytes){NULL, -1}, false));
-    memset(name + 1, 'x', LIMIT_NAME_BYTES);
+    memset(name + 1, 'x', LIMIT_LONG_NAME_BYTES);
     assert_true(convert_path_is_valid(text(name), false));
-    name[LIMIT_NAME_BYTES + 1] = 'x';
+    assert_false(convert_path_is_valid(text(name), true));
+    name[LIMIT_LONG_NAME_BYTES + 1] = 'x';
     assert_false(convert_path_is_valid(text(name), false));
 }
 
@@ -633,6 +701,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_ids_are_shown_without_secrets, begin, end),
         cmocka_unit_test_setup_teardown(test_a_watch_without_memory_is_an_error_and_the_client_goes_on, begin, end),
         cmocka_unit_test_setup_teardown(test_repeated_refusals_give_few_warnings, begin, end),
+        cmocka_unit_test(test_a_large_write_is_done_once_whatever_happens_to_its_parts),
         cmocka_unit_test(test_negative_versions_are_counters_that_have_wrapped),
         cmocka_unit_test(test_paths),
     };

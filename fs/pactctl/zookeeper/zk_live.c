@@ -81,7 +81,7 @@ static bool find_children(struct pass *pass, struct zk_znode *znode, struct jute
         free(text);
         if (child == NULL)
             return pass_fail(pass, znode, "the server lists a child with an invalid name");
-        if ((size_t)path.len > 2 * (size_t)LIMIT_PATH_BYTES)
+        if ((size_t)path.len > LIMIT_CLIENT_PATH_BYTES)
             continue; /* The import refuses such a path, and a request for it might not fit the buffer. */
         znode_queue(pass, child);
     }

@@ -7,6 +7,7 @@
 #include "proto/base/number.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/state.h"
+#include "replica/zk/convert/short_name.h"
 
 enum { NS_PER_MS = 1000000 };
 
@@ -71,7 +72,7 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         return znode->refusal;
     if (!pack_acl(znode->acl, packed, &len))
         return "the ACL is longer than 16 KiB, or has a malformed entry";
-    uint8_t *acl = mem_copy(packed, len);
+    uint8_t *acl = memcpy(mem_alloc(len + path.path.len + 1), packed, len); /* The shortened path follows it. */
     *request = (struct request){.kind = OP_RESTORE};
     request->restore = (struct op_restore){
         .create = {.at = path,
@@ -90,6 +91,7 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         .btime_ns = ns_of(znode->ctime_ms),
         .data_mtime_ns = ns_of(znode->mtime_ms),
     };
+    short_name_create(&request->restore.create, (char *)acl + len);
     const int code = request_check(request);
     if (code == ERR_OK)
         return NULL;

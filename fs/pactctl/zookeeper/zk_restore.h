@@ -10,8 +10,9 @@
  * ZooKeeper's own /zookeeper. */
 bool zk_is_left_out(const struct zk_znode *znode);
 
-/* Fills in an OP_RESTORE for `path`, which borrows the znode's data. Returns NULL, and the caller calls
- * zk_restore_free. Otherwise returns why pactfs cannot store the znode, and there is nothing to free. */
+/* Fills in an OP_RESTORE for `path`, which borrows `path` and the znode's data. Long names are shortened. Returns NULL,
+ * and the caller calls zk_restore_free. Otherwise returns why pactfs cannot store the znode, and there is nothing to
+ * free. */
 const char *zk_restore(const struct zk_znode *znode, struct where path, bool replace, struct request *request);
 /* The same for the znode's own path below the destination `below`, which is "" or "/a/b". The root is always replaced.
  * On success the request borrows *path, which the caller frees too. */

@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+#include "proto/base/number.h"
+#include "replica/state/base/path.h"
+
 enum { NS_PER_MS = 1000000 };
 
 /* --- paths --- */
@@ -10,13 +13,24 @@ enum { NS_PER_MS = 1000000 };
 static bool is_name(struct bytes name, bool number_follows)
 {
     const bool has_meaning = name.len == 0 || bytes_are(name, ".") || bytes_are(name, "..") || bytes_are(name, ".pact");
-    return name.len <= LIMIT_NAME_BYTES && (number_follows || !has_meaning) && convert_is_text(name);
+    return name.len <= LIMIT_LONG_NAME_BYTES - (number_follows ? SEQUENCE_DIGITS : 0) &&
+           (number_follows || !has_meaning) && convert_is_text(name);
+}
+
+bool convert_path_fits(struct bytes path)
+{
+    size_t len = path.len;
+    if (len > LIMIT_CLIENT_PATH_BYTES)
+        return false;
+    for (struct bytes name; len > LIMIT_PATH_BYTES && path_next(&path, &name);)
+        len -= name.len - (size_t)number_min(name.len, LIMIT_NAME_BYTES);
+    return len <= LIMIT_PATH_BYTES;
 }
 
 bool convert_path_is_valid(struct jute_bytes path, bool sequential)
 {
     const char *at = path.at;
-    if (path.len < 1 || (size_t)path.len > LIMIT_PATH_BYTES || *at != '/')
+    if (path.len < 1 || *at != '/' || !convert_path_fits(convert_jute(path)))
         return false;
     const char *end = at + path.len;
     if (path.len == 1)
@@ -45,6 +59,12 @@ const struct node *convert_find(const struct state *state, struct jute_bytes pat
 }
 
 /* --- numbers --- */
+
+bool convert_is_sequential(int32_t flags)
+{
+    return flags == ZK_PERSISTENT_SEQUENTIAL || flags == ZK_EPHEMERAL_SEQUENTIAL ||
+           flags == ZK_PERSISTENT_SEQUENTIAL_TTL;
+}
 
 int64_t convert_version(int32_t version)
 {
@@ -80,21 +100,21 @@ enum zk_error convert_error(int code)
 }
 
 /* The path is written backwards from the end of `room`. */
-bool convert_path_of(const struct state *state, const struct node *node, char room[LIMIT_PATH_BYTES],
+bool convert_path_of(const struct state *state, const struct node *node, char room[LIMIT_CLIENT_PATH_BYTES],
                      struct bytes *path)
 {
-    size_t left = LIMIT_PATH_BYTES;
+    size_t left = LIMIT_CLIENT_PATH_BYTES;
     for (const struct node *parent; (parent = node_parent(state, node)); node = parent) {
-        char shown[SHOWN_NAME_BYTES];
-        const size_t len = convert_name(node_name(node), shown);
-        if (len + 1 > left)
+        char escaped[SHOWN_NAME_BYTES];
+        const struct bytes shown = convert_node_name(node, escaped);
+        if (shown.len + 1 > left)
             return false;
-        left -= len + 1;
+        left -= shown.len + 1;
         room[left] = '/';
-        memcpy(room + left + 1, shown, len);
+        memcpy(room + left + 1, shown.at, shown.len);
     }
-    *path = (struct bytes){room + left, LIMIT_PATH_BYTES - left};
-    return true;
+    *path = (struct bytes){room + left, LIMIT_CLIENT_PATH_BYTES - left};
+    return convert_path_fits(*path);
 }
 
 /* cversion counts creations and deletions in both systems. The root has one more child, which is /zookeeper. */

@@ -13,8 +13,9 @@
 #include "replica/zk/words.h"
 
 enum {
-    INPUT_BYTES = LIMIT_ENTRY_BYTES + 4, /* the largest frame, with its length */
-    WATCHES_A_STEP = 1000                /* watches removed in one step of closing */
+    INPUT_BYTES =
+        LIMIT_ENTRY_BYTES + 4, /* Reading pauses at so much unprocessed input, unless the next frame needs more. */
+    WATCHES_A_STEP = 1000      /* watches removed in one step of closing */
 };
 
 /* --- closing --- */
@@ -254,12 +255,20 @@ static void skip_input(struct zk_client *client)
     client->to_skip -= len;
 }
 
-/* Returns how many bytes after a frame's length are needed to serve or to refuse the frame. */
-static size_t bytes_needed(const struct zk_client *client, uint32_t length)
+/*
+ * Returns how many bytes after the next frame's length are needed to serve or to refuse the frame. The length has
+ * arrived. For a large frame, the answer grows when the header has arrived too.
+ */
+static size_t bytes_needed(const struct zk_client *client)
 {
+    const uint8_t *frame = client->input.at + client->taken;
+    const uint32_t length = (uint32_t)jute_frame_length(frame);
     if (length <= LIMIT_ENTRY_BYTES)
         return length;
-    return client->state == CONNECTED && length <= LIMIT_CLIENT_SKIPPED_BYTES ? ZK_REQUEST_HEADER_BYTES : 0;
+    if (client->state != CONNECTED || length > LIMIT_CLIENT_SKIPPED_BYTES)
+        return 0;
+    const bool has_header = client->input.len - client->taken >= 4 + ZK_REQUEST_HEADER_BYTES;
+    return has_header && length <= zk_queue_request_limit(&client->queue, frame + 4) ? length : ZK_REQUEST_HEADER_BYTES;
 }
 
 /* Serves the next frame, which has_frame has found. */
@@ -267,7 +276,7 @@ static void take_frame(struct zk_client *client)
 {
     const uint8_t *frame = client->input.at + client->taken;
     const uint32_t length = (uint32_t)jute_frame_length(frame);
-    const size_t needed = bytes_needed(client, length);
+    const size_t needed = bytes_needed(client);
     client->taken += 4 + needed;
     if (needed == length && client->state == GREETING) {
         client_greet(client, frame + 4, length);
@@ -282,7 +291,7 @@ static void take_frame(struct zk_client *client)
             zk_client_answer_word(client, frame);
         else
             refusal_log(&client->queue, "closing the connection, because a frame claims %d bytes; the limit is %u",
-                        (int32_t)length, LIMIT_ENTRY_BYTES);
+                        (int32_t)length, client->state == CONNECTED ? LIMIT_CLIENT_WRITE_BYTES : LIMIT_ENTRY_BYTES);
         client->queue.ended = true;
     }
 }
@@ -297,8 +306,7 @@ static bool may_take(const struct zk_client *client)
 static bool has_frame(const struct zk_client *client)
 {
     const size_t left = client->input.len - client->taken;
-    return may_take(client) && left >= 4 &&
-           left - 4 >= bytes_needed(client, (uint32_t)jute_frame_length(client->input.at + client->taken));
+    return may_take(client) && left >= 4 && left - 4 >= bytes_needed(client);
 }
 
 /* Discards the input that has been processed. */
@@ -341,10 +349,12 @@ static void end_input(struct zk_client *client)
     set_patience(client);
 }
 
-/* Returns the number of bytes that were read but not yet processed. */
-static size_t count_input(const struct zk_client *client)
+/* Returns whether so many bytes were read but not yet processed that reading must pause. */
+static bool has_enough_input(const struct zk_client *client)
 {
-    return client->input.len + (client->tls ? tls_link_kept(client->tls) : 0);
+    const size_t count = client->input.len + (client->tls ? tls_link_kept(client->tls) : 0);
+    const bool has_length = client->to_skip == 0 && client->input.len - client->taken >= 4;
+    return count >= INPUT_BYTES && (!has_length || count >= 4 + bytes_needed(client));
 }
 
 void zk_client_read(struct zk_client *client)
@@ -365,7 +375,7 @@ void zk_client_read(struct zk_client *client)
             tls_link_keep(client->tls, port->input, (size_t)len);
         else
             output_add(&client->input, port->input, (size_t)len);
-        if ((size_t)len == sizeof port->input || count_input(client) >= INPUT_BYTES)
+        if ((size_t)len == sizeof port->input || has_enough_input(client))
             stop_reading(client); /* Other clients get their turn first. */
         if (client->tls && !tls_link_is_ready(client->tls))
             zk_client_shake(client);
@@ -377,7 +387,7 @@ void zk_client_read(struct zk_client *client)
 static void go_on_reading(struct zk_client *client)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
-    if (!client->reading && !client->hung_up && !client->closing && count_input(client) < INPUT_BYTES)
+    if (!client->reading && !client->hung_up && !client->closing && !has_enough_input(client))
         client->reading = epoll_ctl(client->port->epoll, EPOLL_CTL_ADD, socket_of(client), &event) == 0;
 }
 

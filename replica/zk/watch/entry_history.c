@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
-#include "replica/zk/convert/convert.h"
+#include "replica/state/apply/long_name.h"
+#include "replica/zk/convert/short_name.h"
 
 /* Records that a name was added to a directory or removed from it. */
 struct history_move {
@@ -136,24 +137,40 @@ static uint64_t place_of(const struct entry_history *history, size_t moment, uin
     return node_parent_id(node);
 }
 
+static struct bytes long_name_before(const struct change *change)
+{
+    return bytes_of_text(change->long_name != NULL ? change->long_name : "");
+}
+
+/* A znode that has left a name may be gone, or may have inherited another long name. Its change has the old one. */
+struct bytes entry_history_name(const struct entry_history *history, uint64_t id, struct bytes name,
+                                char room[SHOWN_NAME_BYTES])
+{
+    if (!short_name_has_form(name))
+        return (struct bytes){room, convert_name(name, room)};
+    const struct history_move *departure = history->count == 0 ? NULL : next_departure(history, 0, id);
+    const struct change *change = departure != NULL ? departure->change : &history->changes->list[0];
+    const struct node *node = state_node(history->state, id);
+    const struct bytes shown = convert_full_name(name, long_name_before(change), room);
+    return shown.at != room || node == NULL ? shown : convert_full_name(name, node_long_name(node), room);
+}
+
+/* The path is written backwards from the end of the buffer. */
 bool entry_history_path(const struct entry_history *history, size_t moment, uint64_t id, char *path, size_t *len)
 {
-    char room[LIMIT_PATH_BYTES];
-    size_t left = sizeof room;
+    size_t left = LIMIT_CLIENT_PATH_BYTES;
     struct bytes name;
-    while ((id = place_of(history, moment, id, &name)) != 0) {
-        char shown[SHOWN_NAME_BYTES];
-        const size_t shown_len = convert_name(name, shown);
-        if (shown_len + 1 > left)
+    for (uint64_t parent; (parent = place_of(history, moment, id, &name)) != 0; id = parent) {
+        char room[SHOWN_NAME_BYTES];
+        const struct bytes shown = entry_history_name(history, id, name, room);
+        if (shown.len + 1 > left)
             return false;
-        left -= shown_len + 1;
-        room[left] = '/';
-        memcpy(room + left + 1, shown, shown_len);
+        left -= shown.len + 1;
+        path[left] = '/';
+        memcpy(path + left + 1, shown.at, shown.len);
     }
-    if (*len + sizeof room - left > LIMIT_PATH_BYTES)
-        return false;
-    memcpy(path + *len, room + left, sizeof room - left);
-    *len += sizeof room - left;
+    *len = LIMIT_CLIENT_PATH_BYTES - left;
+    memmove(path, path + left, *len);
     return true;
 }
 

@@ -8,7 +8,7 @@
 #ifndef PACT_ZK_ENTRY_HISTORY_H
 #define PACT_ZK_ENTRY_HISTORY_H
 
-#include "replica/state/state.h"
+#include "replica/zk/convert/convert.h"
 
 struct history_move;
 
@@ -23,9 +23,12 @@ struct entry_history {
 void entry_history_init(struct entry_history *history, const struct state *state, const struct changes *changes);
 void entry_history_free(struct entry_history *history);
 
+/* Works like convert_node_name for a name that the znode `id` had during the entry. */
+struct bytes entry_history_name(const struct entry_history *history, uint64_t id, struct bytes name,
+                                char room[SHOWN_NAME_BYTES]);
 /*
- * Appends a directory's path, as clients write it, to `path`, which has room for LIMIT_PATH_BYTES. The root's path is
- * empty. Returns false if the path does not fit.
+ * Writes a directory's path, as clients see it, to `path`, which has room for LIMIT_CLIENT_PATH_BYTES. The root's path
+ * is empty. Returns false if the path does not fit.
  */
 bool entry_history_path(const struct entry_history *history, size_t moment, uint64_t id, char *path, size_t *len);
 /* Returns the id of the child that had this name at that moment, or 0 if there was none. */

@@ -7,12 +7,13 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/convert/convert.h"
+#include "replica/zk/convert/short_name.h"
 #include "replica/zk/watch/entry_history.h"
 #include "replica/zk/watch/names.h"
 
 /* A path that grows and shrinks during a walk. The root's path is empty. */
 struct path {
-    char text[LIMIT_PATH_BYTES + 1];
+    char text[LIMIT_CLIENT_PATH_BYTES];
     size_t len;
 };
 
@@ -60,24 +61,24 @@ struct firing {
 
 /* --- paths --- */
 
-/* Appends a name to a path. Returns false if the path would become too long for clients to use. */
-static bool path_push(struct path *path, struct bytes name)
+/* Appends a name of the znode `id` to a path. Returns false if the path would become too long for clients to use. */
+static bool path_push(const struct firing *firing, struct path *path, uint64_t id, struct bytes name)
 {
-    char shown[SHOWN_NAME_BYTES];
-    const size_t len = convert_name(name, shown);
-    if (path->len + 1 + len > LIMIT_PATH_BYTES)
+    char room[SHOWN_NAME_BYTES];
+    const struct bytes shown = entry_history_name(&firing->history, id, name, room);
+    if (path->len + 1 + shown.len > sizeof path->text)
         return false;
     path->text[path->len] = '/';
-    memcpy(path->text + path->len + 1, shown, len);
-    path->len += 1 + len;
-    return true;
+    memcpy(path->text + path->len + 1, shown.at, shown.len);
+    path->len += 1 + shown.len;
+    return convert_path_fits((struct bytes){path->text, path->len});
 }
 
-static bool path_of(const struct firing *firing, size_t moment, uint64_t parent, const char *name, struct path *path)
+/* Builds the path of the name that a change is about. */
+static bool path_of(const struct firing *firing, size_t moment, const struct change *change, struct path *path)
 {
-    path->len = 0;
-    return entry_history_path(&firing->history, moment, parent, path->text, &path->len) &&
-           path_push(path, (struct bytes){name, strlen(name)});
+    return entry_history_path(&firing->history, moment, change->parent, path->text, &path->len) &&
+           path_push(firing, path, change->id, bytes_of_text(change->name));
 }
 
 /* --- tasks --- */
@@ -151,8 +152,9 @@ static void find_watchers(struct firing *firing, struct task *task)
 
 static void tell_children(struct firing *firing, size_t moment, uint64_t parent)
 {
-    struct path path = {.len = 0};
-    if (entry_history_path(&firing->history, moment, parent, path.text, &path.len))
+    struct path path;
+    if (entry_history_path(&firing->history, moment, parent, path.text, &path.len) &&
+        convert_path_fits((struct bytes){path.text, path.len}))
         tell(firing, &path, ZK_EVENT_CHILDREN_CHANGED, parent);
 }
 
@@ -172,10 +174,11 @@ static struct view view_child(const struct firing *firing, struct view view, str
                          view.moment};
 }
 
-/* Finds a child by the escaped name that clients see. */
+/* Finds a child by the escaped or long name that clients see. */
 static struct view view_shown_child(const struct firing *firing, struct view view, struct bytes shown)
 {
-    const struct view child = view_child(firing, view, shown);
+    char shortened[LIMIT_NAME_BYTES];
+    const struct view child = view_child(firing, view, short_name(shown, false, shortened));
     uint8_t name[LIMIT_NAME_BYTES];
     size_t len;
     if (child.id != 0 || memchr(shown.at, '%', shown.len) == NULL || !convert_shown_name(shown, name, &len))
@@ -251,7 +254,7 @@ static bool next_child(struct firing *firing, struct task *task)
         return false;
     memcpy(path.text, task->path, task->len);
     path.len = task->len;
-    if (!path_push(&path, name))
+    if (!path_push(firing, &path, id, name))
         return true;
     if (task->kind == TASK_OLD)
         tell_tree(firing, &path, (struct view){id, task->before.moment}, view_child(firing, task->after, name), true);
@@ -264,7 +267,7 @@ static void tell_move(struct firing *firing, size_t moment, const struct change 
                       struct view after)
 {
     struct path path;
-    if (path_of(firing, moment, at->parent, at->name, &path))
+    if (path_of(firing, moment, at, &path))
         tell_tree(firing, &path, before, after,
                   watches_are_recursive(firing->watches, (struct bytes){path.text, path.len}));
 }
@@ -300,7 +303,7 @@ static void fire_exchange(struct firing *firing, size_t at)
 static void fire_rename(struct firing *firing, size_t at)
 {
     const struct change *change = &firing->changes->list[at];
-    const struct change to = {.parent = change->to_parent, .name = change->to_name};
+    const struct change to = {.id = change->id, .parent = change->to_parent, .name = change->to_name};
     const bool replaces = at > 0 && is_replaced(firing, at - 1) && !change[-1].unborn;
     tell_move(firing, at, change, (struct view){change->id, at}, (struct view){0, 0});
     tell_move(firing, at + 1, &to, (struct view){replaces ? change[-1].id : 0, at}, (struct view){change->id, at + 1});
@@ -313,7 +316,7 @@ static void fire_name(struct firing *firing, size_t at, enum zk_event_type type)
 {
     const struct change *change = &firing->changes->list[at];
     struct path path;
-    if (path_of(firing, at, change->parent, change->name, &path))
+    if (path_of(firing, at, change, &path))
         tell(firing, &path, type, change->id);
     if (type != ZK_EVENT_DATA_CHANGED)
         tell_children(firing, at, change->parent);
@@ -337,7 +340,8 @@ static bool next_name(struct firing *firing, struct task *task)
     struct path path;
     if (parent != 0 && node_name_id(name) != change->name_id &&
         entry_history_child(&firing->history, at, parent, node_name(name)) == change->id &&
-        path_of(firing, at, parent, node_name(name).at, &path))
+        entry_history_path(&firing->history, at, parent, path.text, &path.len) &&
+        path_push(firing, &path, change->id, node_name(name)))
         tell(firing, &path, ZK_EVENT_DATA_CHANGED, change->id);
     task->name = node_next_name(name);
     return task->name != NULL;

@@ -61,7 +61,7 @@ struct listing {
     struct names *names;
     uint32_t top, at; /* `at` is 0 after the end. */
     size_t len;
-    char path[LIMIT_PATH_BYTES + LIMIT_NAME_BYTES + 2]; /* of `at` */
+    char path[LIMIT_CLIENT_PATH_BYTES + 1]; /* of `at` */
 };
 void listing_begin(struct listing *listing, struct names *names, struct bytes path);
 bool listing_next(struct listing *listing, struct bytes *path); /* *path is borrowed until the next call */

@@ -199,7 +199,7 @@ static bool has_room(const struct watches *watches, const struct watcher *watche
 
 bool watches_add(struct watches *watches, struct watcher *watcher, struct bytes path, unsigned kinds)
 {
-    assert(kinds != 0 && path.len > 0 && path.len <= LIMIT_PATH_BYTES);
+    assert(kinds != 0 && path.len > 0 && path.len <= LIMIT_CLIENT_PATH_BYTES);
     const uint32_t known = watch_find(watches, watcher, name_find(&watches->names, path));
     if (known != 0) {
         watch_set_kinds(watches, known, watch_at(watches, known)->kinds | kinds);

@@ -43,7 +43,7 @@ void watches_free(struct watches *watches); /* NULL is allowed; the watchers are
  */
 void watches_set_limit(struct watches *watches, uint64_t bytes);
 
-/* Paths are absolute and have at most LIMIT_PATH_BYTES. They contain no "//" and do not end in '/'. */
+/* Paths are absolute and have at most LIMIT_CLIENT_PATH_BYTES. They contain no "//" and do not end in '/'. */
 
 /* Adds a watch. Returns false and changes nothing if the memory for watches is used up. */
 bool watches_add(struct watches *watches, struct watcher *watcher, struct bytes path, unsigned kinds);

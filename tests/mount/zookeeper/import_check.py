@@ -23,7 +23,7 @@ znodes = [znode(b''), znode(b'/plain'), znode(b'/tls', acl_number=2), znode(b'/c
           znode(b'/zookeeper/quota/plain/zookeeper_limits', b'count=5,bytes=-1')]
 znodes += [znode(b'/kafka%d' % i, acl_number=1) for i in range(30)]
 if len(sys.argv) > 2:  # These cannot be stored.
-    znodes += [znode(b'/large', b'x' * (2**20 + 1)), znode(b'/' + b'n' * 256), znode(b'/guarded', acl_number=4)]
+    znodes += [znode(b'/large', b'x' * (2**24 + 1)), znode(b'/' + b'n' * 8193), znode(b'/guarded', acl_number=4)]
 body = b'ZKSN' + struct.pack('>iqii', 2, -1, 0, len(acls)) + b''.join(acls + znodes) + text(b'/')
 with open(sys.argv[1], 'wb') as file:
     file.write(body + struct.pack('>q', zlib.adler32(body)) + text(b'/'))

@@ -54,13 +54,13 @@ class Client:
 
     def frame(self):
         def exactly(count):
-            got = b''
+            got = bytearray()
             while len(got) < count:
                 more = self.socket.recv(count - len(got))
                 if not more:
                     raise ConnectionError('closed')
                 got += more
-            return got
+            return bytes(got)
         return Reader(exactly(struct.unpack('>i', exactly(4))[0]))
 
     def send(self, op, body=b'', xid=None):
@@ -194,6 +194,19 @@ class Client:
         return 'done'
 
     def set_large(self, path, size): return self.set(path, 'x' * int(size))
+
+    def put_file(self, op, path, file):
+        """Creates or sets a znode with the content of a file, and sends a read right behind. Returns the hash of what it read."""
+        with open(file, 'rb') as source:
+            write = self.send(OPS[op], text(path) + data(source.read()) + (OPEN + number(0) if op == 'create' else number(-1)))
+        read = self.send(OPS['get'], text(path) + b'\0')
+        error, content = self.reply(write)[0], self.reply(read)[1]
+        if error:
+            raise LookupError(error)
+        return hashlib.sha256(content.data()).hexdigest()
+
+    def digest(self, path): return hashlib.sha256(self.ask(OPS['get'], text(path) + b'\0').data()).hexdigest()
+    def count(self, path): return str(self.ask(OPS['ls'], text(path) + b'\0').take('i')[0])
 
     def multi(self, op, operations):
         """Returns the reader of the results. The operations are pairs of an opcode and a body."""

@@ -17,10 +17,10 @@ is "a directory is created" /d a create /d
 echo "# multi"
 is "a multi with too many operations fails" "error -8" a create_many /d/ 16385
 logged "multi with more than 16384 operations"
-is "a multi that is too large fails" "error -8" a create_many /d/ 3 500000
-logged "request of 1500[0-9]* bytes"
-is "a multi with a long name fails" "error -8" a create_many "/d/$(letters 254)" 11
-logged "name that is longer than 255 bytes: /d/xxx"
+is "a multi that is too large fails" "error -8" a create_many /d/ 3 6000000
+logged "request of 18000[0-9]* bytes; the limit is 17825792"
+is "a multi with a long name fails" "error -8" a create_many "/d/$(letters 8191)" 11
+logged "name that is longer than 8192 bytes: /d/xxx"
 is "the failed multis have created nothing" 0 a stat /d children
 is "the largest multi succeeds" "done" a create_many /d/ 16384
 is "the largest multi has created its znodes" 16384 a stat /d children
@@ -32,9 +32,9 @@ is "a reserved name is refused" "error -8" a create /.pact
 logged "reserved path.*/.pact"
 is "a long ACL is refused" "error -114" a restrict /d x509 "$(letters 17000)"
 logged "ACL that is .* longer than 16384 bytes"
-is "the largest data is stored" 1 a set_large /d/0 1048576
-is "larger data is refused" "error -8" a set_large /d/0 1048577
-logged "data of more than 1048576 bytes: /d/0"
+is "data of 1 MiB is stored" 1 a set_large /d/0 1048576
+is "data of more than 16 MiB is refused" "error -8" a set_large /d/0 16777217
+logged "data of more than 16777216 bytes: /d/0"
 is "a request of 20 MB is refused" "error -8" a set_large /d/0 20000000
 is "the connection is still usable, and the data is unchanged" 1 a stat /d/0 version
 
@@ -42,6 +42,7 @@ echo "# replies"
 is "a reply of 30 MiB arrives" 30 a get_many /d/0 30
 is "a reply of 10 GiB is refused" "error -8" a get_many /d/0 10240
 logged "reply has more than"
+is "a read may not be as large as a write" "error -8" a get_many /d/0 100000
 
 echo "# closed connections"
 is "a frame with a negative length closes the connection" closed a raw ffffffff
