@@ -5,6 +5,7 @@
  *   mkdir    mkdir, rmdir
  *   stat     stat of a file
  *   cat      open, read of 256 bytes, close
+ *   read     the same of DIR/file, which exists already, so that DIR may be read-only
  *   lock     flock and unlock of an open file that nobody else wants
  *   ask      a single request to the daemon: an attribute of an open file
  *   disk     what a log does for each write, in any directory: 512 bytes past the page cache, and fdatasync
@@ -118,6 +119,14 @@ static int read_file(const char *path)
 static int step_cat(void *context)
 {
     return read_file(((struct place *)context)->file);
+}
+
+static void *begin_read(const void *arg, unsigned process)
+{
+    struct place *place = calloc(1, sizeof *place);
+    (void)process;
+    snprintf(place->file, sizeof place->file, "%s/file", (const char *)arg);
+    return place;
 }
 
 static int step_lock(void *context)
@@ -353,7 +362,7 @@ int main(int argc, char **argv)
     if (argc == 6 && bench_step(steps, argv[1]) != NULL)
         return measure_in_turns(bench_step(steps, argv[1]), argv[2], argv[3], atoi(argv[4]));
     if (argc != 5)
-        bench_fail("usage: bench_mount write|create|mkdir|stat|cat|lock|ask|disk DIR PROCESSES SECONDS\n"
+        bench_fail("usage: bench_mount write|create|mkdir|stat|cat|read|lock|ask|disk DIR PROCESSES SECONDS\n"
                    "       bench_mount OPERATION|look DIR-A DIR-B COUNT turns\n"
                    "       bench_mount sights DIR COUNT\n"
                    "       bench_mount event|handover DIR-A DIR-B COUNT");
@@ -362,6 +371,8 @@ int main(int argc, char **argv)
     if (strcmp(argv[1], "handover") == 0)
         return measure_handover(argv[2], argv[3], atoi(argv[4]));
     struct bench_work work = {.begin = begin, .step = bench_step(steps, argv[1]), .end = end, .arg = argv[2]};
+    if (strcmp(argv[1], "read") == 0)
+        work = (struct bench_work){.begin = begin_read, .step = step_cat, .end = free, .arg = argv[2]};
     if (work.step == NULL)
         bench_fail("bench_mount: no operation '%s'", argv[1]);
     if (work.step == step_disk) {

@@ -2,8 +2,8 @@
 # Features meet: random calls on a small tree do what a model says (fsx_tree/model.h), with all of these at once. One mount has
 # a granted key and little memory, lags, and loses its connection. A second host replaces its files, and moves files and
 # directories across the grant's border. Files have hard links, lifetimes and watches of their own. With an odd seed the
-# first mount is made without root, and so raises no events. Then the model of one file (fsx/model.h) runs on the same mounts,
-# through two names of an ephemeral file.
+# first mount is made without root. Then the model of one file (fsx/model.h) runs on the same mounts, through two names of an
+# ephemeral file. Each seed is also played with -o ro,versions on the first mount, which then only reads and watches.
 #
 # SEEDS="N …" plays those again, COUNT=N so many operations of each. WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
 # shellcheck source=tests/mount/support/lib.sh
@@ -39,7 +39,7 @@ mount_team() {
     "$@" "$home/fsx_relay" "$port" "${CLIENT_PORTS[1]}" &
     relay=$!
     WITHIN=("$@")
-    KEYS='' PACT_BIN=$home mount_at "$team" "127.0.0.1:$port" -o "key=$home/team.key,memory=256K,$patient"
+    KEYS='' PACT_BIN=$home mount_at "$team" "127.0.0.1:$port" -o "key=$home/team.key,memory=256K,$patient${kind:+,$kind}"
     WITHIN=()
 }
 
@@ -50,10 +50,11 @@ stop_idle() { # MNT
     unset "MOUNT_PIDS[$1]"
 }
 
-play() { # SEED
-    local as=() owner=0:0 without who=root
+play() { # SEED [OPTIONS of the team's mount]
+    local as=() owner=0:0 without who=root kind=${2:-}
     read -ra without <<<"${WITHOUT:-}"
-    (($1 % 2 == 0)) || as=("${nobody[@]}") owner=65534:65534 who='a user' without+=(team-events)
+    (($1 % 2 == 0)) || as=("${nobody[@]}") owner=65534:65534 who='a user'
+    [[ ! $kind ]] || without+=(team-changes) who+=" with -o $kind"
     start_ensemble 1
     start_mount "$full" -o "$patient"
     plant $owner
@@ -64,9 +65,11 @@ play() { # SEED
     "${as[@]}" "$home/fsx_tree" "$1" "$count" "$full" "$team" "$relay" "${without[@]}" >"$WORK/out" 2>&1 ||
         fail "seed $1, mounted by $who: $(<"$WORK/out")"
     pass "seed $1, mounted by $who: $(<"$WORK/out")"
-    "${as[@]}" "$home/fsx" "$1" "$count" "$team/team/d0/{ephemeral}one" "$full/team/d1/other" >"$WORK/out" 2>&1 ||
-        fail "seed $1, one file under two names: $(<"$WORK/out")"
-    pass "seed $1, one file under two names: $(<"$WORK/out")"
+    if [[ ! $kind ]]; then
+        "${as[@]}" "$home/fsx" "$1" "$count" "$team/team/d0/{ephemeral}one" "$full/team/d1/other" >"$WORK/out" 2>&1 ||
+            fail "seed $1, one file under two names: $(<"$WORK/out")"
+        pass "seed $1, one file under two names: $(<"$WORK/out")"
+    fi
 
     stop_idle "$team"
     stop_idle "$full"
@@ -75,5 +78,8 @@ play() { # SEED
     rm -r "$WORK/data-1" "$home/team.key"
 }
 
-for seed in $seeds; do play "$seed"; done
+for seed in $seeds; do
+    play "$seed" ro,versions
+    play "$seed"
+done
 finish

@@ -35,6 +35,11 @@ for option in lost=SIGNONE lost=TERMX lost=0 lost=65 lost=-9 lost=9x lost= nonse
     session_timeout=301s session_timeout=500ms op_timeout=-1s root=sub consistency=strong templates=maybe key=; do
     refuses 2 "${option%%=*}" 127.0.0.1:1 "$mnt" -o "$option"
 done
+refuses 2 'needs ro' 127.0.0.1:1 "$mnt" -o versions
+refuses 2 'must be sequential$' 127.0.0.1:1 "$mnt" -o ro,versions,consistency=open
+refuses 2 'must be sequential$' 127.0.0.1:1 "$mnt" -o ro,versions,consistency=linearizable
+refuses 2 'keep= is missing' 127.0.0.1:1 "$mnt" -o "cache=$WORK/saved"
+refuses 2 'cache=: an embedded' "embedded:$WORK/x" "$mnt" -o "keep=/,cache=$WORK/saved"
 refuses 2 'embedded' "embedded:$WORK/x" "$mnt" -o "key=$WORK/key"
 refuses 2 'only an embedded replica' 127.0.0.1:1 "$mnt" -o zookeeper=2181
 refuses 2 'only an embedded replica' 127.0.0.1:1 "$mnt" -o history=1h

@@ -2,7 +2,8 @@
  * mounts, against a model (model.h). fsx_tree.sh prepares the tree (hosts.h) and the team's relay (fsx_relay.c).
  *
  * WITHOUT names operations to leave out, which narrows a fault down. "full-events" and "team-events" say that a mount
- * raises no events. The program prints how often each operation ran. At a difference it prints the last calls and the
+ * raises no events. "team-changes" says that the team's mount has -o ro,versions, so the other host makes all changes.
+ * The program prints how often each operation ran. At a difference it prints the last calls and the
  * seed, and exits with 1. */
 #include <signal.h>
 #include <stdio.h>
@@ -37,19 +38,20 @@ static struct operation {
     const char *name;
     size_t weight;
     void (*run)(int host);
+    bool changes;
     long count;
 } operations[] = {
-    {"rewrite", 20, do_rewrite, 0},    {"append", 14, do_append, 0},
-    {"chmod", 8, do_chmod, 0},         {"replace", 12, do_replace, 0},
-    {"rename", 10, do_rename, 0},      {"link", 14, do_link, 0},
-    {"unlink", 16, do_unlink, 0},      {"move", 2, do_move, 0},
-    {"lifetime", 4, do_lifetime, 0},   {"owner", 4, do_owner, 0},
-    {"read-only", 2, do_read_only, 0}, {"read", 30, do_read, 0},
-    {"hold", 4, do_hold, 0},           {"reopen", 14, do_reopen, 0},
-    {"list", 10, do_list, 0},          {"browse", 6, do_browse, 0},
-    {"watch", 8, do_watch, 0},         {"blink", 4, do_blink, 0},
-    {"listen", 6, do_listen, 0},       {"lag", 10, do_lag, 0},
-    {"reconnect", 1, do_reconnect, 0},
+    {"rewrite", 20, do_rewrite, true, 0},     {"append", 14, do_append, true, 0},
+    {"chmod", 8, do_chmod, true, 0},          {"replace", 12, do_replace, true, 0},
+    {"rename", 10, do_rename, true, 0},       {"link", 14, do_link, true, 0},
+    {"unlink", 16, do_unlink, true, 0},       {"move", 2, do_move, true, 0},
+    {"lifetime", 4, do_lifetime, true, 0},    {"owner", 4, do_owner, true, 0},
+    {"read-only", 2, do_read_only, true, 0},  {"read", 30, do_read, false, 0},
+    {"hold", 4, do_hold, false, 0},           {"reopen", 14, do_reopen, false, 0},
+    {"list", 10, do_list, false, 0},          {"browse", 6, do_browse, false, 0},
+    {"watch", 8, do_watch, false, 0},         {"blink", 4, do_blink, true, 0},
+    {"listen", 6, do_listen, false, 0},       {"lag", 10, do_lag, false, 0},
+    {"reconnect", 1, do_reconnect, false, 0},
 };
 enum { OPERATIONS = sizeof operations / sizeof *operations };
 
@@ -66,7 +68,8 @@ static void run_one(size_t weights)
     for (size_t thrown = chance(weights); thrown >= operation->weight; operation++)
         thrown -= operation->weight;
     operation->count++;
-    operation->run((int)chance(HOSTS));
+    const int host = (int)chance(HOSTS);
+    operation->run(operation->changes && model_has_versions(host) ? FULL : host);
     watches_review();
 }
 
@@ -92,7 +95,7 @@ int main(int argc, char **argv)
     umask(0);
     journal_seed(strtoull(argv[SEED], NULL, 10));
     hosts_begin(argv + ROOTS);
-    model_begin(INSIDE_AT_FIRST);
+    model_begin(INSIDE_AT_FIRST, is_among("team-changes", argv + WITHOUT));
     for (int host = 0; host < HOSTS; host++)
         if (!is_among(host == FULL ? "full-events" : "team-events", argv + WITHOUT))
             watches_begin(host);

@@ -7,6 +7,7 @@
 static struct state *states;
 static size_t now, floors[HOSTS];
 static struct file *newest_file;
+static bool has_versions[HOSTS];
 
 static void *grow(void *list, size_t count, size_t each)
 {
@@ -23,8 +24,9 @@ struct content content_extend(struct content before, const uint8_t *at, size_t l
 
 /* --- changes --- */
 
-void model_begin(int inside)
+void model_begin(int inside, bool team_has_versions)
 {
+    has_versions[TEAM] = team_has_versions;
     states = mem_new(sizeof *states);
     for (int i = 0; i < inside; i++)
         states->inside[i] = true;
@@ -98,6 +100,11 @@ static bool was_visible(int host, const struct file *file, size_t time)
     return false;
 }
 
+bool model_has_versions(int host)
+{
+    return has_versions[host];
+}
+
 bool model_sees(int host, int directory)
 {
     return host == FULL || states[now].inside[directory];
@@ -146,6 +153,12 @@ bool model_always_there(int host, int name)
     return true;
 }
 
+static void raise_floor(int host, size_t shown_time)
+{
+    if (shown_time > floors[host])
+        floors[host] = shown_time - has_versions[host];
+}
+
 /* Accepts the oldest version with this content that was not replaced yet at `time`. */
 static bool show_version(int host, struct file *file, struct content seen, size_t time)
 {
@@ -154,9 +167,8 @@ static bool show_version(int host, struct file *file, struct content seen, size_
         const bool replaced = i + 1 < file->version_count && version[1].since <= time;
         if (replaced || version->content.len != seen.len || version->content.hash != seen.hash)
             continue;
-        const size_t shown_time = version->since > time ? version->since : time;
         file->shown[host] = i;
-        floors[host] = shown_time > floors[host] ? shown_time : floors[host];
+        raise_floor(host, version->since > time ? version->since : time);
         return true;
     }
     return false;
@@ -169,7 +181,7 @@ bool model_read_name(int host, int name, const struct content *seen)
         if (file && seen && show_version(host, file, *seen, time))
             return true;
         if (!file && !seen) {
-            floors[host] = time;
+            raise_floor(host, time);
             return true;
         }
     }

@@ -9,7 +9,9 @@
  * 4. The team's host sees only the directories inside its grant. It never shows a version of a file that had no name
  *    there.
  * 5. A file that has lost its last visible name keeps a version that is no older than the last one shown. An old
- *    descriptor may keep that version after the file has come back into the grant. */
+ *    descriptor may keep that version after the file has come back into the grant.
+ * 6. On a mount with -o versions, a descriptor keeps its content. The names of one change are invalidated one by one,
+ * so a read raises the floor only to the state before the one that it shows. */
 #ifndef PACT_TESTS_FSX_TREE_MODEL_H
 #define PACT_TESTS_FSX_TREE_MODEL_H
 
@@ -51,7 +53,7 @@ struct state {
 struct content content_extend(struct content before, const uint8_t *at, size_t len);
 
 /* Begins with empty directories. The first `inside` of them are inside the grant. */
-void model_begin(int inside);
+void model_begin(int inside, bool team_has_versions);
 void model_end(void);
 /* Returns the newest state, which is valid until the next model_change. */
 const struct state *model_now(void);
@@ -63,6 +65,7 @@ void model_changed(int host);
 struct file *model_new_file(struct content content, mode_t mode);
 void model_write(struct file *file, struct content content);
 
+bool model_has_versions(int host);
 bool model_sees(int host, int directory);
 /* Returns the file that the host finds under a name once it is up to date, or NULL. */
 struct file *model_file(int host, int name);

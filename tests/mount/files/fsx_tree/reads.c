@@ -18,6 +18,7 @@ static struct held {
     struct file *file; /* NULL: the slot is free */
     int fd, name;      /* the name that the file had when it was opened */
     bool path_only;
+    struct content content; /* that the file had then */
 } held[HOSTS][HELD_EACH];
 
 static void read_name(int host, int name)
@@ -49,9 +50,28 @@ void do_hold(int host)
     if (slot->file)
         close(slot->fd);
     host_sync(host);
-    *slot = (struct held){model_file(host, name), open(name_path(host, name, "").text, flags), name, flags == O_PATH};
+    *slot = (struct held){model_file(host, name), open(name_path(host, name, "").text, flags), name, flags == O_PATH,
+                          model_content(model_file(host, name))};
     tell("%s: hold f%d %s as %d", host_name(host), name, flags == O_PATH ? "by O_PATH" : "open", slot->fd);
     expect("open", 1, slot->fd < 0 ? -1 : 1);
+    if (model_has_versions(host)) /* Only this is sure to fetch the content. */
+        expect("fstat", 0, fstat(slot->fd, &(struct stat){0}));
+}
+
+/* A mount with little memory drops the content of old versions, and then refuses to read them. */
+static void check_kept_version(const struct held *slot, int fd)
+{
+    uint8_t bytes[4096];
+    struct content seen = {0};
+    ssize_t len = -1;
+    while (fd >= 0 && (len = read(fd, bytes, sizeof bytes)) > 0)
+        seen = content_extend(seen, bytes, (size_t)len);
+    if (len < 0)
+        expect("errno for a dropped version", ESTALE, errno);
+    else
+        expect("the descriptor has kept its version", 1,
+               seen.len == slot->content.len && seen.hash == slot->content.hash);
+    close(fd);
 }
 
 /* A file that has left the grant may be closed to the team's host, even through a descriptor. O_PATH does not bring
@@ -66,6 +86,10 @@ void do_reopen(int host)
          model_links(slot->file));
     snprintf(path, sizeof path, "/proc/self/fd/%d", slot->fd);
     const int fd = open(path, O_RDONLY);
+    if (model_has_versions(host)) {
+        check_kept_version(slot, fd);
+        return;
+    }
     const bool lacks_content = fd < 0 && errno == ESTALE && slot->path_only && !model_links(slot->file);
     if (fd < 0 && host == TEAM && (slot->file->left_grant || lacks_content))
         return;

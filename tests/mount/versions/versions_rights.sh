@@ -1,0 +1,76 @@
+#!/bin/bash
+# -o ro,versions without root, and with a granted key. Nobody asks the mount at an open, so the rights must hold anyway.
+# shellcheck disable=SC2016  # what is given to `eval` expands there
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/versions/versions.common
+. "$(dirname "$0")/versions.common"
+
+KEYS=$WORK/keys home=$WORK/home
+"$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
+start_ensemble 1
+start_mount "$A"
+
+echo "# a granted key"
+mkdir -p "$A"/team/moves "$A/away"
+echo one | tee "$A"/team/{file,secret,moves/file} "$A/away/file" >/dev/null
+chmod 600 "$A/team/secret"
+ctl grant --key-out "$WORK/team.key" --as 1000:1000 team /team r >/dev/null || fail "no grant"
+KEYS='' start_mount "$B" -o "ro,versions,key=$WORK/team.key"
+check "the key reads what it is granted, and nothing else" eval 'shows "$B/team/file" one && [[ ! -e $B/away ]]'
+check "a file that the key's user may not read is not read as empty" fails_with 'Permission denied' cat "$B/team/secret"
+chmod 644 "$A/team/secret" && chmod 600 "$A/team/file" && sync "$B"
+check "chmod opens a file to the key" shows "$B/team/secret" one
+check "chmod closes a file that was cached" fails_with 'Permission denied' cat "$B/team/file"
+exec 3<"$B/team/moves/file"
+mv "$A/team/moves" "$A/away" && put away/moves/file two
+check "a directory that has left the grant is gone" test ! -e "$B/team/moves/file"
+mv "$A/away/moves" "$A/team" && sync "$B"
+check "it comes back with its new content, although the old version is open" shows "$B/team/moves/file" two
+exec 3<&-
+stop_mount "$B"
+
+echo "# without CAP_DAC_READ_SEARCH"
+PACT_NO_HANDLES=1 start_mount "$B" -o ro,versions
+check_events walked
+stop_mount "$B"
+
+echo "# without root"
+# The user needs /dev/fuse as udev would have it, and programs in a place that everybody can reach.
+mknod -m 666 "$WORK/fuse" c 10 229
+mount --bind "$WORK/fuse" /dev/fuse || fail "/dev/fuse"
+chmod 755 "$WORK"
+B=$home/b
+mkdir -p "$B"
+cp "$PACT_BIN/pactfs" "$KEYS/mount.key" "$home"
+chown -R 65534:65534 "$home"
+user=(setpriv --reuid=65534 --regid=65534 --clear-groups env "XDG_RUNTIME_DIR=$home")
+echo mine >"$A/mine" && chown 65534 "$A/mine"
+WITHIN=("${user[@]}")
+KEYS=$home PACT_BIN=$home start_mount "$B" -o ro,versions
+WITHIN=()
+check "the user reads" shows <("${user[@]}" cat "$B/mine") mine
+echo changed >"$A/mine" && "${user[@]}" sync "$B"
+check "the user sees a change" shows <("${user[@]}" cat "$B/mine") changed
+check "a file of mode 600 is closed" fails_with 'Permission denied' "${user[@]}" cat "$B/team/file"
+for redirection in '>' '>>' '1<>'; do
+    check "a write with $redirection fails" fails_with 'Read-only' "${user[@]}" bash -c "echo x $redirection $B/mine"
+    check "the file is as it was" shows <("${user[@]}" cat "$B/mine") changed
+done
+"${user[@]}" python3 -c 'import mmap, sys
+with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+    mapped[0:1] = b"x"' "$B/mine"
+check "a store into a shared mapping does not last" eventually eval 'shows <("${user[@]}" cat "$B/mine") changed'
+: >"$WORK/watching.log"
+"${user[@]}" inotifywait -m -e modify "$B/mine" >"$WORK/events" 2>"$WORK/watching.log" &
+watcher=$!
+started "$WORK/watching.log" $watcher 'Watches established' "the watcher"
+for i in 1 2; do
+    echo "$i" >"$A/mine"
+    check "the user's watch hears change $i" eventually has_event_after $((i - 1)) MODIFY
+done
+kill_hard $watcher
+stop_mount "$B"
+stop_mount "$A"
+stop_ensemble
+finish
