@@ -25,6 +25,8 @@
  *   Revoked             nothing is changed for who might only read from an earlier place in the log on; nor is who may
  *                       write refused. A session may always remove what it owns
  *   Ttl                 a znode goes no earlier than its TTL after its last change; and soon, once all is well
+ *   Whole               a file that is written in parts has the whole content of one request
+ *   Leftover            a draft ends with its session's next request, or with the session
  *   Linearizable        writes and synced reads
  *   Sync                a sync shows what was committed before it began
  *   Liveness            with a majority well again, every mount's writes succeed
@@ -55,7 +57,7 @@ void check_loaded(struct cluster *cluster, uint32_t who, const struct state *sta
 
 /* --- programs: check_history.c --- */
 
-enum op_type { DO_PUT, DO_SWAP, DO_GET, DO_MAKE, DO_REMOVE, DO_TOUCH, DO_LOCK, DO_UNLOCK, DO_GRANT, DO_TREE };
+enum op_type { DO_PUT, DO_SWAP, DO_GET, DO_MAKE, DO_REMOVE, DO_TOUCH, DO_LOCK, DO_UNLOCK, DO_GRANT, DO_TREE, DO_LARGE };
 enum { KEYS = 4 };
 
 struct op {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/sim/check_internal.h"
+#include "tests/sim/drafts.h"
 #include "tests/sim/linearizable.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/zk.h"
@@ -153,6 +154,8 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
         return;
     int code = encode_request(&entry->request, &cluster->encoded);
     assert(code == ERR_OK);
+    if (!drafts_recognize(cluster, entry, &cluster->encoded))
+        return;
     struct op *op = find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
     if (!op) {
         if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request))

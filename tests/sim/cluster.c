@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "tests/sim/check.h"
+#include "tests/sim/drafts.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/network.h"
@@ -232,6 +233,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
         cluster->mount_count = 0;
     cluster->options.members |= chance(cluster, 400) && !options->calm;
     cluster->large_files = chance(cluster, 10) || options->large_files;
+    cluster->has_drafts = !options->grants && (options->drafts || cluster->large_files || mix(~options->seed) % 4 == 0);
     cluster->narrowness = cluster->large_files ? 1 : 1u << 4 * pick(cluster, 3);
     if (chance(cluster, 300)) /* a wide network's times */
         cluster->timing = (struct zab_timing){.ping_ms = (uint32_t)pick_between(cluster, 15, 100),
@@ -244,6 +246,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     cluster->network = network_new(cluster);
     cluster->check = check_new(cluster);
     cluster->tree = tree_work_new();
+    cluster->drafts = drafts_new();
     for (unsigned i = 0; i < cluster->server_count; i++)
         cluster->servers[i] = server_new(cluster, i);
     for (unsigned i = 0; i < cluster->mount_count; i++)
@@ -266,6 +269,7 @@ static void take_down(struct cluster *cluster)
     faults_free(cluster->faults);
     zk_clients_free(cluster->zk);
     tree_work_free(cluster->tree);
+    drafts_free(cluster->drafts);
     check_free(cluster->check);
     network_free(cluster->network);
     arena_free(cluster->arena);

@@ -12,6 +12,7 @@
  *   operator.c  scripts that start replicas with any command line and any disk
  *   mount*.c    a client and its link; mount_subscriptions.c asks for parts of the tree and lets go of them
  *   workload.c  what programs ask for: registers, lifetimes and locks; tree.c: renames, links, modes and grants
+ *   drafts.c    requests that are sent in parts
  *   zk.c        ZooKeeper's clients, who change replicas with requests under way
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
@@ -47,6 +48,7 @@ struct cluster_options {
     bool grants;             /* what most mounts may do changes while they do it */
     bool trace;              /* print what happens */
     bool large_files;        /* one directory has many megabytes, whatever the seed says */
+    bool drafts;             /* requests are sent in parts, whatever the seed says */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
@@ -63,6 +65,7 @@ struct cluster_counts {
     uint64_t changes;                                /* of who votes */
     uint64_t moves;                                  /* of ZooKeeper's clients, to another connection */
     uint64_t denied;                                 /* requests of who might only read by then */
+    uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
     uint64_t steps, reloads, told, holds, let_go;    /* of views: installed; replaced; changes; answered; asked for */
 };
 
@@ -104,6 +107,7 @@ struct server;
 struct mount;
 struct zk_clients;
 struct tree_work;
+struct drafts;
 struct faults;
 struct check;
 
@@ -113,7 +117,7 @@ struct cluster {
     struct event_queue queue;
     unsigned server_count, mount_count;
     bool healed; /* The faults are over. */
-    bool large_files;
+    bool large_files, has_drafts;
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
     struct zab_timing timing; /* of all replicas */
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */
@@ -122,6 +126,7 @@ struct cluster {
     struct mount *mounts[MOUNTS_MAX];
     struct zk_clients *zk;
     struct tree_work *tree;
+    struct drafts *drafts;
     struct faults *faults;
     struct check *check;
     struct arena *arena;   /* of the entry or request in hand */

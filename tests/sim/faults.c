@@ -304,17 +304,49 @@ static void cut_mount(struct cluster *cluster, unsigned index, unsigned server)
     cut(cluster, server, SERVERS_MAX + index, heal_time(cluster));
 }
 
+static void end_mount(struct cluster *cluster, struct mount *mount)
+{
+    if (mount->handover && chance(cluster, 600))
+        mount_replace_worker(mount);
+    else if (chance(cluster, 600))
+        mount_dies(mount);
+    else
+        mount_leaves(mount);
+}
+
+static void run_cut_draft(struct cluster *cluster, struct event *event)
+{
+    const bool ends_mount = chance(cluster, 500);
+    if (cluster->healed)
+        return;
+    trace(cluster, "fault: between the parts of a request");
+    for (unsigned i = 0; ends_mount && i < cluster->mount_count; i++) {
+        struct client_info info;
+        mount_info(cluster->mounts[i], &info);
+        if (info.session == event->tag)
+            end_mount(cluster, cluster->mounts[i]);
+    }
+    for (unsigned i = 0; !ends_mount && i < cluster->server_count; i++) {
+        struct server_view view;
+        server_view(cluster->servers[i], &view);
+        if (view.leading)
+            crash(cluster, cluster->servers[i], chance(cluster, 500) ? PROCESS_KILLED : POWER_LOST);
+    }
+}
+
+void faults_at_draft(struct cluster *cluster, uint64_t session)
+{
+    if (!cluster->options.calm && cluster->options.faults == 0 && chance(cluster, 400))
+        later(cluster, run_cut_draft, 0, 0, session, pick(cluster, MS));
+}
+
 static void trouble_mount(struct cluster *cluster, enum fault fault)
 {
     unsigned index = (unsigned)pick(cluster, cluster->mount_count), server = index_of(victim(cluster));
     if (fault == MOUNT_PAUSE)
         pause_mount(cluster, index);
-    else if (fault == MOUNT_END && cluster->mounts[index]->handover && chance(cluster, 600))
-        mount_replace_worker(cluster->mounts[index]);
-    else if (fault == MOUNT_END && chance(cluster, 600))
-        mount_dies(cluster->mounts[index]);
     else if (fault == MOUNT_END)
-        mount_leaves(cluster->mounts[index]);
+        end_mount(cluster, cluster->mounts[index]);
     else if (chance(cluster, 600))
         mislead_mount(cluster);
     else

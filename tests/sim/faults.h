@@ -40,4 +40,7 @@ void faults_freeze(struct cluster *cluster, unsigned index);
 /* The log is about to be cut: the disk may be full just then, which chance alone hardly ever brings about. */
 void faults_at_truncation(struct cluster *cluster, struct server *server);
 
+/* A session has logged the first part of a large request: the leader or the session's mount may end before the last. */
+void faults_at_draft(struct cluster *cluster, uint64_t session);
+
 #endif

@@ -62,12 +62,13 @@ static void print_counts(uint64_t seeds, const struct cluster_counts *c, double 
            " disks lost, %" PRIu64 " snapshots sent, %" PRIu64 " truncations, %" PRIu64
            " sessions expired; locks: %" PRIu64 " held at once, %" PRIu64 " granted to waiters; %" PRIu64
            " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, %" PRIu64
-           " changes of who votes; %" PRIu64 " denied; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64
-           " changes told, %" PRIu64 " holds, %" PRIu64 " let go\n",
+           " changes of who votes; %" PRIu64 " denied; %" PRIu64 " drafts, %" PRIu64 " resumed, %" PRIu64
+           " cut; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64 " changes told, %" PRIu64 " holds, %" PRIu64
+           " let go\n",
            seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written,
            c->unknown, c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots,
            c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->changes,
-           c->denied, c->steps, c->reloads, c->told, c->holds, c->let_go);
+           c->denied, c->drafts, c->resumed_drafts, c->cut_drafts, c->steps, c->reloads, c->told, c->holds, c->let_go);
 }
 
 static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts *sum)

@@ -36,6 +36,7 @@ enum sim_bug {
     SIM_SIBLINGS_SHOWN,           /* a directory on the way to a grant is sent with the name of its neighbour */
     SIM_CONTENT_NOT_WITHHELD,     /* a file is sent whole to a user who may not read it */
     SIM_ALWAYS_WHOLE,             /* each change of a file sends all its content */
+    SIM_PART_LOST,                /* the second part of a draft arrives as zeros */
 };
 extern enum sim_bug sim_planted;
 #define PLANTED(name) (sim_planted == SIM_##name)

@@ -84,6 +84,8 @@ static const struct bug bugs[] = {
     {STATE(EPHEMERAL_LEFT)},
     {STATE(TTL_BY_MTIME)},
     {STATE(NUMBERS_GO_ON)},
+    {STATE(DRAFT_LEFT), .checker = "Leftover", .run.drafts = true},
+    {SIM(PART_LOST), .checker = "Whole", .run.drafts = true},
     {HOLDS(MOVED_AWAY)},
     {HOLDS(NO_LEAVE)},
     {HOLDS(LET_GO)},

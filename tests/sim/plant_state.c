@@ -3,10 +3,12 @@
 
 #include "replica/state/base/plant.h"
 #include "replica/state/lock.h"
+#include "tests/sim/drafts.h"
 #include "tests/sim/wrap.h"
 
 enum state_bug state_planted;
 
+WRAP(data_append);
 WRAP(loader_finish);
 WRAP(state_next_due);
 
@@ -57,6 +59,14 @@ bool __wrap_state_next_due(const struct state *state, int64_t now_ns, uint64_t a
     if (PLANTED(TTL_UNCHECKED))
         del->expect_zxid = 0;
     return true;
+}
+
+struct data *__wrap_data_append(const struct data *from, struct bytes bytes)
+{
+    static const uint8_t zeros[SIM_PART_BYTES];
+    if (PLANTED(PART_LOST) && data_size(from) == SIM_PART_BYTES)
+        bytes.at = zeros;
+    return __real_data_append(from, bytes);
 }
 
 void plant_keep(struct state *state, struct node *node)

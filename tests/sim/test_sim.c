@@ -119,12 +119,33 @@ static void grants_change_while_requests_are_under_way(void **state)
     assert_true(denied > 50);
 }
 
+/* Crashes and changes of the leader cut requests between their parts. */
+static void drafts_are_used_and_cut(void **state)
+{
+    struct cluster_counts sum = {0};
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        const struct cluster_options options = {.seed = seed, .duration_ms = DURATION_MS, .drafts = true};
+        struct outcome outcome;
+        cluster_run(&options, &outcome);
+        if (outcome.failed)
+            fail_msg("seed %d: %s: %s", (int)seed, outcome.checker, outcome.text);
+        sum.drafts += outcome.counts.drafts;
+        sum.resumed_drafts += outcome.counts.resumed_drafts;
+        sum.cut_drafts += outcome.counts.cut_drafts;
+    }
+    print_message("%d seeds: %d drafts used, %d under a later leader, %d cut\n", SEEDS, (int)sum.drafts,
+                  (int)sum.resumed_drafts, (int)sum.cut_drafts);
+    assert_true(sum.drafts > 50 && sum.resumed_drafts > 0 && sum.cut_drafts > 0);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(same_seed_same_trace),
                                        cmocka_unit_test(without_faults_all_is_done),
                                        cmocka_unit_test(what_waits_moves_with_the_stop),
                                        cmocka_unit_test(views_are_used),
+                                       cmocka_unit_test(drafts_are_used_and_cut),
                                        cmocka_unit_test(no_snapshot_before_the_first_entry_is_applied),
                                        cmocka_unit_test(grants_change_while_requests_are_under_way)};
     if (argc > 1)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/drafts.h"
 #include "tests/sim/members.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/tree.h"
@@ -165,15 +166,14 @@ static struct op *call(struct mount *mount, struct op op, struct bytes request)
 void work_submit(struct mount *mount, struct op new, const struct request *request)
 {
     struct cluster *cluster = mount->cluster;
-    int code = encode_request(request, &cluster->encoded);
-    assert(code == ERR_OK);
-    struct bytes bytes = {cluster->encoded.at, cluster->encoded.len};
+    const struct bytes bytes = drafts_prepare(mount, new.type, request);
     struct op *op = check_has_request(cluster, bytes) ? NULL : call(mount, new, bytes);
-    if (!op)
-        return;
-    trace(cluster, "mount %u: #%llu is asked (type %d, k%u, value %llu)", mount->index, (unsigned long long)op->uid,
-          op->type, op->key, (unsigned long long)op->value);
-    mount_submit(mount, request, returned, op);
+    if (op) {
+        trace(cluster, "mount %u: #%llu is asked (type %d, k%u, value %llu)", mount->index, (unsigned long long)op->uid,
+              op->type, op->key, (unsigned long long)op->value);
+        mount_submit(mount, request, returned, op);
+    }
+    drafts_submitted();
 }
 
 static void put_or_swap(struct mount *mount, bool swap)
@@ -246,6 +246,7 @@ static void one(struct mount *mount)
         grant(mount);
     if (mount->cluster->options.members && mount->index == 0 && chance(mount->cluster, 100))
         members_turn(mount);
+    drafts_turn(mount);
     if (!mount->has_programs || chance(mount->cluster, 300)) {
         tree_turn(mount, 0);
         return;

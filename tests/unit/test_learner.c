@@ -328,7 +328,7 @@ static void large_requests_wait_for_room(void **unused)
     while (rig_next(&rig) != NULL)
         sent++;
     assert_int_equal(sent, 3); /* 4 MiB */
-    assert_in_range(taken, 50, 66);
+    assert_int_equal(taken - sent, LIMIT_UNSENT_BYTES / LIMIT_ENTRY_BYTES);
     assert_int_equal(rig_submit(&rig, large, &refused), ERR_TOO_MANY);
     learner_close(rig.learner, rig.now_ms, &rig.output);
     while (rig_next(&rig) != NULL)

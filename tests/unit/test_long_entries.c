@@ -14,6 +14,7 @@
 #include <time.h>
 
 #include "proto/base/number.h"
+#include "replica/state/apply/split.h"
 #include "replica/zk/convert/convert_acl.h"
 #include "replica/zk/watch/events.h"
 #include "tests/support/state_client.h"
@@ -429,6 +430,55 @@ static void a_deep_directory_costs_a_multi_little(void **arg)
     assert_timed(path_ms < 20 * flat_ms && absent_ms < 20 * flat_ms);
 }
 
+/* --- large requests --- */
+
+/* Returns the time of the request's last entry, and sets *parts_ms to that of all its parts together. */
+static double apply_in_parts(struct story *story, struct request request, double *parts_ms)
+{
+    struct split *split;
+    double last_ms = 0;
+    assert_int_equal(split_new(STATE_VERSION, &request, &split), ERR_OK);
+    *parts_ms = 0;
+    for (size_t i = 0; i < split_count(split); i++) {
+        *parts_ms += last_ms;
+        split_request(split, i, &request);
+        last_ms = apply(story, &request, ERR_OK);
+    }
+    split_free(split);
+    return last_ms;
+}
+
+static void the_last_entry_of_a_large_file_copies_nothing(void **arg)
+{
+    static struct request ops[LIMIT_LARGE_MULTI];
+    struct story *story = *arg;
+    uint8_t *bytes = memset(malloc(LIMIT_FILE_BYTES), 'x', LIMIT_FILE_BYTES);
+    struct request create = create_in(story_at(""));
+    double parts_ms, other_ms;
+    story_version(story, STATE_VERSION_DRAFTS);
+    create.create.data = (struct bytes){bytes, LIMIT_FILE_BYTES};
+    const double create_ms = apply_in_parts(story, create, &parts_ms);
+    struct edit edit = {EDIT_PUT, 1, {bytes, LIMIT_FILE_BYTES - 1}};
+    const struct request write = {.kind = OP_WRITE,
+                                  .write = {{story->result.id, {"", 0}}, NO_VERSION_CHECK, &edit, 1, WRITE_WHOLE}};
+    const double shifted_ms = apply_in_parts(story, write, &other_ms);
+    edit.data.len = 1;
+    const double small_ms = repeat(story, story->session, write, LIMIT_MULTI_OPS, ERR_OK);
+    const size_t count = (size_t)sized(2 * OPS, LIMIT_LARGE_MULTI);
+    create.create.data.len = 1000;
+    for (size_t i = 0; i < count; i++)
+        ops[i] = create;
+    client_set_acl(story, "", acl_of("rwcda world:anyone"), 7);
+    client_session(story, 2, "ip:10.0.0.1");
+    const double multi_ms = apply_in_parts(story, (struct request){.kind = OP_MULTI, .multi = {ops, count}}, &other_ms);
+    print_message("16 MiB: all parts %.1f ms, the last entry %.2f ms, at an offset %.1f ms\n", parts_ms, create_ms,
+                  shifted_ms);
+    print_message("%u small edits of that file: %.1f ms; %zu creates of 1000 bytes: %.1f ms\n", LIMIT_MULTI_OPS,
+                  small_ms, count, multi_ms);
+    assert_timed(create_ms < parts_ms / 4 && shifted_ms < 5 * parts_ms && small_ms < 5 * parts_ms);
+    free(bytes);
+}
+
 /* --- the search for expired znodes --- */
 
 static double search_expired(struct story *story, int64_t now_ns, size_t expected)
@@ -470,6 +520,7 @@ int main(void)
         STORY_TEST(waiters_for_disjoint_ranges_are_granted_quickly),
         STORY_TEST(distinct_long_acls_cost_a_multi_little),
         STORY_TEST(a_deep_directory_costs_a_multi_little),
+        STORY_TEST(the_last_entry_of_a_large_file_copies_nothing),
         STORY_TEST(the_search_visits_only_what_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

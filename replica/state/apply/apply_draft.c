@@ -111,42 +111,44 @@ static int fill_request(struct request *request, struct bytes rest, size_t body_
                                                                                                    : ERR_OK;
 }
 
-static int apply_filled(struct apply *apply, const struct request *request, const struct data *draft)
+static int apply_filled(struct apply *apply, const struct request *request, struct bytes rest)
 {
-    const size_t body_len = data_size(draft) - request->drafted;
-    int code = data_edit(draft, &(struct edit){.kind = EDIT_TRUNCATE, .offset = body_len}, 1, &apply->body);
-    if (code != ERR_OK)
-        return code;
     struct request_copy copy;
-    uint8_t *rest = mem_alloc(request->drafted);
     request_copy_init(&copy, request);
-    code =
-        fill_request(&copy.request, (struct bytes){rest, data_read(draft, body_len, rest, request->drafted)}, body_len);
+    int code = fill_request(&copy.request, rest, data_size(apply->body));
     if (code == ERR_OK)
         code = apply_request(apply, &copy.request);
     request_copy_free(&copy);
-    free(rest);
-    data_unref(apply->body);
-    apply->body = NULL;
     return code;
 }
 
+/* Sets apply->body, and copies the rest of the draft to *rest, which the caller frees. */
+static int open_draft(struct apply *apply, const struct draft *draft, const struct request *request, uint8_t **rest)
+{
+    if (draft->refusal != ERR_OK)
+        return draft->refusal;
+    if (data_size(draft->data) != draft->size || request->drafted > draft->size || request_check(request) != ERR_OK)
+        return ERR_INVALID;
+    const size_t body_len = draft->size - request->drafted;
+    *rest = mem_alloc(request->drafted);
+    data_read(draft->data, body_len, *rest, request->drafted);
+    return data_edit(draft->data, &(struct edit){.kind = EDIT_TRUNCATE, .offset = body_len}, 1, &apply->body);
+}
+
+/* The draft ends before the request is applied, so that the request's data can take its memory. */
 int apply_drafted(struct apply *apply, const struct request *request)
 {
     struct session *session = session_find(apply->state, apply->entry->session);
+    uint8_t *rest = NULL;
     if (session == NULL || session->draft == NULL)
         return ERR_INVALID;
-    const struct draft draft = *session->draft;
-    int code = draft.refusal;
-    if (code == ERR_OK && (data_size(draft.data) != draft.size || request->drafted > draft.size))
-        code = ERR_INVALID;
-    if (code == ERR_OK)
-        code = request_check(request);
-    data_ref(draft.data);
+    int code = open_draft(apply, session->draft, request, &rest);
     finish_draft(apply->state, session);
     if (code == ERR_OK)
-        code = apply_filled(apply, request, draft.data);
-    data_unref(draft.data);
+        code = apply_filled(apply, request, (struct bytes){rest, request->drafted});
+    free(rest);
+    data_unref(apply->body);
+    apply->body = NULL;
     return code;
 }
 

@@ -1,0 +1,30 @@
+/* drafts.h - the part of the workload that sends requests in parts, and the checks of drafts.
+ *
+ * In the runs with cluster.has_drafts, mounts replace two files in the root by content that takes several parts. They
+ * also split some of their small requests, which tries drafts at little cost. */
+#ifndef PACT_SIM_DRAFTS_H
+#define PACT_SIM_DRAFTS_H
+
+#include "tests/sim/check.h"
+
+enum { SIM_PART_BYTES = 8 * KIB }; /* The product's parts are cut to this size, which fits into a simulated segment. */
+
+struct mount;
+
+struct drafts *drafts_new(void);
+void drafts_free(struct drafts *drafts);
+
+/* Now and then replaces one of the two files. */
+void drafts_turn(struct mount *mount);
+/* Decides whether the mount's next request is split, and returns what the request is recognized by in the log. The
+ * result is borrowed from cluster.encoded. drafts_submitted ends the decision. */
+struct bytes drafts_prepare(struct mount *mount, enum op_type type, const struct request *request);
+void drafts_submitted(void);
+
+/* Checks an entry of a session that the reference has applied. `encoded` is its request, and becomes what
+ * drafts_prepare returned for the whole. Returns false for a part. */
+bool drafts_recognize(struct cluster *cluster, const struct entry *entry, struct buffer *encoded);
+/* Checks the reference after each entry. */
+void drafts_applied(struct cluster *cluster, const struct changes *changes);
+
+#endif
