@@ -11,50 +11,50 @@ enum {
 
 /* A slot of handover.retries has the thread's number plus one in its upper half. Its lower half has the second
  * (CLOCK_MONOTONIC) until which the thread's lookups wait. */
-static uint64_t caller_bits(fuse_req_t req)
+static uint64_t caller_bits(pid_t tid)
 {
-    return ((uint64_t)fuse_req_ctx(req)->pid + 1) << 32;
+    return ((uint64_t)tid + 1) << 32;
 }
 
-static _Atomic uint64_t *slot_at(fuse_req_t req, unsigned i)
+static _Atomic uint64_t *slot_at(struct mount *mount, pid_t tid, unsigned i)
 {
-    return &mount_of(req)->handover->retries[((unsigned)fuse_req_ctx(req)->pid + i) % HANDOVER_RETRIES];
+    return &mount->handover->retries[((unsigned)tid + i) % HANDOVER_RETRIES];
 }
 
 /* Returns the caller's slot and its value, or NULL. */
-static _Atomic uint64_t *find_slot(fuse_req_t req, uint64_t *value)
+static _Atomic uint64_t *find_slot(struct mount *mount, pid_t tid, uint64_t *value)
 {
     for (unsigned i = 0; i < SLOTS; i++) {
-        *value = atomic_load(slot_at(req, i));
-        if ((*value ^ caller_bits(req)) <= UINT32_MAX)
-            return slot_at(req, i);
+        *value = atomic_load(slot_at(mount, tid, i));
+        if ((*value ^ caller_bits(tid)) <= UINT32_MAX)
+            return slot_at(mount, tid, i);
     }
     return NULL;
 }
 
-static bool take_slot(fuse_req_t req)
+static bool take_slot(struct mount *mount, pid_t tid)
 {
     uint64_t value;
-    _Atomic uint64_t *slot = find_slot(req, &value);
+    _Atomic uint64_t *slot = find_slot(mount, tid, &value);
     return slot && atomic_compare_exchange_strong(slot, &value, 0);
 }
 
 /* Calls that were never repeated leave their slots taken. If no slot is free, one is overwritten. */
-static void fill_slot(fuse_req_t req, uint32_t until_s)
+static void fill_slot(struct mount *mount, pid_t tid, uint32_t until_s)
 {
-    const uint64_t value = caller_bits(req) | until_s;
-    take_slot(req);
+    const uint64_t value = caller_bits(tid) | until_s;
+    take_slot(mount, tid);
     for (unsigned i = 0; i < SLOTS; i++) {
         uint64_t nobody = 0;
-        if (atomic_compare_exchange_strong(slot_at(req, i), &nobody, value))
+        if (atomic_compare_exchange_strong(slot_at(mount, tid, i), &nobody, value))
             return;
     }
-    atomic_store(slot_at(req, 0), value);
+    atomic_store(slot_at(mount, tid, 0), value);
 }
 
 enum retry retry_take(fuse_req_t req, uint64_t id)
 {
-    const bool expected = take_slot(req);
+    const bool expected = take_slot(mount_of(req), fuse_req_ctx(req)->pid);
     if (inodes_take_current(mount_of(req)->inodes, id, fuse_req_ctx(req)->pid))
         return RETRY_CURRENT;
     return expected ? RETRY_EXPECTED : RETRY_NONE;
@@ -64,26 +64,31 @@ enum retry retry_peek(fuse_req_t req, uint64_t id)
 {
     uint64_t value;
     if (!inodes_take_current(mount_of(req)->inodes, id, fuse_req_ctx(req)->pid))
-        return find_slot(req, &value) ? RETRY_EXPECTED : RETRY_NONE;
+        return find_slot(mount_of(req), fuse_req_ctx(req)->pid, &value) ? RETRY_EXPECTED : RETRY_NONE;
     retry_found(req, id);
     return RETRY_CURRENT;
 }
 
 void retry_expect(fuse_req_t req, uint64_t id)
 {
-    fill_slot(req, (uint32_t)((clock_ms() + RETRY_MS) / 1000));
+    fill_slot(mount_of(req), fuse_req_ctx(req)->pid, (uint32_t)((clock_ms() + RETRY_MS) / 1000));
     retry_found(req, id);
 }
 
 void retry_expect_by_name(fuse_req_t req)
 {
-    fill_slot(req, 0);
+    retry_expect_thread(mount_of(req), fuse_req_ctx(req)->pid);
+}
+
+void retry_expect_thread(struct mount *mount, pid_t tid)
+{
+    fill_slot(mount, tid, 0);
 }
 
 bool retry_must_sync(fuse_req_t req)
 {
     uint64_t value;
-    return find_slot(req, &value) && clock_ms() / 1000 <= (value & UINT32_MAX);
+    return find_slot(mount_of(req), fuse_req_ctx(req)->pid, &value) && clock_ms() / 1000 <= (value & UINT32_MAX);
 }
 
 void retry_found(fuse_req_t req, uint64_t id)

@@ -27,6 +27,8 @@ enum retry retry_peek(fuse_req_t req, uint64_t id);
 void retry_expect(fuse_req_t req, uint64_t id);
 /* Call this instead if the lookups need not wait: the call names its target, and the replicas resolve the name. */
 void retry_expect_by_name(fuse_req_t req);
+/* The same for a request that libfuse has not seen. */
+void retry_expect_thread(struct mount *mount, pid_t tid);
 
 /* Returns whether a lookup of the caller must wait for all that is committed. */
 bool retry_must_sync(fuse_req_t req);
