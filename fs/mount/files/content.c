@@ -4,20 +4,28 @@
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/inode_path.h"
 #include "fs/mount/files/file.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/os/clock.h"
+#include "replica/state/base/hash.h"
 
 enum {
     SLOTS = 4096,     /* Files share a slot by their ids. A collision only makes content stay longer. */
     RECHECK_MS = 500, /* While open files keep the view too large, it is checked this often. */
+    REPEAT_MS = 2000, /* The kernel is expected to repeat an open within this time. */
 };
 
 struct contents {
     _Atomic uint32_t pins[SLOTS];
     _Atomic uint64_t opened[SLOTS]; /* the value of `opens` at the last open */
     _Atomic uint64_t opens;
+    /* The content under a name stays while opens wait for it, and until `until_ms` (clock.h). */
+    struct {
+        _Atomic uint32_t waits;
+        _Atomic uint64_t until_ms;
+    } names[SLOTS];
     /* Only the client thread uses these fields. */
     uint64_t left_bytes; /* The view's size after the last scan. */
     uint64_t recheck_ms; /* When to scan again even if the view has not grown, or 0. */
@@ -54,6 +62,58 @@ bool content_is_absent(struct mount *mount, uint64_t id)
     return absent;
 }
 
+/* --- waiting --- */
+
+static uint32_t name_slot(uint64_t directory, struct bytes name)
+{
+    return (uint32_t)(hash_bytes(name.at, name.len, directory) % SLOTS);
+}
+
+/* Returns whether the mount knows the file without its content. The file may be *removed. */
+static bool lacks_content(struct mount *mount, uint64_t id, bool *removed)
+{
+    struct node_stat stat;
+    struct data *data;
+    const bool lacks = inode_data(mount, id, &stat, &data, removed) == ERR_OK && data_is_absent(data);
+    data_unref(data);
+    return lacks;
+}
+
+bool content_begin_wait(struct mount *mount, uint64_t id, struct content_wait *wait)
+{
+    char name[LIMIT_NAME_BYTES + 1] = "";
+    struct node_stat successor;
+    bool removed;
+    if (!lacks_content(mount, id, &removed))
+        return false;
+    const uint64_t directory = inodes_found_as(mount->inodes, id, name);
+    *wait = (struct content_wait){id, id, name_slot(directory, bytes_of_text(name))};
+    atomic_fetch_add(&mount->contents->names[wait->name].waits, 1);
+    content_pin(mount, id);
+    if (removed && mount_child(mount, directory, name, &successor))
+        wait->wanted = successor.id;
+    if (!removed || content_is_absent(mount, wait->wanted))
+        return true;
+    content_end_wait(mount, wait);
+    return false;
+}
+
+void content_end_wait(struct mount *mount, const struct content_wait *wait)
+{
+    bool removed;
+    if (lacks_content(mount, wait->file, &removed))
+        atomic_store(&mount->contents->names[wait->name].until_ms, clock_ms() + REPEAT_MS);
+    atomic_fetch_sub(&mount->contents->names[wait->name].waits, 1);
+    content_unpin(mount, wait->file);
+}
+
+/* A wait sets the time before it ends, so the count must be checked first. */
+static bool is_awaited(const struct contents *contents, const struct node *file)
+{
+    const uint32_t slot = name_slot(node_parent_id(file), node_name(file));
+    return atomic_load(&contents->names[slot].waits) || clock_ms() < atomic_load(&contents->names[slot].until_ms);
+}
+
 /* --- dropping --- */
 
 /* An open creates its handle before it unpins the file, so the pin must be checked first. */
@@ -76,12 +136,14 @@ struct candidates {
 
 static void add_files(struct mount *mount, const struct node *directory, struct candidates *found)
 {
+    /* The files of a small directory come with its listing and stay with it, unless they are above one entry's size. */
+    const size_t stays_bytes = node_is_partial(directory) || node_is_large_directory(directory) ? 0 : LIMIT_DATA_BYTES;
     for (const struct node *file = node_first_child(directory); file; file = node_next_sibling(file)) {
         const uint64_t id = node_own_id(file);
         if (node_is_hard_link(file) || !node_is_large_file(file) || data_is_absent(node_data(file)) ||
-            client_keeps(mount->client, file))
+            data_size(node_data(file)) <= stays_bytes || client_keeps(mount->client, file))
             continue;
-        if (!is_closed(mount, id)) {
+        if (!is_closed(mount, id) || is_awaited(mount->contents, file)) {
             found->has_open = true;
             continue;
         }
@@ -96,8 +158,7 @@ static int compare_opened(const void *a, const void *b)
     return number_compare(&((const struct candidate *)a)->opened, &((const struct candidate *)b)->opened);
 }
 
-/* Drops content until the view has about `wanted_bytes`. The files of a small directory keep their content as long as
- * the directory is subscribed. Returns whether more could be dropped later. */
+/* Drops content until the view has about `wanted_bytes`. Returns whether more could be dropped later. */
 static bool drop_down_to(struct mount *mount, uint64_t wanted_bytes)
 {
     struct candidates found = {0};
@@ -105,7 +166,7 @@ static bool drop_down_to(struct mount *mount, uint64_t wanted_bytes)
     const struct state *state = client_lock(mount->client);
     uint64_t bytes = state_view_bytes(state);
     for (uint64_t cursor = 0; (node = state_each_node(state, &cursor));)
-        if (node_has_names(node) && (node_is_partial(node) || node_is_large_directory(node)))
+        if (node_has_names(node))
             add_files(mount, node, &found);
     client_unlock(mount->client);
     if (found.count > 1)

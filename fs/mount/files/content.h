@@ -1,4 +1,5 @@
-/* content.h - the content of large files in large directories, which a mount fetches at open and drops again.
+/* content.h - the content that a mount fetches at open and drops again: that of large files in large directories, and
+ * that of any file above LIMIT_DATA_BYTES.
  *
  * The view has such a file with a placeholder as its data (data_is_absent) until a process opens the file. An open file
  * never loses its content. When the view exceeds memory=, the content that was opened longest ago is dropped first. */
@@ -18,6 +19,19 @@ void content_pin(struct mount *mount, uint64_t id);
 void content_unpin(struct mount *mount, uint64_t id);
 /* Returns whether the view has the file without its content. */
 bool content_is_absent(struct mount *mount, uint64_t id);
+
+/* An open's wait for content. The file may be replaced meanwhile. The kernel then repeats the open once, and that open
+ * must find the content of the file that has the name by then. */
+struct content_wait {
+    uint64_t file;   /* the znode that is being opened */
+    uint64_t wanted; /* The znode to subscribe to: that file, or the one that has replaced it. */
+    uint32_t name;   /* The slot of the name by which the kernel has found the file. */
+};
+
+/* Returns whether an open of the znode must wait for content. If so, it fills *wait, and content_end_wait must follow.
+ * The caller has pinned the znode. Both functions are thread-safe. */
+bool content_begin_wait(struct mount *mount, uint64_t id, struct content_wait *wait);
+void content_end_wait(struct mount *mount, const struct content_wait *wait);
 
 /* Drops content if the view is too large. The client thread calls it when it is idle. */
 void contents_drop(struct mount *mount);
