@@ -1,6 +1,7 @@
 #include "fs/mount/ops/close_to_open.h"
 
 #include <errno.h>
+#include <sys/syscall.h>
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
@@ -123,16 +124,43 @@ static bool begins_path(fuse_req_t req, uint64_t directory)
     return directory == mount->root || directory == process_cwd(fuse_req_ctx(req)->pid, mount->device);
 }
 
+/* ESTALE from a lookup makes the kernel repeat a call that reads. In mkdir, mknod, symlink and link it would reach the
+ * program, and those calls have their path checked anyway (common/path_check.h). A lookup does not say which call it
+ * is part of, but /proc does once the thread sleeps. */
+static enum missing judge_by_call(pid_t tid)
+{
+    static const long reading[] = {
+        SYS_openat,     SYS_openat2, SYS_execve, SYS_execveat, SYS_statx, SYS_faccessat, SYS_chdir,
+#ifdef SYS_newfstatat
+        SYS_newfstatat,
+#endif
+#ifdef SYS_open
+        SYS_open,       SYS_stat,    SYS_access,
+#endif
+    };
+    char text[32], *end;
+    if (!process_file(tid, "syscall", text, sizeof text))
+        return MISSING_HERE;
+    const long number = strtol(text, &end, 10);
+    if (end == text)
+        return MISSING_UNDECIDED;
+    for (size_t i = 0; i < sizeof reading / sizeof *reading; i++)
+        if (number == reading[i])
+            return MISSING_STALE;
+    return MISSING_HERE;
+}
+
 /* The kernel repeats a call once, so a second ESTALE would reach the program. The exception is a name that the kernel
  * still has. The first lookup only revalidates that name: the kernel drops it at any error, and looks it up again in
  * the same directory. So a name that has just been lost gets ESTALE twice. */
-bool close_to_open_is_stale(fuse_req_t req, uint64_t parent, const char *name)
+enum missing close_to_open_missing(fuse_req_t req, uint64_t parent, const char *name)
 {
     struct mount *mount = mount_of(req);
+    const pid_t tid = fuse_req_ctx(req)->pid;
     const enum retry retry = retry_peek(req, parent);
     struct trail trail;
     if (retry == RETRY_CURRENT)
-        return false;
+        return MISSING_HERE;
     begin_trail(req, &trail);
     const size_t links = trail.count;
     end_trail(mount, &trail, parent);
@@ -140,11 +168,13 @@ bool close_to_open_is_stale(fuse_req_t req, uint64_t parent, const char *name)
     const bool moved = trail.count && routes_have_moved(mount, &trail);
     const bool lost = moved && is_lost(mount->lost_names, parent, name, trail.began_ms);
     cache_end_read(mount->cache);
-    const bool stale = moved && (retry == RETRY_NONE || (lost && !begins_path(req, parent)));
-    if (stale)
-        retry_expect(req, retry == RETRY_NONE ? 0 : parent);
-    /* The call goes on in the same directory, with a second lookup or with a create, which checks the same symlinks. */
-    for (size_t i = 0; i < links && (!moved || (lost && retry == RETRY_NONE)); i++)
-        routes_note_link(mount->routes, fuse_req_ctx(req)->pid, trail.ids[i]);
-    return stale;
+    const bool is_first = retry == RETRY_NONE, doubted = moved && (is_first || (lost && !begins_path(req, parent)));
+    const enum missing missing = doubted ? judge_by_call(tid) : MISSING_HERE;
+    if (missing == MISSING_STALE)
+        retry_expect(req, is_first ? 0 : parent);
+    /* The call may go on in the same directory, with another lookup or with a create, which checks the same symlinks.
+     */
+    for (size_t i = 0; i < links && (missing != MISSING_STALE || (lost && is_first)); i++)
+        routes_note_link(mount->routes, tid, trail.ids[i]);
+    return missing;
 }

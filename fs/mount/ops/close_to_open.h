@@ -18,9 +18,14 @@ bool close_to_open_gives_up(const struct result *result);
 
 /* Call this when a lookup has found a znode in the directory `parent`. */
 void close_to_open_found(fuse_req_t req, uint64_t parent, const struct node_stat *stat);
-/* Call this outside the gate of cache.h when the view lacks a name. Returns whether the lookup must be answered with
- * ESTALE, because the caller's path may lead to another directory than `parent` by now. */
-bool close_to_open_is_stale(fuse_req_t req, uint64_t parent, const char *name);
+
+enum missing {
+    MISSING_HERE,      /* The name is missing if a synced view lacks it. */
+    MISSING_STALE,     /* The caller's path may lead to another directory by now. Answer with ESTALE. */
+    MISSING_UNDECIDED, /* The calling thread has not gone to sleep yet. Ask again later. */
+};
+/* Call this outside the gate of cache.h when the view lacks a name in the directory `parent`. */
+enum missing close_to_open_missing(fuse_req_t req, uint64_t parent, const char *name);
 
 /* The names that other hosts have just taken from inodes that the kernel knows. The caller frees them with free(). */
 struct lost_names *lost_names_new(void);

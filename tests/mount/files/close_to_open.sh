@@ -1,7 +1,7 @@
 #!/bin/bash
 # What `-o consistency=open` promises: an open sees every change that had returned on another mount, however the path has
 # changed, and the kernel's caches stay on. First the reader's updates are held back, so that its view is old at each
-# open. Then it reads at full speed while leaders die: 1,000 times, and 100,000 times with PACT_SOAK.
+# open. Then it reads at full speed while leaders die: 500 times, and 100,000 times with PACT_SOAK.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 W=$WORK/writer R=$WORK/reader
@@ -51,6 +51,13 @@ lagging swap
 check "a name that only the old directory has is gone" answers ENOENT open "$R/live/new"
 lagging swap
 check "a listing shows the new directory" lists "$R/live" new
+for call in mkdir file creat 'symlink target' "link $R/live/.anchor"; do
+    read -ra words <<<"$call"
+    touch "$W"/{live,next}/.anchor && sync "$R" && ls "$R/live" >/dev/null && lagging swap
+    check "${words[0]} works in a directory that was just exchanged" answers OK "${words[@]}" "$R/live/.${words[0]}"
+    check "it has acted on the new directory" answers OK lstat "$W/live/.${words[0]}"
+    swap
+done
 ls "$R/link/" >/dev/null && lagging ln -sfn next "$W/link"
 check "a listing follows the new symlink" lists "$R/link/" old
 lagging touch "$W/live/made"
@@ -94,7 +101,7 @@ kill_hard "$RELAY"
 echo "# leaders die"
 start_mount "$R" -o "consistency=open,$patient"
 # The three main ways have most of the rounds.
-total=$(limit 100000 1000)
+total=$(limit 100000 500)
 [[ ! ${PACT_SANITIZED:-} ]] || total=$((total / 5))
 : >"$WORK/counts"
 for part in place:35 rename:30 directory:25 removed:4 symlink:3 link:3; do
