@@ -36,6 +36,7 @@ static struct learner *make_learner(const struct client_options *options, struct
         .noop = {client->encoded.at, client->encoded.len},
         .previous = options->previous,
         .handover = options->observer ? NULL : options->handover,
+        .saved = options->saved,
     };
     return learner_new(&learner_options, clock_boot_ms());
 }
@@ -102,6 +103,8 @@ int client_new(const struct client_options *options, struct client **client, cha
     opened->learner = make_learner(options, opened);
     opened->arena = arena_new();
     tree_open(&opened->tree);
+    if (options->saved != NULL)
+        state_free(tree_exchange(&opened->tree, options->saved));
     pthread_mutex_init(&opened->mutex, NULL);
     pthread_cond_init(&opened->moved, NULL);
     *client = opened;
@@ -112,8 +115,10 @@ int client_new(const struct client_options *options, struct client **client, cha
 int client_open(const struct client_options *options, struct client **client, char *text, size_t text_len)
 {
     int code = client_new(options, client, text, text_len);
-    if (code != ERR_OK)
+    if (code != ERR_OK) {
+        state_free(options->saved);
         return code;
+    }
     struct client *opened = *client;
     if (pthread_create(&opened->thread, NULL, client_thread, opened) != 0) {
         snprintf(text, text_len, "no thread can be started");
@@ -385,6 +390,11 @@ void client_info(struct client *client, struct client_info *info)
     info->names = state_names_here(state);
     info->bytes = state_view_bytes(state);
     client_unlock(client);
+}
+
+const struct link_keys *client_keys(const struct client *client)
+{
+    return &client->keys;
 }
 
 void client_identity(struct client *client, struct client_identity *identity)

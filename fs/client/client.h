@@ -75,6 +75,9 @@ struct client_options {
     /* Paths, from the view's directory, below which the view has everything. Each follows whatever gets that name, and
      * need not exist. Ends with NULL. NULL: none. */
     const char *const *keep;
+    /* A view that was saved earlier, or NULL. It is the tree until a replica sends one, which then causes `resync`. The
+     * client accepts only the same cluster, and no older tree. It takes the view over, also if it cannot be opened. */
+    struct state *saved;
     bool unknown_hosts; /* that the name server knows none of the hosts is no error: it may know them later */
     /* A session that a killed process left behind, or NULL: it is closed before one of our own begins. One that is gone
      * already, or another cluster's, is no matter. */
@@ -154,6 +157,11 @@ void client_unsubscribe_content(struct client *client, const uint64_t *ids, size
 
 /* Returns whether one of a file's names is at or below a kept path. In the client thread, under client_lock. */
 bool client_keeps(const struct client *client, const struct node *file);
+
+/* Returns whether a change concerns what is kept, or an entry of a directory on the way there. From `changes`. */
+bool client_keeps_changed(const struct client *client, const struct changes *changes);
+/* Returns the keys in use, which follow client_options.key_file. In the client thread. */
+const struct link_keys *client_keys(const struct client *client);
 
 /* From `resync`, or from `replaced` for the first view: calls `tell` for each entry that lies between the old view and
  * the new one, in order, and removes from `difference` (state_diff) what these entries account for. Returns false and

@@ -81,10 +81,20 @@ static void send_round(struct client *client, struct asks *asks, enum subscripti
     client_view_send(client, asks->list, asks->count);
 }
 
+/* Returns the zxid after which the client wants the changes that it has missed, or 0. A saved view lacks the
+ * ephemerals, so the changes would not fit it, and only its difference is told. */
+static uint64_t missed_since(const struct client *client)
+{
+    const uint64_t shown = state_zxid(client->tree.state);
+    if (client->view.is_saved)
+        return 0;
+    return shown != 0 ? shown : client->view.missed_since;
+}
+
 void client_view_begin(struct client *client, bool knows_content)
 {
     struct client_view *view = &client->view;
-    const uint64_t shown = state_zxid(client->tree.state), since = shown != 0 ? shown : view->missed_since;
+    const uint64_t since = missed_since(client);
     struct asks asks = {0};
     client_view_stop(client);
     view->loading = view_new();

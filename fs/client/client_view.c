@@ -25,6 +25,7 @@ void client_view_open(struct client *client, const struct client_options *option
     view->open = mem_copy(options->open, options->open_count * sizeof *options->open);
     view->open_count = options->open_count;
     view->missed_since = options->missed_since;
+    view->is_saved = options->saved != NULL;
     qsort(view->open, view->open_count, sizeof *view->open, number_compare);
 }
 
@@ -239,6 +240,30 @@ bool client_keeps(const struct client *client, const struct node *file)
     return file != NULL;
 }
 
+/* Returns whether the directory's entries are kept, or lie on the way to what is kept. */
+static bool keeps_entries(const struct client *client, uint64_t id)
+{
+    const struct state *view = client->tree.state;
+    return keeps_pass(client->view.keeps, id) || keeps_cover(client->view.keeps, view, state_node(view, id));
+}
+
+/* The kept paths are followed only in a view, so in a whole tree every change counts. */
+bool client_keeps_changed(const struct client *client, const struct changes *changes)
+{
+    const struct state *view = client->tree.state;
+    bool concerns = false;
+    for (size_t i = 0; i < changes->count && !concerns; i++) {
+        const struct change *change = &changes->list[i];
+        if (!change_is_of_tree(change))
+            continue;
+        concerns = !state_is_view(view) || keeps_entries(client, change->id) || keeps_entries(client, change->parent) ||
+                   keeps_entries(client, change->to_parent);
+        for (const struct node *name = state_node(view, change->id); name != NULL; name = node_next_name(name))
+            concerns |= keeps_entries(client, node_parent_id(name));
+    }
+    return concerns;
+}
+
 static bool leave_content(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id),
                           void *arg)
 {
@@ -254,12 +279,13 @@ static bool leave_content(struct client *client, const struct node *node, bool (
     return drops;
 }
 
-/* Nothing is unsubscribed while the next view is being loaded, because that view will have all that this one has. */
+/* Nothing is unsubscribed while the next view is being loaded, because that view will have all that this one has.
+ * A saved view stays whole, because no replica could send its parts again. */
 static void let_go(struct client *client, const uint64_t *ids, size_t count, leaver *leave,
                    bool (*unused)(void *arg, uint64_t id), void *arg)
 {
     const struct state *view = client->tree.state;
-    if (!state_is_view(view) || client->view.loading != NULL)
+    if (!state_is_view(view) || client->view.loading != NULL || client->view.is_saved)
         return;
     uint64_t *gone = mem_array(count + 1, sizeof *gone);
     struct message_unsubscribe message = {.ids = gone,

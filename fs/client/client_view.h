@@ -33,6 +33,7 @@ struct client_view {
     struct missed missed;  /* The changes between the old view and the new one. */
     /* The client subscribes to the whole tree, because it uses too much of it or does not know which parts it uses. */
     bool all;
+    bool is_saved;             /* The tree is still client_options.saved. */
     uint64_t installed;        /* Bytes of records that were installed on this link. */
     struct view_bytes pending; /* The start of a step whose end has not arrived yet. */
     struct view_step step;

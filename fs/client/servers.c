@@ -1,10 +1,14 @@
 #include "fs/client/servers.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "proto/base/errors.h"
 #include "replica/net/address.h"
+#include "replica/os/clock.h"
 
 static int add_server(struct servers *servers, const char *at, size_t len, char *text, size_t text_len)
 {
@@ -115,4 +119,44 @@ void servers_next(struct servers *servers, uint64_t now_ms)
             best = index;
     }
     servers->current = best;
+}
+
+/* Begins a connection to each address of a server, and returns how many descriptors it has added to `fds`. */
+static size_t begin_connections(const struct server_entry *server, struct pollfd *fds)
+{
+    struct addresses found;
+    size_t count = 0;
+    if (address_resolve_all(server->address, &found) != ERR_OK)
+        return 0;
+    for (const struct address *at = found.list; at < found.list + found.count; at++) {
+        const int fd = socket(at->at.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        if (fd >= 0 && (connect(fd, (const struct sockaddr *)&at->at, at->len) == 0 || errno == EINPROGRESS))
+            fds[count++] = (struct pollfd){.fd = fd, .events = POLLOUT};
+        else if (fd >= 0)
+            close(fd);
+    }
+    return count;
+}
+
+bool servers_any_listens(const struct servers *servers, uint32_t timeout_ms)
+{
+    struct pollfd fds[LIMIT_SERVERS * RESOLVER_PLACES];
+    size_t count = 0;
+    bool listens = false;
+    for (size_t i = 0; i < servers->count; i++)
+        count += begin_connections(&servers->list[i], fds + count);
+    const uint64_t until_ms = clock_ms() + timeout_ms;
+    for (uint64_t now_ms = until_ms - timeout_ms; count > 0 && !listens && now_ms < until_ms; now_ms = clock_ms()) {
+        poll(fds, count, (int)(until_ms - now_ms));
+        for (size_t i = count; i-- > 0;) {
+            if (fds[i].revents == 0)
+                continue;
+            listens |= (fds[i].revents & POLLERR) == 0;
+            close(fds[i].fd);
+            fds[i] = fds[--count];
+        }
+    }
+    while (count > 0)
+        close(fds[--count].fd);
+    return listens;
 }

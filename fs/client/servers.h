@@ -24,5 +24,8 @@ void servers_follow(struct servers *servers, const struct message_member *member
 void servers_print(const struct servers *servers, char to[SERVERS_TEXT_BYTES]);
 /* On to the next one that may be tried at now_ms, or the one that may be tried first. */
 void servers_next(struct servers *servers, uint64_t now_ms);
+/* Returns whether one of the servers accepts a connection within the time. It tries all at once, and sends nothing.
+ * The kernel accepts for a replica, so a busy replica counts too. */
+bool servers_any_listens(const struct servers *servers, uint32_t timeout_ms);
 
 #endif

@@ -22,6 +22,7 @@
 #include "fs/mount/processes/owner.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
+#include "replica/os/clock.h"
 
 static const struct {
     mode_t mode;
@@ -117,6 +118,14 @@ static void say_holders(struct mount *mount, struct text *text)
         fence_count(mount));
 }
 
+int64_t control_cache_age_ms(const struct mount *mount)
+{
+    const int64_t date_ns = atomic_load(&mount->cached_ns), now_ns = clock_wall_ns();
+    if (!date_ns)
+        return -1;
+    return now_ns > date_ns ? (now_ns - date_ns) / 1000000 : 0;
+}
+
 static void say_session(struct mount *mount, struct text *text)
 {
     struct client_info info;
@@ -126,6 +135,9 @@ static void say_session(struct mount *mount, struct text *text)
     say(text, "remaining_ms %" PRId64 "\nop_timeout_ms %" PRIu32 "\nin_flight %" PRIu64 "\n", info.remaining_ms,
         info.op_timeout_ms, info.in_flight);
     say(text, "names %" PRIu64 "\nbytes %" PRIu64 "\n", info.names, info.bytes);
+    const int64_t age_ms = control_cache_age_ms(mount);
+    if (age_ms >= 0)
+        say(text, "cache_age_ms %" PRId64 "\n", age_ms);
     say_holders(mount, text);
     say_events(mount, text);
 }

@@ -41,5 +41,7 @@ bool control_reopen(struct handle *handle, struct data **text);
 /* Builds the request that writes `text` to a control file. The request borrows from `room`. */
 int control_request(enum control kind, uint64_t id, const struct data *text, char room[CONTROL_TEXT_BYTES],
                     struct request *request);
+/* Returns the age of the copy from cache=FILE while the mount serves that copy, and -1 otherwise. */
+int64_t control_cache_age_ms(const struct mount *mount);
 
 #endif

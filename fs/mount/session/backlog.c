@@ -5,10 +5,10 @@
 
 /* The previous worker delayed the events for its own writes (ghost_queue.h), so those can be unannounced although they
  * are older than `announced`. */
-uint64_t backlog_open(struct backlog *backlog, struct mount *mount)
+uint64_t backlog_open(struct backlog *backlog, struct mount *mount, bool has_view)
 {
     backlog->mount = mount;
-    if (!handover_left(mount->handover))
+    if (has_view || !handover_left(mount->handover))
         return 0;
     const uint64_t resting = atomic_load(&mount->handover->resting);
     backlog->announced = atomic_load(&mount->handover->announced);

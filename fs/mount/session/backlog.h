@@ -20,8 +20,9 @@ struct backlog {
     _Atomic bool active; /* `records` has every change since the previous worker's last announcement */
 };
 
-/* Returns the value for client_options.missed_since. Call it before the client is opened. */
-uint64_t backlog_open(struct backlog *backlog, struct mount *mount);
+/* Returns the value for client_options.missed_since. Call it before the client is opened. A client that begins with a
+ * saved view (`has_view`) has missed nothing. */
+uint64_t backlog_open(struct backlog *backlog, struct mount *mount, bool has_view);
 void backlog_close(struct backlog *backlog); /* Call it after the client is closed. */
 
 /* Call this when a new view has replaced the tree. For the first view, it collects the missed changes. */

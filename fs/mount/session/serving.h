@@ -7,6 +7,7 @@
 #include "fs/mount/session/early.h"
 #include "fs/mount/session/outage.h"
 #include "fs/mount/session/readers.h"
+#include "fs/mount/session/saver.h"
 #include "fs/mount/session/start.h"
 
 struct serving {
@@ -16,7 +17,10 @@ struct serving {
     struct readers readers;
     struct backlog backlog;
     struct outage outage;
-    int device; /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
+    struct saved_file *saved_file; /* These two are NULL without cache=FILE. */
+    struct saver *saver;
+    bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */
+    int device;           /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
     bool looping;
     struct early *early; /* NULL unless the mount was served before the tree had arrived. */
     bool replays_init;   /* A previous worker has answered INIT. */

@@ -60,6 +60,7 @@ enum {
     INIT_LOOKS = 10000, /* Each takes 1 ms. The kernel sends INIT as soon as it has mounted. */
     EMBEDDED_START_MS = 60000,
     PROBE_MS = 1000,
+    LISTEN_MS = 150, /* With cache=FILE, a server that takes longer to accept a connection counts as down. */
     REFUSAL_PAUSE_MS = 500,
     FINAL_REFUSALS = 10,
 };
@@ -281,7 +282,8 @@ static uint64_t *find_open(struct handover *handover, size_t *count)
     return open;
 }
 
-static int open_client(struct serving *serving, char *text, size_t text_len)
+/* Takes over `saved`, which may be NULL. */
+static int open_client(struct serving *serving, struct state *saved, char *text, size_t text_len)
 {
     const struct mount_options *options = serving->options;
     size_t known_count, open_count;
@@ -301,7 +303,8 @@ static int open_client(struct serving *serving, char *text, size_t text_len)
         .known_count = known_count,
         .open = open,
         .open_count = open_count,
-        .missed_since = backlog_open(&serving->backlog, &serving->mount),
+        .missed_since = backlog_open(&serving->backlog, &serving->mount, saved),
+        .saved = saved,
         .content_at_open = true,
         .unknown_hosts = true,
         .handover = &options->handover->client,
@@ -310,7 +313,7 @@ static int open_client(struct serving *serving, char *text, size_t text_len)
     int code = client_open(&client, &serving->mount.client, text, text_len);
     free(known);
     free(open);
-    return code != ERR_OK ? code : wait_for_tree(serving, text, text_len);
+    return code;
 }
 
 /* Finds the znode of root=/sub. */
@@ -329,6 +332,96 @@ static int look_up_root(const struct state *state, const char *path, uint64_t *i
     *id = stat.id;
     return stat.kind == KIND_DIRECTORY ? ERR_OK : ERR_NOT_DIR;
 }
+
+/* --- the first tree --- */
+
+static const char *check_saved(const struct serving *serving, const struct saved *saved)
+{
+    static const uint8_t unknown[CLUSTER_ID_BYTES];
+    const struct mount *mount = &serving->mount;
+    struct client_info info = {0};
+    uint64_t root;
+    if (mount->client)
+        client_info(mount->client, &info);
+    if (memcmp(info.cluster, unknown, sizeof unknown) != 0 &&
+        memcmp(info.cluster, state_cluster(saved->view), sizeof info.cluster) != 0)
+        return "the file was saved from another cluster";
+    if (info.refusal == ERR_BAD_KEY || info.refusal == ERR_ACCESS)
+        return "a replica refuses the key";
+    if (look_up_root(saved->view, serving->options->root, &root) != ERR_OK || root != saved->root)
+        return "the file was saved with another root";
+    if (handover_left(mount->handover) && state_zxid(saved->view) != atomic_load(&mount->handover->announced))
+        return "the file has changed since the mount began to serve it";
+    return NULL;
+}
+
+/* Reads the file of cache=FILE. Logs the reason and returns false if the file cannot be served. */
+static bool read_saved(const struct serving *serving, struct saved *saved)
+{
+    const struct mount_options *options = serving->options;
+    const struct saved_owner owner = {&options->keys, options->servers};
+    const char *wrong = saved_file_read(serving->saved_file, &owner, saved);
+    if (!wrong)
+        wrong = check_saved(serving, saved);
+    if (!wrong)
+        return true;
+    log_line("cache=%s is not used: %s", options->cache_file, wrong);
+    state_free(saved->view);
+    return false;
+}
+
+/* The client that has waited in vain makes way for one that continues the saved view. */
+static int serve_saved(struct serving *serving, const struct saved *saved, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    if (mount->client)
+        client_close(mount->client);
+    mount->client = NULL;
+    atomic_store(&mount->own_session, 0);
+    atomic_store(&mount->cached_ns, saved->date_ns);
+    log_line("no replica answers: the mount serves the copy in %s, which is %lld s old", serving->options->cache_file,
+             (long long)(control_cache_age_ms(mount) / 1000));
+    return open_client(serving, saved->view, text, text_len);
+}
+
+static bool any_server_listens(const struct mount_options *options)
+{
+    struct servers servers;
+    char text[256];
+    return servers_parse(&servers, options->servers, 0, text, sizeof text) == ERR_OK &&
+           servers_any_listens(&servers, LISTEN_MS);
+}
+
+/* Opens the client and gives it a tree. A saved view is served at once if no server listens, and after
+ * NO_LEADER_GRACE_MS if one listens but sends no tree. A worker that takes over serves it only if the previous worker
+ * did, because a mount never goes back to an older tree. */
+static int get_tree(struct serving *serving, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    const bool may_serve = serving->saved_file && !atomic_load(&mount->handover->client.shown_count);
+    const bool at_once = may_serve && (handover_left(mount->handover) || !any_server_listens(serving->options));
+    struct saved saved;
+    if (at_once && read_saved(serving, &saved))
+        return serve_saved(serving, &saved, text, text_len);
+    int code = open_client(serving, NULL, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    code = may_serve && !at_once ? client_wait_ready(mount->client, NO_LEADER_GRACE_MS) : ERR_OK;
+    if ((code == ERR_UNREACHABLE || code == ERR_NO_QUORUM || code == ERR_TOO_MANY) && read_saved(serving, &saved))
+        return serve_saved(serving, &saved, text, text_len);
+    return wait_for_tree(serving, text, text_len);
+}
+
+static int open_saved_file(struct serving *serving, char *text, size_t text_len)
+{
+    const struct mount_options *options = serving->options;
+    const int code = saved_file_open(options->cache_file, options->mountpoint, &serving->saved_file, text, text_len);
+    if (code == ERR_OK)
+        serving->saver = saver_new(&serving->mount, options, serving->saved_file);
+    return code;
+}
+
+/* --- the rest of the start --- */
 
 /* Looks up the root for a kernel that knows nothing yet. After a takeover the kernel keeps its root wherever that is
  * now, even if it was removed, as a process keeps its working directory. */
@@ -355,7 +448,8 @@ static int find_root(struct serving *serving, char *text, size_t text_len)
     mount->root = mount->handover->root;
     inodes_count(mount->inodes, mount->root, 1);
     client_info(mount->client, &info);
-    told_session(mount, info.session);
+    if (info.session) /* Otherwise the client thread may be setting the first session just now. */
+        told_session(mount, info.session);
     return ERR_OK;
 }
 
@@ -392,7 +486,7 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     if (!versions_start(mount->versions) || pthread_create(&serving->loop, NULL, run_loop, serving))
         return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
     serving->looping = true;
-    if (!writeback_start(mount->writeback))
+    if (!writeback_start(mount->writeback) || !saver_start(serving->saver))
         return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
     int code = await_init(serving, text, text_len);
     if (code != ERR_OK)
@@ -491,12 +585,14 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
     bool left = handover_left(options->handover);
     uint64_t session = atomic_load(&options->handover->client.session);
+    if (code == ERR_OK && options->cache_file)
+        code = open_saved_file(serving, text, text_len);
     if (code == ERR_OK && !left)
         fence_previous(&serving->mount);
     if (code == ERR_OK && !left && mount_is_early(options))
         code = start_early(serving, text, text_len);
     if (code == ERR_OK)
-        code = open_client(serving, text, text_len);
+        code = get_tree(serving, text, text_len);
     if (code == ERR_OK && options->embedded && geteuid())
         own_tree(&serving->mount);
     if (code == ERR_OK)
@@ -535,8 +631,11 @@ void mount_stop(struct mount *mount)
     if (mount->locks)
         locks_stop(mount->locks);
     holders_stop(mount->holders);
+    saver_stop(serving->saver);
     if (mount->client)
         client_close(mount->client);
+    saver_free(serving->saver);
+    saved_file_close(serving->saved_file);
     cache_free(mount->cache);
     versions_free(mount->versions);
     locks_free(mount->locks);

@@ -75,7 +75,11 @@ static void on_changed(void *arg, const struct changes *changes)
 
 static void on_replaced(void *arg)
 {
-    struct mount *mount = arg;
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
+    if (atomic_exchange(&mount->cached_ns, 0))
+        log_at(LOG_INFO, "a replica answers: its tree replaces the saved copy");
+    saver_replaced(serving->saver);
     inodes_follow_all(mount);
     routes_changed(mount, NULL);
     versions_changed(mount->versions, NULL);
@@ -96,6 +100,7 @@ static void on_tree_changes(void *arg, const struct changes *changes)
     locks_changed(mount->locks, changes);
     orphans_changed(mount, changes);
     unused_changed(mount, changes);
+    saver_changes(((struct serving *)arg)->saver, changes);
     backlog_announce(backlog_of(arg), changes, false);
 }
 
@@ -105,6 +110,14 @@ static void on_told(void *arg)
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     if (ghosts)
         ghosts_begin(ghosts);
+}
+
+/* A saved view wakes them only once, or systemd would try for ever a path that the view lacks. */
+static void wake_path_units(struct serving *serving, struct ghosts *ghosts)
+{
+    if (serving->outage.connected || (atomic_load(&serving->mount.cached_ns) && !serving->woke_path_units))
+        path_units_notify(&serving->mount, ghosts);
+    serving->woke_path_units = true;
 }
 
 /* Unsubscribes from unused nodes, but not while the mount starts: it still needs its root and what the previous worker
@@ -118,8 +131,8 @@ static void on_idle(void *arg)
     backlog_idle(backlog_of(arg));
     if (serving->in_use && !mount->read_only)
         outage_look(&serving->outage, mount->client, ghosts);
-    if (ghosts && serving->outage.connected)
-        path_units_notify(mount, ghosts);
+    if (ghosts)
+        wake_path_units(serving, ghosts);
     if (!ghosts || !ghosts_caught_up(ghosts))
         return;
     orphans_sweep(mount);
@@ -187,6 +200,7 @@ static void on_session_state(void *arg, enum client_state state, uint64_t sessio
     if (atomic_load(&serving->stopping))
         return;
     serving->outage.connected = state == CLIENT_CONNECTED;
+    saver_state(serving->saver, state);
     if (state == CLIENT_CONNECTED) {
         told_session(mount, session);
         drop_past(mount);
@@ -212,6 +226,7 @@ static void on_refused_mount(void *arg, int code)
 {
     const struct serving *serving = arg;
     char wrong[512];
+    saver_refused(serving->saver, code);
     if (!serving->in_use)
         return;
     if (code == ERR_BAD_KEY && is_unreadable(serving->options->key_file, wrong, sizeof wrong))
@@ -223,7 +238,9 @@ static void on_refused_mount(void *arg, int code)
 
 static void on_members(void *arg, const char *servers)
 {
-    const struct mount_options *options = ((struct serving *)arg)->options;
+    const struct serving *serving = arg;
+    const struct mount_options *options = serving->options;
+    saver_members(serving->saver, servers);
     if (options->members)
         options->members(options->arg, servers);
 }
