@@ -19,6 +19,7 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mountinfo.h"
+#include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
@@ -246,7 +247,7 @@ struct fuse_session *mount_attach(const struct mount_options *options)
 }
 
 /* A clone of the parent's mount has no mounts inside, so it shows the covered directory. On another FUSE file system,
- * which may be a pactfs, the change of the times could wait or reach other hosts. */
+ * which may be a pactfs, the change could wait or reach other hosts. */
 void mount_alert_covered(const char *mountpoint)
 {
     const char *name = strrchr(mountpoint, '/') + 1;
@@ -256,8 +257,14 @@ void mount_alert_covered(const char *mountpoint)
     const int clone = open_tree(AT_FDCWD, parent, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
     if (clone < 0)
         return;
-    if (!fstatfs(clone, &below) && below.f_type != FUSE_SUPER_MAGIC)
-        utimensat(clone, name, NULL, AT_SYMLINK_NOFOLLOW);
+    const bool is_local = !fstatfs(clone, &below) && below.f_type != FUSE_SUPER_MAGIC;
+    const int covered = is_local ? openat(clone, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    if (covered >= 0) {
+        unlinkat(covered, PATH_UNITS_ALERT_NAME, AT_REMOVEDIR); /* A crash may have left it. */
+        if (!mkdirat(covered, PATH_UNITS_ALERT_NAME, 0))
+            unlinkat(covered, PATH_UNITS_ALERT_NAME, AT_REMOVEDIR);
+        close(covered);
+    }
     close(clone);
 }
 
