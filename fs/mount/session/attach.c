@@ -113,8 +113,8 @@ static const struct fuse_lowlevel_ops operations = {
     .flock = op_flock,
 };
 
-/* Joins the options into the single list that libfuse takes. The caller frees it. A read-only mount stays rw in the
- * kernel, so that ghosts can raise events. */
+/* Joins the options into the single list that libfuse takes. The caller frees it. Ghosts need a file system that is
+ * rw in the kernel. Root's mount point is made read-only later (ghost_place.h), which an ordinary user cannot do. */
 static char *join_options(const struct mount_options *options)
 {
     char name[1024], *list = NULL;
@@ -123,6 +123,8 @@ static char *join_options(const struct mount_options *options)
     int failed = fuse_opt_add_opt_escaped(&list, name) || fuse_opt_add_opt(&list, "subtype=pactfs,nosuid,nodev");
     if (root)
         failed |= fuse_opt_add_opt(&list, "allow_other,default_permissions");
+    else if (options->read_only && !options->versioned)
+        failed |= fuse_opt_add_opt(&list, "ro");
     for (const char *const *flag = options->flags; *flag; flag++)
         if (strcmp(*flag, MOUNT_NOSYMFOLLOW) != 0)
             failed |= fuse_opt_add_opt_escaped(&list, *flag);
