@@ -4,11 +4,13 @@
 
 #include <fcntl.h>
 
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/origin.h"
 
 struct opening {
     fuse_ino_t ino;
     struct fuse_file_info fi;
+    struct content_wait content;
     bool made;             /* the call has created the file, which is unborn */
     bool current;          /* the call's path has led to the file during the call, even if the file is gone by now */
     bool repeated;         /* the kernel may be repeating the call, and would not do that a second time */

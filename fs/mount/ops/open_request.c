@@ -83,9 +83,10 @@ static bool has_come(struct call *call, const struct result *result)
 static void finish_content(struct call *call, const struct result *result)
 {
     struct opening *opening = call->copy;
+    inode_follow(call->mount, opening->ino);
+    content_end_wait(call->mount, &opening->content);
     if (!has_come(call, result))
         return;
-    inode_follow(call->mount, opening->ino);
     open_now(call->req, opening);
 }
 
@@ -94,8 +95,8 @@ static void open_with_content(fuse_req_t req, struct opening *opening)
     struct mount *mount = mount_of(req);
     const fuse_ino_t ino = opening->ino;
     content_pin(mount, ino);
-    if (content_is_absent(mount, ino))
-        call_hold(carry(call_new(req, finish_content), opening), SUBSCRIBE_CONTENT, ino);
+    if (content_begin_wait(mount, ino, &opening->content))
+        call_hold(carry(call_new(req, finish_content), opening), SUBSCRIBE_CONTENT, opening->content.wanted);
     else
         open_now(req, opening);
     content_unpin(mount, ino);
