@@ -12,6 +12,7 @@
 #include "fs/pactctl/archive/import_trial.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/zookeeper/zk_files.h"
 #include "fs/pactctl/zookeeper/zk_live.h"
 #include "fs/pactctl/zookeeper/zk_restore.h"
@@ -117,7 +118,8 @@ static int batch_add(struct import *import, struct batch *batch, const struct zk
     if (wrong != NULL)
         return fail_at(import, znode, wrong);
     const struct op_create *create = &request.restore.create;
-    const size_t bytes = create->at.path.len + create->data.len + create->acl.len + AROUND_BYTES;
+    const size_t bytes =
+        create->at.path.len + create->long_name.len + create->data.len + create->acl.len + AROUND_BYTES;
     int code = EXIT_DONE;
     if (batch->count == LIMIT_MULTI_OPS || batch->bytes + bytes > LIMIT_REQUEST_BYTES)
         code = batch_send(import, batch);
@@ -152,7 +154,7 @@ static int delete_one(struct import *import, const struct zk_znode *znode)
     char *path = mem_format("%s%s", import->below, znode->path);
     const struct request request = {.kind = OP_DELETE,
                                     .delete = {.at = {ROOT_ID, bytes_of_text(path + 1)}, .version = NO_VERSION_CHECK}};
-    client_call(import->tool->client, &request, &result);
+    tool_submit(import->tool, &request, &result);
     free(path);
     import->deleted += result.code == ERR_OK;
     return result.code == ERR_OK || result.code == ERR_NO_NODE ? EXIT_DONE
@@ -239,9 +241,13 @@ static int play_znodes(void *arg, struct trial *trial)
 static bool has_top_name(const void *arg, const char *name)
 {
     const struct import *import = arg;
-    char *path = mem_format("/%s", name);
+    char *path = mem_format("/%s", name), room[LIMIT_NAME_BYTES];
     const struct zk_znode *znode = zk_tree_find(&import->tree, (struct jute_bytes){path, (int32_t)strlen(path)});
     free(path);
+    if (znode == NULL && short_name_has_form(bytes_of_text(name)))
+        for (znode = zk_tree_next(&import->tree, NULL)->children; znode != NULL; znode = znode->next)
+            if (bytes_are(short_name(bytes_of_text(znode->path + 1), false, room), name))
+                break;
     return znode != NULL && !zk_is_left_out(znode);
 }
 

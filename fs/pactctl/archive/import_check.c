@@ -5,6 +5,7 @@
 #include "fs/pactctl/zookeeper/zk_restore.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
+#include "replica/zk/convert/convert.h"
 
 enum { WARNINGS_SHOWN = 20 };
 
@@ -69,7 +70,7 @@ static void check_stored(struct import_check *check, const struct zk_znode *znod
     if (name != NULL && strcmp(name, "/.pact") == 0)
         warn(check, path,
              "the name .pact is reserved, so clients and mounts cannot reach this znode or those below it");
-    if (strlen(path) > LIMIT_PATH_BYTES)
+    if (!convert_path_fits(bytes_of_text(path)))
         warn(check, path, "the path is too long for ZooKeeper's clients");
     if (zk_znode_ttl_ms(znode) > LIMIT_TTL_MS)
         warn(check, path, "the TTL is shortened to ten years");

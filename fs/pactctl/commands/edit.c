@@ -8,6 +8,7 @@
 
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "replica/os/stderr_line.h"
@@ -126,7 +127,7 @@ static int write_back(const struct editing *editing, const struct text *text)
     int code = connect_without_tree(editing->tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
-    client_call(editing->tool->client, &request, &result);
+    tool_submit(editing->tool, &request, &result);
     if (result.code == ERR_BAD_VERSION)
         return fail("%s: another has changed it meanwhile", editing->path);
     if (result.code == ERR_NO_NODE)

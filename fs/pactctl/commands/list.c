@@ -6,18 +6,19 @@
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 
 struct listed {
     size_t at, parent; /* The indexes of the znode and its directory in the answer. The requested path has index 0. */
     uint64_t id, size;
-    const char *name; /* Points into the answer. */
+    char *name; /* The listing owns it. */
     uint32_t version;
     enum node_kind kind;
 };
 
 struct listing {
-    const struct tool *tool;
+    struct tool *tool;
     bool deep;
     char *path; /* The path that is being listed. The listing owns the buffer, which only grows. */
     size_t path_capacity;
@@ -37,7 +38,7 @@ static void add_listed(struct listing *listing, const struct listed *listed)
 static void read_listing(struct listing *listing, struct reply *reply, uint64_t top)
 {
     size_t above = 0; /* The index of the previous znode, or of a directory above it. */
-    add_listed(listing, &(struct listed){.parent = SIZE_MAX, .id = top, .name = ""});
+    add_listed(listing, &(struct listed){.parent = SIZE_MAX, .id = top, .name = mem_text("")});
     for (struct query_item item; reply_next(reply, &item);) {
         const struct node_stat *stat = &item.node.stat;
         while (above > 0 && listing->list[above].id != stat->parent)
@@ -46,11 +47,11 @@ static void read_listing(struct listing *listing, struct reply *reply, uint64_t 
                                 .parent = above,
                                 .id = stat->id,
                                 .size = stat->size,
-                                .name = item.node.name.at,
                                 .version = stat->version,
                                 .kind = stat->kind};
         if (stat->unborn_of != 0)
             continue;
+        listed.name = ask_full_name(listing->tool, stat->id, item.node.name);
         add_listed(listing, &listed);
         above = listed.at;
     }
@@ -165,6 +166,8 @@ static int list_path(struct tool *tool, const char *path, bool by_pattern)
         print_below(&listing, begin_path(&listing, path));
     }
     reply_free(&reply);
+    for (size_t i = 0; i < listing.count; i++)
+        free(listing.list[i].name);
     free(listing.list);
     free(listing.path);
     return code;

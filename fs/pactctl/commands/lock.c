@@ -7,6 +7,7 @@
 
 #include "fs/pactctl/commands/locked_run.h"
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "replica/os/clock.h"
 #include "replica/os/stderr_line.h"
 
@@ -81,7 +82,7 @@ static int make_lock_file(struct tool *tool, struct where at, uint64_t *id)
     ops[1].write = (struct op_write){.at = at, .version = NO_VERSION_CHECK};
     const struct request request = {.kind = OP_MULTI, .multi = {ops, 2}};
     struct result result;
-    client_call(tool->client, &request, &result);
+    tool_submit(tool, &request, &result);
     *id = result.id;
     return result.code;
 }

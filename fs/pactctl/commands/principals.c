@@ -9,6 +9,7 @@
 #include "fs/pactctl/commands/principals.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 
 /* --- listing principals --- */
 
@@ -169,7 +170,7 @@ int principal_refuse_name(const char *name)
 int principal_submit(struct tool *tool, const struct request *request, const char *name)
 {
     struct result result;
-    client_call(tool->client, request, &result);
+    tool_submit(tool, request, &result);
     switch (result.code) {
     case ERR_OK:
         if (tool->json)

@@ -6,6 +6,7 @@
 
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 
@@ -105,7 +106,9 @@ static bool can_make(const struct request *op, struct bytes name)
 {
     uint32_t len = last_name_bytes(op->create.at);
     const char *asked = (const char *)op->create.at.path.at + op->create.at.path.len - len;
-    return name.len == len + (is_numbered(op) ? SEQUENCE_DIGITS : 0) && memcmp(name.at, asked, len) == 0;
+    char room[LIMIT_NAME_BYTES];
+    const struct bytes kept = short_name((struct bytes){asked, len}, is_numbered(op), room);
+    return name.len == kept.len + (is_numbered(op) ? SEQUENCE_DIGITS : 0) && memcmp(name.at, kept.at, kept.len) == 0;
 }
 
 /* Gives a name to the first create beside this one that can have led to it, if that has a number. */
@@ -147,8 +150,9 @@ static void add_removed(const struct txn *txn, const struct request *beside, str
         const struct where at = txn->ops[i].delete.at;
         const uint32_t len = txn->ops[i].kind == OP_DELETE ? last_name_bytes(at) : 0;
         const struct request like = {.kind = OP_CREATE, .create = {.at = at}};
+        char room[LIMIT_NAME_BYTES];
         if (len > 0 && is_beside(&like, beside))
-            add_name(names, (struct bytes){(const char *)at.path.at + at.path.len - len, len});
+            add_name(names, short_name((struct bytes){(const char *)at.path.at + at.path.len - len, len}, false, room));
     }
 }
 
@@ -233,7 +237,7 @@ static int commit(struct tool *tool, struct txn *txn)
     int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
-    client_call(tool->client, &multi, &result);
+    tool_submit(tool, &multi, &result);
     if (result.code != ERR_OK && result.failed < txn->count)
         return fail("line %zu: %s; nothing was done", txn->line_numbers[result.failed], error_text(result.code));
     if (result.code != ERR_OK)

@@ -14,7 +14,9 @@
 #include "fs/pactctl/commands/watch_gap.h"
 #include "fs/pactctl/commands/watch_run.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/long_name.h"
 
 struct entry_name {
     uint64_t id, parent;
@@ -77,6 +79,22 @@ static char *mirror_path(struct watch *watch, uint64_t parent, const char *name)
         parent = above == NULL ? 0 : above->parent;
     }
     return path_take(&path);
+}
+
+/* Returns the full form of a name, which the caller frees. The mirror still has that of a znode which is gone. */
+static char *full_name_of(struct watch *watch, uint64_t id, const char *name)
+{
+    const struct bytes kept = bytes_of_text(name);
+    if (!short_name_has_form(kept))
+        return mem_text(name);
+    const struct entry_name *entry = lookup(watch, id);
+    const struct node *node = state_node(client_lock(watch->tool->client), id);
+    struct bytes full = entry != NULL ? short_name_expand(kept, bytes_of_text(entry->name)) : kept;
+    if (full.len == kept.len && node != NULL)
+        full = short_name_expand(kept, node_long_name(node));
+    char *copy = mem_copy(full.at, full.len);
+    client_unlock(watch->tool->client);
+    return copy;
 }
 
 /* The watched znode itself, its children, or with -r all below. */
@@ -157,12 +175,17 @@ static void tell_change(struct watch *watch, uint64_t zxid, const struct change 
     if (change->kind == CHANGE_SESSION_OPEN || change->kind == CHANGE_SESSION_CLOSE || change->kind == CHANGE_LOCK ||
         change->kind == CHANGE_CLOSE_WRITE || change->unborn)
         return;
-    char *path = mirror_path(watch, change->parent, change->name);
+    struct change shown = *change;
+    shown.name = full_name_of(watch, change->id, change->name);
+    shown.to_name = change->kind == CHANGE_RENAME ? full_name_of(watch, change->id, change->to_name) : NULL;
+    char *path = mirror_path(watch, change->parent, shown.name);
     if (change->kind == CHANGE_RENAME)
-        tell_rename(watch, zxid, change, path);
+        tell_rename(watch, zxid, &shown, path);
     else
-        tell_other(watch, zxid, change, path);
+        tell_other(watch, zxid, &shown, path);
     free(path);
+    free(shown.to_name);
+    free(shown.name);
 }
 
 static void on_changes(void *arg, const struct changes *changes)
@@ -244,7 +267,10 @@ static int begin_watch(struct watch *watch)
         watch->begun = true;
         for (const struct node *node; (node = state_each_node(state, &cursor)) != NULL;) {
             node_stat(node, &stat);
-            entry_put(watch, stat.id, stat.parent, node_name(node).at);
+            const struct bytes full = short_name_expand(node_name(node), node_long_name(node));
+            char *name = mem_copy(full.at, full.len);
+            entry_put(watch, stat.id, stat.parent, name);
+            free(name);
         }
     }
     client_unlock(watch->tool->client);

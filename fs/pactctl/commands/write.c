@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/text.h"
 #include "replica/os/stderr_line.h"
@@ -145,7 +146,7 @@ static int make_one(struct tool *tool, const char *path, bool parents)
     if (parents)
         result.code = make_directories(tool, at);
     else
-        client_call(tool->client, &request, &result);
+        tool_submit(tool, &request, &result);
     if (result.code != ERR_OK)
         return fail("%s: %s", path, error_text(result.code));
     client_info(tool->client, &info);

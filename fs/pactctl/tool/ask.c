@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "replica/state/principal.h"
 
@@ -41,10 +42,13 @@ static int ask_replica(struct tool *tool, const struct query *query, struct repl
 {
     struct waiting waiting = {.reply = reply};
     sem_init(&waiting.answered, 0, 0);
-    client_query(tool->client, query, take_answer, &waiting);
+    struct query shortened = *query;
+    char *room = shorten_where(&shortened.at);
+    client_query(tool->client, &shortened, take_answer, &waiting);
     while (sem_wait(&waiting.answered) != 0)
         continue; /* A signal has interrupted the wait. */
     sem_destroy(&waiting.answered);
+    free(room);
     return waiting.code;
 }
 

@@ -10,6 +10,7 @@
 #include "fs/client/fetch.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "replica/os/descriptors.h"
@@ -265,7 +266,12 @@ static int fetch_below(struct tool *tool, const char *path, struct state **state
     if (code != EXIT_DONE)
         return code;
     tool_close(tool);
-    return fetch_view(tool, path, item.node.stat.kind == KIND_DIRECTORY, state);
+    struct where at = where_of(path);
+    char *room = shorten_where(&at), *shortened = mem_format("/%.*s", (int)at.path.len, (const char *)at.path.at);
+    code = fetch_view(tool, shortened, item.node.stat.kind == KIND_DIRECTORY, state);
+    free(shortened);
+    free(room);
+    return code;
 }
 
 static int fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
@@ -305,7 +311,7 @@ void tool_close(struct tool *tool)
 
 int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result)
 {
-    client_call(tool->client, request, result);
+    tool_submit(tool, request, result);
     if (result->code == ERR_OK)
         return EXIT_DONE;
     return fail("%s: %s", what, error_text(result->code));

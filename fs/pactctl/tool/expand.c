@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 
 #define WILDCARDS "*?["
@@ -32,9 +33,14 @@ int list_names(struct tool *tool, const char *path, const char *pattern, struct 
     struct query_item item;
     int code = ask(tool, &query, &reply);
     reply_next(&reply, &item); /* The first record is the directory itself. */
-    while (reply_next(&reply, &item))
-        if (pattern == NULL || (item.node.stat.unborn_of == 0 && fnmatch(pattern, item.node.name.at, FNM_PERIOD) == 0))
-            add_path(names, strdup(item.node.name.at));
+    while (reply_next(&reply, &item)) {
+        char *name =
+            pattern == NULL ? mem_text(item.node.name.at) : ask_full_name(tool, item.node.stat.id, item.node.name);
+        if (pattern == NULL || (item.node.stat.unborn_of == 0 && fnmatch(pattern, name, FNM_PERIOD) == 0))
+            add_path(names, name);
+        else
+            free(name);
+    }
     reply_free(&reply);
     if (names->count > 0)
         qsort(names->list, names->count, sizeof *names->list, by_name);

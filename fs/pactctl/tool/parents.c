@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/long_names.h"
 
 bool has_lock_reserve(struct tool *tool)
 {
@@ -20,7 +21,7 @@ static int make_directory(struct tool *tool, struct where at, bool for_lock)
     if (code != ERR_NO_NODE)
         return code;
     request.create.for_lock = for_lock;
-    client_call(tool->client, &request, &result);
+    tool_submit(tool, &request, &result);
     return result.code == ERR_EXISTS ? ERR_OK : result.code;
 }
 

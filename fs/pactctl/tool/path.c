@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 
@@ -43,7 +44,11 @@ char *path_of(const struct state *state, const struct node *node)
 
 char *created_path(struct where at, const char *name)
 {
-    return mem_format("/%.*s%s", (int)(at.path.len - last_name_bytes(at)), (const char *)at.path.at, name);
+    const uint32_t len = last_name_bytes(at);
+    const struct bytes number =
+        short_name_number((struct bytes){(const char *)at.path.at + at.path.len - len, len}, bytes_of_text(name));
+    return mem_format("/%.*s%.*s", (int)at.path.len, (const char *)at.path.at, (int)number.len,
+                      (const char *)number.at);
 }
 
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap))
@@ -70,7 +75,10 @@ const struct node *find_or_fail(const struct state *state, const char *path)
     int code;
     if (check_path(path) != EXIT_DONE)
         return NULL;
-    const struct node *node = state_find(state, where_of(path), &code);
+    struct where at = where_of(path);
+    char *room = shorten_where(&at);
+    const struct node *node = state_find(state, at, &code);
+    free(room);
     if (node == NULL)
         fail("%s: %s", path, error_text(code));
     return node;
