@@ -20,9 +20,10 @@ exits_with() { # STATUS COMMAND...
     ((status == $1))
 }
 finds_nothing() { timeout 20 "$@" 2>&1 | grep 'No such file'; [[ ${PIPESTATUS[1]} == 0 ]]; }
-watch_for_attrib() { # DIRECTORY: sets WATCHER
+# systemd watches a directory on the way to its path for new names only.
+watch_as_systemd() { # DIRECTORY: sets WATCHER
     : >"$WORK/watching"
-    inotifywait -t 60 -e attrib "$1" >/dev/null 2>"$WORK/watching" &
+    inotifywait -t 60 -e create -e moved_to "$1" >/dev/null 2>"$WORK/watching" &
     WATCHER=$!
     eventually grep -q established "$WORK/watching"
 }
@@ -33,13 +34,13 @@ for name in app/config old from; do ctl create /$name value >/dev/null; done
 stop_pactd
 
 echo "# before any replica answers"
-watch_for_attrib "$mnt"
+watch_as_systemd "$mnt"
 begin wait,op_timeout=1s
 check "a watcher of the covered directory gets an event" wait $WATCHER
 check "stat of the root answers" timeout 20 stat "$mnt"
 check "statfs of the root answers" timeout 20 stat -f "$mnt"
 check "ls -ld of the root answers" timeout 20 ls -ld "$mnt"
-check "the root can be watched" watch_for_attrib "$mnt"
+check "the root can be watched" watch_as_systemd "$mnt"
 check "a change of the root's attributes is refused" not timeout 20 chmod 700 "$mnt"
 cat "$mnt/app/config" >"$WORK/read" &
 reader=$!
@@ -99,10 +100,11 @@ check "another user cannot list a private root" grep -q 'Permission denied' "$WO
 stop_mount "$mnt"
 
 echo "# an outage later"
-ctl mkdir -p /app/deep/large/file{,{1..400}} # too many names to be sent along with the parent
+ctl mkdir -p /app/deep/large/file{,{1..400}} # The mount gets the names in large, but not what is below them.
 start_mount "$mnt" -o session_timeout=60s
-watch_for_attrib "$mnt/app/deep"
+stat "$mnt/app/deep" >/dev/null
 stop_pactd
+watch_as_systemd "$mnt/app/deep/large"
 check "systemd gets ENOENT in a directory that is not cached" finds_nothing "$WORK/stat/systemd" "$mnt/app/deep/large/file"
 check "other programs get ETIMEDOUT there" grep 'timed out' <(stat "$mnt/app/deep/large/file" 2>&1)
 start_pactd

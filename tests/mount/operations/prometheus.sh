@@ -11,7 +11,8 @@ port=$(free_ports 5) # of Prometheus. Replica I has port + I, and the node expor
 export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 # libfaketime is loaded first.
 
 ask() { python3 "$(dirname "$0")/prometheus.py" "127.0.0.1:$port" "$@"; }
-raised_are() { diff <(printf '%s\n' "$@" | grep . | sort) <(ask alerts); }
+# A busy machine really is slow, so the alerts for that may be raised at any time.
+raised_are() { diff <(printf '%s\n' "$@" | grep . | sort) <(ask alerts | grep -v '^PactfsSlow'); }
 raises() { # NAME ALERT...
     eventually raised_are "${@:2}"
     check "$1" raised_are "${@:2}"
