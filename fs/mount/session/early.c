@@ -16,6 +16,7 @@
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/common/caller.h"
+#include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/session/resend.h"
 #include "proto/base/memory.h"
@@ -130,6 +131,7 @@ static void await_tree(struct early *early, const struct fuse_in_header *in)
         send_error(early, in, ENOENT);
     } else if (early->mount->kernel_permissions && caller_retry(tid) == CALLER_RETRIES) {
         early->retrying[early->retries++ % RETRYING_MAX] = tid;
+        retry_expect_thread(early->mount, tid); /* A second ESTALE would reach the program. */
         send_error(early, in, ESTALE);
     } else {
         defer(early, in);
