@@ -44,11 +44,12 @@ int ghost_open_inode(struct ghost_thread *thread, uint64_t id, int flags)
     return fd == -EHOSTUNREACH ? -ESTALE : fd;
 }
 
+/* RESOLVE_BENEATH is left out, because it fails if the node is moved to another directory during the call. */
 int ghost_open_name(int directory, const char *name, int flags, mode_t mode)
 {
     struct open_how how = {.flags = (unsigned)(flags | O_NOFOLLOW | O_CLOEXEC),
                            .mode = mode,
-                           .resolve = RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS | RESOLVE_BENEATH};
+                           .resolve = RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS};
     int fd = (int)syscall(SYS_openat2, directory, name, &how, sizeof how);
     return fd < 0 ? -errno : fd;
 }
