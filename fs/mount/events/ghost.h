@@ -55,7 +55,7 @@ struct ghosts_info {
     uint64_t coalesced; /* became part of one that was pending */
     uint64_t overflows; /* how often LIMIT_GHOSTS were pending */
     uint64_t failed;    /* refused by the kernel: something is mounted on the name, or it went meanwhile */
-    bool refused;       /* No event is raised, because a system call that ghosts need is refused. */
+    bool refused;       /* No event is raised, because the kernel refuses what ghosts do. The log says why. */
 };
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info);
 /* Returns whether the changes made while there was no worker are known. Until then the kernel must keep all its

@@ -103,7 +103,7 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     if (next)
         pthread_cond_signal(next);
     wanted = wanted && ghosts_wanted(ghosts->mount, &job->change);
-    int error = wanted ? ghost_perform(thread, &job->change) : 0;
+    int error = !wanted ? 0 : ghosts->refused ? -EPERM : ghost_perform(thread, &job->change);
     pthread_mutex_lock(&ghosts->lock);
     thread->job = NULL;
     wanted &= !job->is_void || !error;
@@ -114,10 +114,10 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     ghosts_note_announced(ghosts);
 }
 
-static void note_refused(struct ghosts *ghosts, const char *call)
+static void note_refused(struct ghosts *ghosts, const char *reason)
 {
     if (!atomic_exchange(&ghosts->refused, true))
-        log_line("other hosts' changes raise no inotify events here, because the system call %s is refused", call);
+        log_line("other hosts' changes raise no inotify events here, because %s", reason);
 }
 
 /* Returns whether a call failed because of a missing capability, a seccomp filter or the kernel's configuration. Closes
@@ -136,7 +136,7 @@ static void try_opening(struct ghosts *ghosts)
     if (is_forbidden(ghost_open_handle(FUSE_ROOT_ID, O_PATH)))
         ghosts->walks = true;
     if (is_forbidden(ghost_open_name(AT_FDCWD, "", O_PATH, 0)))
-        note_refused(ghosts, "openat2");
+        note_refused(ghosts, "the system call openat2 is refused");
 }
 
 /* In the foreground stderr stays open for the sanitizers. `place` is closed only after `stopping` is set, so if that is
@@ -144,7 +144,7 @@ static void try_opening(struct ghosts *ghosts)
 bool ghosts_separate(struct ghosts *ghosts)
 {
     if (unshare(CLONE_FS | CLONE_FILES) < 0) {
-        note_refused(ghosts, "unshare");
+        note_refused(ghosts, "the system call unshare is refused");
         return false;
     }
     pthread_mutex_lock(&ghosts->lock);
@@ -324,13 +324,16 @@ static struct ghosts *ghosts_new(struct mount *mount)
 /* Locked. */
 static bool start_threads(struct ghosts *ghosts, bool catch_up)
 {
+    const struct mount *mount = ghosts->mount;
+    if (mount->read_only && !mount->kernel_permissions && !mount->versions)
+        note_refused(ghosts, "an ordinary user's mount with ro is read-only in the kernel; ro,versions raises events");
     bool started = start_detached(ghosts, keeper_main, ghosts);
-    ghosts->place = started ? ghost_place_open(ghosts->mountpoint, ghosts->device) : -1;
+    ghosts->place = started && !ghosts->refused ? ghost_place_open(ghosts->mountpoint, ghosts->device) : -1;
     if (ghosts->place >= 0 && !start_detached(ghosts, watch_main, ghosts)) {
         close(ghosts->place);
         ghosts->place = -1;
     }
-    if (ghosts->place >= 0 && ghosts->mount->read_only && !ghosts->mount->resumed)
+    if (ghosts->place >= 0 && mount->read_only && !mount->resumed)
         ghost_place_make_read_only(ghosts->mountpoint);
     for (int i = 0; i < GHOST_THREADS && started; i++)
         started = start_thread(ghosts);

@@ -112,23 +112,49 @@ end_watch
 hears_all "a user's mount"
 unmount_by fusermount3 -u
 
-mount_by ro "${AS_USER[@]}"
-hears_all "a user's read-only mount"
-chmod 777 "$A/d"
 refuses() { [[ $(inside mkdir "$MNT/d/mine" 2>&1) == *'Read-only file system' ]]; }
-check "a user's read-only mount refuses changes" refuses
+is_read_only() { [[ $(inside findmnt -no VFS-OPTIONS "$MNT") == ro,* ]]; }
+chmod 777 "$A/d"
+mount_by ro "${AS_USER[@]}"
+check "a user's mount with ro is read-only in the kernel" is_read_only
+check "that mount shows that it raises no events" shows 'events_refused 1'
+check "that mount logs once that it raises no events" test "$(grep -c 'no inotify events' "$WORK/mount.log")" == 1
+unmount_by fusermount3 -u
 
-if "${AS_USER[@]}" unshare --user --map-root-user --mount true; then
-    unmount_by fusermount3 -u
-    mount_by rw "${AS_USER[@]}" unshare --user --map-root-user --mount
+mount_by ro,versions "${AS_USER[@]}"
+check "a user's mount with versions refuses changes" refuses
+watch_inside "$MNT/d" "$MNT/d/replaced"
+echo 2 >"$A/d/replaced"
+check "that mount raises events in a directory" eventually grep -q ' 0 CLOSE_WRITE 0 replaced' "$WORK/events"
+check "that mount raises events for a file" eventually grep -q ' 1 CLOSE_WRITE' "$WORK/events"
+end_watch
+unmount_by fusermount3 -u
+
+mount_in_namespace() { # OPTIONS
+    mount_by "$1" "${AS_USER[@]}" unshare --user --map-root-user --mount
     INSIDE=("${AS_USER[@]}" nsenter --target "${MOUNT_PIDS[$MNT]}" --user --mount --preserve-credentials)
-    hears_all "a user namespace"
+}
+if "${AS_USER[@]}" unshare --user --map-root-user --mount true; then
+    mount_by rw "${AS_USER[@]}"
+    watch_inside "$MNT"
+    mount -t tmpfs cover "$HOME"
+    mkdir "$A/covered"
+    check "a user's mount raises events while no path leads to it" eventually grep -q covered "$WORK/events"
+    umount "$HOME"
+    end_watch
+    unmount_by fusermount3 -u
+
+    mount_in_namespace rw
     OWNER=1234:1234 hears_all "a user namespace that does not map the files' owner"
     check "that owner still shows as unmapped" test "$(inside stat -c %u "$MNT/d")" == "$(</proc/sys/kernel/overflowuid)"
     unmount_by umount
+
+    mount_in_namespace ro
+    check "a user namespace's mount with ro is read-only in the kernel" is_read_only
+    hears_all "a user namespace's mount with ro"
+    unmount_by umount
 else
     echo "# left out: users may not make user namespaces"
-    unmount_by fusermount3 -u
 fi
 
 stop_mount "$A"
