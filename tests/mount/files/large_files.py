@@ -105,13 +105,16 @@ def unnamed():
 def whole():
     def write():
         for version in versions[1:]:
-            if sys.argv[4] == 'in_place':
+            if in_place:
                 put(PATH, version)
             else:
                 put(PATH + '.new', version)
                 os.rename(PATH + '.new', PATH)
 
-    versions = [bytes([i + 1]) * (5 * MIB - i % 2 * 2 * MIB) for i in range(20 if os.getenv('PACT_SOAK') else 5)]
+    # A replacement may come between a reader's lookup and the arrival of the content. That takes many tries.
+    in_place = sys.argv[4] == 'in_place'
+    count = (5 if in_place else 20) * (10 if os.getenv('PACT_SOAK') else 1)
+    versions = [bytes([i + 1]) * (MIB + 1 + (i % 2 * 2 * MIB if in_place else i)) for i in range(count)]
     put(PATH, versions[0])
     path, newest = there(), 0
     with ThreadPoolExecutor() as pool:
@@ -136,6 +139,18 @@ def write_ahead_log():
     copy = sqlite3.connect('file:%s?immutable=1' % there(), uri=True)
     assert copy.execute('pragma integrity_check').fetchall() == [('ok',)]
     assert copy.execute('select count(*) from t').fetchall() == [(30,)]
+
+
+def full_mount():
+    """Earlier commits must have given all their room back. The writer is killed, so that nothing is committed."""
+    if not os.fork():
+        data = bytes(16 * MIB)
+        files = [os.open('%s.%d' % (PATH, i), O_WRONLY | O_CREAT) for i in range(17)]
+        assert all(os.write(fd, data) == len(data) for fd in files[1:])
+        assert error_of(os.write, files[0], b'x') == errno.ENOSPC
+        os.kill(os.getpid(), signal.SIGKILL)
+    assert os.waitstatus_to_exitcode(os.wait()[1]) == -signal.SIGKILL
+    put(PATH, b'room')
 
 
 def killed_worker():

@@ -12,7 +12,7 @@ start_mount "$a" -o commit=1h # Nothing is committed by the clock, however slow 
 mkdir "$a"/{team,cases}
 ctl grant --key-out "$WORK/team.key" team / r >/dev/null || fail "grant"
 ctl grant team /team rw >/dev/null || fail "grant"
-start_mount "$b" -o "key=$WORK/team.key,memory=2M"
+start_mount "$b" -o "key=$WORK/team.key,memory=1M"
 head -c $((16 * MIB)) /dev/urandom >"$WORK/largest"
 head -c $((3 * MIB + 1)) /dev/urandom >"$WORK/first"
 head -c $((5 * MIB - 1)) /dev/urandom >"$WORK/second"
@@ -20,7 +20,7 @@ on() { python3 "$(dirname "$0")/large_files.py" "$1" "$a/cases" "$b/cases" "${@:
 has() { sync "$a" "$b" && cmp "$WORK/$1" "$2"; } # SAMPLE FILE
 answers() { [[ $("$PACT_TESTS/op" "${@:2}") == "$1" ]]; }
 used_bytes() { echo $(($(stat -f -c '(%b - %f) * %S' "$a"))); }
-view_is_small() { value_of "$b/.pact/session" bytes && ((VALUE < 2 * MIB)); }
+view_is_small() { value_of "$b/.pact/session" bytes && ((VALUE < MIB)); }
 
 echo "# the largest file"
 before=$(used_bytes)
@@ -40,6 +40,7 @@ check "another host reads the old or the new version of a file that is replaced"
 check "SQLite's write-ahead log grows beyond 1 MiB" on write_ahead_log
 check "a granted key writes a large file" cp "$WORK/first" "$b/team/file"
 check "the other host has the file of the granted key" has first "$a/team/file"
+check "the content is dropped although its directory is small" eventually view_is_small
 moment=$(digest_of 1 | cut -d' ' -f1)
 ln "$a/team/file" "$a/link"
 cp "$WORK/second" "$a/link"
@@ -58,6 +59,7 @@ sync "$b"
 check "the clone is sound on another host" git_ -C "$b/clone" fsck --no-progress
 
 echo "# failures"
+check "a mount stages 256 MiB, and then fails a write with ENOSPC" on full_mount
 check "a worker that is killed during a commit leaves the old version or the new one" \
     on killed_worker "$(worker_of "$(mount_pid "$a")")" "${REPLICA_PIDS[1]}"
 mkfifo "$WORK/go"
