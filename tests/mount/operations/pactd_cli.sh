@@ -41,11 +41,11 @@ for spec in x 1.2 65536 '' host: ::1:2181; do
 done
 refuses 2 '--zookeeper: 0.0.0.0:2181 is not a loopback address' --id 1 --data "$DATA" --ensemble $one --zookeeper 0.0.0.0:2181
 refuses 2 '--zookeeper-tls: not \[HOST:\]PORT' --id 1 --data "$DATA" --ensemble $one --zookeeper-tls x
-refuses 2 '--zookeeper-tls: it needs --zookeeper-cert' --id 1 --data "$DATA" --ensemble $one --zookeeper-tls 2281
-refuses 2 '--zookeeper-cert: it is for --zookeeper-tls' --id 1 --data "$DATA" --ensemble $one --zookeeper 2181 --zookeeper-cert /dev/null
+refuses 2 '--zookeeper-tls: this option needs --zookeeper-cert' --id 1 --data "$DATA" --ensemble $one --zookeeper-tls 2281
+refuses 2 '--zookeeper-cert: this option is for --zookeeper-tls' --id 1 --data "$DATA" --ensemble $one --zookeeper 2181 --zookeeper-cert /dev/null
 refuses 2 "--zookeeper-tls: $WORK/none: No such file" --id 1 --data "$DATA" --ensemble $one --zookeeper-tls 2281 \
     --zookeeper-cert "$WORK/none" --zookeeper-cert-key "$WORK/none"
-for spec in 1000 500-1000 2000-1000 1000-400000; do
+for spec in 1000 500-1000 2000-1000 1000-604800001; do
     refuses 2 '--zookeeper-timeouts: not MIN-MAX' --id 1 --data "$DATA" --ensemble $one --zookeeper-timeouts $spec
 done
 refuses 2 '--first-epoch: not a number from 1' --id 1 --data "$DATA" --ensemble $one --first-epoch 0

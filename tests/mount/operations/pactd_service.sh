@@ -39,6 +39,7 @@ check "the variables of a Kubernetes Service are ignored" ends_with 0 valid \
     "${configured[@]}" PACTD_PORT=tcp://10.0.0.1:7181 PACTD_SERVICE_HOST=10.0.0.1 "$pactd" --check
 check "an error names the variable" ends_with 2 'PACTD_LOG_LEVEL: not error' "${configured[@]}" PACTD_LOG_LEVEL=loud "$pactd"
 check "a flag takes yes or no" ends_with 2 'PACTD_HTTP_LOCKS: not yes or no' "${configured[@]}" PACTD_HTTP_LOCKS=1 "$pactd"
+: >"$WORK/pactd.log"
 PACTD_ID=1 PACTD_DATA=$WORK/from-environment PACTD_ENSEMBLE=$one "$pactd" 2>"$WORK/pactd.log" &
 PACTD_PID=$!
 started "$WORK/pactd.log" $PACTD_PID 'serving on port' pactd

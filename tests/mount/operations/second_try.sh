@@ -12,7 +12,7 @@ judged() {
     local body library names number=0 run
     run=$(mktemp -d "$WORK/run-XXXXXX")
     for body; do
-        library=mount number=$((number + 1))
+        library=mount/support number=$((number + 1))
         [[ $body != legacy:* ]] || library=legacy body=${body#legacy:}
         printf '. %q\n%s\n' "$tests/$library/lib.sh" "$body" >"$run/t$number"
         printf 'add_test(t%d bash %s)\nset_tests_properties(t%d PROPERTIES SKIP_RETURN_CODE 77)\n' $number "$run/t$number" $number
