@@ -1,10 +1,10 @@
 #include "fs/mount/ops/close_to_open.h"
 
 #include <errno.h>
-#include <sys/syscall.h>
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
@@ -124,30 +124,16 @@ static bool begins_path(fuse_req_t req, uint64_t directory)
     return directory == mount->root || directory == process_cwd(fuse_req_ctx(req)->pid, mount->device);
 }
 
-/* ESTALE from a lookup makes the kernel repeat a call that reads. In mkdir, mknod, symlink and link it would reach the
- * program, and those calls have their path checked anyway (common/path_check.h). A lookup does not say which call it
- * is part of, but /proc does once the thread sleeps. */
+/* In a call that makes a name, ESTALE from a lookup would reach the program. Such a call has its path checked anyway
+ * (common/path_check.h). /proc shows the call only once the thread sleeps, and the client thread must not wait for
+ * that.
+ */
 static enum missing judge_by_call(pid_t tid)
 {
-    static const long reading[] = {
-        SYS_openat,     SYS_openat2, SYS_execve, SYS_execveat, SYS_statx, SYS_faccessat, SYS_chdir,
-#ifdef SYS_newfstatat
-        SYS_newfstatat,
-#endif
-#ifdef SYS_open
-        SYS_open,       SYS_stat,    SYS_access,
-#endif
-    };
-    char text[32], *end;
-    if (!process_file(tid, "syscall", text, sizeof text))
-        return MISSING_HERE;
-    const long number = strtol(text, &end, 10);
-    if (end == text)
+    char state[2];
+    if (process_file(tid, "syscall", state, sizeof state) && state[0] == 'r')
         return MISSING_UNDECIDED;
-    for (size_t i = 0; i < sizeof reading / sizeof *reading; i++)
-        if (number == reading[i])
-            return MISSING_STALE;
-    return MISSING_HERE;
+    return caller_retry(tid) == CALLER_RETRIES ? MISSING_STALE : MISSING_HERE;
 }
 
 /* The kernel repeats a call once, so a second ESTALE would reach the program. The exception is a name that the kernel

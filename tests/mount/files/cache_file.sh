@@ -93,6 +93,9 @@ echo "# an outage"
 touch -d '1 hour ago' "$FILE"
 start_mount "$B" -o "cache=$FILE,$kept,wait"
 start_mount "$WORK/team" -o "cache=$WORK/saved/team,key=$WORK/team.key,root=/team,keep=/conf,consistency=open,memory=1K"
+cp -p "$FILE" "$WORK/saved/versions"
+start_mount "$WORK/versions" -o "cache=$WORK/saved/versions,$kept,ro,versions"
+check "a mount with versions serves its copy" has "$WORK/versions/team/conf/changed" changed
 check "a change is refused at once" answers EROFS mkdir "$B/team/conf/refused"
 check "so is a lock" not flock -n "$B/team/conf/changed" true
 check "so is an open for writing" answers EROFS openw "$B/team/conf/changed"
@@ -121,6 +124,8 @@ done
 eventually settled || fail "the events do not end"
 end_watch
 check "nothing else is announced" test "$(awk '$3 ~ /CREATE|DELETE|MOVED|MODIFY/ && $5 !~ /^(changed|removed|moved|renamed|made|owned)$/' "$WORK/events")" = ''
+check "the mount with versions follows" eventually has "$WORK/versions/team/conf/changed" new
+stop_mount "$WORK/versions"
 check "an open descriptor follows the file" test "$(cat <&7)" = new
 exec 7<&-
 check "what is not kept can be read" has "$B/team/other/file" unkept-content

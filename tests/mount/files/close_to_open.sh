@@ -1,7 +1,7 @@
 #!/bin/bash
 # What `-o consistency=open` promises: an open sees every change that had returned on another mount, however the path has
 # changed, and the kernel's caches stay on. First the reader's updates are held back, so that its view is old at each
-# open. Then it reads at full speed while leaders die: 500 times, and 100,000 times with PACT_SOAK.
+# open. Then it reads at full speed while leaders die: 500 times, and 100,000 times with PACT_SOAK. COUNT=N sets that.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 W=$WORK/writer R=$WORK/reader
@@ -100,26 +100,27 @@ kill_hard "$RELAY"
 
 echo "# leaders die"
 start_mount "$R" -o "consistency=open,$patient"
-# The three main ways have most of the rounds.
-total=$(limit 100000 500)
+total=${COUNT:-$(limit 100000 500)}
 [[ ! ${PACT_SANITIZED:-} ]] || total=$((total / 5))
 : >"$WORK/counts"
-for part in place:35 rename:30 directory:25 removed:4 symlink:3 link:3; do
-    way=${part%:*}
-    made=$(find "$W" -mindepth 1 -maxdepth 1 | wc -l)
-    none_stale "$way" "$R" $((total * ${part#*:} / 100)) >"$WORK/reads" 2>&1 &
-    reads=$!
-    has_begun() { (($(find "$W" -mindepth 1 -maxdepth 1 | wc -l) > made)); }
-    eventually has_begun || fail "the reads do not begin"
-    deaths=0
-    while ((deaths < $(limit 5 1))) && kill -0 "$reads" 2>/dev/null && [[ ${PACT_SOAK:-} || ${part#*:} -gt 10 ]]; do
-        dead=$(leader) || fail "nobody leads"
-        kill_replica "$dead"
-        start_replica "$dead"
-        eventually all_follow || fail "replica $dead does not come back"
-        deaths=$((deaths + 1))
-    done
-    wait "$reads" || fail "stale reads or errors: $way: $(<"$WORK/reads")"
+entries() { find "$W" -mindepth 1 -maxdepth 1 | wc -l; }
+have_begun() { (($(entries) >= before + ${#ways[@]})); }
+before=$(entries)
+declare -A readers=()
+for part in place:40 rename:30 directory:21 removed:3 symlink:3 link:3; do # percent
+    none_stale "${part%:*}" "$R" $((total * ${part#*:} / 100)) >"$WORK/reads-${part%:*}" 2>&1 &
+    readers[${part%:*}]=$!
+done
+eventually have_begun || fail "the reads do not begin"
+for ((deaths = 0; deaths < $(limit 10 1); deaths++)); do
+    kill -0 "${readers[place]}" 2>/dev/null || break
+    dead=$(leader) || fail "nobody leads"
+    kill_replica "$dead"
+    start_replica "$dead"
+    eventually all_follow || fail "replica $dead does not come back"
+done
+for way in "${ways[@]}"; do
+    wait "${readers[$way]}" || fail "stale reads or errors: $way: $(<"$WORK/reads-$way")"
     pass "no read is stale: $way, with $deaths deaths of leaders"
 done
 cat "$WORK/counts"

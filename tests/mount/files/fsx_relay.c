@@ -33,6 +33,7 @@ static int open_socket(const char *port, bool listens)
     const struct sockaddr *at = (const struct sockaddr *)&address;
     const int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
     if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) ||
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) ||
         (listens ? bind(fd, at, sizeof address) || listen(fd, 1) : connect(fd, at, sizeof address))) {
         perror("fsx_relay");
         exit(1);
