@@ -111,7 +111,7 @@ static char *path_of(const struct catching *catching, int fd, bool *unhashed)
     return strdup(path + catching->base);
 }
 
-static void find_path(struct catching *catching, struct known *known)
+static void find_kernel_path(struct catching *catching, struct known *known)
 {
     struct statx stat;
     int fd = known->id == catching->mount->root ? -1 : ghost_open_handle(known->id, O_PATH);
@@ -135,7 +135,7 @@ static bool find_paths(struct catching *catching)
     ssize_t len = readlink("/proc/thread-self/cwd", root, sizeof root);
     catching->base = len > 1 ? (size_t)len : 0; /* "/": that of the clone */
     for (known = catching->by_id; known && !atomic_load(&catching->ghosts->stopping); known = known->hh.next)
-        find_path(catching, known);
+        find_kernel_path(catching, known);
     return !atomic_load(&catching->ghosts->stopping);
 }
 

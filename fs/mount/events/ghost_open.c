@@ -110,12 +110,12 @@ bool ghost_is_outside(struct ghosts *ghosts, uint64_t id)
     return place.outside;
 }
 
-static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth);
+static int open_by_handle(struct ghosts *ghosts, uint64_t id, unsigned depth);
 
 /* The name may lead to another directory by now, so the directory is opened by its handle again. */
 static int open_by_name(struct ghosts *ghosts, uint64_t id, uint64_t parent, const char *name, unsigned depth)
 {
-    const int at = open_directory(ghosts, parent, depth + 1);
+    const int at = open_by_handle(ghosts, parent, depth + 1);
     if (at < 0)
         return at;
     const int named = ghost_open_name(at, name, O_PATH | O_DIRECTORY, 0);
@@ -126,7 +126,7 @@ static int open_by_name(struct ghosts *ghosts, uint64_t id, uint64_t parent, con
     return fd;
 }
 
-static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth)
+static int open_by_handle(struct ghosts *ghosts, uint64_t id, unsigned depth)
 {
     struct place place;
     char hidden_name[GHOST_HIDDEN_NAME_BYTES];
@@ -144,5 +144,5 @@ static int open_directory(struct ghosts *ghosts, uint64_t id, unsigned depth)
 
 int ghost_open_directory(struct ghost_thread *thread, uint64_t id)
 {
-    return thread->ghosts->walks ? ghost_walk(thread, id, O_PATH | O_DIRECTORY) : open_directory(thread->ghosts, id, 0);
+    return thread->ghosts->walks ? ghost_walk(thread, id, O_PATH | O_DIRECTORY) : open_by_handle(thread->ghosts, id, 0);
 }

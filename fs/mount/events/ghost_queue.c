@@ -338,7 +338,7 @@ void ghost_queue_push_difference(struct ghost_queue *queue, const struct ghost_c
 }
 
 /* Keeps the lanes short, because a change that is still in the difference can merge with later ones. */
-static bool has_room(void *arg, uint64_t directory)
+static bool lane_has_room(void *arg, uint64_t directory)
 {
     struct ghost_queue *queue = arg;
     struct lane *lane;
@@ -358,7 +358,7 @@ static void feed(struct ghost_queue *queue)
     struct ghost_change change;
     size_t looks = ghost_diff_count(queue->diff) / GHOST_DIFF_LOOK + 1;
     while (!any_ready(queue) && looks--)
-        for (int i = 0; i < FEED_JOBS && ghost_diff_next(queue->diff, has_room, queue, &change); i++)
+        for (int i = 0; i < FEED_JOBS && ghost_diff_next(queue->diff, lane_has_room, queue, &change); i++)
             ghost_enqueue(queue, &change);
 }
 

@@ -116,7 +116,7 @@ static int open_step(int at, const struct ghost_step *step, int flags)
     return -ESTALE;
 }
 
-static int take_step(struct ghost_thread *thread, int at, const struct ghost_step *step, int flags)
+static int walk_step(struct ghost_thread *thread, int at, const struct ghost_step *step, int flags)
 {
     set_step(thread, step);
     int fd = open_step(at, step, flags);
@@ -144,7 +144,7 @@ static int walk_once(struct ghost_thread *thread, uint64_t id, int flags, unsign
     }
     if (at < 0)
         return at;
-    const int fd = take_step(thread, at, &step, flags);
+    const int fd = walk_step(thread, at, &step, flags);
     close(at);
     return fd;
 }
