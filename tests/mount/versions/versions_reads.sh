@@ -1,6 +1,7 @@
 #!/bin/bash
 # -o ro,versions: an unchanged file costs no request, a descriptor keeps its version, watchers hear each change, and
-# nothing can be written. memory= bounds the old versions. All that goes on after a worker's death and after an outage.
+# nothing can be written. memory= bounds the old versions. All that goes on after a worker's death, after an outage, and
+# after a start from cache=FILE.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -112,8 +113,6 @@ if needs resent_calls; then
 fi
 
 echo "# an outage"
-stop_mount "$B"
-start_mount "$B" -o ro,versions,keep=/kept,memory=1M
 cat "$file" >/dev/null
 stop_pactd
 check "what was read, and what keep= names, can be read" eval 'shows "$file" "a longer text" && shows "$B/kept/file" one'
@@ -122,6 +121,22 @@ start_pactd --history 1h
 eventually eval 'echo missed >"$A/dir/sub/file"' || fail "no write"
 kill -CONT "$(worker_of "$(mount_pid "$B")")"
 check "a change that the mount has missed shows after the reconnect" eventually shows "$file" missed
+
+echo "# a start from cache=FILE"
+stop_mount "$B"
+start_mount "$B" -o "ro,versions,keep=/kept,cache=$WORK/saved"
+eventually test -s "$WORK/saved" || fail "nothing is saved"
+stop_mount "$B"
+echo two >"$A/kept/file"
+stop_pactd
+start_mount "$B" -o "ro,versions,keep=/kept,cache=$WORK/saved,memory=1M"
+check "the saved copy is served" shows "$B/kept/file" one
+watch_paths "$B/kept/file"
+start_pactd --history 1h
+check "a watch hears of the difference when the replica is back" eventually grep MODIFY "$WORK/events"
+check "the file has its new content by then" shows "$B/kept/file" two
+kill_hard $WATCHER
+eventually sync "$A" || fail "the first mount does not come back"
 
 echo "# memory=1M"
 for i in {1..6}; do

@@ -8,12 +8,12 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/control/control.h"
-#include "fs/mount/events/ghost_versions.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/past_access.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
+#include "fs/mount/ops/versions/ghost_version_answer.h"
 #include "fs/mount/ops/versions/version_read.h"
 #include "fs/mount/versions/versions.h"
 
