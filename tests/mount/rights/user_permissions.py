@@ -66,6 +66,12 @@ def by_path(name):
 
 
 os.chdir(sys.argv[1])
+# The mode of a new file counts before the file's first commit.
+for created, bits in (0o600, 0), (0, 0o600):
+    new = os.open('fchmod-%o' % bits, O_WRONLY | O_CREAT | O_EXCL, created)
+    os.fchmod(new, bits)
+    say('open after fchmod to %o' % bits, opens, 'fchmod-%o' % bits, O_RDONLY)
+    os.close(new)
 for bits in 0o444, 0:
     for flags in O_RDWR | O_CREAT | O_EXCL, O_WRONLY | O_CREAT | O_TRUNC:
         name = 'made-%o-%o' % (bits, flags)
