@@ -37,10 +37,12 @@ void tool_submit(struct tool *tool, const struct request *request, struct result
     client_unlock(tool->client);
     const bool is_multi = request->kind == OP_MULTI;
     const size_t count = is_multi ? request->multi.count : 1;
-    struct request *ops = mem_copy(is_multi ? request->multi.ops : request, count * sizeof *ops);
+    struct request *ops = mem_array(count + 1, sizeof *ops);
     char **rooms = mem_new((count + 1) * sizeof *rooms);
-    for (size_t i = 0; has_long_names && i < count; i++)
-        rooms[i] = shorten_operation(&ops[i]);
+    for (size_t i = 0; i < count; i++) {
+        ops[i] = is_multi ? request->multi.ops[i] : *request;
+        rooms[i] = has_long_names ? shorten_operation(&ops[i]) : NULL;
+    }
     client_call(tool->client, is_multi ? &(struct request){.kind = OP_MULTI, .multi = {ops, count}} : ops, result);
     for (size_t i = 0; i < count; i++)
         free(rooms[i]);
