@@ -36,17 +36,6 @@ size_t file_limit_record(const struct state *state, uint8_t to[FILE_LIMIT_RECORD
     return state->file_limit == 0 ? 0 : FILE_LIMIT_RECORD_BYTES;
 }
 
-int file_limit_read(struct bytes from, struct state *state)
-{
-    struct reader in = {from.at, from.len, false};
-    const uint64_t bytes = get_u64(&in);
-    if (in.bad || in.left > 0 || state->version < STATE_VERSION_DRAFTS || state->file_limit != 0 || bytes == 0 ||
-        file_limit_check(bytes) != ERR_OK)
-        return ERR_CORRUPT;
-    state->file_limit = bytes;
-    return ERR_OK;
-}
-
 /* --- drafts --- */
 
 uint64_t state_draft_bytes(const struct state *state)
@@ -94,19 +83,4 @@ size_t draft_record(const struct session *session, uint8_t to[DRAFT_RECORD_BYTES
     put_u32(&out, (uint32_t)data_size(draft->data));
     put_u64(&out, data_hash(draft->data));
     return (size_t)(out.at - to);
-}
-
-int draft_read(struct bytes from, struct state *state)
-{
-    struct reader in = {from.at, from.len, false};
-    struct session *session = session_find(state, get_u64(&in));
-    const uint32_t size = get_u32(&in), refusal = get_u32(&in), len = get_u32(&in);
-    const uint64_t hash = get_u64(&in);
-    const bool is_refused = refusal == ERR_TREE_FULL || refusal == ERR_ACCESS;
-    if (in.bad || state->version < STATE_VERSION_DRAFTS || session == NULL || session->draft != NULL ||
-        size > LIMIT_DRAFT_BYTES || len > size || in.left != len || (len == 0 ? !is_refused : refusal != ERR_OK))
-        return ERR_CORRUPT;
-    draft_begin(state, session, size, (int)refusal);
-    session->draft->data = data_append(NULL, (struct bytes){in.at, len});
-    return data_hash(session->draft->data) == hash ? ERR_OK : ERR_CORRUPT;
 }

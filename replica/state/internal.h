@@ -286,7 +286,6 @@ int file_limit_check(uint64_t bytes); /* of op_set_limits.file_bytes */
 /* Writes the limit as the digest and snapshots have it, and returns the length; 0 if no limit was set. */
 enum { FILE_LIMIT_RECORD_BYTES = 8 };
 size_t file_limit_record(const struct state *state, uint8_t to[FILE_LIMIT_RECORD_BYTES]);
-int file_limit_read(struct bytes from, struct state *state); /* ERR_OK or ERR_CORRUPT */
 
 /* Call these two between session_before_change and session_after_change. draft_begin needs a session without a draft.
  */
@@ -296,7 +295,6 @@ void draft_free(struct draft *draft); /* NULL is allowed */
 /* Writes the head of a session's draft, and returns the length. In a snapshot the draft's bytes follow the head. */
 enum { DRAFT_RECORD_BYTES = 28 };
 size_t draft_record(const struct session *session, uint8_t to[DRAFT_RECORD_BYTES]);
-int draft_read(struct bytes from, struct state *state); /* ERR_OK or ERR_CORRUPT; the session must have been read */
 
 /* --- member.c --- */
 
@@ -465,8 +463,9 @@ int apply_unlock(struct apply *apply, const struct op_unlock *op);
 int apply_draft(struct apply *apply, const struct op_draft *op);
 /* Ends a session's draft, unless the entry continues or uses the draft. */
 void apply_drop_draft(struct apply *apply, struct session *session);
-/* Works like apply_request for a request with `drafted`, and ends the draft. */
-int apply_drafted(struct apply *apply, const struct request *request);
+/* Fills a request with `drafted` in from the draft, ends the draft, and passes the whole request to `handle`. */
+typedef int request_handler(struct apply *apply, const struct request *request);
+int apply_drafted(struct apply *apply, const struct request *request, request_handler *handle);
 /* These two work like data_new and data_edit, but also accept the body of a drafted request. The second checks the
  * limit of files. */
 struct data *apply_new_data(const struct apply *apply, struct bytes bytes);

@@ -46,6 +46,8 @@ int record_read_time_base(struct bytes from, struct state *state);
 int record_read_member(struct bytes from, struct state *state);
 int record_read_principal(struct bytes from, struct state *state);
 int record_read_membership(struct bytes from, struct state *state);
+int record_read_file_limit(struct bytes from, struct state *state);
+int record_read_draft(struct bytes from, struct state *state); /* Its session must have been read. */
 int record_read_lock(struct bytes from, struct state *state);
 /* The same, but it is the caller's, in no table; *id is its znode's. */
 int record_read_lone_lock(struct bytes from, const struct state *state, struct lock **lock, uint64_t *id);

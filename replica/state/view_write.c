@@ -193,9 +193,11 @@ void view_write_node(struct view_bytes *to, const struct node *node, enum view_c
 
 void view_copy_node(struct view_bytes *to, const struct node *node, enum view_content content)
 {
-    struct node_stat stat;
-    node_stat(node, &stat);
-    write_node_record(to, node, content, NULL, node_is_link(node) || stat.names == 1 ? 0 : stat.names);
+    const bool has_leaf = node->more != NULL && !node_is_link(node) && !node_is_directory(node);
+    if (has_leaf && node_leaf(node)->names > 1)
+        write_node_record(to, node, content, NULL, node_leaf(node)->names);
+    else
+        view_write_node(to, node, content, NULL);
 }
 
 /* A view of an earlier release takes the shelf for a directory in the root. No mount can look its name up, because the

@@ -316,7 +316,7 @@ static bool may_list_path(const struct query_cursor *cursor, const struct node *
 }
 
 /* Adds the locks of the next locked znode, which are about SHARE_TOTAL(LIMIT_NODE_LOCKS) records at most. */
-static bool write_locks(struct query_cursor *cursor)
+static bool write_locked_znode(struct query_cursor *cursor)
 {
     struct lock_info info;
     if (!state_next_locked(cursor->state, &cursor->id))
@@ -388,7 +388,7 @@ static bool write_more(struct query_cursor *cursor)
     case QUERY_SESSIONS:
         return write_session(cursor);
     case QUERY_LOCKS:
-        return write_locks(cursor);
+        return write_locked_znode(cursor);
     case QUERY_PRINCIPALS:
         return write_principal(cursor);
     case QUERY_MEMBERS:

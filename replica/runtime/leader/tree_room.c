@@ -128,8 +128,15 @@ static void report_limit(const struct replica *replica)
         report(REPORT_INFO, "the memory limit of the tree is %s, %s", size_text(limit.bytes, text), why);
 }
 
-static void report_refusal(struct replica *replica, uint64_t session)
+static void report_file_limit(const struct replica *replica)
 {
+    char text[SIZE_TEXT_BYTES];
+    report(REPORT_INFO, "the limit of a file is %s", size_text(state_file_limit(replica->state), text));
+}
+
+static void report_refusal(struct replica *replica, const struct entry *entry)
+{
+    const uint64_t session = entry->session;
     struct tree_room *room = &replica->leader.tree_room;
     struct session_info info = {0};
     char text[SIZE_TEXT_BYTES];
@@ -139,9 +146,10 @@ static void report_refusal(struct replica *replica, uint64_t session)
     room->refusal_due_ms = clock_ms() + TREE_FULL_LOG_MS;
     state_session(replica->state, session, &info);
     report(REPORT_WARN,
-           "a write of session %" PRIu64
-           " (%s) is refused: the tree is at its memory limit of %s. Refused so far: %" PRIu64,
-           session, info.host, size_text(state_tree_limit(replica->state).bytes, text), room->refusals);
+           "a write of session %" PRIu64 " (%s) is refused: %s memory limit of %s. Refused so far: %" PRIu64, session,
+           info.host,
+           entry->request.kind == OP_DRAFT ? "other large writes take the room below the tree's" : "the tree is at its",
+           size_text(state_tree_limit(replica->state).bytes, text), room->refusals);
 }
 
 void tree_room_begin(struct replica *replica)
@@ -161,11 +169,15 @@ void tree_room_look(struct replica *replica)
 
 void tree_room_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
-    if (result->code == ERR_OK && entry->request.kind == OP_SET_LIMITS)
+    const uint32_t limits =
+        result->code == ERR_OK && entry->request.kind == OP_SET_LIMITS ? entry->request.set_limits.mask : 0;
+    if (limits & (LIMITS_TREE | LIMITS_TREE_DEFAULT))
         report_limit(replica);
+    if (limits & LIMITS_FILE)
+        report_file_limit(replica);
     report_use(replica);
     if (result->code == ERR_TREE_FULL)
-        report_refusal(replica, entry->session);
+        report_refusal(replica, entry);
 }
 
 void tree_room_metrics(const struct replica *replica, FILE *to)

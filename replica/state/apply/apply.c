@@ -108,7 +108,7 @@ static void carry_out(struct apply *apply)
     struct result *result = apply->result;
     uint64_t next_id = apply->state->next_id;
     const struct request *request = &apply->entry->request;
-    result->code = request->drafted != 0 ? apply_drafted(apply, request) : apply_request(apply, request);
+    result->code = request->drafted != 0 ? apply_drafted(apply, request, apply_request) : apply_request(apply, request);
     if (result->code == ERR_OK)
         result->code = tree_limit_check(apply->state, apply->entry, &result->failed);
     if (result->code == ERR_OK || result->code == ERR_LOCK_WAITS) {

@@ -111,23 +111,12 @@ static int fill_request(struct request *request, struct bytes rest, size_t body_
                                                                                                    : ERR_OK;
 }
 
-static int apply_filled(struct apply *apply, const struct request *request, struct bytes rest)
-{
-    struct request_copy copy;
-    request_copy_init(&copy, request);
-    int code = fill_request(&copy.request, rest, data_size(apply->body));
-    if (code == ERR_OK)
-        code = apply_request(apply, &copy.request);
-    request_copy_free(&copy);
-    return code;
-}
-
 /* Sets apply->body, and copies the rest of the draft to *rest, which the caller frees. */
 static int open_draft(struct apply *apply, const struct draft *draft, const struct request *request, uint8_t **rest)
 {
     if (draft->refusal != ERR_OK)
         return draft->refusal;
-    if (data_size(draft->data) != draft->size || request->drafted > draft->size || request_check(request) != ERR_OK)
+    if (data_size(draft->data) != draft->size || request->drafted > draft->size)
         return ERR_INVALID;
     const size_t body_len = draft->size - request->drafted;
     *rest = mem_alloc(request->drafted);
@@ -136,16 +125,21 @@ static int open_draft(struct apply *apply, const struct draft *draft, const stru
 }
 
 /* The draft ends before the request is applied, so that the request's data can take its memory. */
-int apply_drafted(struct apply *apply, const struct request *request)
+int apply_drafted(struct apply *apply, const struct request *request, request_handler *handle)
 {
     struct session *session = session_find(apply->state, apply->entry->session);
+    struct request_copy copy;
     uint8_t *rest = NULL;
     if (session == NULL || session->draft == NULL)
         return ERR_INVALID;
     int code = open_draft(apply, session->draft, request, &rest);
     finish_draft(apply->state, session);
+    request_copy_init(&copy, request);
     if (code == ERR_OK)
-        code = apply_filled(apply, request, (struct bytes){rest, request->drafted});
+        code = fill_request(&copy.request, (struct bytes){rest, request->drafted}, data_size(apply->body));
+    if (code == ERR_OK)
+        code = handle(apply, &copy.request);
+    request_copy_free(&copy);
     free(rest);
     data_unref(apply->body);
     apply->body = NULL;

@@ -107,7 +107,9 @@ void request_copy_init(struct request_copy *copy, const struct request *request)
     *copy = (struct request_copy){.request = *request};
     if (request->kind == OP_MULTI) {
         count = request->multi.count;
-        ops = copy->ops = mem_copy(request->multi.ops, count * sizeof *ops);
+        ops = copy->ops = mem_array(count + 1, sizeof *ops);
+        for (size_t i = 0; i < count; i++)
+            ops[i] = request->multi.ops[i];
         copy->request.multi.ops = ops;
     }
     for (size_t i = 0; i < count; i++)

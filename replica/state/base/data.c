@@ -353,7 +353,7 @@ static int edit_one(struct editor *editor, const struct edit *edit)
 
 /* Returns whether `from` has a block or group with exactly these bytes, if they were not written. `unit` is the size of
  * a full one. */
-static bool is_kept(const struct editor *editor, uint64_t start, size_t len, size_t unit)
+static bool has_same_piece(const struct editor *editor, uint64_t start, size_t len, size_t unit)
 {
     const size_t size = data_size(editor->from);
     return size > BLOCK && start + len <= editor->kept && (len == unit || start + len == size);
@@ -367,7 +367,7 @@ static struct block *seal_block(struct editor *editor, size_t index)
     struct block *written = written_block(editor, index), *block = written;
     if (written == NULL && start >= editor->kept && len == BLOCK)
         return NULL;
-    if (written == NULL && is_kept(editor, start, len, BLOCK))
+    if (written == NULL && has_same_piece(editor, start, len, BLOCK))
         return block_ref(block_at(editor->from, index));
     if (written == NULL) {
         block = block_new(len);
@@ -388,7 +388,7 @@ static struct group *seal_group(struct editor *editor, size_t index)
     const size_t len = min_size(GROUP, editor->size - start), count = block_count(len);
     if (editor->fresh[index] == NULL && start >= editor->kept && len == GROUP)
         return NULL;
-    if (editor->fresh[index] == NULL && is_kept(editor, start, len, GROUP))
+    if (editor->fresh[index] == NULL && has_same_piece(editor, start, len, GROUP))
         return group_ref(group_at(editor->from, index));
     struct group *group = mem_alloc(sizeof *group + count * sizeof(struct block *));
     atomic_init(&group->refs, 1);

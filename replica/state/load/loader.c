@@ -161,9 +161,9 @@ static int read_record(struct snapshot_loader *loader, uint8_t kind, struct byte
     case RECORD_LIMITS:
         return tree_limit_read(payload, loader->state);
     case RECORD_FILE_LIMIT:
-        return file_limit_read(payload, loader->state);
+        return record_read_file_limit(payload, loader->state);
     case RECORD_DRAFT:
-        return draft_read(payload, loader->state);
+        return record_read_draft(payload, loader->state);
     case RECORD_END:
         return read_end(loader, payload);
     default:

@@ -450,3 +450,29 @@ int record_read_lock(struct bytes from, struct state *state)
         return code;
     return lock_append(state, lock, id) ? ERR_OK : ERR_CORRUPT;
 }
+
+int record_read_file_limit(struct bytes from, struct state *state)
+{
+    struct reader in = {from.at, from.len, false};
+    const uint64_t bytes = get_u64(&in);
+    if (in.bad || in.left > 0 || state->version < STATE_VERSION_DRAFTS || state->file_limit != 0 || bytes == 0 ||
+        file_limit_check(bytes) != ERR_OK)
+        return ERR_CORRUPT;
+    state->file_limit = bytes;
+    return ERR_OK;
+}
+
+int record_read_draft(struct bytes from, struct state *state)
+{
+    struct reader in = {from.at, from.len, false};
+    struct session *session = session_find(state, get_u64(&in));
+    const uint32_t size = get_u32(&in), refusal = get_u32(&in), len = get_u32(&in);
+    const uint64_t hash = get_u64(&in);
+    const bool is_refused = refusal == ERR_TREE_FULL || refusal == ERR_ACCESS;
+    if (in.bad || state->version < STATE_VERSION_DRAFTS || session == NULL || session->draft != NULL ||
+        size > LIMIT_DRAFT_BYTES || len > size || in.left != len || (len == 0 ? !is_refused : refusal != ERR_OK))
+        return ERR_CORRUPT;
+    draft_begin(state, session, size, (int)refusal);
+    session->draft->data = data_append(NULL, (struct bytes){in.at, len});
+    return data_hash(session->draft->data) == hash ? ERR_OK : ERR_CORRUPT;
+}
