@@ -225,7 +225,8 @@ void zk_send_away(struct replica *replica)
         return;
     replica->zookeeper.sends_events = false;
     replica->zookeeper.server->state_may_jump = true;
-    zk_port_send_away(replica->zookeeper.server->port);
+    if (!zk_is_founding(replica->zookeeper.server))
+        zk_port_send_away(replica->zookeeper.server->port);
 }
 
 /* --- the port --- */

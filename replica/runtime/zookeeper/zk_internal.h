@@ -89,6 +89,8 @@ bool zk_sessions_begin(struct zk *zk);
 void zk_sessions_ask_again(struct zk *zk);
 /* Returns whether clients that accept read-only mode are served in that mode now. */
 bool zk_is_read_only(const struct zk *zk);
+/* Returns whether the replica has just started without data. Its clients then wait for the first leader. */
+bool zk_is_founding(const struct zk *zk);
 /* Disconnects the clients in read-only mode. Call it before the state changes for them. They get no events. */
 void zk_sessions_dismiss_guests(struct zk *zk);
 /* Runs after each apply, and handles sessions that were created, taken over or closed. */

@@ -14,6 +14,8 @@
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/zk/refusal.h"
 
+enum { FOUNDING_MS = 3000 }; /* A new member waits a second for an existing ensemble, and then needs an election. */
+
 /* --- sessions --- */
 
 struct zk_link *zk_session_find(const struct zk *zk, uint64_t session)
@@ -192,6 +194,11 @@ bool zk_sessions_begin(struct zk *zk)
     return may_begin(zk);
 }
 
+bool zk_is_founding(const struct zk *zk)
+{
+    return state_zxid(zk->replica->state) == 0 && clock_ms() - zk->replica->started_ms < FOUNDING_MS;
+}
+
 /* --- read-only mode --- */
 
 /* A session that begins in read-only mode has this bit. Real ids count up from 1, so a leader treats it as expired. */
@@ -349,7 +356,7 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
         memcpy(link->password, connect->password.at, sizeof link->password);
     DL_APPEND(zk->asking, link);
     zk_client_set_data(client, link);
-    if (!replica_is_alone(zk->replica, clock_ms())) {
+    if (!replica_is_alone(zk->replica, clock_ms()) || zk_is_founding(zk)) {
         link->ticket = zk->host.ask_level(zk);
     } else if (connect->read_only && zk_is_read_only(zk)) {
         begin_read_only(zk, link);

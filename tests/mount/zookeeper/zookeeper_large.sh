@@ -51,10 +51,25 @@ else
     eventually all_follow && zk writer connect $((base + follower - 1)) >/dev/null
     check "the value is the old or the new one" grep -qxE "$large|$largest" <(zk writer digest /value)
 fi
+if [[ ${PACT_SOAK:-} ]]; then
+    echo "# a long listing"
+    # shellcheck disable=SC2317  # called by eventually
+    fills() { # NUMBER: a multi whose answer was lost may have been done
+        zk writer connect $((base + follower - 1))
+        [[ $(zk writer create_many "/d/150/$(printf %07000d "$1")-" 500) =~ done|-110 ]]
+    }
+    for i in {1..20}; do
+        eventually fills "$i" || fail "multi $i is not done"
+    done
+    for i in 1 2 3; do
+        eventually all_follow && zk reader connect $((base + i - 1)) >/dev/null
+        is "replica $i sends 70 MB of names" 10000 reader count /d/150
+    done
+fi
 check "the replicas agree" eventually same_digests
 stop_ensemble
 
-echo "# TLS, an older state version, and a long listing"
+echo "# TLS, and an older state version"
 port=$(free_ports 1)
 make_authority authority
 make_certificate authority server /CN=server
@@ -72,12 +87,5 @@ is_newest() { ctl status -j | grep -q "\"state_version\":$(newest_version)"; }
 eventually is_newest || fail "the state version is not raised"
 is "the client connects again" again secure connect "$port"
 is "a large value passes through TLS" "$large" secure put_file create /value "$WORK/large"
-if [[ ${PACT_SOAK:-} ]]; then
-    zk secure create /queue >/dev/null
-    for i in {1..20}; do
-        zk secure create_many "/queue/$(printf %0240d "$i")-" 14000 >/dev/null
-    done
-    is "a listing of 70 MB arrives" 280000 secure count /queue
-fi
 stop_pactd
 finish

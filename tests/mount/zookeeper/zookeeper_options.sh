@@ -53,4 +53,13 @@ start_pactd --zookeeper "$port"
 is "a session with a long timeout survives a restart" again b connect "$port" 604800000
 is "the default maximum is five minutes" 300000 b negotiated
 stop_pactd
+
+# With a port for peers, a new member waits a second for an existing ensemble.
+ports=$(free_ports 2)
+ENSEMBLE=1=127.0.0.1:$ports:$((ports + 1))
+begin early
+start_replica 1 --zookeeper "$port"
+eventually grep -q 'serving on port' "$WORK/replica-1.log" || fail "the replica does not start"
+timed is "a client waits while a new replica founds its ensemble" new early connect "$port"
+stop_replica 1
 finish
