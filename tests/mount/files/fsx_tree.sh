@@ -5,12 +5,16 @@
 # first mount is made without root. Then the model of one file (fsx/model.h) runs on the same mounts, through two names of an
 # ephemeral file. Each seed is also played with -o ro,versions on the first mount, which then only reads and watches.
 #
+# The seeds of OPEN_SEEDS have consistency=open on both mounts. Their first mount also has cache=FILE: it starts from that file,
+# and at the end the file must equal the tree.
+#
 # SEEDS="N …" plays those again, COUNT=N so many operations of each. WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
 first=$((RANDOM * 2))
 seeds=${SEEDS:-$(seq $first $((first + $(limit 9 1))))} count=${COUNT:-$(repeated 15000)}
+open_seeds=${OPEN_SEEDS:-$([[ ${SEEDS:-} ]] || seq $((first + 10 + RANDOM % 2)) 3 $((first + $(limit 20 11))))}
 full=$WORK/full home=$WORK/home team=$WORK/home/team KEYS=$WORK/keys
 patient=session_timeout=300s,op_timeout=${PATIENCE:-60}s,commit=1h # The models have no clock.
 nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups env "XDG_RUNTIME_DIR=$home")
@@ -32,14 +36,14 @@ plant() {
     chown -R "$1" "$full"/{team,away}
 }
 
-# mount_team [COMMAND...]: through a relay, both as the user whom the command makes
-mount_team() {
-    local port
-    port=$(free_ports 1)
-    "$@" "$home/fsx_relay" "$port" "${CLIENT_PORTS[1]}" &
+# These two run as the user whom the command in $as makes.
+start_relay() {
+    "${as[@]}" "$home/fsx_relay" "$port" "${CLIENT_PORTS[1]}" &
     relay=$!
-    WITHIN=("$@")
-    KEYS='' PACT_BIN=$home mount_at "$team" "127.0.0.1:$port" -o "key=$home/team.key,memory=256K,$patient${kind:+,$kind}"
+}
+mount_team() {
+    WITHIN=("${as[@]}")
+    KEYS='' PACT_BIN=$home mount_at "$team" "127.0.0.1:$port" -o "key=$home/team.key,memory=256K,$patient${kind:+,$kind}$cache"
     WITHIN=()
 }
 
@@ -50,22 +54,50 @@ stop_idle() { # MNT
     unset "MOUNT_PIDS[$1]"
 }
 
-play() { # SEED [OPTIONS of the team's mount]
-    local as=() owner=0:0 without who=root kind=${2:-}
+serves_copy() { "${as[@]}" grep -q '^cache_age_ms ' "$team/.pact/session"; }
+describe_lasting() { # MNT
+    # shellcheck disable=SC2016  # the inner shell expands it
+    "${as[@]}" bash -c 'cd "$1/team" && for file in d?/*; do
+        [[ $(getfattr --only-values -n user.pact.ephemeral_owner "$file") == *[1-9a-f]* ]] ||
+            echo "$(stat -c "%a %h %i" "$file") $(md5sum "$file")"
+    done' - "$1"
+}
+restart_from_cache() {
+    eventually test -s "$home/cache" || fail "nothing is saved"
+    describe_lasting "$team" >/dev/null # This also waits for directories that have just come into the grant.
+    stop_idle "$team"
+    kill_hard "$relay"
+    mount_team
+    serves_copy || fail "the mount does not start from its file"
+    check "the saved copy equals the tree" diff <(describe_lasting "$full") <(describe_lasting "$team")
+    start_relay
+    eventually not serves_copy || fail "the mount stays with its copy"
+}
+
+play() { # SEED [ro,versions | consistency=open]
+    local as=() owner=0:0 without who=root kind=${2:-} port cache='' of_full=''
+    port=$(free_ports 1)
     read -ra without <<<"${WITHOUT:-}"
     (($1 % 2 == 0)) || as=("${nobody[@]}") owner=65534:65534 who='a user'
-    [[ ! $kind ]] || without+=(team-changes) who+=" with -o $kind"
+    case $kind in
+    ro,versions) without+=(team-changes) ;;
+    consistency=open) without+=(stale-reads) of_full=,$kind cache=,cache=$home/cache$(printf ',keep=/team/d%d' {0..5}) ;;
+    esac
+    who+=${kind:+ with -o $kind}
     start_ensemble 1
-    start_mount "$full" -o "$patient"
+    start_mount "$full" -o "$patient$of_full"
     plant $owner
     ctl grant --key-out "$home/team.key" team /team rw >/dev/null || fail "no grant"
     chown -R $owner "$home"
-    mount_team "${as[@]}"
+    start_relay
+    mount_team
+    [[ ! $cache ]] || restart_from_cache
 
     "${as[@]}" "$home/fsx_tree" "$1" "$count" "$full" "$team" "$relay" "${without[@]}" >"$WORK/out" 2>&1 ||
         fail "seed $1, mounted by $who: $(<"$WORK/out")"
     pass "seed $1, mounted by $who: $(<"$WORK/out")"
-    if [[ ! $kind ]]; then
+    [[ ! $cache ]] || restart_from_cache
+    if [[ $kind != ro,versions ]]; then
         "${as[@]}" "$home/fsx" "$1" "$count" "$team/team/d0/{ephemeral}one" "$full/team/d1/other" >"$WORK/out" 2>&1 ||
             fail "seed $1, one file under two names: $(<"$WORK/out")"
         pass "seed $1, one file under two names: $(<"$WORK/out")"
@@ -75,11 +107,12 @@ play() { # SEED [OPTIONS of the team's mount]
     stop_idle "$full"
     kill_hard "$relay"
     stop_ensemble
-    rm -r "$WORK/data-1" "$home/team.key"
+    rm -rf "$WORK/data-1" "$home"/{team.key,cache}
 }
 
 for seed in $seeds; do
     play "$seed" ro,versions
     play "$seed"
 done
+for seed in $open_seeds; do play "$seed" consistency=open; done
 finish

@@ -28,6 +28,8 @@ void end_owners(void);
 
 /* --- reads.c --- */
 
+/* From now on each open for reading must show the newest state, as consistency=open promises. */
+void reads_must_be_current(void);
 /* These two do not wait either. */
 void do_read(int host);
 void do_reopen(int host);

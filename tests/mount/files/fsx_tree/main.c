@@ -3,6 +3,7 @@
  *
  * WITHOUT names operations to leave out, which narrows a fault down. "full-events" and "team-events" say that a mount
  * raises no events. "team-changes" says that the team's mount has -o ro,versions, so the other host makes all changes.
+ * "stale-reads" says that both mounts have consistency=open, so each read must show the newest state.
  * The program prints how often each operation ran. At a difference it prints the last calls and the
  * seed, and exits with 1. */
 #include <signal.h>
@@ -99,6 +100,8 @@ int main(int argc, char **argv)
     for (int host = 0; host < HOSTS; host++)
         if (!is_among(host == FULL ? "full-events" : "team-events", argv + WITHOUT))
             watches_begin(host);
+    if (is_among("stale-reads", argv + WITHOUT))
+        reads_must_be_current();
     for (struct operation *operation = operations; operation < operations + OPERATIONS; operation++) {
         if (is_among(operation->name, argv + WITHOUT))
             operation->weight = 0;

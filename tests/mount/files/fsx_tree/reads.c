@@ -21,9 +21,23 @@ static struct held {
     struct content content; /* that the file had then */
 } held[HOSTS][HELD_EACH];
 
+static bool opens_sync;
+
+void reads_must_be_current(void)
+{
+    opens_sync = true;
+}
+
+static int open_to_read(int host, const char *path)
+{
+    if (opens_sync)
+        model_synced(host);
+    return open(path, O_RDONLY);
+}
+
 static void read_name(int host, int name)
 {
-    const int fd = open(name_path(host, name, "").text, O_RDONLY);
+    const int fd = open_to_read(host, name_path(host, name, "").text);
     const int error = fd < 0 ? errno : 0;
     const struct content seen = fd < 0 ? (struct content){0} : read_and_close(fd);
     const struct file *newest = model_file(host, name);
@@ -85,7 +99,7 @@ void do_reopen(int host)
     tell("%s: reopen %d, which was f%d and has %d names", host_name(host), slot->fd, slot->name,
          model_links(slot->file));
     snprintf(path, sizeof path, "/proc/self/fd/%d", slot->fd);
-    const int fd = open(path, O_RDONLY);
+    const int fd = open_to_read(host, path);
     if (model_has_versions(host)) {
         check_kept_version(slot, fd);
         return;
