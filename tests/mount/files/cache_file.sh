@@ -36,7 +36,7 @@ start_mount "$A" -o session_timeout=300s
 mkdir -p "$A"/team/{conf/deep/er,other} "$A/away" "$WORK/saved"
 conf=$A/team/conf
 for name in changed removed moved deep/er/file; do echo "$name" >"$conf/$name"; done
-head -c 900000 /dev/urandom >"$conf/large"
+head -c 5000000 /dev/urandom >"$conf/large"
 echo linked >"$A/away/first" && ln "$A/away/first" "$conf/linked" && ln "$A/away/first" "$A/team/other/third"
 ln -s deep/er/file "$conf/symlink"
 setfattr -n user.note -v noted "$conf/changed"
@@ -97,7 +97,7 @@ cp -p "$FILE" "$WORK/saved/versions"
 start_mount "$WORK/versions" -o "cache=$WORK/saved/versions,$kept,ro,versions"
 check "a mount with versions serves its copy" has "$WORK/versions/team/conf/changed" changed
 check "a change is refused at once" answers EROFS mkdir "$B/team/conf/refused"
-check "so is a lock" not flock -n "$B/team/conf/changed" true
+check "so is a lock" grep -q 'Read-only' <(flock -n "$B/team/conf/changed" true 2>&1)
 check "so is an open for writing" answers EROFS openw "$B/team/conf/changed"
 check "the copy has all names, content and attributes" same_as_before "$B/team/conf"
 check "so has the copy of a granted key with a root of its own" same_as_before "$WORK/team/conf"
@@ -153,6 +153,24 @@ cp -p "$WORK/whole" "$FILE"
 start_mount "$B" -o "cache=$FILE,$kept"
 check "a start that the other cluster answers shows that cluster" answers ENOENT stat "$B/team"
 check "the file is replaced" eventually not saved written-after
+stop_mount "$B"
+stop_ensemble
+
+echo "# a replica that has started without a majority"
+rm -r "$WORK/data-1"
+start_ensemble 3
+ctl create /kept without-majority >/dev/null || fail "nothing is created"
+start_mount "$B" -o "cache=$FILE,keep=/"
+eventually saved without-majority || fail "the file is not written"
+stop_mount "$B"
+kill_replica 1
+kill_replica 2
+kill_replica 3
+start_replica 1
+start_mount "$B" -o "cache=$FILE,keep=/"
+check "the mount serves the tree" has "$B/kept" without-majority
+start_replica 2
+check "it accepts changes when there is a leader" eventually mkdir "$B/made"
 stop_mount "$B"
 stop_ensemble
 finish

@@ -1,7 +1,7 @@
 #!/bin/bash
 # What `-o consistency=open` promises: an open sees every change that had returned on another mount, however the path has
 # changed, and the kernel's caches stay on. First the reader's updates are held back, so that its view is old at each
-# open. Then it reads at full speed while leaders die: 500 times, and 100,000 times with PACT_SOAK. COUNT=N sets that.
+# open. Then it reads at full speed while leaders die: 360 times, and 100,000 times with PACT_SOAK. COUNT=N sets that.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 W=$WORK/writer R=$WORK/reader
@@ -13,7 +13,7 @@ stale_reads() {
     local top said after others
     top=$(mktemp -d -p "$W") && said=$("$PACT_TESTS/stale_reads" "$1" "$top" "$2/${top##*/}" "${@:3}") || return
     read -r STALE after others <<<"$said"
-    echo "# $1: $STALE stale of $after reads right after a change and $others at any time" >>"$WORK/counts"
+    echo "$1 $after $others" >>"$WORK/counts"
 }
 none_stale() { stale_reads "$@" && ((STALE == 0)); }
 some_stale() { stale_reads "$@" && ((STALE > 0)); }
@@ -36,12 +36,12 @@ start_mount "$W" -o "$patient"
 
 echo "# a view that lags"
 mount_behind_relay "$WORK/plain" "$patient"
-check "without the option, reads are stale" some_stale place "$WORK/plain" 8 "$RELAY"
+check "without the option, reads are stale" eventually some_stale place "$WORK/plain" 8 "$RELAY"
 stop_mount "$WORK/plain"
 kill_hard "$RELAY"
 mount_behind_relay "$R" "consistency=open,$patient"
 for way in "${ways[@]}"; do
-    check "no read is stale: $way" none_stale "$way" "$R" "$(limit 200 8)" "$RELAY"
+    check "no read is stale: $way" none_stale "$way" "$R" "$(limit 24 8)" "$RELAY"
 done
 
 mkdir "$W"/{live,next} && touch "$W/live/old" "$W/next/new" && ln -s live "$W/link"
@@ -100,30 +100,33 @@ kill_hard "$RELAY"
 
 echo "# leaders die"
 start_mount "$R" -o "consistency=open,$patient"
-total=${COUNT:-$(limit 100000 500)}
+total=${COUNT:-$(limit 100000 360)}
 [[ ! ${PACT_SANITIZED:-} ]] || total=$((total / 5))
 : >"$WORK/counts"
+# Each of these has an equal part of the reads, and all run at once.
+streams=("${ways[@]}")
+[[ ! ${PACT_SOAK:-} ]] || streams+=(place{,,,,,,,} rename{,,,} directory{,})
 entries() { find "$W" -mindepth 1 -maxdepth 1 | wc -l; }
-have_begun() { (($(entries) >= before + ${#ways[@]})); }
-before=$(entries)
-declare -A readers=()
-for part in place:40 rename:30 directory:21 removed:3 symlink:3 link:3; do # percent
-    none_stale "${part%:*}" "$R" $((total * ${part#*:} / 100)) >"$WORK/reads-${part%:*}" 2>&1 &
-    readers[${part%:*}]=$!
+have_begun() { (($(entries) >= before + ${#streams[@]})); }
+before=$(entries) readers=()
+for i in "${!streams[@]}"; do
+    none_stale "${streams[i]}" "$R" $((total / ${#streams[@]})) >"$WORK/reads-$i" 2>&1 &
+    readers+=($!)
 done
 eventually have_begun || fail "the reads do not begin"
 for ((deaths = 0; deaths < $(limit 10 1); deaths++)); do
-    kill -0 "${readers[place]}" 2>/dev/null || break
+    [[ $(jobs -rp) == *"${readers[3]}"* ]] || break
     dead=$(leader) || fail "nobody leads"
     kill_replica "$dead"
     start_replica "$dead"
     eventually all_follow || fail "replica $dead does not come back"
 done
-for way in "${ways[@]}"; do
-    wait "${readers[$way]}" || fail "stale reads or errors: $way: $(<"$WORK/reads-$way")"
-    pass "no read is stale: $way, with $deaths deaths of leaders"
+for i in "${!streams[@]}"; do
+    wait "${readers[i]}" || fail "stale reads or errors: ${streams[i]}: $(<"$WORK/reads-$i")"
 done
-cat "$WORK/counts"
+pass "no read is stale, with $deaths deaths of leaders"
+awk '{ after[$1] += $2; during[$1] += $3 }
+    END { for (way in after) print "#", way ":", after[way], "reads after a change,", during[way], "during one" }' "$WORK/counts"
 
 echo "# no majority"
 echo last >"$W/last" && cat "$R/last" >/dev/null

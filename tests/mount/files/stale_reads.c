@@ -1,5 +1,5 @@
 /* stale_reads WAY WRITER-DIR READER-DIR ROUNDS [RELAY-PID] - changes a file through one mount, and reads it through
- * another as soon as the change has returned. A second thread reads the file all the time.
+ * another as soon as the change has returned. A second thread reads the file while the change is under way.
  *
  * A read is stale if it shows less than the last value whose change had returned before its open. The program prints
  * the number of stale reads, of reads right after a change, and of the other thread's reads. Any failed call ends it
@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -21,7 +22,7 @@ enum {
     /* A path that was just out of date is not cached for a while, so the rounds move on to new directories. */
     ROUNDS_IN_PLACE = 4,
     PATH_BYTES = 4096,
-    READ_PAUSE_US = 300,
+    MAX_DELAY_US = 1000, /* The second thread reads at most so long after a change has begun. */
 };
 
 static char **arguments;
@@ -29,6 +30,7 @@ static pid_t relay;
 static _Atomic long begun, returned; /* The values of the last change that has begun, and that has returned. */
 static _Atomic long stale;
 static _Atomic bool is_over;
+static sem_t beginnings;
 
 static void must(bool has_worked, const char *what)
 {
@@ -134,10 +136,12 @@ static bool read_newest(void)
     return true;
 }
 
-static void *read_always(void *count)
+static void *read_meanwhile(void *count)
 {
-    for (; !is_over; usleep(READ_PAUSE_US))
+    while (!sem_wait(&beginnings) && !is_over) {
+        usleep((useconds_t)(begun * 137 % MAX_DELAY_US));
         *(long *)count += read_newest();
+    }
     return NULL;
 }
 
@@ -147,6 +151,7 @@ static bool play(long value)
     const bool changes = value % (ROUNDS_IN_PLACE + 1) != 0;
     must(!relay || !kill(relay, SIGUSR1), "kill");
     begun = value;
+    sem_post(&beginnings);
     if (changes)
         way->change(value);
     else
@@ -167,11 +172,13 @@ int main(int argc, char **argv)
     relay = argc > RELAY ? (pid_t)strtol(argv[RELAY], NULL, 10) : 0;
     if (!way || relay < 0)
         return 2;
+    sem_init(&beginnings, 0, 0);
     play(0);
-    must(!pthread_create(&reader, NULL, read_always, &other_reads), "pthread_create");
+    must(!pthread_create(&reader, NULL, read_meanwhile, &other_reads), "pthread_create");
     for (long value = 1, wanted = strtol(argv[ROUNDS], NULL, 10); rounds < wanted; value++)
         rounds += play(value);
     is_over = true;
+    sem_post(&beginnings);
     pthread_join(reader, NULL);
     printf("%ld %ld %ld\n", stale, rounds, other_reads);
     return 0;
