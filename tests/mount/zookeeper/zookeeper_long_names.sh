@@ -114,6 +114,15 @@ check "watch prints full names" eventually grep -qxF "deleted $path" "$WORK/watc
 kill $watcher
 check "a longer name is refused" ctl_refuses 'too long' 1 create "/${longest}n"
 
+echo "# a backup and a restart"
+ctl backup "$WORK/backup" >/dev/null || fail "no backup is made"
+check "a subtree is exported from a backup" ctl export --from "$WORK/backup" /unpacked "$WORK/old.tar"
+check "the backup has the full name" grep -qaF "$longest" "$WORK/old.tar"
+stop_pactd
+start_pactd --zookeeper "$port"
+gives "the client connects after a restart" again connect "$port"
+gives "the snapshot has kept the full name" "$longest" ls /unpacked
+
 echo "# an import from a running server"
 zk a create "/$url" top >/dev/null
 source_pid=$PACTD_PID
