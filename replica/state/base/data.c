@@ -227,7 +227,7 @@ static const uint8_t *piece(const struct data *data, uint64_t offset, size_t *le
     *len = min_size(BLOCK - offset % BLOCK, data->size - offset);
     if (data->size <= BLOCK)
         return data->bytes + offset;
-    const struct block *block = block_at(data, offset / BLOCK);
+    const struct block *block = block_at(data, (size_t)(offset / BLOCK));
     return (block == NULL ? zeros : block->bytes) + offset % BLOCK;
 }
 
@@ -327,7 +327,8 @@ static int truncate_to(struct editor *editor, uint64_t size)
     if (size > editor->limit)
         return ERR_TOO_BIG;
     drop_written(editor, block_count(size));
-    struct block *last = size < editor->size && size % BLOCK != 0 ? written_block(editor, size / BLOCK) : NULL;
+    struct block *last =
+        size < editor->size && size % BLOCK != 0 ? written_block(editor, (size_t)(size / BLOCK)) : NULL;
     if (last != NULL)
         memset(last->bytes + size % BLOCK, 0, BLOCK - size % BLOCK);
     editor->kept = min_size(editor->kept, size);
