@@ -81,7 +81,7 @@ came=$(grep -cE ' (CREATE|MOVED_TO)' "$WORK/events")
 pass "beyond the limit: who follows $(wc -l <"$WORK/events") events knows all names; $((SECONDS - begun)) s for them"
 [[ $(counter "$B" failed) == 0 ]] || fail "the kernel refused $(counter "$B" failed) ghosts"
 
-# The mount sleeps while so much is written that the replica purges its log: it gets a snapshot.
+# The mount sleeps while there are more changes than the replica keeps for it (65,536): it gets a snapshot.
 watch_three
 kill -STOP "$(worker_of "$(mount_pid "$B")")"
 head -c 1000000 /dev/zero >"$WORK/much"
@@ -92,12 +92,9 @@ rmdir "$A"/0/n2-*
 rm "$A/1/f6"
 mv "$A/1/moved/below" "$A/0/stays-again"
 mv "$A/1/moved" "$A/0/stays-again/upside-down"
-oldest=$(find "$DATA" -name 'log-*' | sort | tail -1)
-for ((i = 0; i < 1000; i++)); do
-    [[ -e $oldest ]] || ((i < 300)) || break # what is no longer in the log may still be in memory
-    cp "$WORK/much" "$A/2/much"
-done
-[[ ! -e $oldest ]] || fail "the replica purges nothing after $i MB"
+mkdir "$A/other"
+for ((i = 0; i < 512; i++)); do printf 'create /other/%s\nrm /other/%s\n' "$i" "$i"; done >"$WORK/many"
+for ((i = 0; i < 65; i++)); do ctl txn "$WORK/many" >"$WORK/said" || fail "txn: $(<"$WORK/said")"; done
 kill -CONT "$(worker_of "$(mount_pid "$B")")"
 all_announced
 end_watch
@@ -106,6 +103,6 @@ followed "after a snapshot"
 grep -qE ' 0 MODIFY 0 f5$' "$WORK/events" || fail "after a snapshot: changed content is not reported"
 [[ $(<"$B/0/f5") == changed ]] || fail "after a snapshot: the old content"
 [[ $(counter "$B" failed) == 0 ]] || fail "the kernel refused $(counter "$B" failed) ghosts"
-pass "after a snapshot: who follows $(wc -l <"$WORK/events") events knows all names; it slept for $i MB"
+pass "after a snapshot: who follows $(wc -l <"$WORK/events") events knows all names"
 stop_two
 finish
