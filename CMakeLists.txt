@@ -99,6 +99,7 @@ find_program(PROTOC_C protoc-c REQUIRED)
 set(CMAKE_REQUIRED_LIBRARIES PkgConfig::FUSE)
 unset(expire_has_flags CACHE)
 check_c_source_compiles([[
+#define _FILE_OFFSET_BITS 64
 #define FUSE_USE_VERSION 314
 #include <fuse_lowlevel.h>
 int main(void) { return fuse_lowlevel_notify_expire_entry(0, 0, "", 0, FUSE_LL_EXPIRE_ONLY); }]] expire_has_flags)

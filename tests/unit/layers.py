@@ -16,6 +16,8 @@ PLAIN_HEADERS = {'proto/request.h', 'proto/query.h', 'proto/message.h'}
 # pactfs and pactctl link a whole replica, but may only start it.
 SERVER_FOLDERS = ('replica/runtime', 'replica/store', 'replica/zab', 'replica/zk')
 EMBEDDED = 'replica/runtime/embedded.h'
+# pactctl converts names and ACL lists as the ZooKeeper port does.
+CONVERSIONS = 'replica/zk/convert/'
 # Pure folders include only system headers for types and memory.
 PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/learner')
 PURE_HEADERS = set('assert.h endian.h errno.h inttypes.h limits.h stdarg.h stdatomic.h stdbool.h stddef.h stdint.h stdio.h '
@@ -26,7 +28,7 @@ USABLE = usable_folders()
 def may_include(path, header):
     if header.endswith('.pb-c.h'):
         return path.startswith('proto/codec')
-    if path.startswith('fs/') and header.startswith(SERVER_FOLDERS) and header != EMBEDDED:
+    if path.startswith('fs/') and header.startswith(SERVER_FOLDERS) and not header.startswith((EMBEDDED, CONVERSIONS)):
         return False
     if header in PLAIN_HEADERS and not path.startswith(('proto/base/', 'replica/zab/')):
         return True

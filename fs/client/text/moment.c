@@ -42,7 +42,7 @@ static bool take_one_of(const char **text, const char *letters)
     return found;
 }
 
-static bool take_number(const char **text, int digits, int most, int *number)
+static bool take_digits(const char **text, int digits, int most, int *number)
 {
     *number = 0;
     for (int i = 0; i < digits; i++) {
@@ -68,9 +68,9 @@ static int64_t take_fraction(const char **text)
 
 static bool take_date(const char **text, struct tm *date)
 {
-    if (!take_number(text, 4, 9999, &date->tm_year) || !take_one_of(text, "-") ||
-        !take_number(text, 2, 12, &date->tm_mon) || !take_one_of(text, "-") ||
-        !take_number(text, 2, 31, &date->tm_mday))
+    if (!take_digits(text, 4, 9999, &date->tm_year) || !take_one_of(text, "-") ||
+        !take_digits(text, 2, 12, &date->tm_mon) || !take_one_of(text, "-") ||
+        !take_digits(text, 2, 31, &date->tm_mday))
         return false;
     date->tm_year -= 1900;
     date->tm_mon--;
@@ -80,12 +80,12 @@ static bool take_date(const char **text, struct tm *date)
 
 static bool take_time_of_day(const char **text, struct tm *date, int64_t *fraction_ns)
 {
-    if (!take_number(text, 2, 23, &date->tm_hour) || !take_one_of(text, ":") ||
-        !take_number(text, 2, 59, &date->tm_min))
+    if (!take_digits(text, 2, 23, &date->tm_hour) || !take_one_of(text, ":") ||
+        !take_digits(text, 2, 59, &date->tm_min))
         return false;
     if (!take_one_of(text, ":"))
         return true;
-    if (!take_number(text, 2, 60, &date->tm_sec))
+    if (!take_digits(text, 2, 60, &date->tm_sec))
         return false;
     *fraction_ns = take_fraction(text);
     return true;
@@ -100,9 +100,9 @@ static bool parse_zone(const char *text, int *east_s)
     if (strcmp(text, "Z") == 0 || strcmp(text, "z") == 0 || strcmp(text, "UTC") == 0)
         return true;
     const int sign = *text == '-' ? -1 : 1;
-    if (!take_one_of(&text, "+-") || !take_number(&text, 2, 23, &hours))
+    if (!take_one_of(&text, "+-") || !take_digits(&text, 2, 23, &hours))
         return false;
-    if ((take_one_of(&text, ":") || *text != '\0') && !take_number(&text, 2, 59, &minutes))
+    if ((take_one_of(&text, ":") || *text != '\0') && !take_digits(&text, 2, 59, &minutes))
         return false;
     *east_s = sign * (hours * 3600 + minutes * 60);
     return *text == '\0';

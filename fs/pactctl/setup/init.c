@@ -51,7 +51,7 @@ static int write_files(struct host *host)
     return code == EXIT_DONE ? config_dir_commit(&host->dir) : code;
 }
 
-static int create(struct host *host, const struct member_place *place)
+static int create_cluster(struct host *host, const struct member_place *place)
 {
     const int code = place_check(place, host->replica.listen);
     if (code != EXIT_DONE)
@@ -96,7 +96,7 @@ static int initialize(struct host *host, const struct member_place *place)
     if (code == EXIT_DONE)
         code = host_check_units(host, is_new);
     if (code == EXIT_DONE && is_new)
-        code = create(host, place);
+        code = create_cluster(host, place);
     if (code == EXIT_DONE && host->starts)
         code = start(host, is_new);
     if (code != EXIT_DONE) {

@@ -14,7 +14,7 @@
 #define INVITED "invited"
 
 /* Copies a key file into the invitation, after the cluster has accepted the key. */
-static int take_key(struct tool *tool, const char *path, bool of_replica, struct invitation *invitation)
+static int attach_key(struct tool *tool, const char *path, bool of_replica, struct invitation *invitation)
 {
     char text[PATH_MAX];
     struct link_keys keys;
@@ -44,9 +44,9 @@ static int take_host_keys(struct tool *tool, bool with_replica, struct invitatio
     if (with_replica && access(replica, F_OK) != 0)
         code = fail("%s: %s; only a member can invite a replica", replica, strerror(errno));
     if (code == EXIT_DONE && with_replica)
-        code = take_key(tool, replica, true, invitation);
+        code = attach_key(tool, replica, true, invitation);
     if (code == EXIT_DONE)
-        code = take_key(tool, mount, false, invitation);
+        code = attach_key(tool, mount, false, invitation);
     free(mount);
     free(replica);
     return code;
@@ -66,12 +66,12 @@ static int grant_with_key(struct tool *tool, struct request *request, const char
     if (!is_known || principal.granted_keys == 0) {
         unlink(key_path); /* The principal was revoked, or an earlier invite was killed before the grant. */
         code = principal_submit_with_key(tool, request, &request->grant.key, name, key_path);
-        return code == EXIT_DONE ? take_key(tool, key_path, false, invitation) : code;
+        return code == EXIT_DONE ? attach_key(tool, key_path, false, invitation) : code;
     }
     if (access(key_path, F_OK) != 0)
         return fail("%s already has a key, which is not in %s; run pactctl invite on a host that uses the key", name,
                     key_path);
-    code = take_key(tool, key_path, false, invitation); /* An outdated key must fail before the grant changes. */
+    code = attach_key(tool, key_path, false, invitation); /* An outdated key must fail before the grant changes. */
     tool_use(tool, NULL, &own);
     return code == EXIT_DONE ? principal_submit(tool, request, name) : code;
 }

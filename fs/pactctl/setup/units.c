@@ -48,7 +48,7 @@ static int spawn(const struct call *call, int output, pid_t *pid)
 }
 
 /* Collects the output until systemctl closes it. Returns NULL then, and otherwise why the wait has ended. */
-static const char *collect(struct call *call, int fd)
+static const char *collect_output(struct call *call, int fd)
 {
     const uint64_t until_ms = clock_boot_ms() + SYSTEMCTL_MS;
     for (char part[OUTPUT_BYTES]; clock_boot_ms() < until_ms;) {
@@ -75,7 +75,7 @@ static bool systemctl(struct call *call)
     if (error == 0) {
         error = spawn(call, ends[1], &pid);
         close(ends[1]);
-        const char *reason = error == 0 ? collect(call, ends[0]) : NULL;
+        const char *reason = error == 0 ? collect_output(call, ends[0]) : NULL;
         if (reason != NULL) {
             kill(pid, SIGKILL);
             snprintf(call->output, sizeof call->output, "%s", reason);

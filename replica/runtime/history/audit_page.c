@@ -92,7 +92,7 @@ static struct audit_side match_name(struct audit_page *page, size_t which, bool 
     return side;
 }
 
-static bool is_wanted(const struct audit_side *side)
+static bool side_is_wanted(const struct audit_side *side)
 {
     return side->matches && audit_side_is_visible(side);
 }
@@ -103,7 +103,7 @@ static void try_hard_links(struct audit_page *page, struct audit_candidate *cand
     const struct node *name = state_node(page->tree.state, candidate->id);
     if (!name || !node_next_name(name))
         return;
-    for (; name && !is_wanted(&candidate->sides[0]) && !page->is_full; name = node_next_name(name)) {
+    for (; name && !side_is_wanted(&candidate->sides[0]) && !page->is_full; name = node_next_name(name)) {
         audit_name_of_node(&page->names[0], page->tree.state, name);
         candidate->sides[0] = match_name(page, 0, false);
         page->is_full = page->steps > max_steps;
@@ -129,7 +129,7 @@ static void gather_change(struct audit_page *page, const struct entry *entry, si
     } else if (event == AUDIT_CHANGED || event == AUDIT_ATTRIBUTES) {
         try_hard_links(page, &candidate, max_steps);
     }
-    if (page->is_full || (!is_wanted(&candidate.sides[0]) && !is_wanted(&candidate.sides[1])))
+    if (page->is_full || (!side_is_wanted(&candidate.sides[0]) && !side_is_wanted(&candidate.sides[1])))
         return;
     struct audit_change found = audit_origin_change(&page->origin, page->tree.state, entry);
     found.event = event;

@@ -26,7 +26,7 @@ static void end(struct checkpoint *checkpoint)
 }
 
 /* Abandons the snapshot and retries later. The log is still there, so the only cost is a slower start. */
-static void give_up(struct replica *replica, int code)
+static void abandon_snapshot(struct replica *replica, int code)
 {
     const char *cause = store_writer_error(replica->store);
     report(REPORT_ERROR, "writing a snapshot failed: %s; retrying in %d s", cause && *cause ? cause : error_text(code),
@@ -53,7 +53,7 @@ static void finish(struct replica *replica)
     plan_history(replica);
     int code = store_snapshot_done(replica->store, zxid);
     if (code != ERR_OK) {
-        give_up(replica, code);
+        abandon_snapshot(replica, code);
         return;
     }
     report(REPORT_INFO, "snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms", zxid, nodes,
@@ -83,7 +83,7 @@ static void worked(uv_work_t *request, int status)
     if ((checkpoint->code != ERR_OK || stopped) && !committed)
         snapshot_writer_abort(checkpoint->writer);
     if (checkpoint->code != ERR_OK)
-        give_up(replica, checkpoint->code);
+        abandon_snapshot(replica, checkpoint->code);
     else if (committed)
         finish(replica);
     else if (stopped)
@@ -137,7 +137,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     checkpoint->slice = mem_alloc(SLICE_BYTES);
     int code = snapshot_writer_begin(replica->store, snapshot_zxid(checkpoint->cursor), &checkpoint->writer);
     if (code != ERR_OK) {
-        give_up(replica, code);
+        abandon_snapshot(replica, code);
         return;
     }
     report(REPORT_DEBUG, "snapshot at zxid %" PRIx64 " begun", snapshot_zxid(checkpoint->cursor));

@@ -142,7 +142,7 @@ static uint32_t version_for_clients(const struct zk *zk)
 }
 
 /* Finds the client's principal and counts the connection for it. Returns false after dismissing the client. */
-static bool admit(struct zk *zk, struct zk_link *link)
+static bool admit_client(struct zk *zk, struct zk_link *link)
 {
     if (state_version(zk->replica->state) < version_for_clients(zk))
         refusal_log(zk_client_queue(link->client),
@@ -162,7 +162,7 @@ static bool admit(struct zk *zk, struct zk_link *link)
  * comes from another history: it is told that its session has expired, and starts anew here. */
 static void begin_session(struct zk *zk, struct zk_link *link)
 {
-    if (!admit(zk, link))
+    if (!admit_client(zk, link))
         return;
     if (state_version(zk->replica->state) < STATE_VERSION_CLIENT_SESSIONS &&
         link->timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS)
@@ -215,7 +215,7 @@ bool zk_is_read_only(const struct zk *zk)
 static void begin_read_only(struct zk *zk, struct zk_link *link)
 {
     uint8_t ids[LIMIT_IDS_BYTES];
-    if (!admit(zk, link))
+    if (!admit_client(zk, link))
         return;
     if (link->session == 0)
         link->session = GUEST_SESSION | link->taker >> 2;

@@ -118,8 +118,8 @@ static bool is_behind(const struct search *search, const struct lock *lock, cons
 }
 
 /* Reaches the owners of the candidates that a lock has to wait for. Returns true if the target is one of them. */
-static bool follow(struct search *search, const struct lock *lock, struct candidates *candidates,
-                   const struct lock_owner *overtaker)
+static bool follow_waits(struct search *search, const struct lock *lock, struct candidates *candidates,
+                         const struct lock_owner *overtaker)
 {
     struct lock_list *others = &candidates->others;
     size_t kept = 0;
@@ -140,14 +140,14 @@ static bool follow(struct search *search, const struct lock *lock, struct candid
 static bool follow_holders(struct search *search, const struct lock *lock)
 {
     return first_holder(lock->locked, lock) != NULL &&
-           follow(search, lock, candidates_of(search, lock->locked, false), NULL);
+           follow_waits(search, lock, candidates_of(search, lock->locked, false), NULL);
 }
 
 static bool follow_waiters(struct search *search, const struct lock *lock, const struct lock_owner *owner)
 {
     const bool overtakes =
         search->state->version >= STATE_VERSION_DEADLOCKS && !search->whole && holds_here(owner, lock->locked, NULL);
-    return follow(search, lock, candidates_of(search, lock->locked, true), overtakes ? owner : NULL);
+    return follow_waits(search, lock, candidates_of(search, lock->locked, true), overtakes ? owner : NULL);
 }
 
 static bool search_run(struct search *search)
