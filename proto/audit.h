@@ -49,8 +49,8 @@ struct audit_change {
     enum audit_cause cause;
     uint64_t session;
     struct bytes principal; /* the owner of the key with which the session was created */
-    struct bytes host;      /* as the client has named it */
-    struct bytes ids;       /* of a ZooKeeper client, without secrets; packed as in replica/state/acl.h */
+    struct bytes host;      /* the host name that the client has reported */
+    struct bytes ids;       /* the ids of a ZooKeeper client, without secrets; packed as in replica/state/base/acl.h */
     struct author author;
 };
 

@@ -217,7 +217,7 @@ enum rename_flag { RENAME_PLAIN = 0, RENAME_NO_REPLACE = 1, RENAME_SWAP = 2 };
  * replicas check the modes for a file's other names. State version 12.
  */
 struct host_user {
-    uint64_t root; /* the directory that is mounted; 0: no user is given */
+    uint64_t root; /* the directory that the host has mounted; 0 means that the request names no user */
     uint32_t uid, gid;
     struct bytes
         groups; /* supplementary groups in ascending order, four little-endian bytes each; at most LIMIT_USER_GROUPS */

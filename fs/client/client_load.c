@@ -1,8 +1,8 @@
 /* client_load.c - on each new link a client loads a new view beside the old one: see client_view.h.
  *
- * The client asks for all that the old view has, and for the changes that it has missed. When the last answer has come,
- * the new view may show that more is needed: a kept path leads elsewhere, or a file has come without its content. The
- * client then asks again. When nothing more is needed, the new view takes the old one's place. */
+ * The client subscribes to all that the old view has, and requests the changes that it has missed. When the last answer
+ * has come, the new view may show that more is needed: a kept path leads elsewhere, or a file has come without its
+ * content. The client then asks again. When nothing more is needed, the new view takes the old one's place. */
 #include <stdlib.h>
 
 #include "fs/client/client_internal.h"
@@ -71,8 +71,8 @@ static void find_asks(struct client *client, struct asks *asks)
     free(below.list);
 }
 
-/* Sends a round of asks. The last ask is numbered, so its answer marks the end of the round. The caller holds the
- * mutex. */
+/* Sends a round of subscribe requests. The last one is numbered, so its answer marks the end of the round. The caller
+ * holds the mutex. */
 static void send_round(struct client *client, struct asks *asks, enum subscription_kind kind, uint64_t id)
 {
     struct client_view *view = &client->view;
@@ -102,7 +102,7 @@ void client_view_begin(struct client *client, bool knows_content)
     view->installed = 0;
     find_asks(client, &asks);
     pthread_mutex_lock(&client->mutex);
-    for (const struct hold_wait *wait = view->waits; wait != NULL; wait = wait->next) {
+    for (const struct subscribe_wait *wait = view->waits; wait != NULL; wait = wait->next) {
         if (wait->next != NULL && wait->next->ask.number == wait->ask.number)
             continue;
         asks_add(&asks, wait->ask.kind, wait->ask.id, "");
@@ -145,7 +145,7 @@ static void ask_for_lost(const struct client *client, struct asks *asks)
     }
 }
 
-/* Returns whether the new view needs more, which has then been asked for. */
+/* Subscribes to whatever the new view still needs. Returns whether anything was needed. */
 static bool ask_for_more(struct client *client)
 {
     struct client_view *view = &client->view;

@@ -464,12 +464,12 @@ static bool tick(struct client *client)
     learner_tick(client->learner, clock_boot_ms(), &client->output);
     bool closed = learner_closed(client->learner);
     struct ask *late = ask_take(&client->asks, closed ? UINT64_MAX : clock_boot_ms());
-    struct hold_wait *waits = client_view_late(client, closed || nobody_answers(client));
+    struct subscribe_wait *waits = client_view_late(client, closed || nobody_answers(client));
     queries_expire(&client->queries, closed ? UINT64_MAX : clock_boot_ms(), client_refusal(client));
     struct pending_query *done = queries_done(&client->queries);
     client_finish_call(client);
     ask_tell(late, NULL);
-    hold_waits_tell(waits, ERR_OUTCOME_UNKNOWN);
+    subscribe_waits_tell(waits, ERR_OUTCOME_UNKNOWN);
     queries_tell(done);
     deliver(client); /* also what other threads' calls put off */
     return !closed;
@@ -483,7 +483,7 @@ static uint32_t plan_sleep(struct client *client, uint64_t due_ms)
     uint64_t deadline_ms = learner_deadline(client->learner), now_ms = clock_boot_ms();
     due_ms = number_min(due_ms, deadline_ms);
     due_ms = number_min(due_ms, ask_deadline(client->asks));
-    due_ms = number_min(due_ms, hold_waits_deadline(client->view.waits));
+    due_ms = number_min(due_ms, subscribe_waits_deadline(client->view.waits));
     due_ms = number_min(due_ms, queries_deadline(&client->queries));
     const uint64_t wait_ms = due_ms > now_ms ? number_min(due_ms - now_ms, CLIENT_SLEEP_MS) : 0;
     client->sleep_until = busy ? 0 : now_ms + wait_ms;

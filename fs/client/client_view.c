@@ -55,8 +55,8 @@ bool client_tell_missed(struct client *client, struct changes *difference,
 
 /* --- sending subscriptions --- */
 
-/* Rewrites an ask for a replica of an earlier release. Such a replica always sends file content, and it cannot end the
- * subscription to a subtree before the link ends. */
+/* Rewrites a subscribe request for a replica of an earlier release. Such a replica always sends file content, and it
+ * cannot end the subscription to a subtree before the link ends. */
 static void ask_as_of_old(struct subscribe_item *ask)
 {
     if (ask->kind == SUBSCRIBE_KEEP)
@@ -75,10 +75,10 @@ void client_view_send(struct client *client, struct subscribe_item *asks, size_t
 
 /* --- waiting for answers --- */
 
-void hold_waits_tell(struct hold_wait *taken, int code)
+void subscribe_waits_tell(struct subscribe_wait *taken, int code)
 {
     while (taken != NULL) {
-        struct hold_wait *wait = taken;
+        struct subscribe_wait *wait = taken;
         taken = wait->next;
         if (wait->done != NULL)
             wait->done(wait->arg, &(struct result){.code = code});
@@ -86,15 +86,15 @@ void hold_waits_tell(struct hold_wait *taken, int code)
     }
 }
 
-uint64_t hold_waits_deadline(const struct hold_wait *waits)
+uint64_t subscribe_waits_deadline(const struct subscribe_wait *waits)
 {
     return waits != NULL ? waits->until_ms : UINT64_MAX;
 }
 
 /* Removes the waits with numbers up to `last_number` from the list, and returns them. */
-static struct hold_wait *take_waits(struct client_view *view, uint64_t last_number)
+static struct subscribe_wait *take_waits(struct client_view *view, uint64_t last_number)
 {
-    struct hold_wait *taken = view->waits, **end = &view->waits;
+    struct subscribe_wait *taken = view->waits, **end = &view->waits;
     while (*end != NULL && (*end)->ask.number <= last_number)
         end = &(*end)->next;
     if (end == &view->waits)
@@ -104,11 +104,11 @@ static struct hold_wait *take_waits(struct client_view *view, uint64_t last_numb
     return taken;
 }
 
-struct hold_wait *client_view_late(struct client *client, bool all)
+struct subscribe_wait *client_view_late(struct client *client, bool all)
 {
     const uint64_t now_ms = clock_boot_ms();
-    const struct hold_wait *last = NULL;
-    for (const struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
+    const struct subscribe_wait *last = NULL;
+    for (const struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         if (all || wait->until_ms <= now_ms)
             last = wait;
     return last == NULL ? NULL : take_waits(&client->view, last->ask.number);
@@ -120,23 +120,23 @@ bool nobody_answers(const struct client *client)
 }
 
 /* The caller of this function and of the next two holds the mutex. */
-static struct hold_wait *find_joinable(const struct client_view *view, enum subscription_kind kind, uint64_t id)
+static struct subscribe_wait *find_joinable(const struct client_view *view, enum subscription_kind kind, uint64_t id)
 {
-    struct hold_wait *wait = view->waits;
+    struct subscribe_wait *wait = view->waits;
     while (wait != NULL && (!wait->joinable || wait->ask.kind != kind || wait->ask.id != id))
         wait = wait->next;
     return wait;
 }
 
 /* `along`, unless NULL, is sent in the same message. */
-static struct hold_wait *ask_to_hold(struct client *client, enum subscription_kind kind, uint64_t id,
-                                     const struct subscribe_item *along)
+static struct subscribe_wait *request_subscription(struct client *client, enum subscription_kind kind, uint64_t id,
+                                                   const struct subscribe_item *along)
 {
     struct client_view *view = &client->view;
-    struct hold_wait *wait = mem_alloc(sizeof *wait);
-    *wait = (struct hold_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
-                               .until_ms = clock_boot_ms() + client->op_timeout_ms,
-                               .joinable = kind == SUBSCRIBE_NAMES || kind == SUBSCRIBE_CONTENT};
+    struct subscribe_wait *wait = mem_alloc(sizeof *wait);
+    *wait = (struct subscribe_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
+                                    .until_ms = clock_boot_ms() + client->op_timeout_ms,
+                                    .joinable = kind == SUBSCRIBE_NAMES || kind == SUBSCRIBE_CONTENT};
     LL_APPEND(view->waits, wait);
     struct subscribe_item asks[] = {along != NULL ? *along : wait->ask, wait->ask};
     client_view_send(client, asks, along != NULL ? 2 : 1);
@@ -144,18 +144,19 @@ static struct hold_wait *ask_to_hold(struct client *client, enum subscription_ki
     return wait;
 }
 
-/* Adds a wait for the same answer as `first`. A second ask would make the replica send the whole directory or file
+/* Adds a wait for the same answer as `first`. A second request would make the replica send the whole directory or file
  * again. */
-static struct hold_wait *join_wait(struct hold_wait *first)
+static struct subscribe_wait *join_wait(struct subscribe_wait *first)
 {
-    struct hold_wait *wait = mem_alloc(sizeof *wait);
+    struct subscribe_wait *wait = mem_alloc(sizeof *wait);
     *wait = *first;
     first->next = wait;
     return wait;
 }
 
-/* A file may be replaced before the replica gets the ask for its content. So the content of whatever has its name by
- * then is asked for too, and the kernel's retry of the open finds that. Returns false if the view lacks the file. */
+/* A file may be replaced before the replica gets the request for its content. The client therefore also requests the
+ * content of the file that has the name by then, which the kernel's retry of the open will find. Returns false if the
+ * view lacks the file. */
 static bool find_successor(struct client *client, uint64_t id, char *name, struct subscribe_item *ask)
 {
     const struct node *file = state_node(client_lock(client), id);
@@ -176,8 +177,9 @@ void client_subscribe(struct client *client, enum subscription_kind kind, uint64
     pthread_mutex_lock(&client->mutex);
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
-        struct hold_wait *wait = find_joinable(&client->view, kind, id);
-        wait = wait != NULL ? join_wait(wait) : ask_to_hold(client, kind, id, has_successor ? &successor : NULL);
+        struct subscribe_wait *wait = find_joinable(&client->view, kind, id);
+        wait =
+            wait != NULL ? join_wait(wait) : request_subscription(client, kind, id, has_successor ? &successor : NULL);
         wait->done = done;
         wait->arg = arg;
     }
@@ -191,7 +193,7 @@ void client_subscribe_ahead(struct client *client, uint64_t id)
     pthread_mutex_lock(&client->mutex);
     if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
         find_joinable(&client->view, SUBSCRIBE_NAMES, id) == NULL)
-        ask_to_hold(client, SUBSCRIBE_NAMES, id, NULL);
+        request_subscription(client, SUBSCRIBE_NAMES, id, NULL);
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -204,16 +206,16 @@ static bool is_held(const struct state *state, const struct node *node)
     return (node_has_names(node) && !node_is_partial(node)) || (above != NULL && node_is_partial(above));
 }
 
-/* Unsubscribes. The message cancels earlier asks for these znodes, so a thread that needs one of them must ask again
- * afterwards. The message is therefore sent before any thread reads the tree again, and earlier waits can no longer be
- * joined. */
-static void send_unsubscribe(struct client *client, const struct message_unsubscribe *let_go)
+/* Unsubscribes. The message cancels earlier requests for these znodes, so a thread that needs one of them must ask
+ * again afterwards. The message is therefore sent before any thread reads the tree again, and earlier waits can no
+ * longer be joined. */
+static void send_unsubscribe(struct client *client, const struct message_unsubscribe *unsubscribe)
 {
     pthread_mutex_lock(&client->mutex);
-    for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
+    for (struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->joinable = false;
     if (client->view.attached)
-        client_send(client, &(struct message){.kind = MESSAGE_UNSUBSCRIBE, .unsubscribe = *let_go});
+        client_send(client, &(struct message){.kind = MESSAGE_UNSUBSCRIBE, .unsubscribe = *unsubscribe});
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -281,8 +283,8 @@ static bool leave_content(struct client *client, const struct node *node, bool (
 
 /* Nothing is unsubscribed while the next view is being loaded, because that view will have all that this one has.
  * A saved view stays whole, because no replica could send its parts again. */
-static void let_go(struct client *client, const uint64_t *ids, size_t count, leaver *leave,
-                   bool (*unused)(void *arg, uint64_t id), void *arg)
+static void unsubscribe_each(struct client *client, const uint64_t *ids, size_t count, leaver *leave,
+                             bool (*unused)(void *arg, uint64_t id), void *arg)
 {
     const struct state *view = client->tree.state;
     if (!state_is_view(view) || client->view.loading != NULL || client->view.is_saved)
@@ -307,13 +309,13 @@ static void let_go(struct client *client, const uint64_t *ids, size_t count, lea
 void client_unsubscribe(struct client *client, const uint64_t *ids, size_t count,
                         bool (*unused)(void *arg, uint64_t id), void *arg)
 {
-    let_go(client, ids, count, leave_node, unused, arg);
+    unsubscribe_each(client, ids, count, leave_node, unused, arg);
 }
 
 void client_unsubscribe_content(struct client *client, const uint64_t *ids, size_t count,
                                 bool (*unused)(void *arg, uint64_t id), void *arg)
 {
-    let_go(client, ids, count, leave_content, unused, arg);
+    unsubscribe_each(client, ids, count, leave_content, unused, arg);
 }
 
 /* --- receiving records --- */
@@ -321,12 +323,13 @@ void client_unsubscribe_content(struct client *client, const uint64_t *ids, size
 void client_view_answered(struct client *client, uint64_t last_number)
 {
     pthread_mutex_lock(&client->mutex);
-    struct hold_wait *taken = take_waits(&client->view, last_number);
+    struct subscribe_wait *taken = take_waits(&client->view, last_number);
     pthread_mutex_unlock(&client->mutex);
-    hold_waits_tell(taken, ERR_OK);
+    subscribe_waits_tell(taken, ERR_OK);
 }
 
-/* Resolves the kept paths again. The last ask gets a number, because its answer triggers the next resolution. */
+/* Resolves the kept paths again. The last subscribe request gets a number, because its answer triggers the next
+ * resolution. */
 static void follow_keeps(struct client *client)
 {
     struct asks asks = {0};
@@ -366,13 +369,13 @@ static void announce_step(struct client *client)
         events->told(events->arg);
 }
 
-/* Restarts the timeouts of all waits. The replica sends listings in the order of the asks, so a wait has not failed
+/* Restarts the timeouts of all waits. The replica sends listings in the order of the requests, so a wait has not failed
  * while names keep arriving. */
 static void prolong_waits(struct client *client)
 {
     const uint64_t until_ms = clock_boot_ms() + client->op_timeout_ms;
     pthread_mutex_lock(&client->mutex);
-    for (struct hold_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
+    for (struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->until_ms = until_ms;
     pthread_mutex_unlock(&client->mutex);
 }
@@ -416,7 +419,7 @@ void client_view_take(struct client *client, struct bytes records)
     struct view_bytes *pending = &client->view.pending;
     bool waits = pending->len > 0;
     int code = ERR_OK;
-    if (!client->view.attached) /* A client that is closing asks a new link for no view. */
+    if (!client->view.attached) /* A client that is closing requests no view on a new link. */
         return;
     if (waits) {
         view_append(pending, records);

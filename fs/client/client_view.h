@@ -1,7 +1,6 @@
-/* client_view.h - the part of a client that maintains a view (replica/state/view.h). Only client*.c include it.
- *
- * A hold is a subscription to a znode, to a directory's names or to a file's content. An ask is the request for a hold,
- * and to let go is to unsubscribe. The replica answers numbered asks in order. */
+/* client_view.h - the part of a client that maintains a view (replica/state/view.h). Only client*.c include it. A view
+ * subscribes to a znode, to a directory's names or to a file's content. The code calls a subscribe request an `ask`.
+ * The replica answers numbered requests in order. */
 #ifndef PACT_CLIENT_VIEW_H
 #define PACT_CLIENT_VIEW_H
 
@@ -10,9 +9,9 @@
 #include "fs/client/missed.h"
 #include "replica/state/view.h"
 
-/* A caller that waits for the answer to an ask. */
-struct hold_wait {
-    struct hold_wait *next;
+/* A caller that waits for the answer to a subscribe request. */
+struct subscribe_wait {
+    struct subscribe_wait *next;
     struct subscribe_item ask; /* Its path is empty. */
     uint64_t until_ms;
     client_done done; /* NULL for a prefetch, for which no caller waits. */
@@ -28,8 +27,8 @@ struct client_view {
 
     /* Only the client thread uses these fields. */
     struct state *loading; /* The view that is being loaded on a new link, or NULL. */
-    uint64_t last_number;  /* The number of the last ask in the current round of loading. */
-    unsigned rounds;       /* How many rounds of asks the loading has taken. */
+    uint64_t last_number;  /* The number of the last subscribe request in the current round of loading. */
+    unsigned rounds;       /* How many rounds of requests the loading has taken. */
     struct missed missed;  /* The changes between the old view and the new one. */
     /* The client subscribes to the whole tree, because it uses too much of it or does not know which parts it uses. */
     bool all;
@@ -39,10 +38,10 @@ struct client_view {
     struct view_step step;
 
     /* The client's mutex protects these fields. */
-    struct hold_wait *waits; /* Sorted by number. */
-    uint64_t asked;          /* The number of the newest ask. */
-    bool attached;           /* The link leads to a replica that serves views, so asks are sent at once. */
-    bool knows_content;      /* The replica can send a file without its content, as its ATTACHED message said. */
+    struct subscribe_wait *waits; /* Sorted by number. */
+    uint64_t asked;               /* The number of the newest subscribe request. */
+    bool attached;      /* The link leads to a replica that serves views, so subscribe requests are sent at once. */
+    bool knows_content; /* The replica can send a file without its content, as its ATTACHED message said. */
 };
 
 void client_view_open(struct client *client, const struct client_options *options);
@@ -50,8 +49,8 @@ void client_view_close(struct client *client); /* Call it after the client threa
 /* Discards the view that is being loaded, when the link has gone down. Only the client thread calls it. */
 void client_view_stop(struct client *client);
 void client_view_take(struct client *client, struct bytes records);
-/* Sends asks, with the mutex held. For a replica of an earlier release it changes their kinds to those that it knows.
- */
+/* Sends subscribe requests, with the mutex held. For a replica of an earlier release, each kind is changed to one that
+ * the replica knows. */
 void client_view_send(struct client *client, struct subscribe_item *asks, size_t count);
 /* Completes the waits up to this number. The mutex is not held. */
 void client_view_answered(struct client *client, uint64_t last_number);
@@ -65,10 +64,10 @@ int client_view_load(struct client *client, struct bytes records);
 /* Returns whether no replica can answer now or soon. The caller holds the mutex. */
 bool nobody_answers(const struct client *client);
 /* client_view_late removes and returns the waits that have timed out, or all waits. Its caller holds the mutex.
- * hold_waits_tell then completes them with `code` and frees them, without the mutex. */
-struct hold_wait *client_view_late(struct client *client, bool all);
-void hold_waits_tell(struct hold_wait *taken, int code);
+ * subscribe_waits_tell then completes them with `code` and frees them, without the mutex. */
+struct subscribe_wait *client_view_late(struct client *client, bool all);
+void subscribe_waits_tell(struct subscribe_wait *taken, int code);
 /* Returns the earliest timeout, or UINT64_MAX if nothing waits. */
-uint64_t hold_waits_deadline(const struct hold_wait *waits);
+uint64_t subscribe_waits_deadline(const struct subscribe_wait *waits);
 
 #endif

@@ -8,12 +8,12 @@
 #include "proto/message.h"
 #include "replica/state/view.h"
 
-/* A list of asks that begins as {0}. The caller frees `list`. Paths are borrowed. */
+/* A list of subscribe requests that begins as {0}. The caller frees `list`. Paths are borrowed. */
 struct asks {
     struct subscribe_item *list;
     size_t count, capacity;
 };
-/* Appends an ask without a number. Slashes at either end of the path are dropped. */
+/* Appends a subscribe request without a number. Slashes at either end of the path are dropped. */
 void asks_add(struct asks *asks, enum subscription_kind kind, uint64_t id, const char *path);
 
 struct keeps;
@@ -23,7 +23,7 @@ struct keeps;
 struct keeps *keeps_new(const char *root, uint64_t root_id, const char *const *paths);
 void keeps_free(struct keeps *keeps); /* NULL is allowed */
 
-/* Adds the first asks for a new link. `view` is the tree that the previous link left. */
+/* Adds the first subscribe requests for a new link. `view` is the tree that the previous link left. */
 void keeps_begin(struct keeps *keeps, const struct state *view, struct asks *asks);
 /* Resolves the paths in the view, and adds what has not been asked for on this link yet. */
 void keeps_follow(struct keeps *keeps, const struct state *view, struct asks *asks);

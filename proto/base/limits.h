@@ -29,26 +29,28 @@
 
 /* The memory of the whole tree (replica/state/tree_limit.h). */
 #define LIMIT_TREE_BYTES         (1ull << 52) /* the highest limit that can be set; exact in an IEEE double */
-#define LIMIT_RESERVE_MIN_BYTES  (1u * MIB)   /* past the limit, locks may use a sixteenth of it, but this much … */
-#define LIMIT_RESERVE_MAX_BYTES  (16u * MIB)  /* … to this much */
-#define LIMIT_RESERVE_NODE_BYTES (2u * KIB)   /* a larger znode may not use the reserve */
-#define LIMIT_RESERVE_EPHEMERALS 64u          /* a session with more may use only half of the reserve */
-#define TREE_WARNING_PERCENT     80u          /* the log and the metrics warn above this share of the limit */
-#define TREE_FULL_LOG_MS         10000u       /* replicas and mounts log refused writes at most this often */
+/* the smallest reserve for locks, which is otherwise a sixteenth of the limit */
+#define LIMIT_RESERVE_MIN_BYTES  (1u * MIB)
+#define LIMIT_RESERVE_MAX_BYTES  (16u * MIB) /* the largest reserve for locks */
+#define LIMIT_RESERVE_NODE_BYTES (2u * KIB)  /* a larger znode may not use the reserve */
+#define LIMIT_RESERVE_EPHEMERALS 64u         /* a session with more ephemerals may use only half of the reserve */
+#define TREE_WARNING_PERCENT     80u         /* the log and the metrics warn above this share of the limit */
+#define TREE_FULL_LOG_MS         10000u      /* replicas and mounts log refused writes at most this often */
 
 /* Requests and entries. */
 #define LIMIT_ENTRY_BYTES          (1u * MIB + 64u * KIB)     /* an encoded log entry, a multi included */
 #define LIMIT_REQUEST_BYTES        (LIMIT_ENTRY_BYTES - 128u) /* an encoded request: an entry has a few fields around it */
 #define LIMIT_TXN_TEXT_BYTES       (8u * MIB) /* a transaction as text, where an escaped byte takes four */
 #define LIMIT_CONFIG_BYTES         (1u * MIB)
-#define LIMIT_MULTI_OPS            1024u  /* before state version 7, and for mounts and pactctl at any */
+/* operations of a multi, except a ZooKeeper client's from state version 7 on */
+#define LIMIT_MULTI_OPS            1024u
 #define LIMIT_EDITS                1024u  /* the edits of one write or one multi, in the same cases */
 #define LIMIT_LARGE_MULTI          16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
-#define LIMIT_LARGE_MULTI_EDITS    (2u * LIMIT_LARGE_MULTI) /* of such a multi; replacing data takes two */
+#define LIMIT_LARGE_MULTI_EDITS    (2u * LIMIT_LARGE_MULTI) /* edits of such a multi; replacing data takes two */
 #define LIMIT_IDS_BYTES            4096u                    /* the ids of one ZooKeeper client */
 #define LIMIT_USER_GROUPS          1024u                    /* supplementary groups of a host_user */
-#define LIMIT_EDITOR_BACKUPS       64u                      /* renames to a backup that a mount remembers … */
-#define LIMIT_EDITOR_BACKUP_MS     30000u                   /* … and for how long */
+#define LIMIT_EDITOR_BACKUPS       64u                      /* renames to a backup that a mount remembers */
+#define LIMIT_EDITOR_BACKUP_MS     30000u                   /* how long a mount remembers such a rename */
 #define LIMIT_ACL_BYTES            16384u                   /* a znode's ACL list */
 #define LIMIT_SESSIONS             65536u                   /* of one principal */
 #define LIMIT_CLOSE_NAMES          2048u /* a session that owns more names is closed in several entries */
@@ -58,8 +60,8 @@
 #define LIMIT_COMMAND_BYTES        64u     /* the command that asked for a lock, for people */
 #define LIMIT_AUTHOR_COMMAND_BYTES 16u     /* the command that made a change; it must fit beside the largest request */
 #define LIMIT_SESSION_LOCKS        16384u  /* locks held and waited for, of one session */
-#define LIMIT_NODE_LOCKS           4096u   /* the same, of one principal on one znode */
-#define LIMIT_PRINCIPAL_LOCKS      131072u /* the same, of one principal without full access */
+#define LIMIT_NODE_LOCKS           4096u   /* locks of one principal on one znode */
+#define LIMIT_PRINCIPAL_LOCKS      131072u /* locks of one principal without full access */
 
 /* Requests that take several entries (replica/state/state.h). */
 #define LIMIT_DRAFT_BYTES       (LIMIT_FILE_BYTES + 1u * MIB) /* the data, paths and other fields of such a request */
@@ -72,12 +74,12 @@
 #define LIMIT_PRINCIPAL_BYTES 64u /* a name */
 #define LIMIT_PRINCIPAL_KEYS  2u  /* valid at once */
 #define LIMIT_GRANTS          32u /* directories of one principal */
-/* All principals together may have so much of what each may have `limit` of: replica/state/access/share.h. */
+/* The total for all principals, if each may have `limit`: see replica/state/access/share.h. */
 #define SHARE_TOTAL(limit)    ((limit) + (limit) / 3u + SHARE_RESERVE + SHARE_RESERVE)
 #define SHARE_RESERVE         32u
 
 /* The client. */
-#define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)    /* of requests sent and not answered: well within a link's queue */
+#define LIMIT_IN_FLIGHT_BYTES       (4u * MIB)    /* bytes of unanswered requests; well within a link's queue */
 #define LIMIT_UNSENT                4096u         /* requests that wait to be sent */
 #define LIMIT_UNSENT_BYTES          (320u * MIB)  /* of them: above LIMIT_STAGED_BYTES, so that a commit finds room */
 #define LIMIT_SYNCS                 1024u         /* syncs not answered */
@@ -92,7 +94,7 @@
 #define DEFAULT_SESSION_TIMEOUT_MS   10000u
 #define DEFAULT_OP_TIMEOUT_MS        10000u
 #define NO_LEADER_GRACE_MS           2000u /* without a leader this long, new modifying calls get EROFS */
-#define UNBORN_SILENCE_MS            2000u /* new files of a host that is silent for so long are shown to all */
+#define UNBORN_SILENCE_MS            2000u /* after a host is silent this long, its new files are shown to all */
 
 /* Frames and messages on a link. */
 #define LIMIT_MESSAGE_BYTES       (LIMIT_ENTRY_BYTES + 64u * KIB) /* one message, before encryption */
@@ -100,16 +102,16 @@
 #define LIMIT_CREDIT_MESSAGES     64u               /* unacknowledged pieces of messages towards a mount */
 #define LIMIT_CREDIT_BYTES        (64u * KIB)       /* unacknowledged bytes towards a mount */
 #define LIMIT_CHUNK_BYTES         (256u * KIB)      /* a chunk of a snapshot on the wire */
-#define LIMIT_ANSWER_BYTES        (64u * KIB)       /* of records, in one part of an answer */
-#define LIMIT_QUERIES             16u               /* of one link, not answered yet; more are refused */
+#define LIMIT_ANSWER_BYTES        (64u * KIB)       /* records in one part of an answer */
+#define LIMIT_QUERIES             16u               /* unanswered queries of one link; more are refused */
 #define LIMIT_MESSAGE_ENTRIES     8192u             /* entries in one message */
 #define LIMIT_MEMBERS             64u               /* members a status lists */
 #define LIMIT_TEXT_BYTES          1024u             /* a text for people: why refused, a role, an address */
-#define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)       /* waiting for credit; overflow resets the link */
+#define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)       /* messages that wait for credit; overflow resets the link */
 #define LIMIT_LINK_QUEUE_MESSAGES 16384u
-#define LIMIT_LINKS               1024u              /* of one principal to one replica */
-#define LIMIT_HANDSHAKES          1024u              /* of links that have not shown a key yet */
-#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* to its port, with or without a link */
+#define LIMIT_LINKS               1024u              /* links of one principal to one replica */
+#define LIMIT_HANDSHAKES          1024u              /* links that have not shown a key yet */
+#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* connections to a replica's port, with or without a link */
 #define LIMIT_SUBSCRIPTIONS       8192u              /* the directories and znodes that one mount subscribes to */
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
@@ -133,17 +135,17 @@
 #define LIMIT_ENSEMBLE_BYTES (4u * KIB) /* the list of members as text */
 #define LIMIT_HEARTBEATS     4096u      /* sessions in one message between replicas */
 #define ZAB_PING_MS          30u        /* the leader pings this often */
-#define ZAB_SILENCE_MS       150u       /* of own running time, until a silent peer counts as down */
-#define ZAB_PATIENCE         4u         /* … times as long where such a silence was found to mean nothing */
+#define ZAB_SILENCE_MS       150u       /* a replica's own running time until a silent peer counts as down */
+#define ZAB_PATIENCE         4u         /* the most by which false alarms multiply that time */
 #define ZAB_VOTE_MS          20u   /* an election waits this long for better votes, unless all reachable have voted */
 #define ZAB_PHASE_MS         1000u /* discovery and synchronisation without progress are given up after this */
 #define CLOCK_STEP_MS        500u  /* a clock that moves by more at once has jumped: TTLs do not follow */
 #define CLOCK_AGREE_MS       1000u /* clocks that differ by more disagree */
 
 /* The port for ZooKeeper's clients. */
-#define LIMIT_CLIENT_REQUESTS       1024u      /* of one connection, waiting for their answers … */
-#define LIMIT_CLIENT_REQUEST_BYTES  (4u * MIB) /* … and their size: beyond either no more are read */
-#define LIMIT_READS_BETWEEN         8u /* reads that wait before a write that is sent: all are answered at once */
+#define LIMIT_CLIENT_REQUESTS       1024u        /* unanswered requests of one connection */
+#define LIMIT_CLIENT_REQUEST_BYTES  (4u * MIB)   /* their size; at either limit no more are read */
+#define LIMIT_READS_BETWEEN         8u           /* reads that wait ahead of a submitted write */
 #define LIMIT_CLIENT_AHEAD_BYTES    (1u * MIB)   /* above this much unsent output, answers wait if they can */
 #define LIMIT_CLIENT_UNSENT_BYTES   (16u * MIB)  /* a client with more unsent output is disconnected */
 #define LIMIT_SUBJECT_BYTES         2048u        /* the name in a client's certificate */
@@ -163,13 +165,13 @@
 /* Archives that pactctl imports. */
 #define LIMIT_TAR_PATH_BYTES   (LIMIT_DEPTH * (LIMIT_NAME_BYTES + 1u) + 2u) /* the deepest path, behind "./" */
 #define LIMIT_TAR_HEADER_BYTES (8u * MIB)                                   /* the extended headers of one member */
-#define LIMIT_TAR_GLOBAL_BYTES (64u * KIB)                                  /* those that count for all members */
+#define LIMIT_TAR_GLOBAL_BYTES (64u * KIB)                                  /* the global headers of an archive */
 #define LIMIT_TAR_MAP_NUMBERS  16384u                                       /* offsets and lengths of one sparse file */
 
 /* The log. */
 #define LOG_SEGMENT_BYTES          (8u * MIB)
 #define LOG_SECTOR_BYTES           512u
-#define LOG_SNAPSHOT_EVERY_BYTES   (256u * MIB) /* log written since the last snapshot that calls for a new one */
+#define LOG_SNAPSHOT_EVERY_BYTES   (256u * MIB) /* a new snapshot begins after this much log */
 #define LOG_SNAPSHOT_EVERY_ENTRIES 100000u
 #define LOG_SNAPSHOTS_KEPT         2u
 #define LIMIT_HISTORY_MS           LIMIT_TTL_MS  /* the longest history that --history accepts */
@@ -178,7 +180,7 @@
 
 /* A directory of the past, while a replica builds it (replica/state/load/excerpt.h). */
 #define PAST_FIXED_BYTES         (20u * MIB) /* the memory that it takes for any directory: indexes and buffers */
-#define PAST_SWEEP_BYTES         (2u * MIB)  /* other znodes leave the memory whenever they have grown by so much */
+#define PAST_SWEEP_BYTES         (2u * MIB)  /* other znodes are paged out whenever they have grown by this much */
 #define PAST_SPARE_CONTENT_BYTES (8u * MIB)  /* content that is kept before it is known to be wanted */
 #define PAST_SCRATCH_TAIL_BYTES  (2u * MIB)  /* the end of the scratch file, which is in memory */
 #define PAST_DISK_RESERVE_BYTES  (64u * MIB) /* what the scratch file leaves free for the log */
@@ -201,11 +203,11 @@
 #define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
 #define LIMIT_LOOKED_FILES  16u /* descriptors of a process that are looked at to find its last close of a file */
-#define LIMIT_PASTS         64u /* directories and moments that .pact/at shows at once … */
-#define LIMIT_PAST_BYTES    (64u * MIB) /* … and their content; a larger directory is refused */
-#define LIMIT_PAST_USERS    16u    /* processes that see the same moment by a time as -10m for as long as it takes */
-#define PAST_KEPT_MS        60000u /* an earlier state that is unused for this long is dropped */
-#define PAST_SHARED_MS      5000u  /* processes that ask for the same age within this time share a moment */
+#define LIMIT_PASTS         64u /* past directories that .pact/at shows at once */
+#define LIMIT_PAST_BYTES    (64u * MIB) /* their content; a larger directory is refused */
+#define LIMIT_PAST_USERS    16u         /* processes for which a relative time such as -10m is kept fixed */
+#define PAST_KEPT_MS        60000u      /* an earlier state that is unused for this long is dropped */
+#define PAST_SHARED_MS      5000u       /* processes that ask for the same age within this time share a moment */
 /* What is staged in a file that stays open is committed after this. */
 #define DEFAULT_COMMIT_MS   1000u
 #define LIMIT_COMMIT_MIN_MS 100u
@@ -213,8 +215,8 @@
 #define UNBORN_WAIT_MS      100u /* OPEN and GETATTR wait this long for a RELEASE under way */
 #define TURN_WAIT_MS        100u /* a RELEASE waits this long for the RELEASEs of files closed earlier */
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
-#define BUSY_POLL_POLL_US   50u /* it polls for so long after each reply */
+#define BUSY_POLL_POLL_US   50u /* how long that thread polls after each reply */
 #define BUSY_POLL_WATCH_MS  4u  /* the other threads look this often whether it makes progress */
-#define BUSY_POLL_REST_MS   20u /* when that has ended, it does not begin again for so long */
+#define BUSY_POLL_REST_MS   20u /* the pause after busy polling has ended */
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { KEEP_BITS = 6, MOST_BYTES = 4 }; /* of a character in UTF-8 */
+enum { KEEP_BITS = 6, MOST_BYTES = 4 }; /* These describe the bytes of a character in UTF-8. */
 
 static const char utf8_mark[] = "\xef\xbb\xbf";
 

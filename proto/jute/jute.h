@@ -165,13 +165,13 @@ struct zk_connected {
 
 struct zk_request_header {
     int32_t xid;
-    int32_t op; /* of enum zk_op, or unknown */
+    int32_t op; /* a value of enum zk_op, or an unknown number */
 };
 
 struct zk_reply_header {
     int32_t xid;
     int64_t zxid;
-    int32_t error; /* of enum zk_error; if not 0 nothing follows */
+    int32_t error; /* enum zk_error; if it is not 0, no fields follow */
 };
 
 /* An event's header has xid ZK_XID_EVENT. */

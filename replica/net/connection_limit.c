@@ -16,7 +16,7 @@
 
 enum {
     STEP_DESCRIPTORS = 1024, /* per call, since ZooKeeper clients may use very many descriptors */
-    GREETING_BYTES = 8,      /* of nanomsg's protocol, before the first message */
+    GREETING_BYTES = 8,      /* nanomsg's greeting, which precedes the first message */
     STATE_ESTABLISHED = 1,   /* These two are values of tcpi_state. */
     STATE_LISTEN = 10,
 };
@@ -36,7 +36,7 @@ struct limiter {
     bool first;        /* No sweep has ended since nanomsg began to listen. */
     bool starved;      /* nanomsg lacked a descriptor before this sweep. */
     uint64_t accepted; /* nanomsg's count when the last sweep began */
-    size_t count;      /* of connections that this sweep has found, or that the last one has left */
+    size_t count;      /* the connections that this sweep has found, or that the last sweep has left */
     struct accepted connections[LIMIT_CONNECTIONS + 1];
 };
 

@@ -1,7 +1,7 @@
 /* introduction.h - single messages to a replica with which there is no link.
  *
  * A link needs both replicas to know each other's address. A replica that was away while the members changed, or that
- * has lost its disk, does not know the sender of the frames that it gets. An introduction tells it.
+ * has lost its disk, does not know the sender of the frames that it gets. An introduction identifies the sender.
  *
  * An introduction is encrypted and authenticated with the key of the two replicas. It may be lost, and an eavesdropper
  * can repeat it. Replicas of earlier releases ignore it. */

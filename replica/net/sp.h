@@ -15,7 +15,7 @@
 
 struct sp;
 
-enum sp_role { SP_REQ = 48, SP_REP = 49 }; /* as the protocol numbers them */
+enum sp_role { SP_REQ = 48, SP_REP = 49 }; /* These are the protocol's own numbers. */
 
 /*
  * A route is the protocol's header of a frame. For a REQ it is the request id. For a REP it begins with the
@@ -23,7 +23,7 @@ enum sp_role { SP_REQ = 48, SP_REP = 49 }; /* as the protocol numbers them */
  * number of times.
  */
 enum { ROUTE_BYTES = 32 };
-enum { SP_ID_BYTES = 4 }; /* of a connection, at the start of a route */
+enum { SP_ID_BYTES = 4 }; /* the id of a connection, at the start of a route */
 struct route {
     uint8_t at[ROUTE_BYTES];
     size_t len; /* bytes */

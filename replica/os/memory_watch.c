@@ -19,8 +19,8 @@
 
 enum {
     READ_LIMIT_MS = 2000,
-    SHORT_PERCENT = 90,     /* of the limit: memory is short from here on … */
-    AMPLE_PERCENT = 80,     /* … until less than this is used */
+    SHORT_PERCENT = 90,     /* Memory is short from this share of the limit on. */
+    AMPLE_PERCENT = 80,     /* The shortage ends below this share. */
     BYTES_PER_MS = 2 * MIB, /* the fastest growth that the pauses allow for */
     PAUSE_MIN_MS = 5,
 };

@@ -43,7 +43,7 @@ static bool set(int nice, uint64_t slice_ns)
     return syscall(SYS_sched_setattr, 0, &attr, 0) == 0 || setpriority(PRIO_PROCESS, 0, nice) == 0;
 }
 
-void priority_stand_back(int steps)
+void priority_lower(int steps)
 {
     if (is_lowered || !may_restore())
         return;

@@ -16,13 +16,13 @@ enum { BACK_A_LITTLE = 10, BACK_FAR = 19 };
  * These two lower and restore the priority, and may be called repeatedly. A thread that is started in between inherits
  * the lower priority.
  */
-void priority_stand_back(int steps);
+void priority_lower(int steps);
 void priority_come_forward(void);
 /*
  * Yields the processor if the thread's priority is lowered. Call it between pieces of long work, each some 50 us at
  * most. A low weight alone is not enough, because Linux 6.6 and later let a running thread continue for some ms while
- * others are ready. Only a thread that wakes up preempts it, and not one that was itself preempted and is still ready.
- * If the processors are always busy, yielding costs the thread a tenth of its time.
+ * others are ready. A thread that has just woken up can preempt it, but a thread that was itself preempted cannot. If
+ * the processors are always busy, yielding costs the thread a tenth of its time.
  */
 void priority_give_way(void);
 

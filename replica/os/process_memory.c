@@ -12,7 +12,7 @@
 #include "proto/base/number.h"
 
 enum {
-    MAPPED_BYTES = 128 * MIB,  /* of libraries and stacks: an rlimit counts them, though little of them is resident */
+    MAPPED_BYTES = 128 * MIB, /* for libraries and stacks, which an rlimit counts although little of them is resident */
     WORKING_BYTES = 256 * MIB, /* for the log in memory, the changes kept for views, links and sessions */
     /* A follower that catches up holds its old tree, the new one and the loader's index. A leader that writes a
      * snapshot holds the old version of whatever changes meanwhile. */
@@ -22,7 +22,7 @@ enum {
 /* What differs between the two versions of cgroups. */
 struct hierarchy {
     const char *type;       /* of the filesystem */
-    const char *controller; /* as /proc/self/cgroup and the mount's options name it; "" in version 2 */
+    const char *controller; /* the name in /proc/self/cgroup and in the mount's options; "" in version 2 */
     const char *limits[2];  /* files; the second may be NULL */
     const char *events;     /* the file with the line "oom_kill N" */
 };

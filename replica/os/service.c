@@ -41,7 +41,7 @@ void service_notify(const char *text)
     close(fd);
 }
 
-/* The variable alone does not tell, because a script of a service may have redirected standard error. */
+/* The variable alone is not enough, because a service's script may have redirected standard error. */
 static bool stderr_is_journal(void)
 {
     struct stat stream;

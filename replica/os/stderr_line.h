@@ -8,7 +8,8 @@
 /* Writes "PREFIX: TEXT" and a newline. The text can have any length, and always stays one line. */
 __attribute__((format(printf, 2, 3))) void stderr_line(const char *prefix, const char *format, ...);
 __attribute__((format(printf, 2, 0))) void stderr_vline(const char *prefix, const char *format, va_list arguments);
-/* In the journal, those two write errors. This function takes a level of syslog(3) instead, such as LOG_INFO. */
+/* In the journal, the two functions above log errors. This function takes a level of syslog(3) instead, such as
+ * LOG_INFO. */
 __attribute__((format(printf, 3, 4))) void stderr_log(int level, const char *prefix, const char *format, ...);
 
 #endif

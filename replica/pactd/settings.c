@@ -83,7 +83,7 @@ static const char help_continued[] =
 
 static const struct setting {
     const char *name;
-    size_t at; /* of its field in struct raw */
+    size_t at; /* the offset of its field in struct raw */
 } settings[] = {{"id", offsetof(struct raw, id)},
                 {"data", offsetof(struct raw, data)},
                 {"ensemble", offsetof(struct raw, ensemble)},
@@ -133,7 +133,7 @@ void usage_error(const char *format, ...)
 /* Where each effective setting comes from, for error messages. */
 static struct {
     const char *path;
-    unsigned lines[SETTINGS]; /* from 1; 0: not from the file */
+    unsigned lines[SETTINGS]; /* the line of each setting, from 1; 0: not from the file */
     bool from_environment[SETTINGS];
 } configured;
 

@@ -292,7 +292,7 @@ static int load(struct replica *replica, const struct replica_options *options, 
     if (code != ERR_OK)
         return code;
     if (replica->ensemble.member_count > 0)
-        priority_stand_back(BACK_A_LITTLE); /* The threads of the store and the ports keep their priority. */
+        priority_lower(BACK_A_LITTLE); /* The threads of the store and the ports keep their priority. */
     code = start_load(replica, text, text_len);
     if (code == ERR_OK && replica->history.checkpoint.retention)
         retention_note_snapshots(replica->history.checkpoint.retention, replica->store);

@@ -1,7 +1,6 @@
-/* replica.h - a replica at work: one event loop (libuv) that carries client requests through log, apply and streams.
- *
- * The write path has no hand-off between threads: everything that arrived while the last fdatasync ran is stamped,
- * appended, synced once, applied and streamed to the mounts (group commit). Only snapshots are written elsewhere. */
+/* replica.h - a running replica. One event loop (libuv) logs, applies and streams the clients' requests. The write path
+ * has no hand-off between threads. All requests that arrived during the last fdatasync are stamped, appended, synced
+ * once, applied and sent to the mounts (group commit). Only snapshots are written in another thread. */
 #ifndef PACT_REPLICA_H
 #define PACT_REPLICA_H
 

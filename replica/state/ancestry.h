@@ -24,7 +24,7 @@ struct ancestry {
     struct {
         bool known;
         const struct node *above;
-    } grants[2]; /* to read, and to write */
+    } grants[2]; /* one for reading, and one for writing */
     struct {
         bool known, reach;
     } others;

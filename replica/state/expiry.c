@@ -51,8 +51,8 @@ static uint64_t key_of_stamp(int64_t stamp_ns)
     return FIRST_TTL_KEY + ((uint64_t)stamp_ns - (uint64_t)INT64_MIN) / 2;
 }
 
-/* Returns 0 if the znode does not belong into the index. The height stands for the children, because a loader indexes
- * a directory before it has found them. */
+/* Returns 0 if the znode does not belong in the index. The height is tested in place of the children, because a loader
+ * indexes a directory before it has found its children. */
 static uint64_t exact_key(const struct node *node)
 {
     const bool has_ttl = node->more->attr.ttl_ms > 0, is_empty = tree_reach(node) == 0;

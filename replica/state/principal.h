@@ -23,7 +23,7 @@ enum {
 };
 
 struct grant {
-    uint64_t id; /* of a directory, which may have been deleted */
+    uint64_t id; /* the id of a directory, which may have been deleted */
     bool write;  /* false means read-only */
 };
 
@@ -37,8 +37,8 @@ struct principal_info {
     bool whole; /* PRINCIPAL_MOUNT only: its access has not been restricted yet */
     bool ended; /* PRINCIPAL_MOUNT: mount.key itself is no longer valid */
     /*
-     * If `ended` is set, these are the names of the replica keys whose mount.key is no longer valid. The second may be
-     * 0. The mount.key of a later replica.key is valid. If both are 0, no mount.key is valid.
+     * If `ended` is set, these name up to two replica keys whose mount.key is no longer valid. The mount.key of any
+     * later replica.key is valid. If both are 0, no mount.key is valid.
      */
     uint64_t ended_under[2];
     bool fixed; /* The principal acts as the user `uid` and `gid`. */

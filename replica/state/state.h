@@ -76,7 +76,7 @@ struct result {
 };
 
 enum change_kind {
-    CHANGE_CREATE = 1, /* also: an unborn file was born, or a name appeared for other sessions; or a further name of a
+    CHANGE_CREATE = 1, /* also: an unborn file was born, or a name appeared for other sessions; or a hard link of a
                           file, with `linked` set */
     CHANGE_DELETE = 2, /* of a name; the znode lives on if `linked` is set */
     CHANGE_RENAME = 3, /* parent/name → to_parent/to_name; what it replaced comes just before as a DELETE with
@@ -164,7 +164,7 @@ bool time_base_equal(const struct time_base *a, const struct time_base *b);
 uint64_t state_digest(const struct state *state); /* everything that a later entry can depend on; kept, not computed */
 uint32_t state_version(const struct state *state);
 const uint8_t *state_cluster(const struct state *state); /* CLUSTER_ID_BYTES; all zero before OP_SET_CLUSTER */
-uint64_t state_nodes(const struct state *state);         /* names, the root included: znodes, and further names */
+uint64_t state_nodes(const struct state *state);         /* names, the root included: znodes, and hard links */
 uint64_t state_bytes(const struct state *state);         /* of data */
 
 /* --- reading the tree ---

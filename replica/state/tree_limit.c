@@ -6,7 +6,7 @@
 
 enum {
     RESERVE_SHARE = 16, /* The reserve is the limit divided by this number. */
-    /* A tree above the default may grow by its size divided by this number, so that its files can still be replaced. */
+    /* A tree above the default limit may still grow by this fraction of its size, so that its files can be replaced. */
     HEADROOM_SHARE = 16,
 };
 
@@ -154,7 +154,8 @@ static enum reserve reserve_for(const struct state *state, const struct node *no
     return for_lock && (node->attr.touch & ADDED) != 0 && node->attr.data == NULL ? RESERVE_HALF : RESERVE_NONE;
 }
 
-/* Returns how far the entry may grow the tree: the node with the least claim to the reserve decides. */
+/* Returns the size to which the entry may grow the tree. In a multi, the operation that may use the least of the
+ * reserve decides. */
 static uint64_t ceiling_of(const struct state *state, const struct request *request)
 {
     const struct tree_limit *limit = &state->tree_limit;

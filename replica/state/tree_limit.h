@@ -18,7 +18,7 @@
 /* All fields are in bytes, and are 0 until the first OP_SET_LIMITS. */
 struct tree_limit {
     uint64_t set_bytes;     /* set by an operator; 0 means that the default applies */
-    uint64_t default_bytes; /* what the member with the least memory has room for; 0: not known */
+    uint64_t default_bytes; /* the size that fits the member with the least memory; 0: not known */
     uint64_t bytes;         /* the limit in force, or 0; it exceeds the default if the tree already did */
     uint64_t reserve_from;  /* where the reserve begins: the limit, or the tree's size when a lower limit was set */
 };

@@ -200,8 +200,8 @@ void view_copy_node(struct view_bytes *to, const struct node *node, enum view_co
         view_write_node(to, node, content, NULL);
 }
 
-/* A view of an earlier release takes the shelf for a directory in the root. No mount can look its name up, because the
- * control directory has the same name. */
+/* A view of an earlier release treats the shelf as a directory in the root. No process can reach that directory,
+ * because the control directory has the same name. */
 static void write_shelf(struct view_bytes *to)
 {
     static const char name[] = ".pact";
@@ -329,9 +329,9 @@ static void put_name(struct writer *out, const char *name)
     put_bytes(out, name, len);
 }
 
-/* Older mounts refuse a kind that they do not know, but ignore the last flag and a CHANGE_LOCK without a lock. So
- * CHANGE_CLOSE_WRITE is written as a CHANGE_LOCK with that flag, which otherwise stands for `hidden` of a
- * CHANGE_DELETE, and for `stays_open` of the rest. */
+/* Older mounts refuse an unknown kind, but ignore the last flag and a CHANGE_LOCK without a lock. CHANGE_CLOSE_WRITE is
+ * therefore written as a CHANGE_LOCK with that flag. In a CHANGE_DELETE the flag means `hidden`, and in the other kinds
+ * it means `stays_open`. */
 void view_write_change(struct view_bytes *to, const struct change *change)
 {
     struct writer out = begin_record(to, VIEW_CHANGE, 128 + 2 * LIMIT_NAME_BYTES);

@@ -31,8 +31,8 @@ struct query_cursor {
 };
 
 /*
- * Returns the current znode whose permissions apply to an old one: the znode itself, or its nearest ancestor that still
- * exists. If none up to `top` exists, returns the znode `place`.
+ * Returns the current znode whose permissions apply to an old znode. That is the znode itself, or its nearest ancestor
+ * that still exists. If no ancestor up to `top` exists, it is the znode `place`.
  */
 static const struct node *find_living(const struct query_cursor *cursor, const struct node *node)
 {

@@ -139,8 +139,8 @@ static void restart(struct subscriber *subscriber)
         subscriber->wake(subscriber->arg);
 }
 
-/* Finds the limited subscribers that must start over. One that has only the directory's new parent counts too, because
- * the directory may bring a grant along. */
+/* Finds the subscribers with limited rights that must start over. That includes one that has only the directory's new
+ * parent, because the directory may contain a grant. */
 static void find_upset(struct subscriptions *subscriptions, const struct state *state, const struct moments *moments)
 {
     for (size_t i = 0; subscriptions->limited && i < subscriptions->touches.count; i++) {
@@ -177,8 +177,8 @@ static void find_audiences(struct subscriptions *subscriptions, const struct sta
     }
 }
 
-/* A file that replaces one whose content a mount uses comes with its content. Otherwise an open could lose the race
- * with each new version, because the content of a replaced file cannot be fetched any more. */
+/* If a mount uses a file's content, the file that replaces it is sent with its content too. The content of a replaced
+ * file cannot be fetched, so an open could otherwise lose the race with each new version. */
 static void pass_on_use(struct subscriptions *subscriptions, const struct changes *changes)
 {
     for (size_t i = 0; i + 1 < changes->count; i++) {
@@ -237,8 +237,8 @@ static void put_in_order(struct subscriptions *subscriptions, const struct state
     subscriptions->order[subscriptions->ordered++] = (size_t)(touched - subscriptions->touches.list);
 }
 
-/* Marks a new directory as listed if the subscriber covers it or created it: a creator usually goes on working in it.
- * Names that the same entry put there were sent only to subscribers with SUBSCRIBE_ALL above it. */
+/* Marks a new directory as listed if the subscriber covers it or created it, because a creator usually keeps working
+ * there. Names that the same entry put into the directory were sent only to subscribers with SUBSCRIBE_ALL above it. */
 static void write_new_names(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct node *node,
                             bool covered, bool own)
 {
@@ -249,13 +249,15 @@ static void write_new_names(struct subscriptions *subscriptions, struct subscrib
     view_write_id(subscriber_step(subscriptions, subscriber), VIEW_LISTED, node_own_id(node));
 }
 
-/* Queues a listing of a moved directory's subtree if the subscriber may lack it, or its content. A listing under way
- * may not have reached the old place yet, and may already have passed the new one. */
+/* Queues a listing of a moved directory's subtree, unless the subscriber certainly has that subtree and its content. A
+ * listing in progress can miss the subtree, by passing the new place before the move and reaching the old place after
+ * it. */
 static void write_moved_tree(struct subscriptions *subscriptions, const struct state *state,
                              const struct recipient *recipient, const struct touched *touched, bool covered)
 {
     struct subscriber *subscriber = recipient->subscriber;
-    /* The mount may have stopped keeping the old place before the replica knows it, so only the same keep counts. */
+    /* The mount is known to have the subtree only if the same keep covers both places. The mount may already have ended
+     * a different keep, without the replica knowing yet. */
     const uint64_t keep = subscriber_keep_above(subscriptions, state, subscriber, state_node(state, touched->to));
     const bool comes_to_keep =
         keep && keep != subscriber_keep_above(subscriptions, state, subscriber, state_node(state, touched->from));
@@ -316,7 +318,8 @@ static void write_arrival(struct subscriptions *subscriptions, const struct stat
         subscriber_make_known(subscriptions, subscriber, state, parent);
     else if (visibility == VISIBLE_IN_PLACE && arrives && touched->was && subscriber->jobs &&
              subscriber_covers(subscriptions, state, subscriber, parent))
-        /* The listing may not have got there yet. The view would then drop the znode and its listed names. */
+        /* Sends the ancestors first, because the listing may not have reached them yet. Without them the view would
+         * drop the znode and its listed names. */
         subscriber_write_way(subscriptions, subscriber, state, parent);
     if (is_hard_link)
         subscriber_write_target(subscriptions, subscriber, state, node);
@@ -342,8 +345,8 @@ static void check_reach(const struct subscriptions *subscriptions, const struct 
     recipient->before &= touched->placed;
 }
 
-/* A tree that comes under a SUBSCRIBE_ALL is listed later, and the same entry may put a file somewhere into it. An
- * empty job marks that listing as under way already, so the file's record comes with the directories above it. */
+/* A subtree that moves under a SUBSCRIBE_ALL is listed later, but the same entry may put a file into that subtree. An
+ * empty job marks the listing as already in progress, so that the file's record comes with its ancestors. */
 static void expect_listings(struct subscriptions *subscriptions, const struct state *state)
 {
     for (size_t i = 0; subscriptions->all && i < subscriptions->touches.count; i++) {

@@ -36,14 +36,15 @@
 
 enum {
     /*
-     * A listing continues when fewer bytes than this are unsent. A slice fits into one message, so the mount installs
-     * it while the next is written, and neither end needs a larger buffer than the one that it keeps.
+     * A listing continues when fewer bytes than this are unsent. A slice fits into one message, so the mount can
+     * install one slice while the next is written. Neither end needs to enlarge its buffer.
      */
     SUBSCRIBER_SLICE_BYTES = 48 * 1024,
     SUBSCRIBER_OWED_BYTES = 8 * 1024 * 1024,          /* a subscriber with more than this unsent must start over */
     SUBSCRIBER_INSERTED_BYTES = 3 * LIMIT_FILE_BYTES, /* of data that waits by reference: subscriber_must_restart */
     SUBSCRIPTIONS_OWED_BYTES =
-        256 * 1024 * 1024,                 /* for all subscribers; beyond it, those over their share start over */
+        /* for all subscribers together; beyond this, a subscriber that exceeds its share starts over */
+    256 * 1024 * 1024,
     SUBSCRIPTIONS_AHEAD_BYTES = 64 * 1024, /* the most that a listing prefetches */
 };
 

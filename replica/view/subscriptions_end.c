@@ -42,8 +42,8 @@ static bool lists_a_tree(const struct subscriber *subscriber)
     return job;
 }
 
-/* The subscription stays as it is while the view may lack a part of the tree. With a fixed user, that is always
- * possible. */
+/* The subscription is not replaced while the view may lack a part of the subtree. A subscriber that acts as a user may
+ * always lack a part. */
 void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                        uint64_t id)
 {
@@ -91,8 +91,8 @@ static uint64_t *keep_children(struct subscriptions *subscriptions, struct subsc
     return ids;
 }
 
-/* Returns whether the node leads through an unreadable directory to a grant. The mount has learned that such names are
- * all the directory has, so it would never ask for the node again. */
+/* Returns whether the node is in an unreadable directory and leads to a grant. The mount takes its list of such a
+ * directory for complete, so it would never request a dropped name again. */
 static bool is_passage(const struct state *state, const struct subscriber *subscriber, const struct node *node)
 {
     const struct node *above = node_parent(state, node);

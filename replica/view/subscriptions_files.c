@@ -87,8 +87,8 @@ void subscriber_write_content(struct subscriptions *subscriptions, struct subscr
 }
 
 /*
- * If new content was in transit when the mount dropped the old content, the view has the new content. The file may be
- * open by now, so the request is ignored.
+ * The mount may have dropped a file's old content while new content was in transit. The view then has the new content,
+ * and the file may be open, so the request is ignored.
  */
 void subscriber_unsubscribe_content(const struct subscriptions *subscriptions, struct subscriber *subscriber,
                                     const struct state *state, uint64_t id, uint64_t installed)
@@ -108,7 +108,8 @@ void subscriber_unsubscribe_content(const struct subscriptions *subscriptions, s
 
 /* --- records --- */
 
-/* A listing asks once for each large file, so the last answer is kept until the tree changes. */
+/* Returns whether the node is in a large directory. A listing calls this for each large file, so the last result is
+ * cached until the tree changes. */
 static bool is_in_large_directory(struct subscriptions *subscriptions, const struct state *state,
                                   const struct node *name)
 {
@@ -120,8 +121,7 @@ static bool is_in_large_directory(struct subscriptions *subscriptions, const str
     return subscriptions->sized_large;
 }
 
-/* Returns whether a file that the view lacks, or has without content, is sent with its content because of the name that
- * brings it. */
+/* Returns whether this name causes the file's content to be sent. It applies to a file whose content the view lacks. */
 static bool comes_whole(struct subscriptions *subscriptions, const struct subscriber *subscriber,
                         const struct state *state, const struct node *name)
 {

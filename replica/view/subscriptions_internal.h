@@ -20,7 +20,7 @@ struct subscription {
     UT_hash_handle hh;                /* in its subscriber's table */
     /* In subscriptions.indirect, if the subscriber's right to read the file depends on the file's hard links. */
     struct subscription *prev_indirect, *next_indirect;
-    bool withheld; /* for such a file: its content was withheld when it was last sent */
+    bool withheld; /* For such a file: its content was withheld when it was last sent. */
 };
 
 /* A node that has at least one subscription. */
@@ -62,7 +62,7 @@ struct subscriber {
     size_t count;
     struct sent_file *files;    /* by id */
     size_t absent;              /* how many of those files the view has without content */
-    struct interest *interests; /* by id; what a pending SUBSCRIBE_MISSED is about */
+    struct interest *interests; /* the znodes, by id, for which a pending SUBSCRIBE_MISSED reports changes */
     bool asked_missed;
     size_t missed_bytes; /* bytes of missed changes in `owed`, which do not count as lag */
     struct job *jobs;    /* a utlist */
@@ -107,7 +107,7 @@ struct subscriptions {
     size_t owed;                   /* the bytes in the `owed` buffers of all subscribers */
     struct subscription *indirect; /* a utlist */
     size_t limited;                /* subscribers that may not read everything */
-    struct touches touches;        /* of the current entry; the next fields are derived from them */
+    struct touches touches;        /* what the current entry has touched; the next fields are derived from this */
     struct span *spans;
     size_t *order; /* directories before what is in them */
     size_t span_capacity, ordered;
@@ -187,7 +187,8 @@ bool subscriber_is_on_way(const struct subscriber *subscriber, const struct stat
 
 /* Says where a subscriber's view may have a node. */
 enum visibility { INVISIBLE, VISIBLE_IN_PLACE, VISIBLE_ON_SHELF };
-/* `by_id` says that the mount subscribes to the node, or asks for it, so that it need not list the node's directory. */
+/* `by_id` means that the mount has or requests a subscription to the node itself. It then needs no permission to list
+ * the node's directory. */
 enum visibility subscriber_visibility(const struct subscriber *subscriber, const struct state *state,
                                       const struct node *node, bool by_id);
 

@@ -256,8 +256,8 @@ void subscriber_add_node(struct subscriptions *subscriptions, struct subscriber 
     subscriber_add_place(subscriptions, subscriber, state, node);
     subscriber_write_whole(subscriptions, subscriber, state, node);
     subscription_add(subscriptions, subscriber, node_own_id(node), SUBSCRIBE_NODE);
-    /* The subscriber may know a directory above its grants only while a grant is below, so it must hear when that ends.
-     */
+    /* A directory above the subscriber's grants is visible only while a grant lies below it. The subscriber must be
+     * notified when that ends. */
     if (node_parent_id(node) && subscriber_may_not_read(subscriber, state, node))
         subscriber_make_known(subscriptions, subscriber, state,
                               principal_next_grant(state, subscriber->principal, node, &(uint32_t){0}));

@@ -138,7 +138,7 @@ struct old_place {
 /* The tree after the entry `zxid`. */
 struct old_tree {
     const struct state *state;
-    struct old_place *places; /* of all missed entries, by id and then by zxid */
+    struct old_place *places; /* the places of all missed entries, sorted by id and then by zxid */
     size_t count;
     uint64_t zxid;
 };
@@ -249,8 +249,8 @@ static bool takes_name(const struct change *change)
     return change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
-/* A file can be changed under a name outside the subscriptions while another name is inside them. subscriber_has_file
- * knows the files for which that is still so. This finds the files that have lost one of the two names since. */
+/* Finds the files that were changed under an unsubscribed name while another of their names was subscribed.
+ * subscriber_has_file covers the files that still have both names. This function covers those that have lost one. */
 static void note_former_names(struct subscriber *subscriber, struct old_tree tree, const struct past_entry *entry)
 {
     for (; entry; tree.zxid = entry->zxid, entry = entry->next) {
@@ -265,8 +265,8 @@ static void note_former_names(struct subscriber *subscriber, struct old_tree tre
     }
 }
 
-/* Returns whether the mount would have been sent a change. As on a live link, what moves out of a subscribed directory
- * is subscribed to by itself from then on. */
+/* Returns whether the mount would have been sent a change. As on a live link, a znode that moves out of a subscribed
+ * directory gets its own subscription. */
 static bool follow_change(struct subscriber *subscriber, const struct old_tree *before, const struct old_tree *after,
                           const struct change *change)
 {

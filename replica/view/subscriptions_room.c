@@ -4,9 +4,10 @@
 #include "replica/view/subscriptions_internal.h"
 
 enum {
-    NEAR_BYTES = LIMIT_FILE_BYTES + 2 * LIMIT_DATA_BYTES, /* with less room a figure may decide a write */
-    COARSE_BYTES = LIMIT_DATA_BYTES,                      /* with more room a figure may be off by so much */
-    SPREAD_SHARE = 8, /* all writers are notified when the room has changed by this part */
+    /* With less room than this, the exact amount may decide whether a write succeeds. */
+    NEAR_BYTES = LIMIT_FILE_BYTES + 2 * LIMIT_DATA_BYTES,
+    COARSE_BYTES = LIMIT_DATA_BYTES, /* With more room, the reported amount may be off by this much. */
+    SPREAD_SHARE = 8,                /* All writers are notified when the room has changed by this fraction. */
 };
 
 static uint64_t distance(uint64_t a, uint64_t b)

@@ -217,8 +217,8 @@ static void show_plain(const struct look *look, const struct change *change)
     }
 }
 
-/* Takes one rename, a removal and the rename that causes it, or the two renames of an exchange. Unless all of their
- * names are visible, the removals come first, since a creation may need the name. */
+/* Handles one rename, a rename with the removal that it causes, or the two renames of an exchange. Unless all their
+ * names are visible, the removals are sent first, because a creation may need the name. */
 static void show_renames(const struct look *look, const struct change *list, size_t count)
 {
     bool from[2], to[2], all = true;
@@ -314,8 +314,8 @@ static void drop_node(struct subscriptions *subscriptions, struct subscriber *su
     subscriber_note_unsubscribed(subscriber, id);
 }
 
-/* A file of which one name becomes invisible stays in the view if the subscriber may use another of its names, since
- * the file may be open. */
+/* Hides one name of a file. The file may be open, so it stays in the view if the subscriber may use another of its
+ * names. */
 static void hide_file_name(struct subscriptions *subscriptions, struct subscriber *subscriber,
                            const struct state *state, const struct node *name)
 {

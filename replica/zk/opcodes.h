@@ -7,8 +7,8 @@
 
 /* The kind says when the handler runs. */
 enum opcode_kind {
-    OPCODE_READ,  /* when the earlier requests are answered */
-    OPCODE_WRITE, /* when the request is sent to the log; the reply is made from the applied entry */
+    OPCODE_READ,  /* It is answered after all earlier requests. */
+    OPCODE_WRITE, /* It is handled when it is submitted to the log. The reply is made from the applied entry. */
     OPCODE_SYNC,  /* like a read, once the replica has caught up with the leader */
     OPCODE_CLOSE, /* like a read, once the session is closed */
     OPCODE_PING,  /* on arrival, and the reply overtakes the others */

@@ -217,8 +217,8 @@ static bool send_writes(struct zk_queue *queue)
 }
 
 /*
- * Returns the first sent write with a higher number. Each call searches anew, because sending may apply entries and so
- * remove items.
+ * Returns the first sent write with a higher number. Each call searches from the start, because sending may apply
+ * entries and so remove items.
  */
 static struct zk_item *sent_after(const struct zk_queue *queue, uint64_t number)
 {

@@ -51,7 +51,7 @@ struct zk_queue {
     struct zk_common *common;
     char peer[56];          /* ADDRESS:PORT, for the log */
     uint64_t session;       /* 0 until the connection has a session */
-    uint64_t number;        /* of the newest write sent */
+    uint64_t number;        /* the number of the newest submitted write */
     struct zk_item *items;  /* a utlist */
     struct zk_item *unsent; /* the first item that was not yet considered for sending, or NULL */
     struct zk_parts *parts; /* of the last sent write, or NULL if that fits one entry */
@@ -62,12 +62,12 @@ struct zk_queue {
     bool is_read_only;         /* The replica has no leader. Writes are refused, and new ids are not logged. */
     bool needs_sasl, has_sasl; /* The client must authenticate by SASL, and has done so. */
     struct zk_item *checking;  /* a SASL request whose token is being checked, which is not in `items` yet */
-    uint64_t principal;        /* for which the client acts */
+    uint64_t principal;        /* the principal for which the client acts */
     uint8_t *ids;              /* the client's ids, including those whose entries are still in flight */
     size_t ids_len;
     struct watcher watcher; /* Its `owner` is the owner of the queue. */
     struct zk_counts counts;
-    int32_t last_op, last_xid; /* of the last answered request */
+    int32_t last_op, last_xid; /* These describe the last answered request. */
     uint64_t last_ms;          /* the time of that answer */
     uint64_t last_zxid;        /* the zxid in that answer */
     struct output output;

@@ -37,7 +37,7 @@ struct words_figures {
     uint64_t zxid;
     uint64_t received, sent; /* frames of clients */
     uint64_t connections, outstanding;
-    struct words_latency latency; /* from a request to its answer */
+    struct words_latency latency; /* the time from a request to its answer */
     uint64_t uptime_ms;
 
     uint64_t znodes, ephemerals, data_bytes, sessions;

@@ -1,6 +1,6 @@
-/* bench_frames PORT OUTSTANDING SECONDS - ZooKeeper's protocol without ZooKeeper's client, on pactd or ZooKeeper: one
- * connection sets a znode of 256 bytes again and again, with so many requests under way. The C client takes longer for
- * a request than the server does, and so measures itself. */
+/* bench_frames PORT OUTSTANDING SECONDS - measures pactd or ZooKeeper without a client library. One connection sets a
+ * znode of 256 bytes again and again, with OUTSTANDING requests in flight. The C client would limit the result, because
+ * it takes longer for a request than the server does. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -21,7 +21,7 @@ struct session {
     int fd;
     int32_t xid;
     uint8_t heard[64 * 1024];
-    size_t from, to; /* what of it was not looked at yet */
+    size_t from, to; /* the part of the buffer that is not parsed yet */
     double sent_us[OUTSTANDING_MAX];
 };
 
@@ -31,7 +31,7 @@ static void say(const struct session *session, const struct jute_writer *writer)
         bench_fail("bench_frames: send: %s", strerror(errno));
 }
 
-/* The next frame; waits for it. */
+/* Waits for the next frame, and returns it. */
 static struct jute_reader hear(struct session *session)
 {
     for (;;) {
@@ -91,10 +91,10 @@ static void make_znode(struct session *session)
                 &(struct zk_request){
                     .op = ZK_OP_CREATE, .path = {path, sizeof path - 1}, .data = {"", 0}, .acl = {1, acl, list.len}});
     say(session, &writer);
-    hear(session); /* it may be there */
+    hear(session); /* The znode may exist already. */
 }
 
-/* All in one piece, as the answers came. */
+/* Sends `count` requests in one write, since their predecessors' replies arrived together. */
 static void set(struct session *session, unsigned count)
 {
     static const char value[BENCH_VALUE_BYTES] = "v";

@@ -1,9 +1,9 @@
-/* bench_links SERVERS PID KIND COUNT SECONDS - what a write costs a replica while COUNT mounts are connected: its
- * processor time in µs for each write of one client, without what it needs when nobody writes. PID is pactd's; KIND:
+/* bench_links SERVERS PID KIND COUNT SECONDS - prints a replica's processor time for one write, in µs, while COUNT
+ * mounts are connected. The replica's idle load is subtracted. PID is pactd's; KIND:
  *
- *   elsewhere  the mounts hold another directory
- *   there      they hold the one that is written to
- *   whole      they are sent everything, as those of before did */
+ *   elsewhere  the mounts subscribe to another directory
+ *   there      they subscribe to the directory that is written to
+ *   whole      they receive the whole log, like mounts of the first release */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -21,15 +21,16 @@ enum {
     OPEN_WAIT_MS = 60000,
     SETTLE_US = 500000,
     SETTLE_TIMES = 30,
-    CLIENTS_EACH = 200, /* of one process: nanomsg has 512 sockets at most */
+    CLIENTS_EACH = 200, /* for each process, because nanomsg allows 512 sockets */
 };
 
-/* Of a process, in µs: fields 14 and 15 of its stat, in ticks, which are too coarse: so that of its threads. */
+/* Returns a process's processor time in µs. It reads schedstat, because the ticks in stat are too coarse. */
 static double processor_us(const char *pid)
 {
     char path[64];
     unsigned long long ns = 0;
-    snprintf(path, sizeof path, "/proc/%.16s/schedstat", pid); /* of the main thread, which runs the replica's loop */
+    /* This covers the main thread, which runs the replica's loop. */
+    snprintf(path, sizeof path, "/proc/%.16s/schedstat", pid);
     FILE *file = fopen(path, "re");
     if (!file || fscanf(file, "%llu", &ns) != 1)
         bench_fail("%s cannot be read", path);
@@ -69,7 +70,7 @@ static void make_places(struct client *client)
     must(client, &request);
 }
 
-/* So many clients that do nothing, in processes that end with this one. */
+/* Starts `count` idle clients, in processes that end with this one. */
 static void open_mounts(const char *servers, const char *view, size_t count)
 {
     int ready[2];
@@ -106,7 +107,7 @@ static uint64_t write_for(struct client *client, double seconds)
     return count;
 }
 
-/* The processor time that the replica takes meanwhile. */
+/* Waits, and returns the processor time that the replica used meanwhile. */
 static double idle_for(const char *pid, double seconds)
 {
     const double from_us = processor_us(pid);
@@ -131,12 +132,13 @@ int main(int argc, char **argv)
     struct client *writer = open_client(argv[1], "/held");
     usleep(SETTLE_US);
     double idle_us = idle_for(pid, seconds);
-    for (int i = 0; i < SETTLE_TIMES && idle_us > seconds * 1e6 / 4; i++) /* It still sends them their trees. */
+    /* The replica may still be sending the clients their trees. */
+    for (int i = 0; i < SETTLE_TIMES && idle_us > seconds * 1e6 / 4; i++)
         idle_us = idle_for(pid, seconds);
     const double from_us = processor_us(pid);
     const uint64_t writes = write_for(writer, seconds);
     printf("%.1f µs a write, %" PRIu64 " writes, idle %.2f %%\n",
            (processor_us(pid) - from_us - idle_us) / (double)writes, writes, idle_us / seconds / 1e4);
     fflush(stdout);
-    _exit(0); /* the replica ends their sessions by itself */
+    _exit(0); /* The sessions of the clients will expire. */
 }

@@ -1,9 +1,7 @@
-/* bench_sessions PORT PID SESSIONS WATCHES same|own SECONDS - what idle clients cost a server, pactd or ZooKeeper.
- *
- * Opens so many sessions with so many watches each, on the same paths or each on its own. Then they only ping, as
- * clients do that have nothing to say: three times in their timeout of 10 s. Prints one line: the server's resident
- * memory in MiB, what it takes of a processor meanwhile in %, and the ms from a change that all watch until the last
- * one has heard of it (0 with "own"). */
+/* bench_sessions PORT PID SESSIONS WATCHES same|own SECONDS - measures what idle clients cost pactd or ZooKeeper. It
+ * opens SESSIONS sessions with WATCHES watches each, on the same paths or on paths of their own. The sessions then only
+ * ping, three times in their timeout of 10 s. The output is one line: the server's resident memory in MiB, its
+ * processor load in %, and the ms from a change until the last watcher gets the event (0 with "own"). */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +11,7 @@
 #include "tests/bench/bench.h"
 #include "tests/support/crowd.h"
 
-enum { AT_ONCE = 64, AFTERMATH_S = 3 /* what follows on the start is not meant */ };
+enum { AT_ONCE = 64, AFTERMATH_S = 3 /* The load just after the start is not measured. */ };
 
 static FILE *open_of(const char *pid, const char *name)
 {
@@ -50,7 +48,7 @@ static void idle_for(struct crowd *crowd, double seconds)
         crowd_go_on(crowd);
 }
 
-/* Until the last one has heard of it. */
+/* Changes a watched znode, and returns the time until the last client has its event. */
 static double change_ms(struct crowd *crowd)
 {
     const double begun_us = bench_now_us();

@@ -14,7 +14,8 @@
 #include "replica/net/mailbox.h"
 #include "tests/bench/bench.h"
 
-/* The nodes are the replicas from 0, of which the last one leads and the first is the client's, and the client. */
+/* The replicas are numbered from 0, and the client comes after them. The client uses the first replica, and the last
+ * replica leads. */
 enum { MESSAGE_BYTES = 360 };
 
 enum kind { REQUEST, PROPOSAL, ACK, COMMIT, REPLY };
@@ -29,8 +30,8 @@ struct chain_node {
     struct mailbox *in;
     int out[CHAIN_REPLICAS_MAX + 1];
     struct bench_log log;
-    struct message message; /* the last one, in and out */
-    unsigned number, acks;  /* of the write that is under way: the leader's */
+    struct message message; /* the last message that was received or sent */
+    unsigned number, acks;  /* The leader keeps these for the write in progress. */
 };
 
 static struct mailbox *listen_at(unsigned port)
@@ -98,7 +99,7 @@ static void write_log(struct chain_node *node)
         bench_fail("chain: cannot write");
 }
 
-/* The leader counts itself: it has written before it looks at an answer. */
+/* The leader counts its own acknowledgement, because it writes before it reads any reply. */
 static void propose(struct chain_node *node)
 {
     unsigned leader = node->replicas - 1;
@@ -140,7 +141,7 @@ static void carry(struct chain_node *node)
 static _Noreturn void be_replica(const struct chain_options *options, unsigned id)
 {
     char path[4096];
-    prctl(PR_SET_PDEATHSIG, SIGKILL); /* it goes with whoever measures */
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* The child ends with the measuring process. */
     struct chain_node *node = join(options, id);
     snprintf(path, sizeof path, "%s/log-%u", options->dir, id);
     if (bench_log_open(&node->log, path) != 0)
@@ -151,7 +152,7 @@ static _Noreturn void be_replica(const struct chain_options *options, unsigned i
     }
 }
 
-/* A message to a replica that is not there yet waits for it. */
+/* A message to a replica that has not started yet stays queued. */
 struct chain_node *chain_begin(const struct chain_options *options)
 {
     if (options->replicas < 1 || options->replicas > CHAIN_REPLICAS_MAX)

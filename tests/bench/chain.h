@@ -1,6 +1,5 @@
-/* chain.h - the least that a write takes on this machine: processes hand a message of a write's size along the way a
- * write goes, over nanomsg as we use it, each with a file as its log. No protocol, no tree, no sealing, and nobody else
- * who listens.
+/* chain.h - measures the lower bound for a write on this machine. Processes pass a message of a write's size along the
+ * path of a write, over nanomsg, and each replica logs it to a file. There is no protocol, tree or encryption.
  *
  *   client -> its replica -> leader -> all replicas, which write, as the leader does -> leader, at a quorum -> all
  *   replicas -> client
@@ -16,7 +15,7 @@ enum { CHAIN_REPLICAS_MAX = 7 };
 struct chain_options {
     const char *dir; /* for the logs */
     unsigned replicas;
-    uint16_t port; /* the first of `replicas` + 1, on loopback */
+    uint16_t port; /* the first of `replicas` + 1 ports on loopback */
 };
 
 struct chain_node;

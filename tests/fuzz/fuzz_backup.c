@@ -1,9 +1,7 @@
-/* Any bytes as a backup that `pactd --restore` reads. If the first byte is odd, its checksums, the digest of a snapshot
- * that is in one block, and what the file says of it are made right before, so that they let through what the fuzzer
- * made of the rest. A backup that is accepted is of a sound tree, another ensemble can begin with that, and its own
- * backup is read again.
- *
- * `pactctl backup` made the seeds. */
+/* Reads any bytes as a backup for `pactd --restore`. If the first byte is odd, the checksums, the snapshot's digest and
+ * the summary are corrected first, so that the damage reaches the parser. An accepted backup must hold a sound tree, a
+ * new ensemble must start from that tree, and a backup of that ensemble must be readable. `pactctl backup` made the
+ * seeds. */
 #include "replica/backup/backup.h"
 
 #include <assert.h>
@@ -16,12 +14,12 @@
 #include "tests/support/snapshot_mend.h"
 #include "tests/support/state_check.h"
 
-/* As backup.h has the file. */
+/* These sizes follow the layout in backup.h. */
 enum { FILE_HEAD_BYTES = 12, BLOCK_HEAD_BYTES = 12, INFO_BYTES = 24 + CLUSTER_ID_BYTES };
 
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t size);
 
-/* What is in a block; at NULL: it is not all there. */
+/* Returns the content of a block. The result points to NULL if the block is cut off. */
 static struct bytes block_at(const uint8_t *file, size_t len, size_t at)
 {
     struct reader in = {file + at, len - at, false};
@@ -31,7 +29,7 @@ static struct bytes block_at(const uint8_t *file, size_t len, size_t at)
     return in.bad ? (struct bytes){0} : block;
 }
 
-/* What the file says of the tree: its zxid and its number of znodes. */
+/* Writes the backup's summary of the tree: its zxid and its number of znodes. */
 static void describe(uint8_t *info, struct bytes snapshot)
 {
     struct snapshot_loader *loader = loader_new();

@@ -1,5 +1,5 @@
-/* Any bytes as what a ZooKeeper client sends, and as what a server answers: no read out of bounds, and whatever is
- * understood is written again as the same record. The first byte says which of the two it is; then come frames, each
+/* Reads any bytes as the requests of a ZooKeeper client, or as a server's replies. No read may be out of bounds, and
+ * each decoded record must encode to the same record. The first byte chooses requests or replies. Frames follow, each
  * with its length. tests/fuzz/seeds_jute.c makes the seeds. */
 #include "proto/jute/jute.h"
 
@@ -14,7 +14,7 @@ static void check(bool good)
         abort();
 }
 
-/* Memory of just the size that writing it takes: a byte too many shows. */
+/* Allocates exactly the needed size, so that the sanitizer reports an overrun of one byte. */
 static struct jute_writer writer_for(size_t len)
 {
     return (struct jute_writer){malloc(len + (len == 0)), len, 0};
@@ -50,7 +50,7 @@ static void same_reply(const struct zk_reply *reply)
     free(second.at);
 }
 
-/* What was read is sound: each item of a list is there. */
+/* Checks that every item of a decoded list can be read. */
 static void walk_lists(const struct zk_request *request)
 {
     struct jute_list acls = request->acl;
@@ -94,7 +94,7 @@ static void take_reply(struct jute_reader *reader)
         jute_read_event(reader, &event);
         return;
     }
-    /* A client knows what it asked for; here the xid says it. */
+    /* A real client remembers the opcode of its request. Here the xid stands for the opcode. */
     if (jute_read_reply(reader, header.xid, &reply) != ZK_OK)
         return;
     same_reply(&reply);

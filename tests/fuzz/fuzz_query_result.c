@@ -1,5 +1,5 @@
-/* Any bytes as an answer to a query: no crash, and nothing is read beyond their end. The first byte says how many of
- * them are taken for attributes alone. */
+/* Reads any bytes as the result of a query. Nothing may crash or read past the end. The first byte says how many bytes
+ * are also read as bare attributes. */
 #include "replica/view/query_result.h"
 
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static volatile uint8_t seen; /* so that all that was told is read */
+static volatile uint8_t seen; /* The compiler must not drop the reads of the result. */
 
 static void read_all(struct bytes bytes)
 {

@@ -1,8 +1,6 @@
-/* Any bytes as an archive that `pactctl import` reads: the checksums of its headers are made right, as no damage would
- * get past them otherwise. The requests that come of it are applied to an empty tree, which must be sound then; and if
- * all are carried out, what `pactctl export` writes of it gives the same archive again when it is imported.
- *
- * `pactctl export` made the seeds. */
+/* Reads any bytes as an archive for `pactctl import`. The checksums of the headers are corrected first, so that the
+ * damage reaches the parser. The resulting requests are applied to an empty tree, which must stay sound. If all of them
+ * succeed, an export of the tree must survive another import unchanged. `pactctl export` made the seeds. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +21,7 @@ static void mend_sums(uint8_t *bytes, size_t len)
         memset(bytes + at + SUM_AT, ' ', SUM_BYTES);
         for (size_t i = 0; i < BLOCK_BYTES; i++)
             sum += bytes[at + i];
-        if (sum == SUM_BYTES * ' ') /* of zeros: the end */
+        if (sum == SUM_BYTES * ' ') /* A block of zeros ends the archive. */
             memset(bytes + at + SUM_AT, 0, SUM_BYTES);
         else
             snprintf((char *)bytes + at + SUM_AT, SUM_BYTES, "%06o", sum);

@@ -1,5 +1,5 @@
-/* Records of a view that are not what a replica writes: refused, or taken, but never a crash. The input spoils records
- * that are right: the first byte chooses them, then each four bytes say where (u24) and what. */
+/* Damaged records of a view may be refused or accepted, but must never cause a crash. The first byte chooses a set of
+ * correct records. Each further four bytes damage them: an offset (u24) and a new value. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

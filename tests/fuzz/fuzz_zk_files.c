@@ -1,6 +1,6 @@
-/* Any bytes as the files of a ZooKeeper that `pactctl import` reads. The first byte says as which; the checksums are
- * made right, as no damage would get past them otherwise. What is understood can be walked, asked for as requests and
- * freed. */
+/* Reads any bytes as a ZooKeeper file for `pactctl import`. The first byte chooses the kind of file. The checksums are
+ * corrected first, so that the damage reaches the parser. An accepted tree must be safe to walk, to turn into requests
+ * and to free. */
 #include "fs/pactctl/zookeeper/zk_files.h"
 
 #include <stdlib.h>
@@ -17,7 +17,7 @@ static void put_sum(uint8_t *to, const uint8_t *at, size_t len)
     jute_write_long(&writer, (int64_t)adler32_z(1, at, len));
 }
 
-/* Each record of a log has its sum in front. */
+/* Each record of a log begins with its checksum. */
 static void mend_log(struct zk_file *file)
 {
     struct jute_reader reader = {file->at, file->len, false};
@@ -31,7 +31,7 @@ static void mend_log(struct zk_file *file)
     }
 }
 
-/* A snapshot ends with the sum and a path. */
+/* A snapshot ends with its checksum and a path. */
 static void mend_snapshot(struct zk_file *file)
 {
     if (file->len > 13)

@@ -1,5 +1,5 @@
-/* Writes the seeds of fuzz_jute into a directory: seeds_jute tests/fuzz/corpus/fuzz_jute. One for each operation: a
- * connection as its client sends it, and one as it is answered. */
+/* seeds_jute tests/fuzz/corpus/fuzz_jute - writes the seeds of fuzz_jute into that directory. Each operation gets one
+ * seed with a client's requests, and one with the replies. */
 #include "proto/jute/jute.h"
 
 #include <stdio.h>
@@ -75,7 +75,8 @@ static void write_replies(struct jute_writer *writer, int32_t op)
     jute_write_connected(writer, &(struct zk_connected){.session = 1, .password = TEXT("0123456789abcdef")});
     jute_end_frame(writer, frame);
     frame = jute_begin_frame(writer);
-    jute_write_reply_header(writer, &(struct zk_reply_header){op, 1, ZK_OK}); /* fuzz_jute takes the xid for it */
+    /* fuzz_jute takes the xid for the opcode. */
+    jute_write_reply_header(writer, &(struct zk_reply_header){op, 1, ZK_OK});
     const struct zk_reply reply = reply_of(op), set = reply_of(ZK_OP_SET_DATA);
     jute_write_reply(writer, &reply);
     if (op == ZK_OP_MULTI || op == ZK_OP_MULTI_READ) {

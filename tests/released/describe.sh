@@ -1,5 +1,5 @@
-# Sourced beside tests/mount/support/lib.sh: what a namespace has in it, as text that can be compared between revisions. Only what
-# the first release told is printed: a later one may tell more.
+# Sourced after tests/mount/support/lib.sh. It describes a tree as text that can be compared between revisions. It
+# prints only the fields that the first release had, because later releases may add fields.
 # shellcheck shell=bash
 
 stat_names='id|kind|mode|czxid|mzxid|pzxid|ctime|mtime|version|cversion|aversion|ephemeralOwner|dataLength|numChildren|ttl|container'

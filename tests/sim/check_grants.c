@@ -1,9 +1,10 @@
-/* What the mounts of a principal may do changes by entries: each request of theirs is judged by those before it. */
+/* Entries change a principal's grants. Each request of the principal must be authorized by the grants of the entries
+ * before it. */
 #include "replica/state/principal.h"
 #include "tests/sim/check_internal.h"
 #include "tests/sim/tree.h"
 
-/* More than a reader may do. */
+/* Returns whether the request needs more than read access. */
 static bool is_change(const struct request *request)
 {
     switch (request->kind) {

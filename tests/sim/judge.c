@@ -1,9 +1,8 @@
-/* judge FILE - whether the histories of registers in a file are linearizable, each by itself.
- *
- * A line is an operation, and those of one register stand together: its register, r(ead), w(rite) or s(wap), when it
- * was called and when it returned (any clock; 2^64 - 1: never), the value read or written, the value that a swap
- * expects, and whether that was there (0 or 1). Prints how many it has judged; or, with status 9, which one is not
- * linearizable. */
+/* judge FILE - checks that the history of each register in the file is linearizable. Each line is an operation, and the
+ * lines of one register are adjacent. The fields are: the register; r(ead), w(rite) or s(wap); the times of the call
+ * and of the return (any clock; 2^64 - 1 for never); the value that was read or written; the value that a swap expects;
+ * and whether the swap found that value (0 or 1). The program prints the number of histories. If one is not
+ * linearizable, it names that one and exits with status 9. */
 #include <inttypes.h>
 #include <stdio.h>
 

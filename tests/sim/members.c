@@ -1,5 +1,5 @@
-/* Who votes. The first mount plays an operator who removes members and adds them again, as voters or as observers. The
- * checks and the faults need to know which lists count. */
+/* Simulates changes of members. The first mount plays an operator who removes members and adds them again, as voters or
+ * as observers. The checks and the faults need to know which lists of members are in effect. */
 #include "tests/sim/members.h"
 
 #include <assert.h>
@@ -15,7 +15,7 @@ WRAP(members_change);
 
 /* --- lists --- */
 
-/* The founders' list is what each was told when it began. */
+/* Until a list is logged, the list from the first command line applies. */
 static void read_list(const struct cluster *cluster, struct bytes text, struct membership *members)
 {
     if (text.len > 0) {
@@ -44,7 +44,7 @@ static void find_voters(const struct cluster *cluster, struct bytes text, struct
     }
 }
 
-/* False: the entry changes no list. */
+/* Returns false if the entry does not change the list of members. */
 static bool changed_by(struct cluster *cluster, const struct item *item, struct zab_list *list)
 {
     struct entry entry;
@@ -66,8 +66,8 @@ bool members_list(const struct cluster *cluster, uint32_t id)
 
 /* --- the operator --- */
 
-/* An empty replica founds an ensemble if no member reaches it and all others in its list are empty too, so the lists
- * here have most of the machines. test_members.c has the short ones. */
+/* An empty replica founds an ensemble if no member reaches it and all others in its list are empty too. The lists here
+ * therefore contain most of the machines. test_members.c tests short lists. */
 void members_choose_list(struct server *server)
 {
     struct cluster *cluster = server->cluster;
@@ -98,7 +98,8 @@ static bool holds_promises(const struct server *server)
     return view.voter && !view.damaged;
 }
 
-/* An operator counts on no broken disk: most of the voters that stay must have all that they promised. */
+/* An operator does not rely on a broken disk. Most of the remaining voters must still have all that they
+ * acknowledged. */
 static bool is_prudent(const struct cluster *cluster, const struct replica *leader, const struct op_set_members *op)
 {
     struct membership members;
@@ -116,7 +117,7 @@ static bool is_prudent(const struct cluster *cluster, const struct replica *lead
     return 2 * lost < votes && members.count == cluster->server_count;
 }
 
-/* A disk can be lost while a request is on its way, so the operator's care is applied when the leader has it. */
+/* A disk can be lost while the request is in flight, so is_prudent is checked when the leader receives the request. */
 void __wrap_members_change(struct replica *replica, uint64_t session, const struct request *asked,
                            struct request *judged)
 {
@@ -166,7 +167,7 @@ void members_turn(struct mount *mount)
 
 /* --- for the checks --- */
 
-/* Whether so many hold what they promised, also without this one, that the rest can never decide without them. */
+/* Returns whether this replica's disk can be lost. Every majority of the list must still contain an intact voter. */
 static bool is_spared(const struct cluster *cluster, const struct zab_list *list, uint32_t id)
 {
     size_t lost = 0;
@@ -178,8 +179,8 @@ static bool is_spared(const struct cluster *cluster, const struct zab_list *list
     return !listed || lost < (list->count - 1) / 2;
 }
 
-/* The same by all lists that count in this log: those that may yet be committed, and the last two. Until the second of
- * these says the same as the first, who begins with this log needs the voters of both. */
+/* Applies is_spared to all lists that count in this log: those that may still be committed, and the last two. Until the
+ * last two lists agree, a replica that starts from this log needs a majority of both. */
 static bool is_spared_by_log(struct cluster *cluster, const struct items *log, uint32_t id)
 {
     struct zab_list last[2] = {0};
@@ -215,7 +216,7 @@ static bool is_held(struct cluster *cluster, const struct zab_list *list, const 
         const struct server *server = cluster->servers[list->voters[i].id - 1];
         struct server_view view;
         server_view(server, &view);
-        /* One that is lost may have had it, and said so. */
+        /* A replica with a damaged disk may have acknowledged the entry before the damage. */
         holders += view.damaged || server_holds(server, item->zxid, item->hash);
     }
     return holders > list->count / 2;

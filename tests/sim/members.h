@@ -1,4 +1,4 @@
-/* members.h - which replicas of the simulated ensemble vote, in the runs in which that changes. */
+/* members.h - tracks which simulated replicas vote, in the runs that change the members. */
 #ifndef PACT_SIM_MEMBERS_H
 #define PACT_SIM_MEMBERS_H
 
@@ -10,11 +10,13 @@ bool members_list(const struct cluster *cluster, uint32_t id); /* whether the co
 /* Gives a replica that starts the command line of any list that has been committed. */
 void members_choose_list(struct server *server);
 
-/* The entry, which is committed, is durable on a majority of those that vote. */
+/* Returns whether this committed entry is durable on a majority of the voters. */
 bool members_hold(struct cluster *cluster, const struct item *item);
-/* It alone votes: what it withdrew, as its disk was full, nobody else has had. */
+/* Returns whether this replica is the only voter. No other replica then has an entry that it withdrew on a full
+ * disk. */
 bool members_alone(struct cluster *cluster, uint32_t id);
-/* This replica's disk may be lost: in every list that may count so many are left that no promise is broken. */
+/* Returns whether this replica's disk may be lost without losing an acknowledged entry, under every list that may
+ * count. */
 bool members_spare(struct cluster *cluster, uint32_t id);
 
 #endif

@@ -15,8 +15,8 @@ enum { REDIAL_MS = 100 };
 struct link {
     struct mount *mount;
     unsigned server;
-    bool up;         /* as the client was told */
-    unsigned untold; /* ups and downs in the mailbox */
+    bool up;         /* the state that the client knows */
+    unsigned untold; /* changes of the link's state that wait in the mailbox */
 };
 
 struct dial {
@@ -103,7 +103,7 @@ int dial_fd(const struct dial *dial)
 
 /* --- the link --- */
 
-/* What is meant for a link that has ended must not get onto the next one. */
+/* A message for a link that has ended must not be sent on the next link. */
 static int transmit(const struct link *link, const void *message, size_t len, bool urgent)
 {
     struct mount *mount = link->mount;

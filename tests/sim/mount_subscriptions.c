@@ -1,11 +1,11 @@
-/* What a mount's kernel does to its view: it looks into directories, opens files, and forgets them again. */
+/* Simulates the kernel's use of a view: it looks into directories, opens files, and forgets them again. */
 #include "tests/sim/mount.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/view.h"
 
 enum { PROBE_US = 300 * MS };
 
-/* Returns any directory or any other name that the view has of the tree of tree.c, or else the root. */
+/* Returns a random directory or other name of tree.c's tree that the view has. Returns the root if there is none. */
 static const struct node *any_name(struct mount *mount, bool directory)
 {
     const struct state *tree = mount_tree(mount);
@@ -31,7 +31,7 @@ static void run_change(struct cluster *cluster, struct event *event)
     tree_turn(cluster->mounts[event->end - SERVERS_MAX], event->tag);
 }
 
-/* Has another mount change what is in the directory while it is being listed, which chance hardly brings about. */
+/* Lets another mount change the directory while it is being listed. This race would rarely happen by chance. */
 static void meet_listing(struct mount *mount, uint64_t id)
 {
     const struct event event = {
@@ -52,8 +52,8 @@ static void hold(struct mount *mount, enum subscription_kind kind, uint64_t id, 
         meet_listing(mount, id);
 }
 
-/* A mount may also ask for what it has never been told of, as after a restart of its worker; or for what it may not
- * read, as a hostile one would. */
+/* A mount may also subscribe to a znode that it has never received, as after a restart of its worker. A hostile mount
+ * may subscribe to a znode that it may not read. */
 static void look(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
@@ -109,7 +109,7 @@ static bool is_closed(void *arg, uint64_t id)
     return true;
 }
 
-/* The programs need the names in the root, so that stays. */
+/* Unsubscribes from a znode. The root stays, because the programs need its names. */
 static void let_go(struct mount *mount)
 {
     const bool content = chance(mount->cluster, 250);

@@ -248,7 +248,7 @@ static bool votes(const struct server *server)
            zab_listed(replica->ensemble.zab);
 }
 
-/* Returns the epoch of the ensemble that exactly these machines are, or 0. */
+/* Returns the epoch of the ensemble that consists of exactly these machines, or 0. */
 static uint32_t ensemble_epoch(const struct cluster *cluster, const char *machines)
 {
     const struct replica *first = NULL;

@@ -14,7 +14,7 @@ enum { SETTLE_MS = 12000 }; /* longer than all waits of a replica together */
 /* The options of a command line. */
 enum { PLAIN = 0, ADOPT = 1, RECOVER = 2, RECOVER_IN_FILE = 4, RESTORE = 8, EARLIER_RELEASE = 16 };
 
-/* Restarts each of the machines as the member that the list has there. Nothing restarts a replica that ends. */
+/* Restarts each machine as the member that the list assigns to it. A replica that exits is not restarted. */
 void operator_start(struct cluster *cluster, const char *machines, const char *list, unsigned options);
 void operator_stop(struct cluster *cluster, const char *machines);
 /* These stop the machines first. */

@@ -1,4 +1,4 @@
-/* The planted bugs that reach into the client. */
+/* The hooks of the bugs that are planted in the client. */
 #include "tests/sim/plant.h"
 
 #include "fs/client/learner/learner_internal.h"

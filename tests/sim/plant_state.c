@@ -1,4 +1,4 @@
-/* The planted bugs that reach into the state machine. */
+/* The hooks of the bugs that are planted in the state machine. */
 #include "tests/sim/plant.h"
 
 #include "replica/state/base/plant.h"
@@ -12,7 +12,7 @@ WRAP(data_append);
 WRAP(loader_finish);
 WRAP(state_next_due);
 
-/* As if a snapshot did not have them. */
+/* Drops the sessions' request numbers, as if a snapshot lacked them. */
 static void forget_numbers(struct state *state)
 {
     for (struct session *session = session_first(state); session; session = session_next(state, session)) {

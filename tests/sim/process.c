@@ -45,7 +45,8 @@ struct process *process_running(void)
 
 /* --- waking and blocking --- */
 
-/* After a stall the process goes behind the packets that waited with it, as it would find them in its sockets. */
+/* After a stall, the process runs after the packets that have waited for it. A real process would find those in its
+ * sockets. */
 static void run_wake(struct cluster *cluster, struct event *event)
 {
     struct process *process = event->load;
@@ -193,7 +194,7 @@ void report(enum report_level level, const char *format, ...)
 }
 
 /* Simulated processes do not compete for a processor. */
-void priority_stand_back(int steps)
+void priority_lower(int steps)
 {
     (void)steps;
 }

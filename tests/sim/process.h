@@ -1,7 +1,7 @@
 /* process.h - what a simulated process gets from its operating system: clocks, random bytes and a log.
  *
- * The product's code asks for these without saying who it is, so they are answered for the process that runs now. Each
- * call into a replica or a client stands between process_enter and process_leave. */
+ * The product's calls do not name a process, so they apply to the process that is running. Each call into a replica or
+ * a client stands between process_enter and process_leave. */
 #ifndef PACT_SIM_PROCESS_H
 #define PACT_SIM_PROCESS_H
 

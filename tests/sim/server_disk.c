@@ -1,5 +1,5 @@
-/* Puts the simulated disk under the product's store. A sync takes time, a process that has died changes nothing, and a
- * copy of the log lets the checks see what a replica has even while it is down. */
+/* Puts the simulated disk under the product's store. A sync takes time, and a dead process changes nothing. A copy of
+ * the log lets the checks inspect a replica even while it is down. */
 #include "tests/sim/server_internal.h"
 
 #include <errno.h>

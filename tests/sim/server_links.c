@@ -17,21 +17,21 @@ struct peer {
     uint64_t key;
     void *data;
     bool closing;
-    size_t queued;       /* bytes that count as not acknowledged … */
-    uint64_t drained_us; /* … until this time */
+    size_t queued;       /* bytes that count as not acknowledged */
+    uint64_t drained_us; /* when the queued bytes count as acknowledged */
 };
 
 struct port {
     struct server *server;
     struct port_events events;
-    struct peer *peers[MOUNTS_MAX]; /* of the links that are up; a MAIL_DOWN owns each other peer */
+    struct peer *peers[MOUNTS_MAX]; /* the peers whose links are up; a MAIL_DOWN owns each other peer */
     struct mail *box;
 };
 
 struct mesh_link {
-    uint32_t id;     /* of the member that the replica looks for on this machine; 0: none */
-    bool up;         /* as the replica was told */
-    unsigned untold; /* ups and downs in the mailbox */
+    uint32_t id;     /* the member that the replica expects on this machine; 0: none */
+    bool up;         /* the state that the replica knows */
+    unsigned untold; /* changes of the link's state that wait in the mailbox */
 };
 
 struct mesh {
@@ -263,7 +263,7 @@ void mesh_remove(struct mesh *mesh, uint32_t peer)
         link->id = 0;
 }
 
-/* A replica of an earlier release sends no introduction, but the frames with which it tries to open a link show. */
+/* A replica of an earlier release sends no introduction. Its attempts to open a link reveal it instead. */
 static void hear_introductions(struct mesh *mesh)
 {
     for (struct mail mail; mail_take(&mesh->introductions, &mail); packet_unref(mail.packet)) {
@@ -275,8 +275,8 @@ static void hear_introductions(struct mesh *mesh)
     }
 }
 
-/* Zab must pass over entries that it has already, which the runtime's own stream hardly ever sends. So some messages
- * of entries are read twice. */
+/* Zab must ignore entries that it already has. The runtime rarely sends such entries, so the simulator delivers some
+ * messages twice. */
 static bool is_repeated(struct cluster *cluster, const struct packet *packet)
 {
     struct peer_message message;
@@ -315,7 +315,7 @@ uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more)
     return UINT64_MAX;
 }
 
-/* What is meant for a link that has ended must not get onto the next one. */
+/* A message for a link that has ended must not be sent on the next link. */
 static int send_to_member(struct mesh *mesh, uint32_t peer, const void *message, size_t len, bool urgent)
 {
     const struct mesh_link *link = link_to(mesh, peer);

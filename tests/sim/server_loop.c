@@ -6,7 +6,7 @@
 
 #include "proto/base/number.h"
 
-/* A turn takes no simulated time, so a replica that asks for one after another would stop the clock without this. */
+/* A turn takes no simulated time. Without this delay, a replica that runs turn after turn would stop the clock. */
 enum { IDLE_US = 20 };
 
 /* --- running --- */

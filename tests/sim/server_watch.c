@@ -1,7 +1,6 @@
-/* Tells the checks what a replica does: its roles, what it delivers, and its states.
- *
- * A starting replica applies its whole log before it knows how much of it is committed. So an entry counts as delivered
- * once it is both applied and committed, whichever comes last. */
+/* Reports a replica's roles, deliveries and states to the checks. A starting replica applies its whole log before it
+ * knows how much of the log is committed. An entry therefore counts as delivered once it is both applied and
+ * committed. */
 #include "tests/sim/server_internal.h"
 
 #include "replica/runtime/core/pipeline.h"
@@ -81,8 +80,8 @@ struct zab *__wrap_zab_new(const struct zab_options *options, uint64_t now_ms)
     return __real_zab_new(&own, now_ms);
 }
 
-/* The runtime calls this first when it takes a role. It may never get so far, if an epoch cannot be stored. It applies
- * what Zab has committed before it serves anybody, so that much counts as delivered. */
+/* The runtime calls this first when it takes a role, which it cannot do if storing the epoch fails. Before it serves
+ * clients, it applies what Zab has committed, so those entries count as delivered. */
 void __wrap_peers_untell(struct replica *replica)
 {
     struct server *server = server_running();

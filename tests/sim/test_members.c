@@ -45,7 +45,7 @@ static void grow_one_to_three(struct cluster *cluster)
     expect_ensemble(cluster, "1 2 3", "kept");
 }
 
-/* Half of the runs have a logged list, and the others only their founders. */
+/* Half of the runs have a logged list of members. The others have only the ids with which the ensemble was created. */
 static void any_three(struct cluster *cluster)
 {
     if (cluster->options.seed % 2 == 0)
@@ -258,7 +258,8 @@ static void lone_founder_adopts_its_first_list(struct cluster *cluster)
 {
     grow_one_to_three(cluster);
     operator_start(cluster, "1", "1", ADOPT);
-    expect_ensemble(cluster, "1 2 3", "kept"); /* The others run, so it does not split off. */
+    /* The other members are running, so this replica does not recover alone. */
+    expect_ensemble(cluster, "1 2 3", "kept");
     operator_start(cluster, "1", "1", PLAIN);
     operator_stop(cluster, "2 3");
     operator_start(cluster, "1", "1", ADOPT);

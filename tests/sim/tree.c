@@ -1,5 +1,5 @@
-/* Requests are chosen by the reference's tree, not by a mount's view, so that they also concern what nobody holds. The
- * tree may have changed when one is applied, and then it is refused or does something else. */
+/* Requests are chosen from the reference tree and not from a mount's view, so that they also reach znodes without a
+ * subscriber. The tree may change before a request is applied. The request is then refused or has another effect. */
 #include "tests/sim/tree.h"
 
 #include <assert.h>
@@ -12,11 +12,11 @@
 #include "tests/sim/mount.h"
 
 enum {
-    NAMES_WANTED = 50, /* Beyond so many, removals prevail. */
+    NAMES_WANTED = 50, /* With more names than this, most requests are removals. */
     NAMES_MAX = 256,
     PLAN_OPS = 32,
     PLAN_TEXT_BYTES = 2048,
-    LARGE_FILES = 12, /* of nearly LIMIT_DATA_BYTES each, in the runs that have them */
+    LARGE_FILES = 12, /* Each has nearly LIMIT_DATA_BYTES. Only some runs have them. */
     USER_ID = 1000,
     GRANTS_WANTED = 3,
 };
@@ -24,17 +24,17 @@ enum {
 struct tree_work {
     uint32_t marks; /* made so far */
     bool has_large; /* The large files were seen. */
-    uint64_t zxid;  /* of the reference when `names` was filled */
+    uint64_t zxid;  /* the reference's position when `names` was filled */
     const struct node *names[NAMES_MAX];
     size_t count;
 };
 
-/* A request in the making, with the memory that it borrows. */
+/* A request under construction, with the memory that it borrows. */
 struct plan {
     struct mount *mount;
     struct cluster *cluster;
     const struct state *state;
-    uint64_t principal; /* The request keeps to what this one may change. */
+    uint64_t principal; /* The request changes only what this principal may change. */
     uint64_t focus;
     struct request ops[PLAN_OPS];
     struct edit edits[PLAN_OPS][3];
@@ -242,7 +242,7 @@ static void make_directory(struct plan *plan)
     add_create(plan, new_name(plan), KIND_DIRECTORY);
 }
 
-/* Makes a znode that goes by itself, or one of a rarer kind. */
+/* Creates a znode with a lifetime, or a znode of a rare kind. */
 static void make_special(struct plan *plan)
 {
     const uint64_t sort = pick(plan->cluster, 6);
@@ -378,7 +378,7 @@ void tree_grant(struct mount *mount, struct op op, enum tree_key key, struct op_
     work_submit(mount, op, &(struct request){.kind = OP_GRANT, .grant = grant});
 }
 
-/* Gives a principal a directory if it has none, and now and then one more or one less. */
+/* Grants a principal a directory if it has none. Now and then it adds or revokes a further grant. */
 static void tend_grants(struct plan *plan, enum tree_key key)
 {
     const uint64_t principal = tree_principal(plan->state, key);
@@ -413,7 +413,7 @@ void tree_turn(struct mount *mount, uint64_t focus)
         tend_grants(&plan, KEY_CREW);
         tend_grants(&plan, KEY_USER);
     }
-    if (work->count == 0) /* The number makes the request unlike one that was lost. */
+    if (work->count == 0) /* The number distinguishes the request from an earlier one that was lost. */
         add_create(&plan, (struct where){ROOT_ID, bytes_of_text(TREE_TOP)}, KIND_DIRECTORY)->gid =
             (uint32_t)check_next_uid(cluster);
     else if (cluster->large_files && !work->has_large && mount->index == 0)

@@ -1,4 +1,4 @@
-/* Keeps a state at the position of a view, and the list of what the mount holds. */
+/* Keeps a reference state at the position of a view, and the list of the mount's subscriptions. */
 #include "tests/sim/view_internal.h"
 
 #include <assert.h>
@@ -10,8 +10,9 @@
 #include "tests/sim/server.h"
 
 enum {
-    COMPARE_EVERY = 8, /* steps; in between only the changed znodes are compared */
-    KEEP_ROUNDS = 5,   /* one for each name of a kept path, one for the tree below, and one to spare */
+    /* The whole view is compared after this many steps. In between, only the changed znodes are compared. */
+    COMPARE_EVERY = 8,
+    KEEP_ROUNDS = 5, /* one for each name of a kept path, one for the tree below, and one to spare */
 };
 
 struct view_check *view_check_new(struct mount *mount)
@@ -56,7 +57,7 @@ bool view_holds(const struct view_check *view, enum subscription_kind kind, uint
 
 struct view_ask *view_asks(struct view_check *view, enum subscription_kind kind, uint64_t id, bool probe)
 {
-    struct view_ask *ask = view->asks; /* The first is the probe's. */
+    struct view_ask *ask = view->asks; /* The first slot is reserved for the probe. */
     while (!probe && ask < view->asks + VIEW_ASKS - 1 && (ask == view->asks || ask->waiting || ask->valid))
         ask++;
     if (ask->waiting)

@@ -1,5 +1,6 @@
-/* Cost: adds up what the entries, the asks and the new links of a window may cost, and compares that with the bytes of
- * records that came. The allowance is generous. It is meant to find what is sent again and again, or without need. */
+/* The invariant Cost. It adds up the bytes that the entries, subscriptions and new links of a window may cost, and
+ * compares the sum with the bytes received. The allowance is generous, because it only has to find records that are
+ * sent repeatedly or without need. */
 #include "tests/sim/view_internal.h"
 
 #include <inttypes.h>
@@ -38,7 +39,7 @@ static bool has_content(const struct view_check *view, const struct node *name)
     return !view->mount->content_at_open || (seen && !data_is_absent(node_data(seen)));
 }
 
-/* Of a large directory only small files come with their content, and those that the view has already or may get by
+/* In a large directory, only small files come with their content. So do files that the view already has, or may get by
  * another name. */
 static uint64_t weight_below(const struct view_check *view, const struct node *directory, const struct node *top)
 {
@@ -72,7 +73,7 @@ static bool is_first_of_znode(const struct changes *changes, size_t index)
     return true;
 }
 
-/* Returns whether the change can bring a znode, with all below it, before a mount that did not have it. */
+/* Returns whether the change can reveal a whole subtree to a mount that did not have it. */
 static bool may_reveal(const struct view_check *view, const struct change *change)
 {
     return change->kind == CHANGE_CREATE || change->kind == CHANGE_RENAME ||
@@ -95,7 +96,7 @@ static void allow_new_link(struct view_check *view)
     view->now.listings++;
 }
 
-/* Returns whether the change may move the border of the key's rights itself, after which a mount attaches again. */
+/* Returns whether the change may alter the key's rights themselves. The mount then attaches again. */
 static bool moves_border(const struct view_check *view, const struct change *change)
 {
     const struct node *node = state_node(view->mirror, change->id);
@@ -145,8 +146,8 @@ void cost_asked(struct view_check *view, enum subscription_kind kind, uint64_t i
     view->now.listings++;
 }
 
-/* A new link may cost all that the view can hold, but not if the replica itself has ended the last one. The entry that
- * was the reason then pays, unless the next replica has not applied that entry. */
+/* A new link may cost as much as the whole view, unless the replica itself ended the previous link. In that case the
+ * cost counts towards the entry that caused the end, provided that the next replica has applied that entry. */
 void cost_receives(struct view_check *view, const struct message *message)
 {
     if (message->kind == MESSAGE_RECORDS) {
@@ -169,8 +170,8 @@ static uint64_t allowed_bytes(const struct allowance *allowance, uint64_t listin
     return allowance->asked + (listings > 0 ? (1 + listings) * allowance->heavy : allowance->light);
 }
 
-/* A listing that began in one window may end in the next. What came together with the answer may follow it in the
- * stream, so an excess of that size counts for the next window. */
+/* A listing that began in one window may end in the next. Records that arrived together with the answer may come after
+ * it in the stream, so an excess of that size counts towards the next window. */
 void cost_settle(struct view_check *view)
 {
     const uint64_t listings = view->now.listings + view->before.listings;

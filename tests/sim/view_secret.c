@@ -1,5 +1,5 @@
-/* Secret: looks for the marks of tree.h in all that a mount with a granted key receives. A mark may be sent only if the
- * key could see it at the view's position or at some time since. */
+/* The invariant Secret. It searches all bytes that a mount with a granted key receives for the marks of tree.h. A mark
+ * may be sent only if the key could see it at the view's position or later. */
 #include "tests/sim/view_internal.h"
 
 #include <inttypes.h>
@@ -19,7 +19,7 @@ struct sight {
 
 struct secrets {
     struct sight sights[KEYS_LIMITED];
-    uint64_t *zxids; /* by sweep: of the entry that it followed */
+    uint64_t *zxids; /* by sweep: the zxid of the entry before that sweep */
     size_t room;
     uint32_t sweeps;
     uint64_t granted_zxid; /* of the last grant */
@@ -71,7 +71,7 @@ static void show(struct sight *sight, uint32_t mark, uint32_t sweep)
         sight->last_sweep[mark] = sweep;
 }
 
-/* Whoever may know the name of a symbolic link may know its target. */
+/* A key that may know the name of a symbolic link may also know its target. */
 static void sweep_below(struct sight *sight, uint32_t sweep, const struct state *state, uint64_t principal,
                         const struct node *node)
 {
@@ -96,7 +96,7 @@ static uint64_t surviving_directory(const struct changes *changes, uint64_t id)
     return id;
 }
 
-/* A name that came and went within one entry is in its changes alone. */
+/* A name that one entry both creates and removes appears only in that entry's changes. */
 static void show_passing(struct sight *sight, uint32_t sweep, const struct state *state, uint64_t principal,
                          uint64_t directory, const char *name)
 {
@@ -135,7 +135,7 @@ static bool changes_sight(const struct state *state, const struct entry *entry, 
     return entry->request.kind == OP_GRANT || entry->request.kind == OP_REVOKE;
 }
 
-/* A result has the name that its request made, and is sent again after a reconnect, however much later. */
+/* A result contains the name that its request created. The result is sent again after a reconnect, however late. */
 void secrets_applied(struct secrets *secrets, const struct state *state, const struct entry *entry,
                      const struct result *result, const struct changes *changes)
 {
@@ -176,7 +176,7 @@ static void scan(struct view_check *view, const uint8_t *at, size_t len)
     }
 }
 
-/* A directory is granted with its past, so a mount that missed a grant may be told of names that are long gone. */
+/* A grant covers the directory's past, so a mount that missed a grant may receive names that were removed long ago. */
 void secrets_scan(struct view_check *view, struct bytes records)
 {
     enum { TAIL = sizeof view->tail };

@@ -1,5 +1,5 @@
-/* Told: the changes that a mount is told are a part of those in the log, in the same order, and none is left out that
- * concerns a hold. */
+/* The invariant Told. A mount receives a subset of the log's changes, in the log's order. No change that a subscription
+ * covers is left out. */
 #include "tests/sim/view_internal.h"
 
 #include <inttypes.h>
@@ -25,7 +25,8 @@ static bool places(const struct change *change)
     return change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
-/* A user can hold a file by a name that it cannot list, and is then not told what is done under other such names. */
+/* A user can subscribe to a file by a name that the user cannot list. Changes under other such names are then not
+ * delivered. */
 static bool is_owed(const struct view_check *view, const struct change *change)
 {
     if (view->mount->key_name == KEY_USER && change->node_kind != KIND_DIRECTORY)
@@ -35,7 +36,7 @@ static bool is_owed(const struct view_check *view, const struct change *change)
             (view_holds(view, SUBSCRIBE_NODE, change->id) || view_holds(view, SUBSCRIBE_NAMES, change->id)));
 }
 
-/* A name that the same entry gives to the file brings the file as it is afterwards. */
+/* If the same entry gives the file a new name, the mount receives the file in its final state. */
 static bool is_owed_by_other_name(const struct view_check *view, const struct change *change)
 {
     for (size_t i = 0; i < view->changes.count; i++)
@@ -68,9 +69,9 @@ void told_applied(struct view_check *view)
     }
 }
 
-/* Nothing is owed if the mount had no tree, if its rights have changed, or if the replica has loaded a later state than
- * the mount's, where its history of changes may begin. The history has only the name by which a znode was changed, so a
- * key that may not see that name can miss the change. */
+/* No change is owed if the mount had no tree, or if its rights have changed. None is owed either if the replica has
+ * loaded a state later than the mount's, because its history of changes may begin there. The history records only the
+ * name by which a znode was changed, so a key that may not see that name can miss the change. */
 void told_replaced(struct view_check *view, uint64_t from)
 {
     const bool has_history = from != 0 && from >= view->attached_loaded &&
@@ -79,14 +80,15 @@ void told_replaced(struct view_check *view, uint64_t from)
         due->owed &= has_history && !(due->indirect && view->limited);
         due->owed_arrival &= has_history;
     }
-    if (!has_history || view->mount->key_name == KEY_USER) /* The znode may be in a directory that it cannot list. */
+    /* The znode may be in a directory that the key cannot list. */
+    if (!has_history || view->mount->key_name == KEY_USER)
         view_forget_nodes(view);
 }
 
 /* --- what is told --- */
 
-/* Returns whether `told` is this change, or its next part, and notes that. A key with grants may be told a rename as a
- * removal, a creation or both, and a write under another name of the file. */
+/* Returns whether `told` is this change or its next part, and records the match. A key with grants may receive a rename
+ * as a removal, a creation or both. It may receive a write under another name of the file. */
 static bool take(const struct view_check *view, struct due_change *due, const struct change *told)
 {
     const struct change *real = &due->change;
@@ -123,8 +125,8 @@ static void told_wrongly(struct view_check *view, const struct change *told, con
              view->mount->index, view->mount->position, kind_name(told->kind), told->id, told->name, told->parent, how);
 }
 
-/* The names below a directory that crosses the border of a grant are told as removed or as created, although the log
- * has no change for them. */
+/* When a directory crosses the border of a grant, the names below it are reported as removed or created. The log has no
+ * changes for those names. */
 static bool is_carried_along(const struct view_check *view, const struct change *told, uint64_t zxid)
 {
     if (!view->limited || told->kind != CHANGE_CREATE)

@@ -1,4 +1,4 @@
-/* View and Kept: compares a view with the tree at its position. */
+/* The invariants View and Kept. They compare a view with the tree at the view's position. */
 #include "tests/sim/view_internal.h"
 
 #include <inttypes.h>
@@ -43,7 +43,7 @@ static bool same_history(const struct node_stat *a, const struct node_stat *b)
            a->container == b->container && a->size == b->size && a->children == b->children;
 }
 
-/* Of a partial directory the view is not told the times and counts, which change with the names. */
+/* A view does not receive the times and counts of a partial directory, because those change with the names. */
 static void compare_content(struct view_check *view, const struct node *seen, const struct node *real)
 {
     struct node_stat its, stat;
@@ -100,7 +100,8 @@ static void compare_name(struct view_check *view, const struct node *seen)
 void compare_held(struct view_check *view, const struct view_ask *ask)
 {
     const struct node *seen = state_node(mount_tree(view->mount), ask->id);
-    if (!seen && ask->kind == SUBSCRIBE_CONTENT) /* Content is held only with the file. */
+    /* A subscription to content lasts only as long as the view has the file. */
+    if (!seen && ask->kind == SUBSCRIBE_CONTENT)
         return;
     if (is_comparable(view) && (!seen || (ask->kind == SUBSCRIBE_NAMES && node_is_partial(seen))))
         differs(view, "View", state_node(view->mirror, ask->id), seen ? "is held but partial" : "is held but missing");

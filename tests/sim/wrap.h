@@ -1,7 +1,6 @@
-/* wrap.h - lets the simulator stand between the product and a function that it calls.
- *
- * CMakeLists.txt gives the linker --wrap=NAME for each __wrap_NAME that a source file defines. The linker then sends
- * calls of NAME from other files there, and __real_NAME is the function itself. */
+/* wrap.h - lets the simulator intercept the product's calls of a function. CMakeLists.txt gives the linker --wrap=NAME
+ * for each __wrap_NAME that a source file defines. Calls of NAME from other files then go to __wrap_NAME, and
+ * __real_NAME is the original function. */
 #ifndef PACT_SIM_WRAP_H
 #define PACT_SIM_WRAP_H
 

@@ -14,7 +14,7 @@ enum { LINKS = 8, ASKED = 8, PATIENCE_US = 1500 * MS, TURN_SHIFT = 8 };
 
 enum link_stage { LINK_ENDED, LINK_CREATING, LINK_TAKING, LINK_OPEN };
 
-/* A request that a replica has numbered and not seen applied. */
+/* A request that a replica has numbered, but has not applied yet. */
 struct pending {
     struct op *op;
     uint64_t number;
@@ -22,31 +22,31 @@ struct pending {
     uint8_t bytes[256];
 };
 
-/* One connection, as its replica sees it. It may live on there when the client has long gone elsewhere. */
+/* One connection, as its replica sees it. The replica may keep the connection long after the client has moved on. */
 struct connection {
-    uint64_t turn;   /* of its client, from 1 */
-    unsigned server; /* and the next: whose it is; it ends with that life */
+    uint64_t turn;   /* its number among the client's connections, from 1 */
+    unsigned server; /* The connection belongs to this server, and ends with the server's `life`. */
     uint64_t life;
     enum link_stage stage;
     uint64_t session, number, begun_us;
-    uint64_t arrives_us; /* when what the client sent last comes: they stay in their order */
+    uint64_t arrives_us; /* when the client's last message arrives; messages stay in order */
     struct pending pending[ASKED];
     size_t count;
     bool arrived; /* Its replica knows of it. */
-    bool begun;   /* Its replica has asked for the session … */
-    size_t sent;  /* … and has handed on so many of the pending requests. */
+    bool begun;   /* Its replica has requested the session. */
+    size_t sent;  /* how many of the pending requests its replica has submitted */
 };
 
 struct client {
     unsigned index;
     uint64_t session;               /* 0: none */
-    uint64_t turn;                  /* of its newest connection */
+    uint64_t turn;                  /* the number of its newest connection */
     unsigned tried;                 /* the server that it has tried last */
     struct connection links[LINKS]; /* at turn % LINKS */
-    struct op *asked[ASKED];        /* over its newest connection, and not answered */
+    struct op *asked[ASKED];        /* the unanswered requests on its newest connection */
     size_t asked_count;
     uint64_t done_called_us; /* when the newest request that succeeded was made */
-    uint64_t reigns;         /* the turn of the connection that has the session, by the reference */
+    uint64_t reigns;         /* the number of the connection that owns the session in the reference state */
 };
 
 struct zk_clients {
@@ -71,7 +71,7 @@ static bool link_lives(const struct cluster *cluster, const struct connection *l
     return link->stage != LINK_ENDED && server_life(cluster->servers[link->server]) == link->life;
 }
 
-/* Says in an entry whose connection it is about. */
+/* Returns the mark by which an entry identifies its connection. */
 static uint64_t mark_of(const struct client *client, const struct connection *link)
 {
     return link->turn << TURN_SHIFT | (client->index + 1);
@@ -182,7 +182,8 @@ static void open_link(struct server *server, struct client *client, struct conne
           (unsigned long long)session, (unsigned long long)link->turn);
 }
 
-/* The same entry once more, after a change of leader: what is under way is void, and gets new numbers. */
+/* Submits the session's entry again after a change of leader. The requests in flight become void, and get new
+ * numbers. */
 static void number_anew(struct server *server, struct connection *link)
 {
     struct session_info info;
@@ -314,7 +315,7 @@ void zk_send_away(struct replica *replica)
         end_link(server->cluster, client, link);
 }
 
-/* The rest of that interface is for sockets, watches and monitoring, which these clients do not have. */
+/* The rest of zk.h is for sockets, watches and monitoring, which the simulated clients do not have. */
 int zk_open(struct replica *replica, const struct replica_zookeeper *options, char *text, size_t text_len)
 {
     (void)replica;
@@ -348,7 +349,7 @@ void zk_figures(const struct replica *replica, struct words_figures *figures)
 
 /* --- the client's side --- */
 
-/* On its way for a moment, at times for long, as a connection is that stalls. */
+/* Delivers after a short delay. Sometimes the delay is long, as on a connection that stalls. */
 static void post(struct cluster *cluster, struct client *client, void (*run)(struct cluster *, struct event *),
                  const struct pending *request)
 {
@@ -366,7 +367,7 @@ static void post(struct cluster *cluster, struct client *client, void (*run)(str
               link->arrives_us - cluster->now_us);
 }
 
-/* Any; but once all is well, the next of the list after one that did not answer, as clients do. */
+/* Chooses a random server. Once the faults have ended, it chooses the next server of the list, as real clients do. */
 static unsigned choose_server(struct cluster *cluster, struct client *client)
 {
     const unsigned any = (unsigned)pick(cluster, cluster->server_count);
@@ -392,7 +393,7 @@ static void connect_anew(struct cluster *cluster, struct client *client)
     post(cluster, client, run_connect, NULL);
 }
 
-/* Each is unlike all others. Some make a file a directory. */
+/* Every request is unique. Some requests turn a file into a directory. */
 static void make_request(struct cluster *cluster, const struct client *client, const uint64_t *uid, char name[32],
                          struct request *request)
 {
@@ -479,7 +480,7 @@ void zk_judge(struct cluster *cluster, const struct entry *entry, const struct r
         mark = request->take_session.taker;
     struct client *client = client_of(cluster, mark);
     bool late = request->kind == OP_CREATE_SESSION && client && mark >> TURN_SHIFT < client->reigns;
-    if (client && !late) /* late: it has another session by now */
+    if (client && !late) /* A late reply belongs to the client's previous session. */
         client->reigns = mark >> TURN_SHIFT;
 }
 

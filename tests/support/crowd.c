@@ -17,8 +17,8 @@
 
 enum {
     PING_MS = CROWD_TIMEOUT_MS / 3,
-    FRAME_BYTES = 1024,  /* that a client hears, at most */
-    PATH_BYTES = 32,     /* of a watched path, at most */
+    FRAME_BYTES = 1024,  /* the largest frame that a client receives */
+    PATH_BYTES = 32,     /* the longest watched path */
     REQUEST_BYTES = 128, /* around it */
 };
 
@@ -67,7 +67,7 @@ static void greet(const struct crowd_client *client)
     say(client, &writer);
 }
 
-/* All at once, as clients do that begin. None of the znodes is there: exists leaves a watch on each. */
+/* Sets all watches at once, as starting clients do. The znodes do not exist, so `exists` leaves a watch on each. */
 static void watch_all(struct crowd *crowd, struct crowd_client *client)
 {
     const size_t size = (size_t)crowd->watches * REQUEST_BYTES;
@@ -93,7 +93,7 @@ static void ping(const struct crowd_client *client)
     say(client, &writer);
 }
 
-/* The znodes go with their client. */
+/* The znodes are ephemeral. */
 void crowd_change(struct crowd *crowd, unsigned paths)
 {
     struct crowd_client *client = &crowd->clients[0];
@@ -164,7 +164,7 @@ static void hear_all(struct crowd *crowd, struct crowd_client *client)
     memmove(client->frame, client->frame + at, client->kept);
 }
 
-/* Each client is due once in PING_MS, one after the other. */
+/* Each client pings once in PING_MS. The clients take turns. */
 static void ping_those_due(struct crowd *crowd)
 {
     const double due = (now_ms() - crowd->since_ms) / PING_MS * crowd->count;

@@ -1,6 +1,5 @@
-/* crowd.h - thousands of ZooKeeper's clients in one thread, which watch, ping, and now and then all do the same.
- *
- * What fails ends the program with a message. */
+/* crowd.h - runs thousands of ZooKeeper clients in one thread. They watch and ping, and sometimes all act at once. Any
+ * failure ends the program with a message. */
 #ifndef PACT_TEST_CROWD_H
 #define PACT_TEST_CROWD_H
 
@@ -12,12 +11,12 @@ enum { CROWD_TIMEOUT_MS = 10000 };
 struct crowd_client;
 struct crowd {
     uint16_t port;    /* of 127.0.0.1 */
-    unsigned count;   /* clients, each with … */
-    unsigned watches; /* … so many, on the same paths … */
-    bool own;         /* … or on its own */
-    unsigned at_once; /* clients that begin at the same time, fewer than a server's queue of new ones has room for */
+    unsigned count;   /* the number of clients */
+    unsigned watches; /* the number of watches of each client */
+    bool own;         /* Each client watches paths of its own. Otherwise all watch the same paths. */
+    unsigned at_once; /* how many clients connect at the same time; this must fit into the server's listen queue */
     /* To be read. */
-    unsigned idle, told; /* clients that have all their watches; events that they were told */
+    unsigned idle, told; /* the clients that have set all their watches, and the events that they have received */
     uint64_t unanswered; /* requests */
     /* Private. */
     struct crowd_client *clients;
@@ -28,13 +27,13 @@ struct crowd {
     uint64_t pinged;
 };
 
-/* The first fields are given. Returns when all are idle. */
+/* Connects the clients that the first fields describe. Returns when all are idle. */
 void crowd_gather(struct crowd *crowd);
-/* Hears what was said, for some ms, and pings where that is due, as clients do: three times in their timeout. */
+/* Reads replies and events for some ms. Each client pings three times in its timeout, as real clients do. */
 void crowd_go_on(struct crowd *crowd);
-/* One makes the first `paths` of those that all watch, at once. */
+/* One client creates the first `paths` of the watched znodes, all at once. */
 void crowd_change(struct crowd *crowd, unsigned paths);
-/* Each asks so many times, and not for the answers, which crowd_go_on hears. */
+/* Each client sends `times` requests without waiting. crowd_go_on reads the replies. */
 void crowd_ask(struct crowd *crowd, unsigned times);
 /* All hang up at once. */
 void crowd_leave(struct crowd *crowd);

@@ -1,5 +1,5 @@
-/* effort.h - how often a random test tries something: under a sanitizer, which makes it ten times as slow, a quarter of
- * it. What it finds there it finds early. */
+/* effort.h - sets the number of rounds of random tests. A sanitizer makes a test ten times as slow, and finds its
+ * faults early, so it gets a quarter of the rounds. */
 #ifndef PACT_TEST_EFFORT_H
 #define PACT_TEST_EFFORT_H
 
@@ -7,13 +7,13 @@
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define TIMES(count) (((count) + 3) / 4)
-#define STRIDE       7 /* of what is tried bit by bit */
+#define STRIDE       7 /* the step of tests that flip one bit after the other */
 #else
 #define TIMES(count) (count)
 #define STRIDE       1
 #endif
 
-/* A hundred times as often with PACT_SOAK. */
+/* Returns a hundred times the count if PACT_SOAK is set. */
 static inline int soaked(int count)
 {
     const char *soak = getenv("PACT_SOAK");

@@ -4,8 +4,8 @@
 
 #include "tests/support/state_client.h"
 
-/* Who asks. READER, WRITER and USER were granted `team`. USER acts as user 500, who owns team/in and nothing else. The
- * last three are ZooKeeper's clients: ANONYMOUS has no principal, GUEST acts for READER and MEMBER for WRITER. */
+/* The callers. READER, WRITER and USER were granted `team`. USER acts as user 500, who owns team/in and nothing else.
+ * The last three are ZooKeeper's clients: ANONYMOUS has no principal, GUEST acts for READER and MEMBER for WRITER. */
 enum { MOUNT, READER, WRITER, USER, REVOKED, ANONYMOUS, GUEST, MEMBER, ASKERS };
 
 /* Each of the four places "team/in/", "team/", "other/" and "" has root's file f and directory d. The root has the open
@@ -14,12 +14,12 @@ enum { MOUNT, READER, WRITER, USER, REVOKED, ANONYMOUS, GUEST, MEMBER, ASKERS };
 struct story *world_new(uint64_t sessions[ASKERS]);
 /* Joins a place and a name, in one of four static buffers that take turns. */
 const char *world_path(const char *place, const char *name);
-const char *world_own_path(int asker); /* of its ephemeral; in such a buffer */
+const char *world_own_path(int asker); /* Returns the path of the caller's ephemeral, in one of those buffers. */
 struct bytes world_key(size_t index);  /* one of five; world_new uses those from READER to REVOKED */
 
 enum { WORLD_COLUMNS = 5 };
 
-/* A request that is asked of each place, each time in a new world. An answer has a letter for each place:
+/* A request that is made in each place, each time in a new world. An answer has a letter for each place:
  *   + done   - ACCESS   p NOT_PERMITTED   n NO_NODE   b BUSY   i INVALID   c NOT_EMPTY   x NO_XATTR   d NOT_DIR */
 struct world_row {
     const char *name;
@@ -34,7 +34,7 @@ int story_grant(struct story *story, const char *name, const char *path, bool wr
 int story_revoke(struct story *story, const char *name);
 int story_rekey(struct story *story, const char *name, struct bytes new_key);
 uint64_t story_principal(const struct story *story, const char *name); /* fails the test if there is none */
-/* Opens a session whose link was made with a key of that principal, and lets it ask from now on. */
+/* Opens a session for that principal. The story's later requests come from this session. */
 uint64_t story_session_of(struct story *story, uint64_t principal, uint8_t nonce);
 int story_set_attr(struct story *story, const char *path, uint32_t mask, uint32_t mode, uint32_t owner);
 

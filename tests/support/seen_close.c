@@ -1,6 +1,6 @@
-/* libuv closes descriptors by syscall(SYS_close), which ThreadSanitizer does not see: whoever gets the number next
- * would seem to race with its last user. In programs that ThreadSanitizer watches this function takes the place of
- * libc's and sends each close through close(), which it does see. */
+/* libuv closes descriptors with syscall(SYS_close), which ThreadSanitizer does not see. The next user of the number
+ * would then seem to race with the last one. In builds with ThreadSanitizer, this function replaces libc's syscall()
+ * and routes each close through close(). */
 #include <dlfcn.h>
 #include <stdarg.h>
 #include <sys/syscall.h>
@@ -13,7 +13,7 @@ long syscall(long number, ...)
     long values[6];
     va_list list;
     va_start(list, number);
-    for (int i = 0; i < 6; i++) /* the kernel looks at no more of them than the call has */
+    for (int i = 0; i < 6; i++) /* The kernel ignores the arguments that the call does not have. */
         values[i] = va_arg(list, long);
     va_end(list);
     if (number == SYS_close)

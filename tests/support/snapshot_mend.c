@@ -6,7 +6,7 @@
 
 enum { GLOBALS_AT = SNAPSHOT_MAGIC_BYTES + 4 };
 
-/* What a record adds to the digest, noted in a state that is nothing but a sum. */
+/* Returns the record's share of the digest. The state `sum` serves only to accumulate that share. */
 static uint64_t count_record(struct state *sum, uint8_t kind, struct bytes payload)
 {
     struct node *node;

@@ -1,5 +1,5 @@
-/* snapshot_mend.h - for fuzzers: what they made of a snapshot gets past its digest, to what judges how the records fit
- * together. */
+/* snapshot_mend.h - corrects the digest of a fuzzed snapshot, so that the damage reaches the checks of how the records
+ * fit together. */
 #ifndef PACT_SNAPSHOT_MEND_H
 #define PACT_SNAPSHOT_MEND_H
 
@@ -10,8 +10,8 @@
 
 enum { SNAPSHOT_END_BYTES = RECORD_FRAME_BYTES + 16 };
 
-/* Writes the END that makes the digest of the records right; returns the length with it. There is room for
- * SNAPSHOT_END_BYTES behind the bytes. */
+/* Appends an END record with the correct digest, and returns the new length. The buffer must have room for
+ * SNAPSHOT_END_BYTES more. */
 size_t snapshot_mend(uint8_t *bytes, size_t len);
 
 #endif

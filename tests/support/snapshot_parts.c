@@ -45,7 +45,7 @@ static void lock(struct story *story, uint64_t session, struct op_lock op, int c
     assert_int_equal(story_apply(story, (struct request){.kind = OP_LOCK, .lock = op}), code);
 }
 
-/* In their order in a snapshot: one of "d", one of "d/f" and one that waits for it, one of "last". */
+/* The locks are, in snapshot order: a holder of "d", a holder and a waiter of "d/f", and a holder of "last". */
 static void lock_some(struct story *story)
 {
     lock(story, 1, (struct op_lock){.id = 2, .space = LOCK_POSIX, .owner = 5, .end = 9}, ERR_OK);

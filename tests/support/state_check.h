@@ -1,5 +1,5 @@
-/* state_check.h - whether what a state keeps agrees with what it follows from (replica/state/internal.h, invariants 1,
- * 3, 5, 6). Each function takes O(size). */
+/* state_check.h - checks a state's derived values against the data that they are derived from
+ * (replica/state/internal.h, invariants 1, 3, 5, 6). Each function takes O(size). */
 #ifndef PACT_TESTS_STATE_CHECK_H
 #define PACT_TESTS_STATE_CHECK_H
 

@@ -1,5 +1,4 @@
-/* What the model knows of ZooKeeper's clients: the permissions of the few lists that the workload uses stand in a
- * table. */
+/* The model of ZooKeeper clients. A table gives the permissions of the few ACLs that the workload uses. */
 #include <string.h>
 
 #include "tests/support/state_model_internal.h"

@@ -1,4 +1,5 @@
-/* Random requests of ZooKeeper's clients, and the import of their znodes. Few ids and lists, so that they meet. */
+/* Random requests of ZooKeeper clients, and imports of their znodes. There are few ids and ACLs, so that they often
+ * match. */
 #include "tests/support/state_workload_internal.h"
 
 #define TEXT(text)                                                                                                     \
@@ -72,7 +73,8 @@ static void make_operation(struct workload *workload, const struct state *state,
     static const uint8_t kinds[] = {OP_CREATE, OP_CREATE, OP_CREATE,  OP_CREATE,  OP_CREATE, OP_WRITE,
                                     OP_WRITE,  OP_WRITE,  OP_SET_ACL, OP_SET_ACL, OP_DELETE, OP_CHECK};
     if (chance(workload, 4)) {
-        workload_simple(workload, state, work, request, edits); /* a mount's: most are not permitted */
+        /* This is a mount's request. Most of those are not permitted to a client. */
+        workload_simple(workload, state, work, request, edits);
         return;
     }
     request->kind = kinds[workload_random(workload, sizeof kinds)];

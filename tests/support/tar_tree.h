@@ -1,4 +1,4 @@
-/* tar_tree.h - archives of pactctl without a replica: what `pactctl import` and `pactctl export` make of them. */
+/* tar_tree.h - runs the code of `pactctl import` and `pactctl export` without a replica. */
 #ifndef PACT_TAR_TREE_H
 #define PACT_TAR_TREE_H
 
@@ -6,8 +6,8 @@
 
 #include "replica/state/state.h"
 
-/* The tree that an archive makes below /top, which the caller frees. NULL: it is refused, or one of its requests is,
- * and text says why. */
+/* Imports an archive below /top, and returns the tree, which the caller frees. Returns NULL, with the reason in `text`,
+ * if the archive or one of its requests is refused. */
 struct state *tar_tree_import(FILE *archive, char *text, size_t text_len);
 /* An archive of /top; the caller closes it. */
 FILE *tar_tree_export(const struct state *state);

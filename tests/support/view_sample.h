@@ -1,4 +1,4 @@
-/* view_sample.h - the records of a view of a random tree, for those who spoil them. */
+/* view_sample.h - the records of a view of a random tree, for tests that damage them. */
 #ifndef PACT_TEST_VIEW_SAMPLE_H
 #define PACT_TEST_VIEW_SAMPLE_H
 
@@ -7,10 +7,10 @@
 /* Appends all that a subscriber is owed to `records`, and counts it as sent. */
 void view_take_owed(struct subscriptions *subscriptions, struct subscriber *subscriber, struct view_bytes *records);
 
-/* What a mount that holds everything is sent while the tree changes, the same for the same seed; the caller frees it.
- */
+/* Produces the records that a subscriber to everything receives while the tree changes. The same seed gives the same
+ * records. The caller frees them. */
 void view_sample(uint64_t seed, struct view_bytes *records);
-/* Installs step after step, until one is refused or the bytes are over. How many were taken. */
+/* Installs steps until one is refused or the bytes end. Returns the number of steps that were accepted. */
 size_t view_play(struct bytes records);
 
 #endif

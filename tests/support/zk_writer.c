@@ -52,7 +52,7 @@ void snapshot_znode(struct zk_writer *file, const struct zk_sample *sample)
     jute_write_long(writer, 3);
 }
 
-/* The sum of what is before it. */
+/* Writes the checksum of these bytes. */
 static void seal(struct jute_writer *writer, const uint8_t *at, size_t len)
 {
     jute_write_long(writer, (int64_t)adler32_z(1, at, len));
@@ -73,7 +73,7 @@ void log_begin_file(struct zk_writer *file)
 
 void log_begin_txn(struct zk_writer *file, int32_t type, int64_t zxid, int64_t session)
 {
-    jute_write_long(&file->writer, 0); /* the sum, once it is known */
+    jute_write_long(&file->writer, 0); /* The checksum is filled in later. */
     file->record = jute_begin_frame(&file->writer);
     jute_write_long(&file->writer, session);
     jute_write_int(&file->writer, 1);

@@ -9,12 +9,13 @@ enum { ZK_WRITER_BYTES = 64 * 1024 };
 struct zk_writer {
     uint8_t room[ZK_WRITER_BYTES];
     struct jute_writer writer;
-    size_t record; /* of a log: where the record begins that is being written */
+    size_t record; /* in a log: where the current record begins */
 };
 
 struct jute_bytes zk_text(const char *text); /* NULL: null */
 
-/* A snapshot with two ACL lists: 1 is world:anyone, 2 lets digest:bob:x read alone; -1 is everybody's, too. */
+/* Begins a snapshot with two ACLs. Number 1 is world:anyone, and number 2 lets only digest:bob:x read. -1 also admits
+ * everybody. */
 void snapshot_begin_file(struct zk_writer *file);
 struct zk_sample {
     const char *path, *data;
@@ -26,10 +27,10 @@ void snapshot_znode(struct zk_writer *file, const struct zk_sample *sample);
 void snapshot_end_file(struct zk_writer *file);
 
 void log_begin_file(struct zk_writer *file);
-/* The head of a transaction at 5000 ms; the caller writes its fields to file->writer; then the end. */
+/* Begins a transaction at 5000 ms. The caller writes its fields to file->writer, and then ends the transaction. */
 void log_begin_txn(struct zk_writer *file, int32_t type, int64_t zxid, int64_t session);
 void log_end_txn(struct zk_writer *file);
-/* The fields of a create. creations: of the parent, with it. */
+/* Writes the fields of a create. `creations` counts the parent's created children, including this one. */
 void log_create(struct zk_writer *file, const char *path, const char *data, bool ephemeral, int32_t creations);
 
 #endif

@@ -20,7 +20,7 @@ END
 tests/bench/record "$page" <"$scratch/printed" >"$scratch/passed"
 cmp "$scratch/passed" "$scratch/printed"
 
-# What has changed: the machine and that table, in the section of three servers.
+# Only the machine and that table may change, in the section on three servers.
 section() { sed -n "/^## $1/,/^## /p" "$2"; }
 cmp <(section 'One server' "$page") <(section 'One server' tests/bench/README.md)
 changed() { { diff tests/bench/README.md "$page" || true; } | sed -n "s/^$1 //p"; }

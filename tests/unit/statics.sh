@@ -1,6 +1,6 @@
 #!/bin/bash
-# A name says what a function does, so that one search finds it: no static function's name is defined in three files or
-# more. The test first shows that it finds a planted one.
+# No static function's name may be defined in three or more files, so that one search finds a function. The test first
+# shows that it finds a planted case.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 

@@ -1,5 +1,4 @@
-/* A backup file gives the state back that was written, and nothing else: whatever is changed, missing or added in it is
- * found. */
+/* A backup file restores exactly the state that was written. Any changed, missing or added byte is detected. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -14,7 +13,7 @@
 enum { ENTRIES = 600, LARGE_BYTES = 700000, DAMAGES = TIMES(2000), TAKEN_NS = 123456789 };
 
 struct backup_file {
-    struct state *state; /* what it was made of */
+    struct state *state; /* the state from which the backup was made */
     char *at;
     size_t len;
 };

@@ -1,7 +1,6 @@
-/* The order in which what is written to one file is committed, where the threads that commit it overtake each other,
- * and how what was written apart is joined: nothing comes back that was overwritten, and nothing is lost.
- *
- * The mount's own handles and commits run on a tree of the test's: call_submit is wrapped (tests/CMakeLists.txt). */
+/* Tests the order of commits to one file when the committing threads overtake each other, and the merging of writes
+ * through separate handles. No overwritten byte may come back, and no write may be lost. The mount's real handles and
+ * commits run on the test's own tree, because call_submit is wrapped (tests/CMakeLists.txt). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,10 +23,10 @@
 static struct story *story;
 static struct mount mount;
 static uint64_t id; /* of the file */
-static bool held;   /* the next submission waits for `go_on`, and tells that it is there */
+static bool held;   /* The next submission announces itself, and then waits for `go_on`. */
 static sem_t waits, go_on;
 
-/* What the mount calls in their place. */
+/* The linker redirects the mount's calls to these functions. */
 const struct state *read_tree(struct client *client) __asm__("__wrap_client_lock");
 void end_read(struct client *client) __asm__("__wrap_client_unlock");
 int may_write(const struct client *client) __asm__("__wrap_client_writable");
@@ -50,7 +49,7 @@ int may_write(const struct client *client)
     return ERR_OK;
 }
 
-/* The tree shows the change before the caller hears of it. */
+/* The tree shows the change before the caller gets the result. */
 void apply_at_once(struct call *call, const struct request *request)
 {
     if (held) {
@@ -66,7 +65,7 @@ void apply_at_once(struct call *call, const struct request *request)
 
 static void commit_by_itself(struct handle *handle)
 {
-    handle_unref(handle); /* nothing is committed but by the test */
+    handle_unref(handle); /* Only the test triggers commits. */
 }
 
 static int begin(void **unused)
@@ -95,7 +94,7 @@ static int end(void **unused)
     return 0;
 }
 
-/* A descriptor that reads and writes, of a process of this number. */
+/* Opens the file for reading and writing, as the given process. */
 static uint64_t open_file(pid_t process)
 {
     struct data *now = node_data(state_node(story->state, id));
@@ -135,7 +134,7 @@ static void assert_seen(uint64_t fh, const char *expected)
     assert_string_equal(seen, expected);
 }
 
-/* Calls `during` while a commit of what is staged through fh is taken from there, and not sent yet. */
+/* Calls `during` after a commit has taken the writes staged through fh, but before the commit is sent. */
 static void while_committing(uint64_t fh, void (*during)(uint64_t fh, uint64_t other), uint64_t other)
 {
     pthread_t thread;
@@ -165,7 +164,7 @@ static void a_later_commit_does_not_overtake(void **unused)
     assert_string_equal(story_text(story, "file"), "newer...");
 }
 
-/* As its first page does that is filled for a mapping. */
+/* Shares the file's staged writes, as the first page fault of a mapping does. */
 static void share(uint64_t fh)
 {
     struct handle *handle = handle_lock(&mount, fh);
@@ -221,7 +220,7 @@ static void release_and_write(uint64_t fh, uint64_t other)
     assert_seen(other, "21......");
 }
 
-/* The handle that has what is staged is released, and its commit is under way. */
+/* The handle with the staged writes is released while its commit is in flight. */
 static void what_is_written_after_a_release_is_kept(void **unused)
 {
     (void)unused;

@@ -1,7 +1,6 @@
-/* What ZooKeeper's clients are told of what mounts and clients do.
- *
- * Random operations are judged by the tree itself: whoever watches hears of each path that is different afterwards, as
- * ZooKeeper would name it. And an entry of many operations tells what they would have told one by one. */
+/* Tests the events that ZooKeeper clients get for the operations of mounts and clients. After a random operation, a
+ * watcher must get ZooKeeper's event for each path that differs in the tree. An entry with many operations must raise
+ * the same events as those operations one by one. */
 #include "replica/zk/watch/events.h"
 
 #include <setjmp.h>
@@ -21,8 +20,8 @@ struct world {
     struct watches *watches;
     struct changes changes;
     struct result result;
-    uint64_t session, number; /* who asks; 0: nobody in particular */
-    char said[1 << 16];       /* "created /a 1\n": the event, the path, who */
+    uint64_t session, number; /* the caller; 0: no particular session */
+    char said[1 << 16];       /* a line for each event, such as "created /a 1\n": the event, the path and the watcher */
     size_t len;
 };
 
@@ -51,10 +50,11 @@ static void say(void *arg, struct watcher *watcher, const struct watch_event *ev
     world->len += (size_t)len;
     assert_in_range(world->len, 0, sizeof world->said - 1);
     assert_int_equal(event->zxid, state_zxid(world->state));
-    assert_true((event->node == NULL) != (event->deleted == NULL)); /* who may read it can always be asked */
+    /* Every event has what is needed to check who may read it. */
+    assert_true((event->node == NULL) != (event->deleted == NULL));
 }
 
-/* Applies the request and keeps what is said of it; false: it was refused. */
+/* Applies the request and records its events. Returns false if the request was refused. */
 static bool apply(struct world *world, const struct request *request)
 {
     world->number += world->session != 0;
@@ -71,7 +71,7 @@ static bool apply(struct world *world, const struct request *request)
     return world->result.code == ERR_OK;
 }
 
-/* What was said since the last call. */
+/* Returns the events since the last call. */
 static const char *heard(struct world *world)
 {
     world->said[world->len] = '\0';
@@ -174,7 +174,7 @@ static void a_file_in_anothers_place_is_a_change_of_data(void **state)
     world_free(&world);
 }
 
-static void a_moved_directory_is_told_to_who_watches_below(void **state)
+static void a_moved_directory_fires_the_watches_below(void **state)
 {
     (void)state;
     struct world world = world_new();
@@ -194,7 +194,7 @@ static void a_moved_directory_is_told_to_who_watches_below(void **state)
     world_free(&world);
 }
 
-/* A client does not say whether a znode is a file or a directory. What mounts see then is none of its business. */
+/* To a client, a znode is neither a file nor a directory. A change of kind therefore raises no event. */
 static void a_change_of_kind_is_not_told(void **state)
 {
     (void)state;
@@ -226,7 +226,7 @@ static void a_file_is_watched_by_each_of_its_names(void **state)
     world_free(&world);
 }
 
-/* As getChildren shows them: raw, such a name ends a client. */
+/* Events escape such names as getChildren does, because the raw bytes would crash a client. */
 static void names_that_are_no_text_are_shown_with_percents(void **state)
 {
     (void)state;
@@ -317,7 +317,7 @@ static struct sight look(const struct state *state, const char *path)
     return sight;
 }
 
-/* How often a line was said, as a whole one. */
+/* Returns how often exactly this line was recorded. */
 static int said_times(const struct world *world, const char *event, const char *path, const char *who)
 {
     char line[64];
@@ -346,7 +346,7 @@ static void judge(const struct world *world, const char *path, const struct sigh
     if (after->id != 0 && strcmp(before->children, after->children) != 0)
         assert_int_equal(children, 1);
     else if (before->id == after->id)
-        assert_int_equal(children, 0); /* where another znode is now it may be said for nothing */
+        assert_int_equal(children, 0); /* If another znode has taken the path, a needless event is allowed. */
     assert_int_equal(said_times(world, "children", path, "r"), 0);
 }
 
@@ -379,7 +379,7 @@ static int judge_operations(int steps)
     return done;
 }
 
-/* Moved directories make a tree grow, so it is begun anew. */
+/* Moving directories makes a tree grow, so the test starts over with a new tree now and then. */
 static void each_path_that_is_different_is_told(void **state)
 {
     (void)state;
@@ -391,8 +391,8 @@ static void each_path_that_is_different_is_told(void **state)
     assert_in_range(done, 2000, 20000);
 }
 
-/* One tree gets the operations one by one, the other all at once. Watches are told once or always, few or many, with
- * recursive ones among them or not. */
+/* One tree gets the operations one by one, the other all at once. The watches vary: one-time or persistent, few or
+ * many, with or without recursive ones. */
 static void watch_at_random(struct world *worlds, struct watcher watchers[2][2])
 {
     const unsigned kinds = (unsigned)random() % 16;
@@ -411,7 +411,7 @@ static int compare_lines(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* What was said, in order of the alphabet: siblings are told of in any order. */
+/* Returns the recorded events sorted, because the events of siblings come in any order. */
 static void heard_sorted(struct world *world, char sorted[sizeof world->said])
 {
     static char *lines[1 << 14];
@@ -428,7 +428,7 @@ static void heard_sorted(struct world *world, char sorted[sizeof world->said])
         len += (size_t)snprintf(sorted + len, sizeof world->said - len, "%s\n", lines[i]);
 }
 
-/* A client's: no renames, and znodes of any kind, which change it on the way. */
+/* Returns a client's request. Clients do not rename, and their znodes change between file and directory. */
 static struct request random_client_request(void)
 {
     const char *path = random_path();
@@ -491,7 +491,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_zookeeper_can_do_is_told_as_it_tells_it),
         cmocka_unit_test(a_file_in_anothers_place_is_a_change_of_data),
-        cmocka_unit_test(a_moved_directory_is_told_to_who_watches_below),
+        cmocka_unit_test(a_moved_directory_fires_the_watches_below),
         cmocka_unit_test(a_change_of_kind_is_not_told),
         cmocka_unit_test(a_file_is_watched_by_each_of_its_names),
         cmocka_unit_test(names_that_are_no_text_are_shown_with_percents),

@@ -1,4 +1,4 @@
-/* A directory that is built with most of the tree in a scratch file is the directory of the whole state. */
+/* A directory that is rebuilt with most of the tree in a scratch file must equal that directory in the full state. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,11 +14,11 @@
 
 enum { BEFORE = 1500, AFTER = 700, PART_BYTES = 50000 };
 
-/* Bytes in memory that grow: a scratch file, a snapshot or an answer. */
+/* A growing buffer that holds a scratch file, a snapshot or an answer. */
 struct pile {
     uint8_t *at;
     size_t len, capacity;
-    size_t max; /* A write beyond it fails; 0: none does. */
+    size_t max; /* A write beyond this size fails. 0 means no limit. */
 };
 
 static uint8_t *pile_room(struct pile *pile, size_t end)

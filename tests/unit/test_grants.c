@@ -1,5 +1,5 @@
-/* Grants that change, moves across their border, ids that somebody guesses, and keys. test_grants_table.c has the table
- * of who may do what. */
+/* Tests changing grants, moves across their border, guessed ids, and keys. test_grants_table.c has the table of who may
+ * do what. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@ static void test_reading(void **unused)
     assert_true(may_read(story, "writer", "team/in/f"));
     assert_false(may_read(story, "user", "team/in/f"));
     assert_int_equal(story_set_attr(story, "team", ATTR_MODE, 0700, 0), ERR_OK);
-    assert_false(may_read(story, "user", "team/in/d")); /* it may not search the way there */
+    assert_false(may_read(story, "user", "team/in/d")); /* The user may not search a directory above. */
     assert_true(principal_may_all(story->state, PRINCIPAL_MOUNT) && principal_may_all(story->state, PRINCIPAL_REPLICA));
     assert_false(principal_may_all(story->state, story_principal(story, "writer")));
     assert_false(principal_may_all(story->state, 999999));
@@ -49,14 +49,15 @@ static void test_moves(void **unused)
     uint64_t sessions[ASKERS];
     struct story *story = world_new(sessions);
     uint64_t admin = story->session;
-    assert_int_equal(story_rename(story, "team", "renamed"), ERR_OK); /* the grant goes with it */
+    assert_int_equal(story_rename(story, "team", "renamed"), ERR_OK); /* The grant follows the directory. */
     assert_true(may_read(story, "reader", "renamed/in/f"));
     assert_int_equal(story_rename(story, "renamed/in", "other/in"), ERR_OK);
     story->session = sessions[WRITER];
     assert_int_equal(story_write(story, "other/in/f", "x"), ERR_ACCESS);
     assert_int_equal(story_make(story, "renamed/mine", KIND_FILE), ERR_OK);
     story->session = admin;
-    assert_int_equal(story_link(story, "other/in/f", "renamed/f2"), ERR_OK); /* by this name it is theirs, too */
+    /* This name puts the file inside the grant too. */
+    assert_int_equal(story_link(story, "other/in/f", "renamed/f2"), ERR_OK);
     story->session = sessions[WRITER];
     assert_int_equal(story_write(story, "renamed/f2", "x"), ERR_OK);
     story_free(story);
@@ -76,7 +77,7 @@ static void test_guessed_ids(void **unused)
         written += code == ERR_OK;
         assert_true(code == ERR_OK || code == ERR_ACCESS || state_node(story->state, id) == NULL);
     }
-    assert_int_equal(written, 6); /* team and in, each with f and d */
+    assert_int_equal(written, 6); /* "team" and "in", each with its f and d */
     assert_string_equal(story_text(story, "other/f"), "");
     story_free(story);
 }
@@ -99,16 +100,17 @@ static void test_changes(void **unused)
     assert_int_equal(story_apply(story, (struct request){.kind = OP_REVOKE, .revoke = part}), ERR_NO_NODE);
     assert_true(may_read(story, "reader", "team/in/f"));
     assert_false(may_read(story, "reader", "team/f"));
-    assert_int_equal(story_grant(story, "new", "team", true, (struct bytes){0}), ERR_NO_NODE); /* it has no key */
-    assert_int_equal(story_grant(story, "new", "team", true, world_key(READER)), ERR_EXISTS);  /* another's */
-    assert_int_equal(story_grant(story, "reader", "team", true, world_key(0)), ERR_EXISTS);    /* it has one */
+    /* A new principal needs a key. */
+    assert_int_equal(story_grant(story, "new", "team", true, (struct bytes){0}), ERR_NO_NODE);
+    assert_int_equal(story_grant(story, "new", "team", true, world_key(READER)), ERR_EXISTS); /* another's */
+    assert_int_equal(story_grant(story, "reader", "team", true, world_key(0)), ERR_EXISTS);   /* it has one */
     assert_int_equal(story_grant(story, "reader", "team/f", true, (struct bytes){0}), ERR_NOT_DIR);
     assert_int_equal(story_grant(story, "a/b", "team", true, world_key(0)), ERR_INVALID);
     assert_int_equal(story_grant(story, "replica", "team", true, world_key(0)), ERR_INVALID);
     story_free(story);
 }
 
-/* Who holds mount.key is narrowed by somebody else: by who has replica.key. */
+/* The rights of mount.key can be restricted with replica.key. */
 static void test_mount_narrowed(void **unused)
 {
     (void)unused;
@@ -153,14 +155,16 @@ static void test_keys(void **unused)
     struct story *story = world_new(sessions);
     uint64_t writer = story_principal(story, "writer");
     assert_int_equal(story_rekey(story, "writer", world_key(0)), ERR_OK);
-    assert_true(owner_of(story, WRITER) == writer && owner_of(story, 0) == writer); /* both, for a while */
+    /* Both keys are valid for a while. */
+    assert_true(owner_of(story, WRITER) == writer && owner_of(story, 0) == writer);
     assert_int_equal(story_rekey(story, "writer", world_key(REVOKED)), ERR_TOO_MANY);
     assert_int_equal(story_rekey(story, "writer", (struct bytes){0}), ERR_OK);
     assert_true(owner_of(story, WRITER) == 0 && owner_of(story, 0) == writer);
     story_reload(story);
     assert_int_equal(owner_of(story, 0), writer);
 
-    assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_NO_NODE); /* it would be left with none */
+    /* The principal would have no key left. */
+    assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_NO_NODE);
     assert_int_equal(story_rekey(story, "mount", world_key(REVOKED)), ERR_OK);
     assert_true(state_principal(story->state, PRINCIPAL_MOUNT, &info) && !info.ended && info.whole);
     assert_int_equal(story_rekey(story, "mount", (struct bytes){0}), ERR_OK);
@@ -227,7 +231,7 @@ static const char *some_path(uint64_t *random)
     return world_path(name, "");
 }
 
-/* What the grants say, told once more in the simplest way. */
+/* A second, simple implementation of the grants, for comparison. */
 static bool is_within(const struct story *story, const char *team, uint64_t id)
 {
     struct principal_info info;
@@ -243,7 +247,7 @@ static bool is_within(const struct story *story, const char *team, uint64_t id)
     return false;
 }
 
-/* All that a team's request has led to is in its own directories. */
+/* Checks that a team's request has changed only the team's own directories. */
 static void check_changes(const struct story *story, const char *team)
 {
     for (size_t i = 0; i < story->changes.count; i++) {

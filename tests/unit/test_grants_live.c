@@ -1,5 +1,5 @@
-/* Principals of a replica at work, by clients that speak the protocol word by word: whose key opens a link, what that
- * link may have, and how both end when the key, the grant or the principal does. */
+/* Tests principals on a running replica, with clients that send single protocol messages. The tests cover which keys
+ * open a link, what the link may receive, and how the link ends with its key, grant or principal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 
 static const struct lifetime plain;
 
-/* A replica with keys, and who may do everything there. */
+/* A replica with keys, and an administrator with full access. */
 struct world {
     struct host host;
     struct link_keys mount;
@@ -105,7 +105,7 @@ static void expect_refusal(struct probe *probe, int code, const char *text)
 
 /* --- who gets in, and how far --- */
 
-static void only_who_may_read_all_gets_the_tree(void **state)
+static void the_whole_tree_needs_full_read_access(void **state)
 {
     struct world *world = *state;
     struct link_keys team = grant(world, "team", "team", true);
@@ -136,7 +136,7 @@ static void an_observer_gets_a_view_of_now_alone(void **state)
     assert_true(probe_expect(&probe, MESSAGE_RECORDS));
     probe_close(&probe);
     probe_open(&probe, world->host.address, &team);
-    attach.attach.past_zxid = 1; /* of which there are no views */
+    attach.attach.past_zxid = 1; /* Views do not exist for the past, so this asks for the whole tree. */
     probe_send(&probe, &attach);
     expect_refusal(&probe, ERR_ACCESS, "team may not read the whole tree");
     assert_int_equal(probe.count[MESSAGE_SNAPSHOT_BEGIN], 0);
@@ -161,14 +161,14 @@ static void a_reader_changes_nothing(void **state)
     probe_free(&probe);
 }
 
-/* Nonces are in the tree, for all to see; a secret may be lost with a disk. */
+/* Nonces are visible to all in the tree, and a secret may be lost with a disk. */
 static void another_ones_session_cannot_be_taken(void **state)
 {
     struct world *world = *state;
     struct link_keys keys = grant(world, "reader", "", false);
     struct probe probe = {0};
     probe_open(&probe, world->host.address, &keys);
-    struct message attach = probe_attach_message(&probe, "admin"); /* its nonce and its secret */
+    struct message attach = probe_attach_message(&probe, "admin"); /* This has the administrator's nonce and secret. */
     probe_send(&probe, &attach);
     expect_refusal(&probe, ERR_ACCESS, "another principal's");
     probe_close(&probe);
@@ -216,8 +216,9 @@ static int lock(struct probe *probe, uint64_t id, bool exclusive)
     return probe_call(probe, &request);
 }
 
-/* As on any file system a removed file that is open can be locked; but ids can be guessed. */
-static void a_removed_file_is_locked_by_who_could_reach_it(void **state)
+/* As on any file system, a removed file that is open can be locked. Ids can be guessed, so the lock needs a check of
+ * rights. */
+static void a_removed_file_needs_a_grant_to_be_locked(void **state)
 {
     struct world *world = *state;
     struct link_keys keys = grant(world, "reader", "", false);
@@ -261,7 +262,7 @@ static void revoked_means_out_at_once(void **state)
     probe_submit(&probe, &request);
     expect_refusal(&probe, ERR_BAD_KEY, "no longer valid");
     assert_int_equal(try_key(world, &keys), ERR_BAD_KEY);
-    while (state_session(world->admin.tree, probe.session, &info)) { /* its end comes by an entry of its own */
+    while (state_session(world->admin.tree, probe.session, &info)) { /* A separate entry ends the session. */
         request = (struct request){.kind = OP_NOOP};
         assert_int_equal(probe_call(&world->admin, &request), ERR_OK);
     }
@@ -269,7 +270,7 @@ static void revoked_means_out_at_once(void **state)
     probe_free(&probe);
 }
 
-static void who_is_narrowed_is_sent_no_more(void **state)
+static void a_narrowed_grant_ends_the_link(void **state)
 {
     struct world *world = *state;
     struct link_keys keys = grant(world, "reader", "", false);
@@ -279,7 +280,7 @@ static void who_is_narrowed_is_sent_no_more(void **state)
     struct request request = {.kind = OP_GRANT};
     request.grant = (struct op_grant){.name = word("reader"), .at = {ROOT_ID, word("team")}};
     assert_int_equal(probe_call(&world->admin, &request), ERR_OK);
-    expect_refusal(&probe, ERR_UNREACHABLE, "has changed"); /* to come again, by what it may do now */
+    expect_refusal(&probe, ERR_UNREACHABLE, "has changed"); /* The client must reconnect with its new rights. */
     probe_close(&probe);
     probe_open(&probe, world->host.address, &keys);
     probe_attach(&probe, "reader");
@@ -321,7 +322,7 @@ static void keys_change_while_all_goes_on(void **state)
     probe_free(&moved);
 }
 
-/* mount.key was stolen: who has replica.key ends it, and what is left goes on after a restart. */
+/* After mount.key is stolen, replica.key can revoke it. The other keys keep working, also after a restart. */
 static void mount_key_itself_can_end(void **state)
 {
     struct world *world = *state;
@@ -340,7 +341,8 @@ static void mount_key_itself_can_end(void **state)
     probe_close(&world->admin);
     host_restart(&world->host);
     assert_int_equal(try_key(world, &world->mount), ERR_BAD_KEY);
-    assert_int_equal(try_key(world, &world->host.keys), ERR_BAD_KEY); /* as if it were mount.key */
+    /* The replica's keys are presented as mount.key. */
+    assert_int_equal(try_key(world, &world->host.keys), ERR_BAD_KEY);
     assert_int_equal(try_key(world, &own), ERR_OK);
     probe_free(&probe);
 }
@@ -350,14 +352,14 @@ static void mount_key_itself_can_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        LIVE(only_who_may_read_all_gets_the_tree),
+        LIVE(the_whole_tree_needs_full_read_access),
         LIVE(an_observer_gets_a_view_of_now_alone),
         LIVE(a_reader_changes_nothing),
         LIVE(another_ones_session_cannot_be_taken),
         LIVE(keys_that_nobody_gave_open_nothing),
-        LIVE(a_removed_file_is_locked_by_who_could_reach_it),
+        LIVE(a_removed_file_needs_a_grant_to_be_locked),
         LIVE(revoked_means_out_at_once),
-        LIVE(who_is_narrowed_is_sent_no_more),
+        LIVE(a_narrowed_grant_ends_the_link),
         LIVE(keys_change_while_all_goes_on),
         LIVE(mount_key_itself_can_end),
     };

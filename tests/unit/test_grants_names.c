@@ -213,7 +213,7 @@ static int read_file(struct story *story, const char *place)
 
 /* --- the tables --- */
 
-/* Mount, reader, writer, user, revoked. The place is that of the file's other name. */
+/* The columns are mount, reader, writer, user and revoked. The file's other name is in the place. */
 static void test_hard_links(void **unused)
 {
     (void)unused;
@@ -234,7 +234,7 @@ static void test_hard_links(void **unused)
     world_check(rows, COUNT(rows), MOUNT);
 }
 
-/* Mount, reader, writer, user, revoked. An ephemeral was moved to the place. */
+/* The columns are mount, reader, writer, user and revoked. An ephemeral was moved to the place. */
 static void test_ephemerals(void **unused)
 {
     (void)unused;

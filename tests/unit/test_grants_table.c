@@ -1,6 +1,5 @@
-/* Who may do what by a principal's grants: every operation, asked by each kind of principal, inside a granted
- * directory, in that directory itself, outside, and in the root. test_grants_names.c adds hard links, lifetimes and
- * clients. */
+/* A table of what grants allow. Each kind of principal tries every operation inside a granted directory, in that
+ * directory itself, outside it, and in the root. test_grants_names.c adds hard links, lifetimes and clients. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -193,7 +192,8 @@ static int rekey_another(struct story *story, const char *place)
     return story_rekey(story, "reader", world_key(0));
 }
 
-/* Mount, reader, writer, user, revoked: each inside the grant, at its border, outside it, and in the root. */
+/* The columns are mount, reader, writer, user and revoked. The letters are: inside the grant, at its border, outside
+ * it, and in the root. */
 static const struct world_row table[] = {
     {"create", create, {"++++", "----", "++--", "+---", "----"}, NULL},
     {"create below nothing", create_below, {"nnnn", "nn--", "nn--", "nn--", "----"}, NULL},

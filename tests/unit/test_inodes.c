@@ -1,4 +1,4 @@
-/* Which inodes a worker takes for known to the kernel, after another one had told of them. */
+/* Tests which inodes a new worker assumes that the kernel knows, after the previous worker has answered lookups. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +16,7 @@ enum { DIRECTORY = 7, NEVER_LOOKED_AT = 8 };
 
 static struct handover *handover;
 
-/* The worker before has told of the directory three times. */
+/* The previous worker has answered three lookups of the directory. */
 static struct inodes *next_worker(void)
 {
     handover = handover_new();
@@ -24,7 +24,7 @@ static struct inodes *next_worker(void)
     struct inodes *before = inodes_new(handover);
     inodes_count(before, DIRECTORY, 3);
     inodes_free(before);
-    atomic_store(&handover->init_len, 1); /* which makes it one that was served */
+    atomic_store(&handover->init_len, 1); /* This marks the mount as one that a worker has served. */
     struct inodes *inodes = inodes_new(handover);
     assert_true(inodes_known(inodes, DIRECTORY));
     assert_false(inodes_known(inodes, NEVER_LOOKED_AT));
@@ -41,7 +41,7 @@ static void assert_doubted(struct inodes *inodes, uint64_t before_ms, bool doubt
     free(ids);
 }
 
-/* It may be what the kernel had before the last lookups that the other worker answered. */
+/* The FORGET may cover only some of the lookups that the previous worker answered. */
 static void one_that_was_looked_up_before_only_is_doubted(void **state)
 {
     (void)state;
@@ -60,7 +60,7 @@ static void one_that_was_looked_up_before_only_is_doubted(void **state)
     inodes_free(inodes);
 }
 
-/* The kernel drops what it had, looks the directory up anew, and tells of the first only then. */
+/* The kernel drops the inode, looks the directory up again, and only then sends the FORGET for the first inode. */
 static void one_that_was_looked_up_anew_stays(void **state)
 {
     (void)state;
@@ -84,7 +84,7 @@ static void one_that_the_kernel_does_not_have_goes(void **state)
     inodes_count(inodes, DIRECTORY, -4);
     uint64_t doubted_ms = clock_ms();
     assert_doubted(inodes, doubted_ms - 1, false);
-    inodes_settle(inodes, DIRECTORY, doubted_ms - 1, false); /* the kernel was told of it since */
+    inodes_settle(inodes, DIRECTORY, doubted_ms - 1, false); /* The kernel has looked the inode up since that time. */
     assert_true(inodes_known(inodes, DIRECTORY));
     inodes_settle(inodes, DIRECTORY, UINT64_MAX, false);
     assert_false(inodes_known(inodes, DIRECTORY));

@@ -1,5 +1,5 @@
-/* ZooKeeper's records: bytes as its own clients and servers write them, each operation there and back, and what ends
- * early or lies about a length. */
+/* Tests ZooKeeper's records: the bytes that real clients and servers write, a round trip of each operation, and records
+ * that are cut off or have a wrong length. */
 #include "proto/jute/jute.h"
 
 #include <setjmp.h>
@@ -118,7 +118,7 @@ static void an_event_is_written_as_java_reads_it(void **state)
     assert_int_equal(jute_frame_length(room), 30);
 }
 
-/* Trap: error 0, then an error for each operation. */
+/* The reply's own error is 0, and an error for each operation follows. This is easy to misread as success. */
 static void a_refused_multi_is_a_list_of_errors(void **state)
 {
     (void)state;
@@ -185,7 +185,7 @@ static const uint8_t ids[] = "\0\0\0\2ip\0\0\0\3::1";
 
 static const struct zk_stat stat = {1ll << 40, 2, 3, 4, 5, 6, 7, -8, 9, 10, 11};
 
-/* Each field has a value of its own: one that is left out, or stands in another's place, shows. */
+/* Each field has a distinct value, so that a missing or swapped field is noticed. */
 static struct zk_request sample_request(int32_t op)
 {
     struct zk_request request = {
@@ -225,7 +225,7 @@ static struct zk_reply sample_reply(int32_t op)
     };
 }
 
-/* Reads each beginning of what was written, in memory of just that size, so that a sanitizer sees a step beyond it. */
+/* Reads each prefix of the written bytes from a buffer of exactly that size, so that a sanitizer sees any overrun. */
 static void expect_prefixes_refused(const struct jute_writer *writer, int32_t op, bool is_request)
 {
     for (size_t len = 0; len < writer->len; len++) {
@@ -279,8 +279,8 @@ static void each_reply_goes_there_and_back(void **state)
     }
 }
 
-/* How long each request and reply is for the samples above, by ZooKeeper's definition: there and back would not show a
- * field that is missing both ways. */
+/* Checks the length of each sample request and reply against ZooKeeper's definition. A round trip would not reveal a
+ * field that both directions omit. */
 static void records_have_the_fields_of_the_protocol(void **state)
 {
     (void)state;
@@ -319,7 +319,7 @@ static void records_have_the_fields_of_the_protocol(void **state)
     };
     assert_int_equal(sizeof sizes / sizeof *sizes, OPS);
     for (size_t i = 0; i < OPS; i++) {
-        struct jute_writer request = {0}, reply = {0}; /* with a size of 0 they measure */
+        struct jute_writer request = {0}, reply = {0}; /* A writer of size 0 only measures. */
         jute_write_request(&request, &(struct zk_request[]){sample_request(sizes[i].op)}[0]);
         jute_write_reply(&reply, &(struct zk_reply[]){sample_reply(sizes[i].op)}[0]);
         assert_int_equal(request.len, sizes[i].request);

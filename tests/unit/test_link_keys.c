@@ -1,5 +1,5 @@
-/* Which key a link was opened with, though other handshakes come in between: a client that holds one key, and names
- * another in a second HELLO, gets the link of the first. */
+/* A link keeps the key with which it was opened, even if other handshakes come in between. A client that has one key
+ * and names another in a second HELLO gets the rights of the first key. */
 #include "replica/net/link/frame.h"
 #include "tests/support/keys.h"
 
@@ -113,7 +113,7 @@ static void a_name_without_its_key_changes_nothing(void **state)
     hand_over(&client, &server);
     assert_int_equal(server.ups, 1);
     assert_int_equal(link_key(server.link), principal_key_name(public_key));
-    hand_over(&forger, &server); /* nor does it once the link is up */
+    hand_over(&forger, &server); /* The forged HELLO has no effect on an open link either. */
     assert_int_equal(link_key(server.link), principal_key_name(public_key));
     link_free(client.link);
     link_free(forger.link);
@@ -155,7 +155,7 @@ static bool opens(struct end *client, struct end *server)
     return server->ups == 1;
 }
 
-/* Two replicas of which one has moved to the next key, whichever opens the link; then the old one ends. */
+/* One of two replicas has switched to the next key. Either can open the link, until the old key ends. */
 static void the_key_before_is_valid_until_it_ends(void **state)
 {
     (void)state;
@@ -174,7 +174,7 @@ static void the_key_before_is_valid_until_it_ends(void **state)
             open_end(&client, LINK_CLIENT, &between[b]);
             assert_int_equal(opens(&client, &server), a + b != 2 || a == b);
             if (server.ups == 1) {
-                server.code = ERR_OK; /* of the key that it did not know */
+                server.code = ERR_OK; /* This clears the error about the unknown key. */
                 link_set_keys(server.link, &between[1], 1000);
                 assert_int_equal(server.code, ERR_OK);
                 link_set_keys(server.link, &between[2], 1000);

@@ -1,6 +1,6 @@
-/* What it shows: entries that could hold a replica's loop for long are split into steps, or take linear time.
+/* Entries that could block a replica's loop for long are split into steps, or take linear time.
  *
- * How: steps are counted. Processor time is compared with that of a plain entry of the same size, so that the limits
+ * The tests count the steps. Processor time is compared with that of a plain entry of the same size, so that the limits
  * hold in every build. With PACT_FULL_SIZE=1 the tests take the largest sizes; use an optimised build for that. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -138,7 +138,7 @@ static void count_event(void *arg, struct watcher *watcher, const struct watch_e
     ++*(size_t *)arg;
 }
 
-/* Returns how many events the last entry means. It stops after `most`, as a replica does that loses its leader. */
+/* Returns how many events the last entry raises. It stops after `most`, like a replica that loses its leader. */
 static size_t tell_in_steps(struct story *story, struct watches *watches, size_t most)
 {
     size_t told = 0;
@@ -218,7 +218,7 @@ static void a_long_acl_costs_a_multi_little(void **arg)
     client_session(story, 2, "sasl:u999");
     const double open_ms = create_below(story, "open/", ERR_OK), long_ms = create_below(story, "long/", ERR_OK);
     assert_timed(long_ms < 3 * open_ms);
-    client_session(story, 3, "sasl:u1000"); /* The verdict that is remembered is another client's. */
+    client_session(story, 3, "sasl:u1000"); /* The cached result of the ACL check now belongs to another client. */
     create_below(story, "long/more", ERR_ACCESS);
 }
 
@@ -290,7 +290,7 @@ static double grant_waiters(struct story *story, uint64_t waiters, bool exclusiv
     return unlock_ms;
 }
 
-/* Shared locks of different owners need no search of the holders, so they are the measure. */
+/* Shared locks of different owners need no search of the holders, so they are the baseline. */
 static void waiters_for_disjoint_ranges_are_granted_quickly(void **arg)
 {
     const uint64_t waiters = (uint64_t)sized(LIMIT_NODE_LOCKS / 2, LIMIT_NODE_LOCKS - 1);

@@ -1,5 +1,5 @@
-/* A replica's mailbox keeps the bounds that nanomsg lacks: on the size of a message, on the number of connections, when
- * descriptors run out, and for hosts that are gone. */
+/* A replica's mailbox enforces the limits that nanomsg lacks. It limits the size of a message and the number of
+ * connections. It also copes with a lack of descriptors, and with hosts that have vanished. */
 #include "replica/net/mailbox.h"
 #include "replica/os/descriptors.h"
 #include "tests/support/loop.h"
@@ -271,8 +271,8 @@ static void greet_and_reset(void)
     close(fd);
 }
 
-/* How many of these connections nanomsg fails to forget depends on a race, so the test goes on until the mailbox has
- * ended all connections, or for so long that a leak would show. */
+/* A race decides how many of these connections nanomsg leaks. The test therefore continues until the mailbox has closed
+ * all connections, or until a leak would be visible. */
 static void connections_that_are_reset_take_bounded_memory(void **state)
 {
     (void)state;

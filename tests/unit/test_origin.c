@@ -1,4 +1,4 @@
-/* Whether an open came before or after the change of another host that broke its path, by the clocks. */
+/* Tests how the clocks decide whether an open came before or after another host's change of its path. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-/* The locks on a replica's page: others' names stay text, whatever is in them, and however many locks there are, the
- * page has an end and says how many it leaves out. */
+/* Tests the locks on a replica's status page. Names are escaped, whatever they contain. The page lists a bounded number
+ * of locks, and says how many it leaves out. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -36,10 +36,10 @@ static void test_untrusted_text(void **data)
         {"Gr\u00fc\u00dfe \u65e5\u672c \U0001f512", "Gr\u00fc\u00dfe \u65e5\u672c \U0001f512"},
         {"\xff\xfe", "\\377\\376"},
         {"\xc0\xbc", "\\300\\274"},                        /* '<' in two bytes */
-        {"\xed\xa0\x80", "\\355\\240\\200"},               /* half of a pair */
+        {"\xed\xa0\x80", "\\355\\240\\200"},               /* half of a surrogate pair */
         {"\xe6\x97", "\\346\\227"},                        /* it ends too early */
-        {"gpj.\u202eexe", "gpj.\\342\\200\\256exe"},       /* from right to left */
-        {"a\u200b\xc2\x85", "a\\342\\200\\213\\302\\205"}, /* no width; a control character */
+        {"gpj.\u202eexe", "gpj.\\342\\200\\256exe"},       /* a right-to-left override */
+        {"a\u200b\xc2\x85", "a\\342\\200\\213\\302\\205"}, /* a zero-width space, and a control character */
     };
     (void)data;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)

@@ -1,5 +1,4 @@
-/* A directory of the past, as a mount keeps it: everything is found by its name again, and nothing that was not told.
- */
+/* In a mount's copy of a past directory, every received name is found again, and no other name is found. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* Names in certificates, as Java 17 writes them: the texts are what its X500Principal.getName() gave for such names. */
+/* Subjects of certificates must be written as Java 17 writes them. The expected texts came from
+ * X500Principal.getName(). */
 #include <openssl/x509.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +10,7 @@
 
 #include "replica/zk/port/port_subject.h"
 
-/* One more attribute; with `same_part` beside the last one. */
+/* Adds an attribute. With `same_part` it joins the part of the previous attribute. */
 static void add(X509_NAME *name, const char *attribute, const char *value, bool same_part)
 {
     const int added =

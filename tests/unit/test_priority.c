@@ -41,7 +41,7 @@ static unsigned pieces(void)
     unsigned count = 0;
     on_one_processor(&before);
     assert_int_equal(pthread_create(&busy, NULL, keep_busy, &ended), 0);
-    priority_stand_back(BACK_A_LITTLE);
+    priority_lower(BACK_A_LITTLE);
     for (uint64_t end_ns = uv_hrtime() + UINT64_C(1000) * RUN_US; uv_hrtime() < end_ns; count++) {
         uint64_t done_ns = uv_hrtime() + PIECE_US * US;
         while (uv_hrtime() < done_ns)
@@ -69,8 +69,8 @@ static void standing_back_is_undone(void **state)
 {
     (void)state;
     const int nice = getpriority(PRIO_PROCESS, 0);
-    priority_stand_back(BACK_FAR);
-    priority_stand_back(BACK_A_LITTLE);
+    priority_lower(BACK_FAR);
+    priority_lower(BACK_A_LITTLE);
     if (getpriority(PRIO_PROCESS, 0) == nice)
         skip(); /* not allowed to come forward again */
     assert_int_equal(getpriority(PRIO_PROCESS, 0), 19);
@@ -84,7 +84,7 @@ static void the_policy_stays(void **state)
 {
     (void)state;
     assert_int_equal(sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0}), 0);
-    priority_stand_back(BACK_FAR);
+    priority_lower(BACK_FAR);
     assert_int_equal(sched_getscheduler(0), SCHED_BATCH);
     priority_come_forward();
     assert_int_equal(sched_getscheduler(0), SCHED_BATCH);

@@ -1,4 +1,4 @@
-/* What a replica can no longer do after its start, and what it still can. Each in a process of its own. */
+/* Tests what a replica can and cannot do after dropping its privileges. Each case runs in a process of its own. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -36,7 +36,7 @@ static void *run_thread(void *arg)
     return arg;
 }
 
-/* 0: as it should be; 77: this build has no such list; else the number of what is wrong. */
+/* Returns 0 on success, 77 if this build has no system call filter, and otherwise the number of the failed check. */
 static int look(void)
 {
     char *const words[] = {"true", NULL}, *const none[] = {NULL};

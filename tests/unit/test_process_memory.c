@@ -1,4 +1,4 @@
-/* How a replica finds its memory: copies of /proc and /sys as a host, systemd and containers have them. */
+/* Tests how a replica finds its memory limit, with copies of /proc and /sys from a host, systemd and containers. */
 #include <ftw.h>
 #include <limits.h>
 #include <setjmp.h>
@@ -67,7 +67,7 @@ static void the_lowest_cgroup_of_version_2_counts(void **state)
     put_file(root, "proc/self/cgroup", "0::/system.slice/pactd.service\n");
     put_file(root, "proc/self/mountinfo", "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n" V2_MOUNT);
     put_file(root, "sys/fs/cgroup/system.slice/pactd.service/memory.max", "max\n");
-    put_file(root, "sys/fs/memory.max", "1\n"); /* It is above the mount. */
+    put_file(root, "sys/fs/memory.max", "1\n"); /* This file is above the cgroup mount, and must be ignored. */
     expect_limit(root, 512 * mib, MEMORY_MACHINE);
     put_file(root, "sys/fs/cgroup/system.slice/memory.max", "268435456\n");
     put_file(root, "sys/fs/cgroup/system.slice/memory.events", "max 9\noom 4\noom_kill 2\noom_group_kill 7\n");

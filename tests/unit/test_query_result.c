@@ -1,5 +1,5 @@
-/* What a query is answered with: the same that who has the tree reads there, also while entries change it in between,
- * and nothing that a hostile answer can do to who reads it. */
+/* The result of a query must equal what the tree holds, even while entries change the tree. A hostile result must not
+ * harm its reader. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -111,7 +111,7 @@ static void assert_told(const struct state *state, const struct query_item *item
     assert_int_equal(node_policy(node).len, item->node.policy.len);
 }
 
-/* Each name of a random tree once, with all that there is of it. */
+/* Each name of a random tree is returned once, with all its attributes and content. */
 static void a_tree_is_told_as_it_is(void **unused)
 {
     (void)unused;
@@ -212,7 +212,7 @@ static void sessions_locks_and_digest_are_told(void **unused)
 
 static const uint8_t reader_key[PRINCIPAL_KEY_BYTES] = {9};
 
-/* The first time it is given its key as well. */
+/* The first grant also gives the principal its key. */
 static uint64_t grant_reader(struct story *story, const char *path, bool first)
 {
     struct op_grant op = {
@@ -221,8 +221,9 @@ static uint64_t grant_reader(struct story *story, const char *path, bool first)
     return story->result.zxid;
 }
 
-/* A principal that may read one directory is told of that alone, and not even whether something is there elsewhere. */
-static void nobody_is_told_more_than_he_may_see(void **unused)
+/* A principal that may read one directory gets only that directory. It cannot even learn whether a name exists
+ * elsewhere. */
+static void a_result_stays_within_the_grants(void **unused)
 {
     (void)unused;
     struct story *story = story_new();
@@ -274,7 +275,7 @@ static struct story *story_of_team(bool granted, bool later, uint64_t *reader)
     return story;
 }
 
-/* The names that a QUERY_PAST tells, with a '-' before one whose content it does not, or the error. */
+/* Returns the names in the result of a QUERY_PAST, or the error. A '-' marks a name whose content is withheld. */
 static const char *names_of(struct story *then, struct story *now, uint64_t principal, const char *path,
                             uint64_t max_bytes)
 {
@@ -306,9 +307,9 @@ static const char *names_then(struct story *then, struct story *now, uint64_t pr
     return names_of(then, now, principal, "team", max_bytes);
 }
 
-/* What has left a key's reach since, or was there before the key was given, is not told; who may read all is told all.
- */
-static void the_past_is_told_to_who_may_see_it(void **unused)
+/* A key gets no znode that has left its grants since, and no state from before its grant. A key that may read
+ * everything gets everything. */
+static void the_past_stays_within_the_grants(void **unused)
 {
     (void)unused;
     uint64_t reader = 0;
@@ -341,8 +342,8 @@ static void set_mode(struct story *story, const char *path, uint32_t mode)
     assert_int_equal(story_apply(story, (struct request){.kind = OP_SET_ATTR, .set_attr = op}), ERR_OK);
 }
 
-/* Neither what is closed to him now, nor what was closed then. */
-static void a_user_is_not_told_what_the_modes_close_to_him(void **unused)
+/* The modes of now and the modes of then both restrict the user. */
+static void the_modes_restrict_a_users_result(void **unused)
 {
     (void)unused;
     uint64_t reader = 0;
@@ -370,7 +371,7 @@ static void a_user_is_not_told_what_the_modes_close_to_him(void **unused)
     story_free(now);
 }
 
-/* As who reads it finds it in the tree itself. */
+/* A client that installs a result finds the same znodes as in the tree itself. */
 static void what_was_told_is_a_view(void **unused)
 {
     (void)unused;
@@ -391,7 +392,7 @@ static void what_was_told_is_a_view(void **unused)
                 real = node_child(state, parent, node_name(name).at, node_name(name).len);
             assert_non_null(real);
             node_stat(real, &stat);
-            seen.subtree_bytes = stat.subtree_bytes; /* what views are told of by themselves */
+            seen.subtree_bytes = stat.subtree_bytes; /* Views receive these sums in separate records. */
             seen.subtree_nodes = stat.subtree_nodes;
             assert_same_stat(&stat, &seen);
             assert_int_equal(data_hash(node_data(name)), data_hash(node_data(real)));
@@ -409,9 +410,9 @@ static void what_was_told_is_a_view(void **unused)
 /* --- while it changes --- */
 
 struct places {
-    uint64_t parent[IDS]; /* of each name by its id; 0: there is none */
+    uint64_t parent[IDS]; /* the parent of each name, by id; 0: there is none */
     unsigned item[IDS];
-    bool moved[IDS]; /* since the walk began, it or a directory above it */
+    bool moved[IDS]; /* The name, or a directory above it, has moved since the walk began. */
 };
 
 static void note_places(const struct state *state, uint64_t *parents)
@@ -426,7 +427,7 @@ static void note_places(const struct state *state, uint64_t *parents)
     }
 }
 
-/* Entries that were refused may have moved it and put it back: that counts as well, for the once. */
+/* A refused entry may have moved a name and put it back. That also counts as a move. */
 static void note_moves(const struct state *state, struct places *places)
 {
     static uint64_t now[IDS];
@@ -443,7 +444,7 @@ static bool is_unmoved(const struct places *places, uint64_t id)
     return id == ROOT_ID;
 }
 
-/* What stays in its place is told, in spite of all that comes, goes and moves around it. */
+/* A name that stays in its place is returned, although other names come, go and move around it. */
 static void what_stays_is_told(void **unused)
 {
     (void)unused;
@@ -544,9 +545,9 @@ int main(void)
         cmocka_unit_test(depth_and_detail_are_kept_to),
         cmocka_unit_test(what_is_not_there_is_refused),
         cmocka_unit_test(sessions_locks_and_digest_are_told),
-        cmocka_unit_test(nobody_is_told_more_than_he_may_see),
-        cmocka_unit_test(the_past_is_told_to_who_may_see_it),
-        cmocka_unit_test(a_user_is_not_told_what_the_modes_close_to_him),
+        cmocka_unit_test(a_result_stays_within_the_grants),
+        cmocka_unit_test(the_past_stays_within_the_grants),
+        cmocka_unit_test(the_modes_restrict_a_users_result),
         cmocka_unit_test(what_was_told_is_a_view),
         cmocka_unit_test(what_stays_is_told),
         cmocka_unit_test(a_top_that_goes_ends_the_answer),

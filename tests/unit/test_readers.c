@@ -1,5 +1,5 @@
-/* When one FUSE thread serves a program solo, and when the others are called back. The clock and poll(2) are this
- * test's: each look at the device takes a microsecond and finds it empty until `arrives_ns`. */
+/* Tests when one FUSE thread serves a program by busy polling, and when the other threads are woken again. The test
+ * replaces the clock and poll(2). Each poll takes a microsecond, and finds the device empty until `arrives_ns`. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +16,7 @@
 
 enum { PROGRAM = 100, OTHER = 200, KERNEL = 0, MANY = 1000, SOON_US = 10, LATE_US = 10 * BUSY_POLL_POLL_US, US = 1000 };
 
-/* For the kernel's clock a deadline after the first has passed, and one after the second never comes. */
+/* By the kernel's clock, a deadline near the first time has passed, and one near the second never comes. */
 static const uint64_t long_ago_ns = 1, far_ahead_ns = UINT64_MAX / 4;
 
 static struct readers readers;
@@ -64,11 +64,11 @@ static uint64_t serve_many(uint32_t caller, uint64_t after_us)
     return polled_us;
 }
 
-static void begin_solo(uint64_t at_ns)
+static void begin_polling(uint64_t at_ns)
 {
     begin_at(at_ns);
     serve_many(PROGRAM, SOON_US);
-    assert_non_null(atomic_load(&readers.solo));
+    assert_non_null(atomic_load(&readers.poller));
 }
 
 static void a_busy_program_is_polled_for_until_its_request_comes(void **state)
@@ -94,7 +94,7 @@ static void nobody_polls_for_a_slow_program_or_for_several(void **state)
 static void nobody_polls_while_the_answer_is_left_to_another_thread(void **state)
 {
     (void)state;
-    begin_solo(far_ahead_ns);
+    begin_polling(far_ahead_ns);
     readers_received(&readers, PROGRAM);
     assert_int_equal(serve(PROGRAM, LATE_US), 0);
     assert_int_not_equal(serve(PROGRAM, SOON_US), 0);
@@ -103,9 +103,9 @@ static void nobody_polls_while_the_answer_is_left_to_another_thread(void **state
 static void polling_ends_when_the_program_slows_down(void **state)
 {
     (void)state;
-    begin_solo(far_ahead_ns);
+    begin_polling(far_ahead_ns);
     assert_in_range(serve_many(PROGRAM, LATE_US), BUSY_POLL_POLL_US, 10 * BUSY_POLL_POLL_US);
-    assert_null(atomic_load(&readers.solo));
+    assert_null(atomic_load(&readers.poller));
 }
 
 /* On one processor the program cannot run, and its request cannot come, while the thread polls. */
@@ -115,7 +115,7 @@ static void polling_that_delays_the_program_takes_little_of_the_time(void **stat
     uint64_t polled_us = 0;
     begin_at(far_ahead_ns);
     for (int i = 0; i < 100 * MANY; i++)
-        polled_us += serve(PROGRAM, atomic_load(&readers.solo) ? BUSY_POLL_POLL_US + SOON_US : SOON_US);
+        polled_us += serve(PROGRAM, atomic_load(&readers.poller) ? BUSY_POLL_POLL_US + SOON_US : SOON_US);
     assert_in_range(polled_us, 1, (atomic_load(&now_ns) - far_ahead_ns) / US / 50);
 }
 
@@ -135,14 +135,14 @@ static void join_others(const pthread_t others[2])
 {
     for (size_t i = 0; i < 2; i++)
         assert_int_equal(pthread_join(others[i], NULL), 0);
-    assert_null(atomic_load(&readers.solo));
+    assert_null(atomic_load(&readers.poller));
 }
 
 static void a_ghost_leaves_the_others_standing_but_a_second_program_calls_them(void **state)
 {
     (void)state;
     pthread_t others[2];
-    begin_solo(far_ahead_ns);
+    begin_polling(far_ahead_ns);
     start_others(others);
     while (atomic_load(&readers.standing) < 2)
         sched_yield();
@@ -159,7 +159,7 @@ static void the_others_take_over_from_a_handler_that_blocks(void **state)
 {
     (void)state;
     pthread_t others[2];
-    begin_solo(long_ago_ns);
+    begin_polling(long_ago_ns);
     readers_received(&readers, PROGRAM);
     start_others(others);
     join_others(others);

@@ -1,5 +1,5 @@
-/* What a replica answers to who asks of the tree without following it: it is as new as all that was done before, it
- * comes in bounded parts, and who asks too much, or takes nothing, holds nobody up. */
+/* Tests a replica's answers to clients that query the tree without keeping a copy. An answer includes all earlier
+ * writes, and comes in bounded parts. A client that asks too much or reads nothing does not delay others. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,7 +37,7 @@ static void start_writer(struct host *host, struct probe *writer)
     probe_attach(writer, "writer");
 }
 
-/* Without ATTACH, right after a write of another was answered: each time it is there. No tree is sent. */
+/* A query without ATTACH sees another client's write as soon as that write is answered. No tree is sent. */
 static void an_answer_has_all_that_was_done_before(void **state)
 {
     struct host *host = *state;
@@ -100,7 +100,7 @@ static const char *ask_then(struct probe *reader, uint64_t id, struct moment mom
     question.query.query.max_bytes = max_bytes;
     reader->last.answer.last = false;
     probe_send(reader, &question);
-    while (!reader->last.answer.last) /* before it come signs of life */
+    while (!reader->last.answer.last) /* Heartbeats come before the answer. */
         assert_true(probe_expect(reader, MESSAGE_ANSWER));
     const struct message_answer *answer = &reader->last.answer;
     struct bytes left = answer->records;
@@ -137,7 +137,7 @@ static bool all_are_answered(struct probe *probe)
     return probe->count[MESSAGE_ANSWER] >= probe->wanted_number;
 }
 
-/* A thousand at once: those that have no room are refused, and each gets its answer. */
+/* Of a thousand simultaneous queries, those beyond the limit are refused. Every query gets an answer. */
 static void a_thousand_at_once_are_answered_or_refused(void **state)
 {
     struct host *host = *state;
@@ -196,9 +196,9 @@ static bool is_answered_or_left(struct probe *probe)
     return probe->down || probe->count[MESSAGE_ANSWER] > 0;
 }
 
-/* 16 MiB of data, asked for sixteen times by one that takes nothing: others are served as ever. One that reads gets
- * whole versions, though all is written anew meanwhile. */
-static void who_takes_nothing_holds_nobody_up(void **state)
+/* One client queries 16 MiB sixteen times and reads nothing. Others are served as usual. A client that does read gets
+ * whole versions, although all files are rewritten meanwhile. */
+static void a_client_that_never_reads_delays_no_other(void **state)
 {
     struct host *host = *state;
     struct probe writer = {0}, slow = {0};
@@ -236,9 +236,9 @@ static void who_takes_nothing_holds_nobody_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        HOST_TEST(an_answer_has_all_that_was_done_before),  HOST_TEST(what_cannot_be_told_is_refused_clearly),
-        HOST_TEST(the_past_is_told_as_far_as_there_is_one), HOST_TEST(a_thousand_at_once_are_answered_or_refused),
-        HOST_TEST(who_takes_nothing_holds_nobody_up),
+        HOST_TEST(an_answer_has_all_that_was_done_before),    HOST_TEST(what_cannot_be_told_is_refused_clearly),
+        HOST_TEST(the_past_is_told_as_far_as_there_is_one),   HOST_TEST(a_thousand_at_once_are_answered_or_refused),
+        HOST_TEST(a_client_that_never_reads_delays_no_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

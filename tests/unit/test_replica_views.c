@@ -1,5 +1,5 @@
-/* A replica and mounts that are told only of what they hold: good ones, and such as ask for too much, for what is not
- * there, or take nothing of what they are told. */
+/* Tests a replica with mounts that receive only what they subscribe to. Some mounts subscribe to too much or to missing
+ * znodes, and some never read their records. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -81,7 +81,7 @@ static void what_is_not_there_is_answered(void **state)
     probe_free(&writer);
 }
 
-static void who_asks_for_too_much_is_refused(void **state)
+static void too_many_subscriptions_are_refused(void **state)
 {
     struct host *host = *state;
     struct probe mount = {0}, other = {0};
@@ -101,8 +101,8 @@ static void who_asks_for_too_much_is_refused(void **state)
     probe_free(&other);
 }
 
-/* It holds everything and takes nothing, while others write more than is kept for it. */
-static void who_takes_nothing_is_left_behind(void **state)
+/* The mount subscribes to everything and reads nothing, while others write more than the replica buffers for it. */
+static void a_mount_that_never_reads_is_left_behind(void **state)
 {
     struct host *host = *state;
     struct probe writer = {0}, mount = {0};
@@ -131,8 +131,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         HOST_TEST(what_is_not_there_is_answered),
-        HOST_TEST(who_asks_for_too_much_is_refused),
-        HOST_TEST(who_takes_nothing_is_left_behind),
+        HOST_TEST(too_many_subscriptions_are_refused),
+        HOST_TEST(a_mount_that_never_reads_is_left_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* What it shows: one principal cannot use up the sessions or the locks, and mount.key alone has the whole limits. */
+/* One principal cannot use up the sessions or the locks, and mount.key alone has the whole limits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* What took too long is told at once, and then not more often than somebody can read. */
+/* A slow operation is logged at once. Further ones are logged at a limited rate. */
 #include "replica/runtime/core/slow.h"
 
 #include <setjmp.h>

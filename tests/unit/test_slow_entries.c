@@ -1,5 +1,5 @@
-/* A long backlog of entries that each take their time silences nobody: a replica answers others meanwhile, and a mount
- * keeps its session. state_apply is wrapped (tests/CMakeLists.txt): in one thread it takes ENTRY_MS. */
+/* A long backlog of slow entries does not make a process fall silent. A replica answers others meanwhile, and a mount
+ * keeps its session. state_apply is wrapped (tests/CMakeLists.txt), so that it takes ENTRY_MS in one thread. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,10 +16,10 @@
 enum { ENTRY_MS = 10, ENTRIES = 200, BACKLOG_MS = ENTRY_MS * ENTRIES, ANSWER_MS = BACKLOG_MS / 4 };
 
 static pthread_t slow_thread;
-static atomic_bool is_slow; /* slow_thread is set before */
+static atomic_bool is_slow; /* slow_thread is set before this flag. */
 static atomic_int applied_slowly;
 
-/* What the linker calls by these names: the real one, and what everybody else calls instead. */
+/* These are the linker's names for the real function and for its wrapper. */
 void quick_apply(struct state *state, const struct entry *entry, struct result *result,
                  struct changes *changes) __asm__("__real_state_apply");
 void slow_apply(struct state *state, const struct entry *entry, struct result *result,
@@ -41,7 +41,7 @@ static void slow_down(pthread_t thread)
     atomic_store(&is_slow, true);
 }
 
-/* Submits a backlog at once; its waiters are given back. */
+/* Submits a backlog at once, and fills in its waiters. */
 static void submit_backlog(struct mount *mount, const char *name, struct waiter waiters[ENTRIES])
 {
     char path[32];
@@ -104,7 +104,7 @@ static bool has_all(const struct mount *mount)
     return mount->creates == ENTRIES + 2; /* its own two */
 }
 
-/* Its session's whole time passes twice while it applies. */
+/* Applying the backlog takes twice the session's timeout. */
 static void a_mount_keeps_its_session(void **state)
 {
     struct fixture *fixture = *state;

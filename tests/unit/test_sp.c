@@ -1,5 +1,5 @@
-/* Connections that speak nanomsg's protocol: with nanomsg's own sockets at either end, as mounts and replicas of the
- * first release have them, with strangers, and with ends that do not read. */
+/* Tests our implementation of nanomsg's protocol. The other end is a real nanomsg socket as in the first release, a
+ * program with another protocol, or a peer that does not read. */
 #include "replica/net/sp.h"
 #include "replica/os/descriptors.h"
 #include "tests/support/loop.h"
@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-/* The next event, when there is one. */
+/* Waits for the next event, and returns it. */
 static enum sp_event wait_for(struct sp *sp, struct route *route, const uint8_t **frame, size_t *len)
 {
     const uint64_t end_ms = loop_now_ms() + LOOP_PATIENCE_MS;
@@ -76,7 +76,7 @@ static void bring_up(struct sp *client, struct sp *server)
     }
 }
 
-/* The answer to a question that went the other way. */
+/* Expects the reply to a frame that was sent in the other direction. */
 static void expect_frame(struct sp *sp, struct route *route, const char *text)
 {
     const uint8_t *frame;
@@ -143,7 +143,7 @@ static void nanomsg_answers_a_request(void **state)
     snprintf(address, sizeof address, "127.0.0.1:%u", number);
     snprintf(url, sizeof url, "tcp://%s", address);
     struct sp *sp = request(address);
-    while (sp_refusals(sp) == 0) { /* it waits until somebody listens */
+    while (sp_refusals(sp) == 0) { /* The client keeps trying until a server listens. */
         sp_tend(sp, loop_now_ms());
         sp_next(sp, &route, &frame, &len);
     }
@@ -168,11 +168,11 @@ static void what_does_not_speak_it_is_cut_off(void **state)
     static const struct {
         const char *bytes;
         size_t len;
-        bool up; /* before it goes wrong */
+        bool up; /* The connection comes up before it fails. */
     } strangers[] = {
         {"GET / HTTP/1.1\r\n\r\n", 18, false},
-        {"\0SP\0\0\x31\0\0", 8, false},                                 /* a REP as well */
-        {"\0SP\0\0\x30\0\0\xff\xff\xff\xff\xff\xff\xff\xff", 16, true}, /* a message without end */
+        {"\0SP\0\0\x31\0\0", 8, false},                                 /* the greeting of another REP socket */
+        {"\0SP\0\0\x30\0\0\xff\xff\xff\xff\xff\xff\xff\xff", 16, true}, /* a message of the largest possible length */
         {"\0SP\0\0\x30\0\0\0\0\0\0\0\1\0\0", 16, true},                 /* 64 KiB */
     };
     uint16_t number;
@@ -233,7 +233,7 @@ static void messages_come_in_any_pieces(void **state)
     sp_close(sp);
 }
 
-/* What is within a process answers nobody else. */
+/* A socket for use within a process refuses all other processes. */
 static void another_process_is_not_let_in(void **state)
 {
     (void)state;
@@ -317,7 +317,7 @@ static void what_cannot_go_waits_up_to_a_limit(void **state)
             break;
         assert_true(sent < 10000); /* 160 MB */
     }
-    while (got < sent) { /* all that was taken arrives, in order */
+    while (got < sent) { /* Everything that the socket accepted arrives in order. */
         uint32_t number_in;
         const enum sp_event event = sp_next(sp, &route, &frame, &len);
         sp_next(client, &route, &frame, &len);
@@ -344,6 +344,7 @@ int main(void)
         cmocka_unit_test(what_cannot_go_waits_up_to_a_limit),
     };
     char text[256];
-    descriptors_allow(text, sizeof text); /* A shell's usual 1,024 do not hold LIMIT_CONNECTIONS. */
+    /* A shell's usual limit of 1,024 descriptors is too low for LIMIT_CONNECTIONS. */
+    descriptors_allow(text, sizeof text);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

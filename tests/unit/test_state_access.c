@@ -1,4 +1,4 @@
-/* Who may do what: ids, ACL lists and modes, as ZooKeeper's clients are judged by them. Mounts are not. */
+/* Tests how ids, ACLs and modes authorize ZooKeeper clients. These checks do not apply to mounts. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -153,7 +153,8 @@ static void test_a_client_says_who_it_is(void **arg)
     add_id(story, "super:");
     assert_int_equal(story_write(story, "secret", "y"), ERR_OK);
     story_session(story, 3);
-    assert_int_equal(story_write(story, "secret", "y"), ERR_OK); /* a mount: its kernel has asked the mode */
+    /* For a mount, the kernel has already checked the mode. */
+    assert_int_equal(story_write(story, "secret", "y"), ERR_OK);
     assert_int_equal(add_id(story, "super:"), ERR_NOT_PERMITTED);
 }
 
@@ -172,14 +173,15 @@ static void test_each_operation_needs_its_permission(void **arg)
     client_make_for(story, "no-delete/a", "x", acl_of("rwcda world:anyone"));
 
     assert_int_equal(client_make(story, "no-create/a", "x"), ERR_ACCESS);
-    assert_int_equal(client_make(story, "all/none/a", "x"), ERR_ACCESS); /* before the kind is changed */
+    /* The ACL is checked before the znode becomes a directory. */
+    assert_int_equal(client_make(story, "all/none/a", "x"), ERR_ACCESS);
     assert_int_equal(story_stat(story, "all/none").kind, KIND_FILE);
     assert_int_equal(story_delete(story, "no-delete/a"), ERR_ACCESS);
-    assert_int_equal(story_delete(story, "no-delete"), ERR_NOT_EMPTY); /* asked of the parent */
+    assert_int_equal(story_delete(story, "no-delete"), ERR_NOT_EMPTY); /* The parent's ACL decides on a deletion. */
     assert_int_equal(story_write(story, "all/none", "y"), ERR_ACCESS);
     assert_int_equal(client_set_acl(story, "all/none", acl_of("r world:anyone"), 0), ERR_ACCESS);
     struct request check = {.kind = OP_CHECK, .check = {.at = story_at("all/none"), .version = 99}};
-    assert_int_equal(story_apply(story, check), ERR_ACCESS); /* the version is not told */
+    assert_int_equal(story_apply(story, check), ERR_ACCESS); /* The error does not reveal the version. */
     assert_int_equal(story_delete(story, "all/none"), ERR_OK);
     struct request rename = {.kind = OP_RENAME, .rename = {.from = story_at("all"), .to = story_at("b")}};
     struct request multi = {.kind = OP_MULTI, .multi = {&rename, 1}};
@@ -234,7 +236,7 @@ static void test_clients_are_the_others(void **arg)
     assert_true(may(story, "open/file", ACL_READ) && !may(story, "open/file", ACL_WRITE | ACL_ADMIN));
     assert_true(may(story, "open", ACL_CREATE) && may(story, "open", ACL_DELETE) && !may(story, "open", ACL_ADMIN));
     assert_false(may(story, "open/secret", ACL_ALL));
-    assert_false(may(story, "closed/inner/file", ACL_ALL)); /* nobody can come there */
+    assert_false(may(story, "closed/inner/file", ACL_ALL)); /* A directory above is closed to clients. */
     assert_int_equal(client_make(story, "open/mine", "x"), ERR_OK);
     assert_int_equal(client_make(story, "closed/inner/mine", "x"), ERR_ACCESS);
     assert_int_equal(story_delete(story, "open/secret"), ERR_OK); /* as unlink(2) */

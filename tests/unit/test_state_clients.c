@@ -1,5 +1,5 @@
-/* ZooKeeper's clients on the state machine: sessions that move, znodes that are file and directory at once, what each
- * operation of a multi leads to, and the import of a znode with its history. test_state_access has the ACL lists. */
+/* Tests ZooKeeper clients on the state machine: sessions that move, znodes with both data and children, the result of
+ * each operation of a multi, and the import of a znode with its counters. test_state_access.c tests ACLs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "tests/support/state_client.h"
 #include "tests/support/state_workload.h"
 
-/* The root lets clients in, as it does once a port has been opened; one is there. */
+/* The root admits clients, as it does once a port has been opened. One client has a session. */
 static int setup(void **arg)
 {
     struct story *story = story_new();
@@ -65,16 +65,17 @@ static void test_what_the_old_connection_still_asks_is_void(void **arg)
     assert_true(info.last_number == next && session_number_taken(1) == next && info.timeout_ms == 7000);
     assert_string_equal(state_session_ids(story->state, session).at, "ip:10.0.0.2");
     assert_false(state_result(story->state, session, 1, &result));
-    assert_true(ask(story, session, 2).none); /* it was under way */
+    assert_true(ask(story, session, 2).none); /* This request was in flight on the old connection. */
     assert_int_equal(story_stat(story, "late").id, 0);
-    assert_int_equal(take(story, session, "ip:10.0.0.2"), ERR_OK); /* without a request in between */
+    /* The session moves again without a request in between. */
+    assert_int_equal(take(story, session, "ip:10.0.0.2"), ERR_OK);
     assert_true(ask(story, session, next + 1).none);
     assert_int_equal(ask(story, session, 2 * next + 1).code, ERR_OK);
     client_make(story, "b", "1");
     assert_int_equal(story->changes.taken, 0);
 }
 
-static void test_who_can_be_taken(void **arg)
+static void test_which_sessions_can_move(void **arg)
 {
     struct story *story = *arg;
     uint64_t client = story->session, mount = story_session(story, 2);
@@ -109,7 +110,7 @@ static void test_data_makes_a_file(void **arg)
     assert_int_equal(story_stat(story, "container").kind, KIND_DIRECTORY);
 }
 
-/* Of two stats of a znode that was reshaped: all that ZooKeeper knows is the same. */
+/* Checks that a change of kind has kept all fields that ZooKeeper's stat has. */
 static void assert_same_znode(const struct node_stat *a, const struct node_stat *b)
 {
     assert_true(a->czxid == b->czxid && a->mzxid == b->mzxid && a->pzxid == b->pzxid);
@@ -128,7 +129,8 @@ static void test_a_file_gets_a_child(void **arg)
     assert_int_equal(story_apply(story, (struct request){.kind = OP_SET_XATTR, .xattr = xattr}), ERR_OK);
     struct node_stat before = story_stat(story, "f"), root = story_stat(story, "");
     story->now_ns += 5;
-    assert_int_equal(story_make(story, "f/m", KIND_FILE), ERR_NOT_DIR); /* a mount's program means what it sees */
+    /* For a mount, a file never becomes a directory. */
+    assert_int_equal(story_make(story, "f/m", KIND_FILE), ERR_NOT_DIR);
     assert_true(mount != client);
     story->session = client;
     assert_int_equal(client_make(story, "f/c", "x"), ERR_OK);
@@ -145,7 +147,7 @@ static void test_a_file_gets_a_child(void **arg)
     assert_true(root.cversion == root_after.cversion && root.pzxid == root_after.pzxid);
     assert_int_equal(root.subtree_nodes + 1, root_after.subtree_nodes);
     story_delete(story, "f/c");
-    story_write(story, "f", "other"); /* it had a child: a directory for good */
+    story_write(story, "f", "other"); /* A znode that has had a child stays a directory. */
     assert_int_equal(story_stat(story, "f").id, after.id);
 }
 
@@ -185,7 +187,8 @@ static void test_what_a_mount_made_keeps_its_kind(void **arg)
     assert_true(story_stat(story, "d").id == id && story_stat(story, "d").kind == KIND_DIRECTORY);
     assert_int_equal(client_make(story, "f/c", "x"), ERR_NOT_DIR);
     assert_int_equal(client_make(story, "s/c", "x"), ERR_NOT_DIR);
-    assert_int_equal(client_make(story, "f/no/c", "x"), ERR_NO_NODE); /* ZooKeeper knows no more than that */
+    /* ZooKeeper has no error for "not a directory". */
+    assert_int_equal(client_make(story, "f/no/c", "x"), ERR_NO_NODE);
     assert_int_equal(story_delete(story, "f/no"), ERR_NO_NODE);
     story->session = story_session(story, 3);
     assert_int_equal(story_delete(story, "f/no"), ERR_NOT_DIR);
@@ -275,7 +278,8 @@ static void test_each_operation_has_its_outcome(void **arg)
     assert_string_equal(outcomes[0].name, "a");
     assert_string_equal(outcomes[4].name, "q-0000000000");
     assert_true(outcomes[4].stat.id != 0 && outcomes[5].stat.id == 0);
-    assert_int_equal(story_stat(story, "a").kind, KIND_DIRECTORY); /* file and directory again, within one entry */
+    /* The znode became a file and a directory again within one entry. */
+    assert_int_equal(story_stat(story, "a").kind, KIND_DIRECTORY);
 
     assert_int_equal(story_apply(story, (struct request){.kind = OP_MULTI, .multi = {ops, 2}}), ERR_EXISTS);
     assert_int_equal(story->changes.outcome_count, 0);
@@ -286,7 +290,7 @@ static void test_each_operation_has_its_outcome(void **arg)
     assert_int_equal(story->changes.outcome_count, 0);
 }
 
-/* The tree as text; the session that asked has gone on. */
+/* Returns the tree as text. The sessions are left out, because even a refused request changes them. */
 static char *tree_of(const struct story *story)
 {
     char *dump = state_dump(story->state, true);
@@ -316,7 +320,7 @@ static void test_a_refused_multi_leaves_no_trace(void **arg)
     assert_int_equal(story_apply(story, (struct request){.kind = OP_MULTI, .multi = {ops, 4}}), ERR_OK);
 }
 
-/* Of ZooKeeper's size; version 6 would not have taken it. */
+/* The multi is as large as ZooKeeper allows. State version 6 would refuse it. */
 static void test_a_large_multi(void **arg)
 {
     struct story *story = *arg;
@@ -360,7 +364,7 @@ static void test_a_restored_znode_is_as_it_was(void **arg)
     assert_true(f.kind == KIND_FILE && f.version == 7 && f.aversion == 3);
     assert_true(f.btime_ns == 1000000 && f.data_mtime_ns == 2000000 && q.data_mtime_ns == 2000000);
     assert_int_equal(story_apply(story, restore("q/child", "x")), ERR_OK);
-    assert_int_equal(story_apply(story, restore("f/child", "x")), ERR_OK); /* nobody had said that it has children */
+    assert_int_equal(story_apply(story, restore("f/child", "x")), ERR_OK); /* The parent was imported as a file. */
     assert_int_equal(story_stat(story, "q").cversion, 12);
     assert_true(story_stat(story, "f").kind == KIND_DIRECTORY && story_stat(story, "f").version == 7);
     assert_int_equal(story_make_as(story, "q/n-", KIND_FILE, (struct lifetime){.sequential = true, .sequence_at = 2}),
@@ -433,7 +437,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         story_test(test_what_the_old_connection_still_asks_is_void),
-        story_test(test_who_can_be_taken),
+        story_test(test_which_sessions_can_move),
         story_test(test_data_makes_a_file),
         story_test(test_a_file_gets_a_child),
         story_test(test_a_directory_gets_data),

@@ -116,7 +116,7 @@ static const struct shape {
     const char *name;
     void (*add)(struct state *state, size_t size);
     size_t size;
-    unsigned least_percent; /* of what is counted, so much is resident at least */
+    unsigned least_percent; /* the least resident memory, as a percentage of the counted size */
 } shapes[] = {
     {"empty files", add_sized, 0, 95},
     {"files of 100 bytes", add_sized, 100, 95},

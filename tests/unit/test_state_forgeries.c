@@ -11,7 +11,12 @@
 #include "replica/state/snapshot.h"
 #include "tests/support/snapshot_parts.h"
 
-enum { HEAD_SEED = 1 /* of a znode's head in the digest */, GLOBALS_SEED = 4, MEMBER_SEED = 5, LOCK_SEED = 6 };
+enum {
+    HEAD_SEED = 1 /* the seed with which the digest hashes a znode's head */,
+    GLOBALS_SEED = 4,
+    MEMBER_SEED = 5,
+    LOCK_SEED = 6
+};
 enum { AT_VERSION = RECORD_FRAME_BYTES + SNAPSHOT_MAGIC_BYTES + 4 }; /* in the first record */
 
 static uint64_t get_number(const uint8_t *at, size_t len)
@@ -37,7 +42,7 @@ static uint8_t *node_record(struct snapshot_parts *parts, uint64_t id, size_t *l
     return NULL;
 }
 
-/* How much of a record is head: what follows are the bytes of xattrs and data, which are hashed apart. */
+/* Hashes the head of a record. The last `tail` bytes are xattrs and data, which are hashed separately. */
 static uint64_t head_hash(const uint8_t *record, size_t len, size_t tail)
 {
     return hash_bytes(record + RECORD_FRAME_BYTES, len - RECORD_FRAME_BYTES - tail, HEAD_SEED);
@@ -49,8 +54,8 @@ static void adjust_digest(struct snapshot_parts *parts, uint64_t add)
     parts_put_number(end + RECORD_FRAME_BYTES + 8, 8, get_number(end + RECORD_FRAME_BYTES + 8, 8) + add);
 }
 
-/* Loads with `len` bytes at `at` of a znode's record replaced, and the digest as the forged state would have it. The
- * record ends with `tail` bytes of data and xattrs. The story ends. */
+/* Replaces `len` bytes at `at` in a znode's record, corrects the digest, and loads the snapshot. The record ends with
+ * `tail` bytes of data and xattrs. The story is freed. */
 static int forge_in(struct story *story, uint64_t id, size_t tail, size_t at, size_t len, uint64_t value)
 {
     struct snapshot_parts parts = parts_take(story->state);
@@ -81,22 +86,22 @@ enum { D = 2, F = 3, E = 4, LINK = 5, OWNED = 6, C = 7, LAST = 8 };
 static void test_forged_znodes(void **unused)
 {
     (void)unused;
-    const size_t mode = AT_NAME + 1 + FROM_NAME_TO_MODE; /* of what has a name of one byte */
-    assert_int_equal(forge(F, mode, 2, 0600), ERR_OK);   /* nothing wrong with this: forging works */
+    const size_t mode = AT_NAME + 1 + FROM_NAME_TO_MODE; /* the offset for a name of one byte */
+    assert_int_equal(forge(F, mode, 2, 0600), ERR_OK);   /* A valid value shows that forging works. */
     assert_int_equal(forge(F, mode, 2, 010000), ERR_CORRUPT);
     assert_int_equal(forge(F, AT_PARENT, 8, 99), ERR_CORRUPT);   /* an orphan */
     assert_int_equal(forge(F, AT_PARENT, 8, LAST), ERR_CORRUPT); /* below a file */
     assert_int_equal(forge(F, AT_PARENT, 8, OWNED), ERR_CORRUPT);
     assert_int_equal(forge(F, AT_PARENT, 8, 0), ERR_CORRUPT);
     assert_int_equal(forge(ROOT_ID, AT_PARENT, 8, D), ERR_CORRUPT);
-    assert_int_equal(forge(D, AT_PARENT, 8, E), ERR_CORRUPT); /* a circle of two */
+    assert_int_equal(forge(D, AT_PARENT, 8, E), ERR_CORRUPT); /* a cycle of two directories */
     assert_int_equal(forge(D, AT_PARENT, 8, D), ERR_CORRUPT); /* its own parent */
-    assert_int_equal(forge(F, AT_NAME, 1, 'e'), ERR_CORRUPT); /* two of one name */
+    assert_int_equal(forge(F, AT_NAME, 1, 'e'), ERR_CORRUPT); /* two znodes with one name */
     assert_int_equal(forge(F, AT_NAME, 1, 'g'), ERR_OK);
     assert_int_equal(forge(F, AT_NAME, 1, '/'), ERR_CORRUPT);
     assert_int_equal(forge(F, AT_NAME, 1, '.'), ERR_CORRUPT);
     assert_int_equal(forge(F, AT_NAME, 1, 0), ERR_CORRUPT);
-    assert_int_equal(forge(F, AT_ID, 8, E), ERR_CORRUPT); /* two of one id */
+    assert_int_equal(forge(F, AT_ID, 8, E), ERR_CORRUPT); /* two znodes with one id */
     assert_int_equal(forge(F, AT_ID, 8, 0), ERR_CORRUPT);
     assert_int_equal(forge(F, AT_ID, 8, 9), ERR_CORRUPT); /* not given yet */
     assert_int_equal(forge(F, AT_KIND, 1, 4), ERR_CORRUPT);
@@ -107,7 +112,7 @@ static void test_forged_znodes(void **unused)
 static void test_forged_owners(void **unused)
 {
     (void)unused;
-    const size_t more = AT_NAME + FROM_NAME_TO_MODE + 14; /* behind the attributes of an empty name */
+    const size_t more = AT_NAME + FROM_NAME_TO_MODE + 14; /* the offset after the attributes, for an empty name */
     assert_int_equal(forge(OWNED, more + 18, 8, 2), ERR_OK);
     assert_int_equal(forge(OWNED, more + 18, 8, 3), ERR_CORRUPT); /* no such session */
     assert_int_equal(forge(OWNED, more + 18 + 8, 8, 2), ERR_OK);  /* unborn */
@@ -120,16 +125,16 @@ static void test_forged_owners(void **unused)
 static void test_forged_directories(void **unused)
 {
     (void)unused;
-    const size_t root_reach = AT_NAME + FROM_NAME_TO_MODE + 14 + 44;      /* of what has no extension */
-    const size_t reach = root_reach + 1;                                  /* of "d" */
+    const size_t root_reach = AT_NAME + FROM_NAME_TO_MODE + 14 + 44; /* the offset in a record without an extension */
+    const size_t reach = root_reach + 1;                             /* of "d" */
     assert_int_equal(forge(ROOT_ID, root_reach, 2, LIMIT_DEPTH), ERR_OK); /* an upper bound may be higher */
     assert_int_equal(forge(ROOT_ID, root_reach, 2, LIMIT_DEPTH + 1), ERR_CORRUPT);
     assert_int_equal(forge(D, reach, 2, 0), ERR_CORRUPT);     /* there is a child */
-    assert_int_equal(forge(D, reach, 2, 2), ERR_CORRUPT);     /* no lower than its parent's */
+    assert_int_equal(forge(D, reach, 2, 2), ERR_CORRUPT);     /* must be lower than its parent's */
     assert_int_equal(forge(D, reach + 3, 1, 0), ERR_CORRUPT); /* has children, never had one */
 }
 
-/* Two files, "g" and "h", that have taken the places of further names, and others of these. */
+/* The files "g" and "h" have each moved to the place of one of their hard links, and each has one more link. */
 enum { DIRECTORY = 2, G = 3, G_NAME = 4, G_LINK = 5, H = 6, H_NAME = 7, H_LINK = 8 };
 
 static int forge_link(uint64_t id, size_t at, size_t len, uint64_t value)
@@ -151,7 +156,7 @@ static void test_forged_links(void **unused)
 {
     (void)unused;
     const size_t target = AT_NAME + 1, name_id = AT_NAME + 1 + FROM_NAME_TO_MODE + 14 + 53;
-    assert_int_equal(forge_link(H_LINK, target, 8, G), ERR_OK); /* nothing wrong with this */
+    assert_int_equal(forge_link(H_LINK, target, 8, G), ERR_OK); /* a valid value */
     assert_int_equal(forge_link(H_LINK, target, 8, DIRECTORY), ERR_CORRUPT);
     assert_int_equal(forge_link(H_LINK, target, 8, ROOT_ID), ERR_CORRUPT);
     assert_int_equal(forge_link(H_LINK, target, 8, G_LINK), ERR_CORRUPT); /* no znode */
@@ -159,16 +164,16 @@ static void test_forged_links(void **unused)
     assert_int_equal(forge_link(H_LINK, target, 8, H_LINK), ERR_CORRUPT);
     assert_int_equal(forge_link(G_LINK, target, 8, H), ERR_CORRUPT); /* younger */
     assert_int_equal(forge_link(H_LINK, AT_MORE, 1, 1), ERR_CORRUPT);
-    assert_int_equal(forge_link(H_LINK, AT_NAME, 1, 'g'), ERR_CORRUPT); /* two of one name */
+    assert_int_equal(forge_link(H_LINK, AT_NAME, 1, 'g'), ERR_CORRUPT); /* two znodes with one name */
     assert_int_equal(forge_link(H, name_id, 8, H_NAME), ERR_OK);
-    assert_int_equal(forge_link(G, name_id, 8, H_NAME), ERR_CORRUPT); /* two of one id */
+    assert_int_equal(forge_link(G, name_id, 8, H_NAME), ERR_CORRUPT); /* two znodes with one id */
     assert_int_equal(forge_link(G, name_id, 8, H), ERR_CORRUPT);
-    assert_int_equal(forge_link(H, name_id, 8, G_NAME), ERR_CORRUPT); /* older than the znode */
+    assert_int_equal(forge_link(H, name_id, 8, G_NAME), ERR_CORRUPT); /* a name that is older than its znode */
     assert_int_equal(forge_link(H, name_id, 8, 0), ERR_CORRUPT);
     assert_int_equal(forge_link(H, name_id, 8, 9), ERR_CORRUPT); /* not given yet */
 }
 
-/* What clients made: "f" with data, which everybody may do everything with, and "g" with a list of its own. */
+/* A client made two files: "f" with data and the open ACL, and "g" with an ACL of its own. */
 enum { OPEN = 2, LISTED = 3, CLIENT_SYMLINK = 4 };
 
 static void test_forged_flags_and_lists(void **unused)
@@ -192,7 +197,7 @@ static void test_forged_flags_and_lists(void **unused)
     assert_int_equal(forge_in(sample_of_clients(), ROOT_ID, 0, AT_MORE, 1, ANY), ERR_CORRUPT);
 }
 
-/* The state says that it is of another version. */
+/* Forges the state version of the snapshot. */
 static int forge_version(struct story *story, uint32_t version)
 {
     struct snapshot_parts parts = parts_take(story->state);
@@ -220,7 +225,7 @@ static void test_clients_need_their_version(void **unused)
     assert_int_equal(forge_version(story, STATE_VERSION_LINKS), ERR_CORRUPT);
 }
 
-/* As forge, of the MEMBER record of replica 1; `version` is the state's as GLOBALS says it. */
+/* Like forge, for the MEMBER record of replica 1. `version` is the state version to put into GLOBALS. */
 static int forge_member(size_t at, size_t len, uint64_t value, uint32_t version)
 {
     struct story *story = sample_rich();
@@ -245,7 +250,7 @@ static void test_forged_members(void **unused)
 {
     (void)unused;
     enum { AT_INCARNATION = 4, AT_ZXID = 20 };
-    assert_int_equal(forge_member(0, 4, 3, STATE_VERSION), ERR_OK);      /* nothing wrong with this */
+    assert_int_equal(forge_member(0, 4, 3, STATE_VERSION), ERR_OK);      /* a valid value */
     assert_int_equal(forge_member(0, 4, 2, STATE_VERSION), ERR_CORRUPT); /* there already */
     assert_int_equal(forge_member(0, 4, 0, STATE_VERSION), ERR_CORRUPT);
     assert_int_equal(forge_member(0, 4, LIMIT_REPLICA_ID + 1, STATE_VERSION), ERR_CORRUPT);
@@ -253,7 +258,7 @@ static void test_forged_members(void **unused)
     assert_int_equal(forge_member(AT_INCARNATION, 1, 0, STATE_VERSION), ERR_CORRUPT); /* all zeros */
     assert_int_equal(forge_member(AT_ZXID, 8, 1, STATE_VERSION), ERR_OK);
     assert_int_equal(forge_member(AT_ZXID, 8, 1000, STATE_VERSION), ERR_CORRUPT); /* of the future */
-    assert_int_equal(forge_member(0, 4, 3, 1), ERR_CORRUPT);                      /* in a state that has none */
+    assert_int_equal(forge_member(0, 4, 3, 1), ERR_CORRUPT);                      /* State version 1 has no members. */
 }
 
 static void test_too_many_members(void **unused)
@@ -264,7 +269,7 @@ static void test_too_many_members(void **unused)
     static uint8_t more[LIMIT_REPLICAS][64];
     size_t len = parts.records[1].len;
     uint64_t digest;
-    for (size_t i = 0; i < LIMIT_REPLICAS; i++) { /* 3, 4 …, put in behind the first record */
+    for (size_t i = 0; i < LIMIT_REPLICAS; i++) { /* Inserts the members 3, 4 and so on after the first record. */
         memcpy(more[i], parts.records[1].at, len);
         parts_put_number(more[i] + RECORD_FRAME_BYTES, 4, 3 + i);
         memmove(&parts.records[2], &parts.records[1], (parts.count - 1) * sizeof *parts.records);
@@ -279,7 +284,7 @@ static void test_too_many_members(void **unused)
 
 enum { LOCK_OF_D, LOCK_OF_F, WAITER_OF_F, LOCK_OF_LAST };
 
-/* As forge, of the LOCK records. */
+/* Like forge, for the LOCK records. */
 static int forge_lock(size_t which, size_t at, size_t len, uint64_t value)
 {
     struct story *story = sample_rich();
@@ -303,13 +308,13 @@ static void test_forged_locks(void **unused)
 {
     (void)unused;
     enum { SPACE = 8, KIND = 9, SESSION = 10, START = 34, END = 42, NAMED = 50, GRANTED = 58, COMMAND = 78 };
-    assert_int_equal(forge_lock(LOCK_OF_D, AT_ID - RECORD_FRAME_BYTES, 8, E), ERR_OK); /* nothing wrong with this */
+    assert_int_equal(forge_lock(LOCK_OF_D, AT_ID - RECORD_FRAME_BYTES, 8, E), ERR_OK); /* a valid value */
     assert_int_equal(forge_lock(LOCK_OF_D, AT_ID - RECORD_FRAME_BYTES, 8, 0), ERR_CORRUPT);
     assert_int_equal(forge_lock(LOCK_OF_D, AT_ID - RECORD_FRAME_BYTES, 8, 99), ERR_CORRUPT);   /* no id yet */
     assert_int_equal(forge_lock(LOCK_OF_D, AT_ID - RECORD_FRAME_BYTES, 8, LAST), ERR_CORRUPT); /* two in conflict */
     assert_int_equal(forge_lock(LOCK_OF_LAST, AT_ID - RECORD_FRAME_BYTES, 8, D), ERR_CORRUPT);
     assert_int_equal(forge_lock(LOCK_OF_D, SPACE, 1, 0), ERR_CORRUPT);
-    assert_int_equal(forge_lock(LOCK_OF_D, SPACE, 1, LOCK_FLOCK), ERR_CORRUPT); /* of a part of it */
+    assert_int_equal(forge_lock(LOCK_OF_D, SPACE, 1, LOCK_FLOCK), ERR_CORRUPT); /* an flock on a byte range */
     assert_int_equal(forge_lock(LOCK_OF_F, SPACE, 1, LOCK_POSIX), ERR_OK);
     assert_int_equal(forge_lock(LOCK_OF_D, KIND, 1, 2), ERR_CORRUPT);
     assert_int_equal(forge_lock(LOCK_OF_D, SESSION, 8, 2), ERR_OK);

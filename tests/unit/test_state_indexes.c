@@ -1,6 +1,5 @@
-/* What it shows: the index of an ACL list, and the memory of a deep directory's ancestors, change no result.
- *
- * How: random lists are also searched item by item. Random multis run on a deep tree and on a shallow twin. */
+/* The index of an ACL, and the cache of a deep directory's ancestors, must not change any result. Random ACLs are also
+ * searched item by item. Random multis run on a deep tree and on a shallow twin. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* What another ensemble begins with: everything but what belonged to sessions, the same from the same state, and TTLs
- * that go on where they stood. */
+/* Tests the state with which a restored ensemble begins. It has everything except what belonged to sessions. The same
+ * backup always gives the same state, and TTLs continue with their remaining time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -62,7 +62,7 @@ static void test_nothing_of_the_old_ensemble_is_left(void **data)
             assert_int_equal(stat.ephemeral_owner, 0);
             assert_int_equal(stat.unborn_of, 0);
         }
-        state_free(copy_of(state)); /* it can be written, and read */
+        state_free(copy_of(state)); /* The state survives a snapshot. */
         state_free(state);
         state_free(other);
     }
@@ -111,7 +111,7 @@ static void test_what_mounts_made_is_restored(void **data)
     story_version(story, STATE_VERSION_CLIENTS);
     story_session(story, 1);
     struct request directory = restore_plain("d", KIND_DIRECTORY, "data"), file = restore_plain("d/f", KIND_FILE, "");
-    assert_int_equal(story_apply(story, directory), ERR_INVALID); /* that version has none */
+    assert_int_equal(story_apply(story, directory), ERR_INVALID); /* That state version lacks this request. */
     story->session = 0;
     story_version(story, STATE_VERSION);
     story->session = 1;

@@ -1,5 +1,5 @@
-/* The limit on the memory of the whole tree: what it refuses, what goes on, the reserve for locks, the default, who may
- * set it, and that snapshots and backups keep it. */
+/* Tests the memory limit of the tree: what it refuses and what it allows, the reserve for locks, the default, who may
+ * set the limit, and that snapshots and backups keep it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -137,7 +137,8 @@ static void a_multi_is_judged_as_a_whole(void **state)
     ops[1] = file_of("g", 100, (struct lifetime){0});
     assert_int_equal(story_apply(story, multi), ERR_OK);
     ops[1] = file_of("h", 0, (struct lifetime){0});
-    ops[2] = file_of("d/", 0, lock_entry); /* An ephemeral does not open the reserve to its company. */
+    /* An ephemeral does not open the reserve to the other operations of its multi. */
+    ops[2] = file_of("d/", 0, lock_entry);
     assert_int_equal(story_apply(story, multi), ERR_TREE_FULL);
 }
 
@@ -155,7 +156,7 @@ static void the_reserve_is_bounded_and_one_session_gets_half(void **state)
 {
     struct story *story = *state;
     const uint64_t full = limit_of(story), reserve = (uint64_t)LIMIT_RESERVE_MIN_BYTES;
-    assert_int_equal(set_limit(story, 1), ERR_OK); /* The reserve begins at the tree that is there. */
+    assert_int_equal(set_limit(story, 1), ERR_OK); /* The reserve begins at the size of the existing tree. */
     assert_true(make_lock_entries(story) > LIMIT_RESERVE_EPHEMERALS);
     assert_in_range(state_tree_bytes(story->state) - full, reserve / 2 - LIMIT_RESERVE_NODE_BYTES, reserve / 2);
     story_session(story, 2);

@@ -1,5 +1,5 @@
-/* Files with several names: which znode a name means, what happens when names come, move and go, in any order, and what
- * goes with the last of them. */
+/* Tests files with several hard links: which znode a name refers to, how names are added, moved and removed in any
+ * order, and what is removed with the last name. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 
-/* "d" and "e", and in "d" the file "f", which says "text". */
+/* Creates the directories "d" and "e", and the file "d/f" with the content "text". */
 static int setup(void **arg)
 {
     struct story *story = story_new();
@@ -91,7 +91,7 @@ static void test_the_next_name_takes_the_place_of_the_first(void **arg)
     assert_null(state_node(story->state, id));
 }
 
-/* It stays what it was, wherever the name moves, and when it is the last one. */
+/* A name keeps its id when it moves, and when it becomes the file's last name. */
 static void test_the_id_of_a_name(void **arg)
 {
     struct story *story = *arg;
@@ -105,7 +105,7 @@ static void test_the_id_of_a_name(void **arg)
     assert_int_equal(story_rename(story, "g", "d/g"), ERR_OK);
     assert_int_equal(node_name_id(state_find(story->state, story_at("d/g"), &code)), name_id);
     assert_null(state_named(story->state, id));
-    assert_null(state_node(story->state, name_id)); /* it is no znode */
+    assert_null(state_node(story->state, name_id)); /* The id of a name is not the id of a znode. */
     struct op_check check = {.at = {name_id, {"", 0}}, .version = NO_VERSION_CHECK};
     assert_int_equal(story_apply(story, (struct request){.kind = OP_CHECK, .check = check}), ERR_NO_NODE);
 }
@@ -121,7 +121,8 @@ static void test_renames(void **arg)
     struct story *story = *arg;
     uint64_t id = story_stat(story, "d/f").id;
     story_link(story, "d/f", "d/g");
-    assert_int_equal(story_rename(story, "d/f", "d/g"), ERR_OK); /* onto each other: nothing, as POSIX has it */
+    /* As in POSIX, a rename between two names of one file does nothing. */
+    assert_int_equal(story_rename(story, "d/f", "d/g"), ERR_OK);
     assert_int_equal(rename_as(story, "d/g", "d/f", RENAME_SWAP), ERR_OK);
     assert_int_equal(story->changes.count, 0);
     assert_string_equal(story_list(story, "d"), "f g");
@@ -163,7 +164,7 @@ static void test_refusals(void **arg)
     assert_int_equal(story_stat(story, "another").kind, KIND_SYMLINK);
 }
 
-/* Who removes a name is not held up by the quota of the directory to which the data goes. */
+/* Removing a name succeeds even if the data then exceeds the quota above the next name. */
 static void test_a_quota_is_no_reason_to_keep_a_name(void **arg)
 {
     struct story *story = *arg;
@@ -193,7 +194,7 @@ static void test_so_many_names_and_no_more(void **arg)
     assert_int_equal(story_link(story, "n1", "d/f"), ERR_OK);
 }
 
-/* By its id a znode goes with all its names: so do the ephemerals of a session, and what a TTL ends. */
+/* A deletion by id removes all names of a znode. So does the end of a session or of a TTL. */
 static void test_all_names_go_with_the_file(void **arg)
 {
     struct story *story = *arg;
@@ -202,7 +203,7 @@ static void test_all_names_go_with_the_file(void **arg)
     story_make_as(story, "e/temporary", KIND_FILE, (struct lifetime){.ephemeral = true});
     story_link(story, "e/temporary", "d/lock");
     story_link(story, "e/temporary", "more");
-    assert_int_equal(story_delete(story, "e/temporary"), ERR_OK); /* as who locks by a link does */
+    assert_int_equal(story_delete(story, "e/temporary"), ERR_OK); /* Programs that lock with link(2) do this. */
     assert_true(state_session(story->state, session, &info) && info.ephemerals == 1);
     assert_int_equal(story_stat(story, "d/lock").ephemeral_owner, session);
     assert_int_equal(story_close(story, session), ERR_OK);
@@ -241,7 +242,7 @@ static void test_a_refused_multi_leaves_no_trace(void **arg)
     assert_true(story_stat(story, "d").children == 0 && story_stat(story, "e").children == 0);
 }
 
-/* As code of that version has it: malformed, alone and in a multi. */
+/* State version 5 treats a link as a malformed request, alone and in a multi. */
 static void test_the_fifth_version_has_no_links(void **unused)
 {
     (void)unused;

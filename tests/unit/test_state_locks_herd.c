@@ -1,6 +1,5 @@
-/* Hundreds of readers around one waiting writer: each request costs no more than one in a queue of writers, whatever
- * else the readers hold. The work for each once grew with the cube of their number, a thousand times as much as here.
- */
+/* With hundreds of readers around one waiting writer, a request costs no more than in a queue of writers, whatever
+ * other locks the readers hold. A cost that grew with the cube of their number would be a thousand times as high. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,13 +12,13 @@
 #include "tests/support/state_check.h"
 #include "tests/support/timed.h"
 
-enum { SESSIONS = 4, READERS = 400 /* before the writer, and as many after it */, TIMES = 20 };
+enum { SESSIONS = 4, READERS = 400 /* This many readers come before the writer, and as many after it. */, TIMES = 20 };
 enum { FILE_ID = 2, OTHER_ID = 3 };
 
 struct herd {
     struct state *state;
     uint64_t zxid, numbers[SESSIONS + 1];
-    int64_t spent_ns; /* applying, of this thread's own time */
+    int64_t spent_ns; /* the thread's processor time for applying */
 };
 
 static int64_t own_time_ns(void)
@@ -68,8 +67,7 @@ static int lock(struct herd *herd, uint64_t owner, struct op_lock op)
     return apply(herd, session_of(owner), (struct request){.kind = OP_LOCK, .lock = op});
 }
 
-/* All lock the file, one after the other, and give it up again in the same order. Who is `reader` says which of them
- * want it shared. */
+/* All lock the file in turn, and unlock it in the same order. `reader` says which of them take a shared lock. */
 static void lock_and_unlock(struct herd *herd, enum lock_space space, bool (*reader)(uint64_t owner))
 {
     enum { ALL = 2 * READERS + 1 };

@@ -1,4 +1,4 @@
-/* The list of members: its text, what a state makes of OP_SET_MEMBERS, and that a snapshot keeps it. */
+/* Tests the list of members: its text, the effect of OP_SET_MEMBERS, and that a snapshot keeps the list. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -114,7 +114,7 @@ static void test_a_state_keeps_the_list(void **unused)
     assert_int_equal(set_list(story, THREE), ERR_OK);
     uint64_t since = state_zxid(story->state);
     assert_int_not_equal(state_digest(story->state), digest);
-    assert_int_equal(set_list(story, THREE), ERR_OK); /* as it is already: since then */
+    assert_int_equal(set_list(story, THREE), ERR_OK); /* Setting the same list keeps its zxid. */
     expect_list(story->state, THREE, since);
     assert_int_equal(set_list(story, "1=a:1:2/king/any"), ERR_INVALID);
     struct state *copy = copy_of(story->state);

@@ -1,4 +1,4 @@
-/* A snapshot for a backup gives way to writes, and to nothing else. */
+/* Only writes make the snapshot for a backup pause. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,11 +23,11 @@ static void a_snapshot_rests_after_a_turn_with_writes(void **unused)
 
     const uint64_t before_ms = clock_ms();
     assert_int_equal(story_apply(story, (struct request){.kind = OP_NOOP}), ERR_OK);
-    assert_false(stream_rests(&replica, &stream, &due_ms)); /* however many write, it gets its turn */
+    assert_false(stream_rests(&replica, &stream, &due_ms)); /* The backup gets its turn however many clients write. */
     assert_in_range(stream.rests_until_ms, before_ms + STREAM_REST_MS, clock_ms() + STREAM_REST_MS);
     assert_int_equal(due_ms, UINT64_MAX);
 
-    stream.rests_until_ms += 3600000; /* so that it is not over on a slow machine */
+    stream.rests_until_ms += 3600000; /* The pause must not end early on a slow machine. */
     assert_true(stream_rests(&replica, &stream, &due_ms));
     assert_int_equal(due_ms, stream.rests_until_ms);
 

@@ -1,7 +1,7 @@
-/* Views: several mounts hold random parts of a tree that random entries change, and let go of them. Whenever one has
- * taken all that it is owed, each znode that it has is what the replica has, each directory that is not partial has all
- * names, and the locks are the same. Some mounts take large content only when they ask for it, and drop it again: such
- * a mount never loses content that it has not dropped. Each test prints what it went through. */
+/* Several mounts subscribe to random parts of a tree and unsubscribe again, while random entries change the tree.
+ * Whenever a mount has installed all its records, each of its znodes and locks must equal the replica's. Each directory
+ * that is not partial must have all names. Some mounts fetch large content on demand and drop it again. Such a mount
+ * must never lose content that it has not dropped. Each test prints what it covered. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -33,7 +33,7 @@ struct run {
     struct state *state;
     struct subscriptions *subscriptions;
     struct mount mounts[MOUNTS];
-    struct changes changed; /* by the last entry */
+    struct changes changed; /* the changes of the last entry */
     uint64_t steps, bytes, nodes, whole, changes, absent;
 };
 
@@ -73,7 +73,7 @@ static void assert_same_node(struct run *run, const struct state *view, const st
     run->nodes++;
     run->absent += data_is_absent(node_data(seen));
     if (node_is_partial(seen))
-        return; /* its times and the number of its children are not told */
+        return; /* The view gets neither the times nor the number of children. */
     assert_true(digest_node(real) == digest_node(seen));
     if (!node_is_link(seen))
         assert_same_locks(run->state, view, seen->id);
@@ -189,7 +189,7 @@ static bool takes_content_at_open(size_t index)
     return index % 2 == 1;
 }
 
-/* The first holds everything, the last nothing but what moves from under its hands. */
+/* The first mount subscribes to everything and never changes that. The others subscribe and unsubscribe at random. */
 static void play(struct run *run, struct mount *mount, size_t index)
 {
     uint64_t dice = workload_random(&run->workload, 100);
@@ -232,7 +232,8 @@ static void close_mount(struct run *run, struct mount *mount)
 
 static void play_seed(struct run *run)
 {
-    const int weight = run->workload.ahead != NULL ? 10 : 1; /* An entry of those does the work of so many others. */
+    /* An entry of this workload does the work of ten ordinary ones. */
+    const int weight = run->workload.ahead != NULL ? 10 : 1;
     for (int i = 0; i < 200 / weight; i++)
         apply_next(run);
     for (size_t i = 0; i < MOUNTS; i++)
@@ -284,7 +285,7 @@ static void test_views_are_what_there_is(void **unused)
 #ifndef PACT_PLANT
 /* --- cases that few seeds come upon --- */
 
-/* One mount, of the story's session, which asks for a directory. */
+/* Opens one mount in the story's session, which subscribes to a directory. */
 static struct mount *begin_story(struct run *run, const struct story *story, enum subscription_kind kind,
                                  const char *path)
 {
@@ -305,7 +306,7 @@ static void apply_told(struct run *run, struct story *story, struct request requ
                           &story->result, &story->changes);
 }
 
-/* The mount takes all that it is owed, and has this znode then. */
+/* The mount installs all its records, and must then have this znode. */
 static void end_story(struct run *run, struct story *story, const char *path)
 {
     struct mount *mount = &run->mounts[0];
@@ -369,8 +370,8 @@ static void test_a_directory_is_emptied_and_removed_at_once(void **unused)
     end_story(&run, story, "f");
 }
 
-/* The large file fills a slice: the listing of all rests behind it. Then a name moves, and the mount ends up with
- * everything, this path among it. */
+/* The large file fills a slice, so the listing of the tree pauses after it. Then a name moves. The mount must end up
+ * with everything, including this path. */
 static void move_during_listing(const char *from, const char *to, const char *path)
 {
     struct run run;
@@ -414,7 +415,7 @@ static void test_the_name_listed_last_is_renamed(void **unused)
 
 /* --- hostile input --- */
 
-/* Records that are spoiled: each step is refused or taken, and nothing else happens. */
+/* Each step of damaged records is either refused or accepted, without a crash. */
 static void test_spoiled_records_are_no_harm(void **unused)
 {
     struct workload random = {.random = 5};
@@ -438,7 +439,7 @@ static void test_spoiled_records_are_no_harm(void **unused)
 #ifdef PACT_PLANT
 enum view_bug view_planted;
 
-/* With the number of a bug: the test has to fail. */
+/* An argument selects a planted bug, with which the test must fail. */
 int main(int argc, char **argv)
 {
     const struct CMUnitTest planted[] = {

@@ -1,4 +1,5 @@
-/* Rare meetings of views with hard links, grants and reconnects, which random runs reach only once in thousands. */
+/* Rare combinations of views with hard links, grants and reconnects, which only one in thousands of random runs
+ * reaches. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -196,7 +197,7 @@ static void a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended(void **
     const uint64_t id = id_of(rig, "out/way/team/a/below");
     subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/a");
     subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/b");
-    /* The mount keeps "a" no longer and leaves "below". The replica hears of that only after the move. */
+    /* The mount stops keeping "a" and unsubscribes from "below". The replica learns of that only after the move. */
     view_leave(rig->view, id);
     move(rig, "out/way/team/a/below", "out/way/team/b/below");
     subscribe(rig, SUBSCRIBE_UNKEEP, "out/way/team/a");
@@ -232,7 +233,8 @@ static void a_directory_above_a_grant_is_not_known_beyond_the_grant(void **state
 
 /* --- reconnects --- */
 
-/* While the mount is away, a file is written by a name that is not held. Then one of its two names goes. */
+/* While the mount is away, a file is written through a name that is not subscribed. Then one of its two names is
+ * removed. */
 static void miss_write_by_other_name(struct rig *rig, const char *removed)
 {
     const struct subscribe_item ask = {.kind = SUBSCRIBE_NAMES, .id = id_of(rig, "out/way/team/a")};

@@ -1,7 +1,7 @@
-/* Views of who may not read all, while random entries change the tree and what he was granted, and he lets go of what
- * he has: at every position that he is told, his view has what he may read, as it is, the names on the way to that, and
- * nothing else; and of a directory whose names he was told, he has all that he may see. No change names a directory
- * that he could not look into. A move across the border of a grant does not make him start over. */
+/* Tests the view of a key with limited access, while random entries change the tree and the grants, and the mount
+ * unsubscribes. At every position, the view has the current state of what the key may read, the names on the way there,
+ * and nothing else. A listed directory has all names that the key may see. No change names a directory that the key
+ * could not search. A move across the border of a grant does not make the view start over. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,9 +25,9 @@ struct run {
     struct subscriptions *subscriptions;
     struct subscriber *subscriber;
     struct view_step step;
-    struct changes changes; /* of the last entry */
+    struct changes changes; /* the changes of the last entry */
     uint64_t principal;     /* 0: not made yet */
-    bool fixed;             /* it acts as a user, who may not read all that it was granted */
+    bool fixed;             /* The principal acts as a user, who may not read all that was granted. */
     uint64_t number;
     uint64_t readable, passages, withheld, begun, shelved, changes_told;
     uint8_t could_search[IDS]; /* by id: the directory has been in reach at some time */
@@ -129,7 +129,7 @@ static void deliver(struct run *run)
         assert_may_have(run, node);
     for (uint64_t cursor = 0; (node = state_each_name(run->view, &cursor)) != NULL;)
         assert_has_all(run, node);
-    /* The replica sends no record of what it takes the view to have. */
+    /* The replica sends no record for a znode that it assumes the view has. */
     for (uint64_t cursor = 0; (node = state_each_node(run->state, &cursor)) != NULL;)
         if (subscriber_has_file(run->subscriber, node->id) || subscription_find(run->subscriber, node->id))
             assert_non_null(state_node(run->view, node->id));
@@ -177,7 +177,7 @@ static struct result apply(struct run *run, const struct entry *entry)
     return result;
 }
 
-/* By somebody who may do everything, in a session of his own. */
+/* Applies the request in a separate session with full access. */
 static int apply_as_admin(struct run *run, const struct request *request)
 {
     struct workload *workload = &run->workload;
@@ -209,7 +209,7 @@ static int change_grants(struct run *run, bool more)
     return apply_as_admin(run, &request);
 }
 
-/* As a replica does it: who may do something else than before, or whose grant has moved, starts over. */
+/* Like a replica, this starts the view over if the key's rights have changed or its granted directory has moved. */
 static void go_on(struct run *run)
 {
     bool anew;
@@ -234,7 +234,8 @@ static void play_seed(struct run *run)
     struct entry version = {.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}};
     run->workload.zxid = 1;
     apply(run, &version);
-    const int weight = run->workload.ahead != NULL ? 10 : 1; /* An entry of those does the work of so many others. */
+    /* An entry of this workload does the work of ten ordinary ones. */
+    const int weight = run->workload.ahead != NULL ? 10 : 1;
     workload_apply(&run->workload, run->state, (size_t)(300 / weight));
     assert_int_equal(change_grants(run, true), ERR_OK);
     assert_true(state_next_principal(run->state, &index, &info));

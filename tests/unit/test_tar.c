@@ -1,5 +1,5 @@
-/* What `pactctl export` writes comes back as it was, and archives that nobody's export can have written are refused
- * before anything is made of them. Each of these was a way to lose something. */
+/* An archive from `pactctl export` is imported unchanged. An archive that no export could have written is refused
+ * before anything is created. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -88,10 +88,10 @@ struct member {
     unsigned type;
     const char *link; /* a hard link's file */
     const char *xattr;
-    const char *stat; /* user.pact.stat, if pactctl is to have written it */
+    const char *stat; /* the value of user.pact.stat, if the member should look as if pactctl wrote it */
 };
 
-/* Of the members up to one without a path. */
+/* Returns an archive of the members. A member without a path ends the list. */
 static FILE *archive_of(const struct member *members)
 {
     FILE *file = tar_tree_file();
@@ -182,7 +182,7 @@ static void test_a_path_without_end(void **data)
     free(path);
 }
 
-/* GNU tar --xattrs reads what a mount computes, beside what users have set. */
+/* GNU tar --xattrs also stores the attributes that a mount computes, beside those that users have set. */
 static void test_attributes_that_a_mount_computes(void **data)
 {
     char text[TEXT_BYTES];

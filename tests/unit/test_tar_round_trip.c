@@ -245,7 +245,7 @@ static bool is_taken(struct bytes archive)
     return copy != NULL;
 }
 
-/* The caller frees it. */
+/* Returns the archive, which the caller frees. */
 static uint8_t *export_of_seed(uint64_t seed, size_t *len)
 {
     struct state *tree = grow_tree(seed);

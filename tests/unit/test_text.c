@@ -1,5 +1,5 @@
-/* Texts as editors and other systems save them: what they add is taken out, and an encoding that cannot be read is
- * named. */
+/* What editors and other systems add to a text file is removed. The error for an unreadable encoding names that
+ * encoding. */
 #include "proto/base/text.h"
 
 #include <setjmp.h>
@@ -41,7 +41,7 @@ static void line_ends_and_marks_go(void **state)
     expect_clean("a\r\n\r\nb", 6, "a\n\nb");
     expect_clean("a\r\nb\r", 5, "a\nb");
     expect_clean("a\rb\r", 4, "a\nb\n");
-    expect_clean("a\rb\n", 4, "a\rb\n"); /* data, not a line's end */
+    expect_clean("a\rb\n", 4, "a\rb\n"); /* A lone CR is data. */
     expect_clean("\xef\xbb\xbf", 3, "");
     expect_clean("\xef\xbb\xbfid\r\n", 7, "id\n");
     expect_clean("\xef\xbb", 2, "\xef\xbb");

@@ -1,6 +1,5 @@
-/* What it shows: stamps count elapsed time whatever the clocks do, and dates follow the majority of the clocks.
- *
- * How: three hosts whose clocks are set by hand exchange their messages at once. */
+/* Stamps count elapsed time whatever the clocks do, and dates follow the majority of the clocks. The test sets the
+ * clocks of three hosts, whose messages arrive at once. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -40,7 +39,7 @@ static void tell(struct world *world, size_t from, size_t to, int64_t delay_ns)
     timekeeper_hear(&world->keepers[to], reading(world, to), (uint32_t)from + 1, from == world->leader, &message);
 }
 
-/* The hosts from `first` on tell each other twice, so that each has seen a round trip. */
+/* The hosts from `first` on exchange messages twice, so that each has seen a round trip. */
 static void exchange(struct world *world, size_t first)
 {
     for (int round = 0; round < 2; round++)
@@ -57,7 +56,7 @@ static void lead(struct world *world, size_t host, struct time_base logged, int6
     timekeeper_lead(&world->keepers[host], reading(world, host), &logged, least_ns);
 }
 
-/* The leader's stamp must be the true time, and its date so far from the true time. */
+/* The leader's stamp must be the true time. Its date must differ from the true time by `date_error_ns`. */
 static void expect(struct world *world, int64_t date_error_ns)
 {
     struct timekeeper *keeper = &world->keepers[world->leader];
@@ -116,7 +115,7 @@ static void the_next_leader_counts_on_whatever_its_clock_says(void **state)
         world.error_ns[1] = error_ns;
         exchange(&world, 1);
         lead(&world, 1, world.keepers[0].base, BEGIN);
-        expect(&world, 0); /* One clock stands against one, and the time so far decides. */
+        expect(&world, 0); /* The two clocks disagree, so the ensemble's time so far breaks the tie. */
         world.error_ns[2] = error_ns;
         exchange(&world, 1);
         expect(&world, error_ns);

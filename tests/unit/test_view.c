@@ -1,4 +1,4 @@
-/* A view takes records that are written by hand: very many, and such as no replica sends. */
+/* A view is given records that the test writes itself: very many, and some that no replica would send. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -76,7 +76,7 @@ static void each_of_many_names_is_found(void **unused)
 }
 
 /* In two trees the same file has the same two names, in the opposite order. */
-static void a_further_name_does_not_replace_its_file(void **unused)
+static void a_hard_link_does_not_replace_its_file(void **unused)
 {
     struct story *one = begin_story(), *other = begin_story();
     struct state *view = view_new();
@@ -97,7 +97,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_of_many_names_is_found),
-        cmocka_unit_test(a_further_name_does_not_replace_its_file),
+        cmocka_unit_test(a_hard_link_does_not_replace_its_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* What views learn of the limit of the tree: the room that is left, and an error that their release knows. */
+/* Tests what views learn about the limit of the tree: the remaining room, and an error code that their release
+ * knows. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

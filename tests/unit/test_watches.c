@@ -1,5 +1,5 @@
-/* Watches of ZooKeeper's clients: each kind by itself, then random operations beside a model that is nothing but a
- * table, then what a million of them cost. */
+/* Tests the watches of ZooKeeper clients: each kind alone, random operations against a simple table, and the memory of
+ * a million watches. */
 #include "replica/zk/watch/names.h"
 #include "replica/zk/watch/watches.h"
 
@@ -17,7 +17,7 @@
 
 enum { WATCHERS = 5, PATHS = 12 };
 
-/* Each path has parents among them, and all lengths of names in common. */
+/* These paths include each other's parents, and share prefixes of all lengths. */
 static const char *const paths[PATHS] = {"/",      "/a",  "/a/b", "/a/b/c", "/a/b/c/d", "/a/bb",
                                          "/a/b/e", "/ab", "/b",   "/b/a",   "/b/a/b",   "/c/long-name-of-a-znode"};
 
@@ -26,7 +26,7 @@ static struct bytes bytes(const char *text)
     return (struct bytes){text, strlen(text)};
 }
 
-/* Who was told, by the numbers in `owner`: a string such as "02". */
+/* The watchers that were notified, as a string of their `owner` numbers, such as "02". */
 static char told[WATCHERS * 4];
 
 static void note(void *arg, struct watcher *watcher)
@@ -65,7 +65,7 @@ static void a_data_watch_is_told_once(void **state)
     watches_free(watches);
 }
 
-static void a_deletion_is_told_once_to_who_watches_twice(void **state)
+static void two_watches_get_one_deletion_event(void **state)
 {
     (void)state;
     struct watches *watches = watches_new();
@@ -263,8 +263,8 @@ static void count(void *arg, struct watcher *watcher)
     ++*(size_t *)arg;
 }
 
-/* 10,000 clients watch 100 paths each: the same ones, or each its own. Returns the bytes for a watch, 0 if the
- * allocator does not say. */
+/* 10,000 clients watch 100 paths each, either the same paths or their own. Returns the bytes for one watch, or 0 if the
+ * allocator has no statistics. */
 static size_t fill(struct watches *watches, struct watcher *watchers, bool own)
 {
     const size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
@@ -352,7 +352,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_data_watch_is_told_once),
-        cmocka_unit_test(a_deletion_is_told_once_to_who_watches_twice),
+        cmocka_unit_test(two_watches_get_one_deletion_event),
         cmocka_unit_test(recursive_watches_hear_of_all_below_but_not_of_children),
         cmocka_unit_test(random_operations_agree_with_a_table),
         cmocka_unit_test(a_million_watches_take_little_memory),

@@ -1,4 +1,4 @@
-/* Words of four letters: the texts of ZooKeeper 3.8.0, as a real one gave them, with our figures in them. */
+/* The four-letter commands must answer with the texts of a real ZooKeeper 3.8.0, filled with our metrics. */
 #include "replica/zk/words.h"
 
 #include <setjmp.h>
@@ -22,7 +22,7 @@ static void add(void *to, const void *at, size_t len)
     said[said_len] = '\0';
 }
 
-/* Two connections: one that has only just come, one at work. */
+/* Returns two connections: a new one and a busy one. */
 static bool next_client(void *arg, struct words_client *client)
 {
     int *told = arg;

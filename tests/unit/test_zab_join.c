@@ -1,7 +1,6 @@
-/* What it shows: whom a replica follows that has a list of voters of its own, which nobody else heard of.
- *
- * How: replica 3 led once, and logged before it was left alone that 4 and 5 vote, too. The others, of whom only 2 is
- * left, have gone on without it. By its own list it would need three. */
+/* Tests which leader a replica follows if it has a list of voters that no other replica has. Replica 3 once led, and
+ * logged that 4 and 5 vote too before it was cut off. The others went on without it, and only replica 2 is left of
+ * them. By its own list, replica 3 would need three votes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,7 +34,7 @@ static struct zab *replica_left_alone(void)
     return zab_new(&options, 0);
 }
 
-/* Whether it asks to follow replica 2, which says that it leads, with this history. */
+/* Returns whether replica 3 asks to follow replica 2, which claims to lead with this history. */
 static bool follows(uint32_t epoch, uint64_t last)
 {
     struct zab *zab = replica_left_alone();
@@ -69,7 +68,7 @@ static void one_that_has_gone_on_without_it(void **state)
     assert_true(follows(2, ZXID(2, 1)));
 }
 
-/* It may be one of a minority of the newer list. */
+/* A leader that lacks the replica's entries may belong to a minority of the newer list. */
 static void not_one_that_lacks_what_it_has(void **state)
 {
     (void)state;

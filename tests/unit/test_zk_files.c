@@ -34,8 +34,8 @@ static void drop(const char *name)
     assert_int_equal(unlink(path), 0);
 }
 
-/* A line for each znode: path, data, version, creations, aversion, ACL entries, owner. "" and what is wrong if it
- * fails. */
+/* Returns a line for each znode: path, data, version, creations, aversion, ACL entries and owner. After a failure it
+ * returns the error instead. */
 static const char *read_all(void)
 {
     static char told[4096];
@@ -95,14 +95,14 @@ static void the_log_goes_on_from_the_snapshot(void **state)
     log_end_txn(&file);
     log_begin_txn(&file, ZK_OP_CLOSE_SESSION, 0x100000008, 0x77);
     log_end_txn(&file);
-    memset(file.room + file.writer.len, 0, 100); /* it is longer than what is in it */
+    memset(file.room + file.writer.len, 0, 100); /* ZooKeeper pads its logs with zeros. */
     save("log.100000001", &file, file.writer.len + 100);
     assert_string_equal(read_all(), "/  v0 c3 a0 acl1 o0\n/a new v5 c1 a0 acl1 o0\n/c null v0 c0 a0 acl1 o0\n");
     drop("log.100000001");
     drop("snapshot.100000005");
 }
 
-/* The snapshot is written while the tree changes: it may have what the log tells once more. */
+/* ZooKeeper writes a snapshot while the tree changes, so the log may repeat changes that the snapshot has. */
 static void what_the_snapshot_has_already_is_not_done_twice(void **state)
 {
     (void)state;
@@ -158,7 +158,7 @@ static void a_multi_is_done_whole_or_not_at_all(void **state)
     drop("snapshot.1");
 }
 
-/* Each byte of both files is damaged in turn: what was read is never other than what was written. */
+/* Each byte of both files is damaged in turn. The result is either an error or the original tree. */
 static void damage_is_seen(void **state)
 {
     (void)state;
@@ -168,7 +168,7 @@ static void damage_is_seen(void **state)
     write_snapshot(&file);
     save("snapshot.1", &file, file.writer.len);
     assert_non_null(strstr(read_all(), "\n/b two "));
-    const size_t len = file.writer.len - 5; /* the '/' behind the sum says nothing */
+    const size_t len = file.writer.len - 5; /* The '/' after the checksum carries no information. */
     for (size_t i = 16; i < len; i++) {
         file.room[i] ^= 0x41;
         save("snapshot.1", &file, file.writer.len);
@@ -273,9 +273,9 @@ static void snappy_repeats_what_was_there(void **state)
     expect_unpacked("\x0a\x04xy\x11\x02", 6, "xyxyxyxyxy");       /* the same in two */
     expect_unpacked("\x0a\x04xy\x1f\x02\0\0\0", 9, "xyxyxyxyxy"); /* and in five */
     expect_unpacked("\x0a\x04xy\x1e\x03\0", 7, NULL);             /* from before the beginning */
-    expect_unpacked("\x09\x04xy\x1e\x02\0", 7, NULL);             /* more than was said */
+    expect_unpacked("\x09\x04xy\x1e\x02\0", 7, NULL);             /* more than the announced length */
     expect_unpacked("\x0b\x04xy\x1e\x02\0", 7, NULL);             /* less */
-    expect_unpacked("\xff\xff\xff\xff\x0f\0x", 7, NULL);          /* 4 GiB of nothing */
+    expect_unpacked("\xff\xff\xff\xff\x0f\0x", 7, NULL);          /* 4 GiB are announced, but no data follows. */
     expect_unpacked("\x0a\x04x", 3, NULL);
 }
 

@@ -1,5 +1,5 @@
-/* One connection of a ZooKeeper client on a state without a replica around it: order, what is sent and when, what gets
- * lost on the way. The log is a list here, of which entries are applied one by one, or dropped. */
+/* Tests one connection of a ZooKeeper client on a state without a replica: the order of replies, when requests are
+ * submitted, and the loss of requests. The log is a list here, whose entries are applied one by one or dropped. */
 #include "replica/zk/queue.h"
 
 #include <setjmp.h>
@@ -16,7 +16,7 @@
 
 enum { LOG_ENTRIES = 1024, TEXT_BYTES = 65536 };
 
-/* A client, what it has asked of the log, and the state behind it. */
+/* A client, the requests that it has submitted to the log, and the state. */
 struct world {
     struct zk_host host;
     struct zk_common common;
@@ -27,7 +27,7 @@ struct world {
     struct buffer requests[LOG_ENTRIES];
     uint64_t numbers[LOG_ENTRIES];
     size_t proposed, applied;
-    uint64_t session, level; /* the newest ticket that is reached */
+    uint64_t session, level; /* `level` is the newest ticket with which the state has caught up. */
     uint64_t tickets;
     int closes;
     int32_t xid;
@@ -91,7 +91,7 @@ static struct result apply(struct world *world, const struct entry *place, const
     return result;
 }
 
-/* The next entry that was asked for. */
+/* Commits the next submitted entry. */
 static void commit(struct world *world)
 {
     struct request request;
@@ -158,8 +158,8 @@ static void only(struct world *world, int32_t op)
     ask(world, (struct zk_request){.op = op, .path = text("/")}, NULL);
 }
 
-/* What was answered since the last call: "XID:ERROR" or, of what has data or a path, "XID=TEXT", with blanks between.
- * `ops` tells what was asked, by xid. */
+/* Returns the replies since the last call, separated by blanks. Each is "XID:ERROR", or "XID=TEXT" if it has data or a
+ * path. `ops` gives the opcode of each xid. */
 static const char *heard(struct world *world, const int32_t *ops)
 {
     struct output *output = &world->queue.output;
@@ -332,7 +332,7 @@ static void test_a_client_in_a_hurry_is_held_back(void **arg)
     assert_int_equal(world->applied, LIMIT_IN_FLIGHT + 1);
 }
 
-/* Their answers would come all at once, however large. */
+/* The number of waiting reads is limited, because their replies would all come at once, however large they are. */
 static void test_few_reads_wait_between_writes(void **arg)
 {
     struct world *world = *arg;
@@ -358,13 +358,13 @@ static void test_what_was_lost_is_sent_again_and_done_once(void **arg)
     get(world, "/n");
     commit(world);
     commit(world);
-    world->proposed = world->applied; /* a leader dies with the third, or after it */
+    world->proposed = world->applied; /* A leader dies with the third request, or after it. */
     zk_queue_resend(&world->queue);
     zk_queue_go_on(&world->queue);
     assert_int_equal(world->numbers[world->applied], 3);
     zk_queue_resend(&world->queue);
     zk_queue_go_on(&world->queue);
-    commit_all(world); /* the second copy is no entry */
+    commit_all(world); /* The duplicate has no effect. */
     assert_string_equal(heard(world, ops), "1=/n 2:0 3:0 4=b");
     struct zk_stat stat;
     struct node_stat its;
@@ -394,7 +394,7 @@ static void test_a_session_that_was_taken_twice_goes_on_with_new_numbers(void **
     struct world *world = *arg;
     create(world, "/n", "");
     const uint64_t number = take_session(world);
-    commit(world); /* void: it has an old number */
+    commit(world); /* This entry is void, because it has an old number. */
     assert_string_equal(heard(world, ops), "");
     zk_queue_renumber(&world->queue, number);
     zk_queue_go_on(&world->queue);
@@ -556,7 +556,7 @@ static void test_only_its_own_operation_makes_a_container(void **arg)
     assert_true(is_container(world, "/b"));
 }
 
-/* The only answer that waits to be sent, which is what is read of a path. It lasts until the next. */
+/* Reads a path, and returns the only pending reply. The reply is valid until the next call. */
 static struct zk_reply read_path(struct world *world, int32_t op, const char *path)
 {
     struct output *output = &world->queue.output;

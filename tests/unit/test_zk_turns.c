@@ -1,7 +1,6 @@
-/* However many of ZooKeeper's clients do the same at once, a replica looks at what the others say in time: between two
- * looks it works no longer than the time between two of Zab's pings. Measured is the thread's processor time, so that
- * it does not matter what else the machine does. port_run, which is called with each look, is wrapped
- * (tests/CMakeLists.txt). */
+/* A replica must check its links in time, however many ZooKeeper clients act at once. Between two checks it may work no
+ * longer than the interval of Zab's pings. The test measures the thread's processor time, so other load on the machine
+ * does not matter. port_run, which each check calls, is wrapped (tests/CMakeLists.txt). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,16 +27,16 @@
 extern char **environ;
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-enum { CLIENTS = 500 }; /* all takes many times as long */
+enum { CLIENTS = 500 }; /* A sanitizer makes everything many times slower. */
 #else
 enum { CLIENTS = 10000 };
 #endif
 
-/* The machine may stall in one round, and in that time a clock of a virtual processor goes on. */
+/* There are several rounds, because a stall of the machine counts as time on a virtual processor. */
 enum { ROUNDS = 5, AT_ONCE = 2000, WATCHES = 10, TIMES = 20, BUDGET_MS = ZAB_PING_MS };
 
-/* What the clients do, one after the other. WAIT: the replica is to wait until the next one has begun, so that it finds
- * what all of them have said. */
+/* The phases of the clients' work. In WAIT the replica pauses until the next phase has begun, so that it finds all
+ * requests at once. */
 enum phase { CONNECT, CHANGE, ASK, LEAVE, PHASES, WAIT };
 static const char *const names[PHASES] = {"connect and watch", "hear of changes", "read", "leave"};
 
@@ -99,7 +98,7 @@ static struct turns {
     double looked_ms, longest_ms[PHASES];
 } turns;
 
-/* What the linker calls by these names: the real one, and what the replica calls instead. */
+/* These are the linker's names for the real function and for its wrapper. */
 uint64_t real_run(struct port *port, uint64_t now_ms, size_t budget, bool *more) __asm__("__real_port_run");
 uint64_t noted_run(struct port *port, uint64_t now_ms, size_t budget, bool *more) __asm__("__wrap_port_run");
 
@@ -135,7 +134,7 @@ static void on_ready(void *arg, uint16_t port)
     of->clients = start_clients(zk_port_number(of->replica->zookeeper.server->port, false), &of->from);
 }
 
-/* One replica, until its clients have come and gone. */
+/* Runs one replica until its clients have come and gone. */
 static void run_round(const char *directory)
 {
     char text[512];

@@ -11,7 +11,7 @@
 struct item {
     uint64_t id;                       /* node_name_id: of a directory that is the znode's */
     const struct node *before, *after; /* NULL: not in that tree */
-    bool further;                      /* a new name of a znode that is in both trees */
+    bool is_link;                      /* a new name of a znode that is in both trees */
     bool present;                      /* in the mirror */
     bool leaving;                      /* to be deleted from the mirror (then made anew, if it is in `after`) */
     bool anew;                         /* deleted and made anew on the way */

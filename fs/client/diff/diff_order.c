@@ -44,7 +44,7 @@ struct item *mirror_add(struct mirror *mirror, uint64_t id)
     } else {
         struct node_stat stat;
         node_stat(item->after, &stat);
-        item->further = state_node(mirror->before, stat.id) != NULL;
+        item->is_link = state_node(mirror->before, stat.id) != NULL;
     }
     HASH_ADD(hh, mirror->items, id, sizeof item->id, item);
     return item;
@@ -213,7 +213,7 @@ static void create_item(struct mirror *mirror, struct item *item)
 {
     take_place(mirror, item);
     struct change *change = changes_add(mirror->changes, CHANGE_CREATE, item->after);
-    change->linked = item->further || change->name_id != change->id || item->anew;
+    change->linked = item->is_link || change->name_id != change->id || item->anew;
 }
 
 static void move_item(struct mirror *mirror, struct item *item)
@@ -411,12 +411,12 @@ static void break_circle(struct mirror *mirror, struct item *item)
     uproot(mirror, smallest);
 }
 
-/* Moves, then deletions, then creations. But further names come before others go: their file is never without one. */
+/* Moves, then deletions, then creations. But hard links are created first, so that a file always has a name. */
 static int rank_of(const struct item *item)
 {
     if (item->leaving)
         return 1;
-    return item->present || item->further ? 0 : 2;
+    return item->present || item->is_link ? 0 : 2;
 }
 
 /* The older names first. */

@@ -42,9 +42,9 @@ enum handover_handle_bit {
     HANDOVER_BY_USER = 8,
     HANDOVER_STAGED = 16,    /* It has uncommitted writes, which are lost if the worker dies. */
     HANDOVER_LOCKED = 32,    /* it holds a lock, as long as the session lives */
-    HANDOVER_LOCK_LOST = 64, /* it held one under a session that was lost */
-    HANDOVER_SHARED = 128,   /* what is staged through it was written through other handles, too */
-    HANDOVER_UNCLOSED = 256, /* it has made a commit, and other hosts have not been told of its close */
+    HANDOVER_LOCK_LOST = 64, /* It held a lock under a session that was lost. */
+    HANDOVER_SHARED = 128,   /* Its staged writes include writes through other handles. */
+    HANDOVER_UNCLOSED = 256, /* It has made a commit, and its close has not been reported to other hosts. */
 };
 
 struct handover_handle {
@@ -92,9 +92,9 @@ struct handover {
     bool resumable;          /* The kernel can resend calls. */
     bool epochs;             /* the kernel can forget all names at once */
     _Atomic size_t init_len; /* 0 until the kernel has sent INIT. */
-    _Atomic bool early;      /* The kernel has been served, but never from a tree (session/early.h). */
+    _Atomic bool early;      /* The mount has answered the kernel, but has not had a tree yet (session/early.h). */
     _Atomic uint64_t last_handle;
-    struct handover_handle handles[LIMIT_HANDLES]; /* at fh % LIMIT_HANDLES */
+    struct handover_handle handles[LIMIT_HANDLES]; /* indexed by fh % LIMIT_HANDLES */
     struct handover_owned owned[HANDOVER_OWNED];
     _Atomic uint32_t fenced_current; /* The index of the valid element of `fenced`. */
     struct {

@@ -56,7 +56,8 @@ void inode_attr(const struct mount *mount, const struct node_stat *stat, struct 
 {
     /* A directory's own data is read through .pact/data; its size here would make no sense to any program. */
     uint64_t size = stat->kind == KIND_DIRECTORY ? stat->children : stat->size;
-    nlink_t names = stat->names ? stat->names : 1; /* the count is unknown for a node removed meanwhile */
+    /* The link count is unknown if the node has been removed meanwhile. */
+    nlink_t names = stat->names ? stat->names : 1;
     *attr = (struct stat){
         .st_ino = inode_of(mount, stat->id),
         .st_mode = inode_type(stat) | (stat->mode & 07777),

@@ -6,7 +6,7 @@
 
 /* All zeros stands for a znode without any. */
 struct xattrs {
-    struct bytes packed; /* as node_xattrs has them */
+    struct bytes packed; /* in the format of node_xattrs */
     struct bytes acl;
     void *memory; /* The structure owns this memory, which holds both. */
 };

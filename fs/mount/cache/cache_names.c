@@ -55,12 +55,12 @@ static bool new_epoch(struct mount *mount)
     return write(fuse_session_fd(mount->session), &notification, sizeof notification) == (ssize_t)sizeof notification;
 }
 
-/* Queues for expiry the name that the kernel may have cached. If a file gets a further name, that is its existing
+/* Queues for expiry the name that the kernel may have cached. If a file gets a hard link, that is its existing
  * one. */
 static void note_old_name(struct cache_names *names, const struct change *change)
 {
-    bool further = change->kind == CHANGE_CREATE;
-    expiry_add(names->expiry, further ? change->to_parent : change->parent, further ? change->to_name : change->name);
+    bool is_link = change->kind == CHANGE_CREATE;
+    expiry_add(names->expiry, is_link ? change->to_parent : change->parent, is_link ? change->to_name : change->name);
 }
 
 static bool something_mounted(struct cache_names *names)

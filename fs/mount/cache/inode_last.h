@@ -19,7 +19,7 @@
 /* --- following the view: in the client thread, or inside the gate of cache.h --- */
 
 /* Copies the znode's state from the view, if the kernel knows the znode. Call it whenever the view's record changes,
- * also when content arrives or is let go. */
+ * also when content arrives or is dropped. */
 void inode_follow(struct mount *mount, uint64_t id);
 void inodes_follow_changes(struct mount *mount, const struct changes *changes);
 void inodes_follow_all(struct mount *mount);

@@ -44,11 +44,12 @@ struct needed {
 
 struct unused {
     struct needed *needed;
-    struct ids stale;     /* Directories that the kernel is to be asked to forget. */
-    struct ids ahead;     /* Znodes to unsubscribe from if the kernel does not know them. */
-    bool cannot_prune;    /* The kernel does not support NOTIFY_PRUNE. */
-    uint64_t asked_ms;    /* When the inodes in doubt were last checked. */
-    uint64_t tried_bytes; /* The view's size when memory last ran short. It must double before the next attempt. */
+    struct ids stale;  /* Directories that the kernel is to be asked to forget. */
+    struct ids ahead;  /* Znodes to unsubscribe from if the kernel does not know them. */
+    bool cannot_prune; /* The kernel does not support NOTIFY_PRUNE. */
+    uint64_t asked_ms; /* When the inodes in doubt were last checked. */
+    /* The view's size when memory last ran short. The size must double before the next attempt to evict. */
+    uint64_t tried_bytes;
     pthread_mutex_t lock; /* Protects `walker`. */
     struct walker walker;
 };
@@ -163,8 +164,9 @@ static void ignore_answer(void *arg, const struct result *result)
     (void)result;
 }
 
-/* Subscribes to a known znode that has moved into a directory that the view does not list. The replica normally does
- * that itself, but it may not have heard yet that this mount has unsubscribed from the directory. */
+/* Subscribes to a znode that the kernel knows, and that has moved into a directory that the view does not list. The
+ * replica normally does that itself, but it may not have heard yet that this mount has unsubscribed from the
+ * directory. */
 static void hold_moved(struct mount *mount, const struct change *change)
 {
     struct node_stat to;

@@ -235,8 +235,8 @@ static void announce_children(struct catching *catching, const struct node *dire
     node_stat(directory, &parent);
     for (; node; node = node_next_sibling(node)) {
         node_stat(node, &stat);
-        bool further = node_name_id(node) != stat.id;
-        if (stat.change_zxid <= catching->content_since || further || inodes_known(catching->mount->inodes, stat.id))
+        bool is_link = node_name_id(node) != stat.id;
+        if (stat.change_zxid <= catching->content_since || is_link || inodes_known(catching->mount->inodes, stat.id))
             continue;
         if (is_new(catching, &parent, &stat))
             add_change(catching, CHANGE_CREATE, node);

@@ -52,14 +52,15 @@ struct file {
 struct staged {
     struct data *view; /* The file as this writer sees it. The reference is owned. */
     uint64_t began;    /* Orders the handles of a file by when they began to stage. */
-    bool carries;      /* This handle is a carrier: it stages other handles' writes too (files_carrier). */
-    bool lent;         /* Writes through this handle were staged by another handle. */
+    bool carries;   /* This handle is a staging handle: it stages other handles' writes too (files_staging_handle). */
+    bool lent;      /* Writes through this handle were staged by another handle. */
     bool anew;      /* The stage is a whole new version: the file was opened with O_TRUNC, and not committed since. */
     bool written;   /* More is staged than the creation and O_TRUNC. */
     bool in_flight; /* Nothing is staged, and `view` shows a commit that is not answered yet. */
     bool replaces;  /* The file is being rewritten from size 0, by write(2) alone. */
     bool emptied;   /* The file was truncated to zero, and nothing was written since. */
-    struct data *over;   /* If `emptied`, the committed version at that time. The reference is owned. */
+    /* If `emptied` is set, the committed version at the time of the truncation. This structure owns the reference. */
+    struct data *over;
     bool clears_set_id;  /* the commit takes the set-user-ID and set-group-ID bits away */
     bool taken_by_other; /* Another thread group's commit has taken over the truncation to zero. */
     bool joined;         /* its thread group has committed through another descriptor since it was opened */
@@ -140,7 +141,8 @@ void files_end_deleting(struct files *files, struct file *file);
  * has closed this handle. */
 unsigned files_other_writers(struct files *files, const struct handle *handle);
 void files_set_left(struct files *files, struct handle *handle);
-/* Returns whether a new writer of thread `tid` might have its writes staged through another handle (files_carrier). */
+/* Returns whether a new writer of thread `tid` might have its writes staged through another handle
+ * (files_staging_handle). */
 bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid);
 /* Returns whether the file is open for writing here, so that its attributes may change at any time. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
@@ -159,15 +161,16 @@ bool files_begins_sharing(struct mount *mount, const struct handle *handle, pid_
 /* --- joined handles, which see one file: all handles of a shared file, or those of a process that writes in place
  * --- */
 
-/* Returns the carrier (a reference for the caller): the handle that stages the writes of the locked `handle`, which may
- * be `handle` itself. The carrier stays the same as long as it lives, so that there is one stage. */
-struct handle *files_carrier(struct files *files, struct handle *handle);
-/* Retires a carrier that can take no more writes. The next handle that writes takes its place. */
-void files_end_carrying(struct files *files, struct handle *handle);
-/* Passes the error of the carrier's failed commit on to each handle that wrote through it. */
-void files_fail_lent(struct files *files, const struct handle *carrier, int code);
-/* Notes that the carrier has committed: the handles that wrote through it lose nothing if this process is killed. */
-void files_settle_lent(struct files *files, const struct handle *carrier);
+/* Returns the staging handle (a reference for the caller): the handle that stages the writes of the locked `handle`,
+ * which may be `handle` itself. The staging handle stays the same as long as it lives, so that there is one stage. */
+struct handle *files_staging_handle(struct files *files, struct handle *handle);
+/* Retires a staging handle that can take no more writes. The next handle that writes takes its place. */
+void files_end_staging(struct files *files, struct handle *handle);
+/* Passes the error of the staging handle's failed commit on to each handle that wrote through it. */
+void files_fail_lent(struct files *files, const struct handle *staging, int code);
+/* Notes that the staging handle has committed: the handles that wrote through it lose nothing if this process is
+ * killed. */
+void files_settle_lent(struct files *files, const struct handle *staging);
 /* Returns whether another handle's commit may carry this handle's writes. */
 bool files_has_lent(struct files *files, const struct handle *handle);
 /* Sets *view to what the handles joined with this one have staged or in flight (a reference for the caller). Returns
@@ -177,8 +180,8 @@ bool files_view(struct mount *mount, const struct handle *handle, struct data **
 struct handle *files_committing(struct mount *mount, const struct handle *handle);
 /* Notes that a handle has nothing staged. If its commit is in flight, it shows `view` until that ends. */
 void files_show(struct files *files, struct handle *handle, struct data *view);
-/* Marks the file as shared. `carrier` has all staged writes, or is NULL if there are none. */
-void files_share(struct files *files, struct file *file, struct handle *carrier);
+/* Marks the file as shared. `staging` has all staged writes, or is NULL if there are none. */
+void files_share(struct files *files, struct file *file, struct handle *staging);
 /* Returns whether the handle's stage is visible. A truncation to zero is hidden once others have committed after it. */
 bool files_shows(struct files *files, const struct handle *handle);
 

@@ -58,7 +58,7 @@ struct handle {
     bool discarded;  /* The writer was killed, so RELEASE commits nothing. */
     bool anew;       /* It was opened with O_TRUNC, so the stage is a whole new version. */
     bool mixed;      /* The stage also has other processes' writes. */
-    bool dropped;    /* It has left the table, but other handles may still write through it (files_carrier). */
+    bool dropped;    /* It has left the table, but other handles may still write through it (files_staging_handle). */
     bool kept;       /* Other handles have written through it since the drop, so the stage holds a reference. */
     bool ended;      /* It has been released. */
     bool orphaned;   /* The file was removed, and its content was lost with a worker that was killed. */
@@ -80,10 +80,11 @@ struct handle {
     uint64_t sent_ns;    /* The same time for the commit in flight. */
     pid_t newest_pid;    /* The newest pid at the open. Only a younger process can have inherited the descriptor. */
     /* What becomes of the staged writes if the writer is killed (release.c). */
-    bool has_committed;     /* written data was committed through it, so there is no whole version to protect */
+    /* Written data has been committed through the handle, so a kill no longer discards its writes. */
+    bool has_committed;
     bool is_stderr;         /* it is the standard error of a process */
     unsigned stderr_checks; /* At how many writes is_stderr was checked. */
-    bool cut_dropped;       /* a kill has dropped its O_TRUNC */
+    bool cut_dropped;       /* The writer was killed, which has undone its O_TRUNC. */
     pid_t killed;           /* The process whose death dropped a stage without writes, or 0. */
     uint64_t session;
     struct stage stage;
@@ -116,7 +117,8 @@ struct handle *handle_ref(struct handle *handle);
 bool handle_try_ref(struct handle *handle);
 void handle_unref(struct handle *handle);
 void handle_relock(struct handle *handle);
-/* Trades a locked handle for its carrier (files_carrier), which it returns locked and with a reference. */
+/* Trades a locked handle for its staging handle (files_staging_handle), which it returns locked and with a reference.
+ */
 struct handle *handle_sharing(struct handle *handle);
 /* Trades it likewise for the handle that has the staged or in-flight writes, if any, so that the caller can wait for
  * them. */
@@ -188,11 +190,11 @@ bool handle_lost(const struct handle *handle);
 bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after);
 /* Returns ERR_OK if `len` more bytes can be staged for a file size of `size`, otherwise the error. */
 int handle_may_stage(struct handle *handle, const struct data *base, uint64_t size, uint64_t len);
-/* Begins a commit and moves the stage to *stage, if that is not NULL. The writes are in flight and stay visible until
- * handle_settle: to this handle as its `version`, to others as before. */
+/* Begins a commit. If `stage` is not NULL, the staged writes move there. The writes stay visible until handle_settle:
+ * this handle shows them as its `version`, and other handles see them as before. */
 void handle_take(struct handle *handle, struct stage *stage);
-/* Moves what is staged to *stage, or drops it if that is NULL. It goes on being shown until files_share or files_stage.
- */
+/* Moves the staged writes to *stage, or drops them if `stage` is NULL. Readers keep seeing them until files_share or
+ * files_stage. */
 void handle_give(struct handle *handle, struct stage *stage);
 /* Stages the writes of a commit again when it is not known to have succeeded. Takes *stage over. */
 void handle_restage(struct handle *handle, struct stage *stage);

@@ -1,4 +1,4 @@
-/* Routes the writes of joined handles to their carrier, and merges what they had staged separately. */
+/* Routes the writes of joined handles to their staging handle, and merges what they had staged separately. */
 #include <stdlib.h>
 
 #include "fs/mount/files/handle.h"
@@ -18,20 +18,20 @@ static bool is_broken(const struct handle *handle)
     return handle->error || handle_lost(handle);
 }
 
-/* Another thread may choose a different carrier before we have locked this one, so the loop asks again. */
+/* Another thread may choose a different staging handle before we have locked this one, so the loop asks again. */
 struct handle *handle_sharing(struct handle *handle)
 {
-    struct handle *held = handle, *carrier;
+    struct handle *held = handle, *staging;
     if (!handle->file || is_broken(handle))
         return handle;
     handle_ref(handle); /* This keeps it alive while another handle is locked. */
-    while ((carrier = files_carrier(handle->mount->files, handle)) != held) {
-        lock_instead(held, carrier);
-        held = carrier;
+    while ((staging = files_staging_handle(handle->mount->files, handle)) != held) {
+        lock_instead(held, staging);
+        held = staging;
         if (held != handle && is_broken(held))
-            files_end_carrying(handle->mount->files, held);
+            files_end_staging(handle->mount->files, held);
     }
-    handle_unref(carrier);
+    handle_unref(staging);
     held->mixed |= held->tgid != handle->tgid;
     if (held != handle) {
         handle_mark(handle, HANDOVER_STAGED, true);
@@ -104,7 +104,7 @@ static bool is_joinable(const struct handle *handle)
 }
 
 /* Returns the last writer with a stage that can be merged, else the last with a commit in flight, else NULL. */
-static struct handle *choose_carrier(const struct writers *writers)
+static struct handle *choose_staging_handle(const struct writers *writers)
 {
     struct handle *staged = NULL, *in_flight = NULL;
     for (size_t i = 0; i < writers->count; i++) {
@@ -117,9 +117,9 @@ static struct handle *choose_carrier(const struct writers *writers)
 }
 
 /* Returns the file with all commits in flight applied, and then all stages (a reference for the caller). */
-static struct data *view_all(const struct writers *writers, struct handle *carrier)
+static struct data *view_all(const struct writers *writers, struct handle *staging)
 {
-    struct data *view = handle_current(carrier);
+    struct data *view = handle_current(staging);
     for (size_t i = 0; i < writers->count; i++)
         if (writers->list[i]->in_flight)
             stage_apply(&writers->list[i]->sent, &view);
@@ -129,18 +129,18 @@ static struct data *view_all(const struct writers *writers, struct handle *carri
     return view;
 }
 
-/* Moves what all have staged to the carrier, which shows `view` from then on. */
-static void join_stages(const struct writers *writers, struct handle *carrier, struct data *view)
+/* Moves what all have staged to the staging handle, which shows `view` from then on. */
+static void join_stages(const struct writers *writers, struct handle *staging, struct data *view)
 {
     struct stage all = {0};
-    bool mixed = false, by_user = carrier->by_user;
+    bool mixed = false, by_user = staging->by_user;
     for (size_t i = 0; i < writers->count; i++) {
         struct handle *handle = writers->list[i];
         struct stage own = {0};
         if (!is_joinable(handle))
             continue;
         by_user |= handle->by_user;
-        mixed |= handle->mixed || handle->tgid != carrier->tgid;
+        mixed |= handle->mixed || handle->tgid != staging->tgid;
         handle_give(handle, &own);
         if (all.open)
             stage_resume(&own, &all);
@@ -150,23 +150,23 @@ static void join_stages(const struct writers *writers, struct handle *carrier, s
         return;
     data_unref(all.view);
     all.view = data_ref(view);
-    handle_restage(carrier, &all);
-    carrier->by_user = by_user;
-    carrier->mixed = mixed;
+    handle_restage(staging, &all);
+    staging->by_user = by_user;
+    staging->mixed = mixed;
 }
 
 void handles_share(struct mount *mount, struct file *file)
 {
     struct writers writers = lock_writers(mount, file->ino);
     if (!atomic_load(&file->shared)) {
-        struct handle *carrier = choose_carrier(&writers);
-        struct data *view = carrier ? view_all(&writers, carrier) : NULL;
-        if (carrier)
-            join_stages(&writers, carrier, view);
+        struct handle *staging = choose_staging_handle(&writers);
+        struct data *view = staging ? view_all(&writers, staging) : NULL;
+        if (staging)
+            join_stages(&writers, staging, view);
         for (size_t i = 0; i < writers.count; i++)
             if (!writers.list[i]->stage.open)
                 files_show(mount->files, writers.list[i], view);
-        files_share(mount->files, file, carrier);
+        files_share(mount->files, file, staging);
         data_unref(view);
     }
     unlock_writers(&writers);
@@ -174,7 +174,8 @@ void handles_share(struct mount *mount, struct file *file)
 
 /* --- a file that gets a name --- */
 
-/* A commit holds a writer's lock, so it happens either before the naming or, after it, as for any other file. */
+/* A commit holds a writer's lock, so it cannot overlap with the naming. After the naming, the file is committed like
+ * any other. */
 bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last)
 {
     struct writers writers = lock_writers(mount, ino);

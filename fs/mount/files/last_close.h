@@ -1,8 +1,6 @@
-/* last_close.h - what /proc tells of the process behind a request: its thread group, and whether a FLUSH is the last
- * close of a writer.
- *
- * FLUSH comes for each close of each duplicate of a descriptor, and its pid is a thread's. So the opener's descriptor
- * table is asked whether it still has the file open for writing. */
+/* last_close.h - uses /proc to find the thread group behind a request, and to decide whether a FLUSH is a writer's last
+ * close. The kernel sends FLUSH for each close of each duplicate of a descriptor, with the id of a thread. The mount
+ * therefore checks whether the opener's descriptor table still has the file open for writing. */
 #ifndef PACT_LAST_CLOSE_H
 #define PACT_LAST_CLOSE_H
 
@@ -18,14 +16,14 @@ enum closing {
     CLOSING_DISCARD, /* it is being killed by a signal other than SIGPIPE, so the file may be half written */
 };
 
-/* Judges a FLUSH by thread `flusher` of an inode that the process of table `opener` had opened for writing. `others`
- * counts that process's other handles that write to the inode; that many open files in its table are attributed to
- * them. */
+/* Decides what a FLUSH by the thread `flusher` means. The process with the descriptor table `opener` had opened the
+ * inode for writing. `others` counts that process's other handles that write to the inode. That many open files in the
+ * table do not count. */
 enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device, unsigned others);
 
-/* Returns whether no descendant of the opener has the inode open for writing, as one may that got a descriptor before
- * the opener wrote. Returns false if there are too many descendants, if /proc does not tell, or if the opener may have
- * sent them a descriptor through a socket. */
+/* Returns whether no descendant of the opener has the inode open for writing. A descendant may have inherited a
+ * descriptor before the opener wrote. Returns false if there are too many descendants, if /proc cannot be read, or if
+ * the opener may have sent a descriptor through a socket. */
 bool closing_alone(pid_t opener, uint64_t ino, dev_t device);
 
 /* The processes that were started in a stretch of time: those with an id above `after`, up to `newest`. */

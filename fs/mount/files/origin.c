@@ -75,10 +75,10 @@ struct origin_times origin_times(struct mount *mount, const struct origin *origi
     return times;
 }
 
-/* No message was exchanged at the open, so only the clocks can order it. The leader stamped the check between its
- * sending and its answer, which bounds how far the leader's clock is ahead. If the bounds allow that the clocks agree,
- * they are trusted. Otherwise the upper bound applies, with which a change counts as later only if it certainly was.
- * Stamps of two leaders cannot be compared, and stamps stand still after a leader's clock was set back. */
+/* An open exchanges no message, so only the clocks can order it against a change. The leader stamped the check during
+ * the check's round trip, which bounds how far the leader's clock is ahead. If equal clocks lie within the bounds, the
+ * clocks are trusted. Otherwise the upper bound applies, so a change counts as later only if it certainly was. Stamps
+ * of two leaders cannot be compared, and stamps stand still after a leader's clock was set back. */
 bool origin_came_late(const struct origin_times *times)
 {
     const struct stamp changed = times->changed, checked = times->checked;

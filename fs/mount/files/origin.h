@@ -28,7 +28,7 @@ struct origin {
     struct fuse_ctx opener;
     int flags;     /* The flags of the open. */
     uint32_t mode; /* The mode of the file that was opened. */
-    /* The rest is under the lock of the origins. */
+    /* The lock of the origins protects the remaining fields. */
     struct origin_times times;
     bool broken;      /* the view shows that the path no longer leads to the file */
     bool broken_here; /* A call on this mount broke the path, so the change came after the open. */

@@ -28,8 +28,7 @@ struct request route_check(const struct route *route);
 /* Returns whether the replicas know that operation. */
 bool route_can_check(struct mount *mount);
 
-/* The znodes that a call's paths led through: the directories or the file that it names, and the symlinks on its
- * way. */
+/* The znodes through which a call's paths led: the named file or directories, and the symlinks on the way. */
 enum { TRAIL_LINKS = 4, TRAIL_ZNODES = TRAIL_LINKS + 2 };
 struct trail {
     uint64_t ids[TRAIL_ZNODES];
@@ -47,8 +46,8 @@ void routes_note_link(struct routes *routes, pid_t tid, uint64_t id);
 /* Begins the trail of a thread's call with the last symlinks that it has read, and forgets them. A symlink that was not
  * on the call's way costs a round trip at worst. */
 void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail);
-/* Returns whether a znode of the trail is gone, or whether another host has moved one, or a directory above one, since
- * shortly before the call. The kernel may then have followed a path that the view no longer has. Call it inside the
+/* Returns whether the kernel may have followed a path that the view no longer has. That is so if a znode of the trail
+ * is gone. It is also so if another host has recently moved such a znode or one of its ancestors. Call this inside the
  * gate of cache.h, or in the client thread. */
 bool routes_have_moved(struct mount *mount, const struct trail *trail);
 

@@ -121,8 +121,8 @@ static struct alarm *first_alarm(const struct writeback *writeback)
     return first;
 }
 
-/* The caller holds the lock, which this function gives up for a while. The alarm stays in the list while it is asked,
- * so that no writeback_wake is missed. */
+/* Runs an alarm's callback. The caller holds the lock, which is released meanwhile. The alarm stays in the list during
+ * the callback, so that no writeback_wake is missed. */
 static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
 {
     const bool stopping = writeback->stopping;

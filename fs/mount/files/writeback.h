@@ -28,7 +28,7 @@ uint32_t writeback_interval_ms(const struct writeback *writeback);
 
 /* Other work that waits for a time or for a commit. The thread calls both functions without a lock. */
 struct alarm {
-    uint64_t due_ms; /* by CLOCK_MONOTONIC; 0: at once */
+    uint64_t due_ms; /* when the commit is due, on CLOCK_MONOTONIC; 0: at once */
     uint64_t ino;    /* writeback_wake of this inode makes the alarm due; 0: none does */
     /* Returns a later time at which the alarm is due again, or 0 to let it ring. NULL: it rings when it is due. */
     uint64_t (*put_off)(struct alarm *alarm);

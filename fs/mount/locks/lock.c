@@ -141,8 +141,8 @@ void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, in
         reply_code(req, code);
 }
 
-/* The held_locks end only after the unlock is submitted, so a request that waited for this RELEASE is submitted after
- * it. */
+/* The held_locks are removed only after the unlock is submitted. A request that waited for this RELEASE is therefore
+ * submitted after the unlock. */
 void locks_release(struct locks *locks, const struct handle *handle)
 {
     struct op_unlock op = {.id = handle->id, .scope = UNLOCK_HANDLE, .handle = handle->fh};

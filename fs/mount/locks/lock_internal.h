@@ -36,7 +36,7 @@ struct lock_holders {
     uint64_t asker, opener;
 };
 
-/* What an open description holds on its znode for one owner, or may hold once its waits are answered. */
+/* The locks that one owner holds on a znode through an open description, or may hold once its waits are answered. */
 struct held_lock {
     struct handle *handle; /* It is still open, because RELEASE removes a handle's held_locks first. */
     enum lock_space space;
@@ -68,7 +68,7 @@ struct wait {
     struct op_lock op;           /* The request, without the command's name. */
     struct held_lock *held_lock; /* NULL once its handle is closed. */
     struct lock_holders holders; /* They move to the held_lock at the grant. */
-    struct lock_info *before;    /* For a POSIX lock, what its owner held of the range before. */
+    struct lock_info *before;    /* For a POSIX lock, the locks that its owner had in the range before the request. */
     size_t before_count;
     fuse_req_t req; /* NULL if no caller waits for an answer now. */
     uint64_t lock;  /* The lock's name, or 0 until it is known. */
@@ -161,8 +161,8 @@ void wait_unref(struct wait *wait);
 
 /* --- lock_before.c --- */
 
-/* The next five need the mutex. before_look records what the owner holds of the range, unless the wait is granted
- * already. */
+/* The next five functions need the mutex. before_look records which locks the owner holds in the range, unless the wait
+ * is already granted. */
 void before_look(struct wait *wait);
 void before_free(struct wait *wait);
 /* These update an owner's waits after it got or released a lock. They run in the client thread. */
@@ -175,8 +175,8 @@ void before_put_back(struct wait *wait);
 
 /* --- lock_withdraw.c --- */
 
-/* The first releases a lock that was, or may have been, granted to a caller who was told of a failure. The second gives
- * up a place in the queue. The caller holds `order`. */
+/* The first function releases a lock that may have been granted although its caller got an error. The second gives up a
+ * place in the queue. The caller holds `order`. */
 void wait_give_up_granted(struct wait *wait);
 void wait_give_up_place(struct wait *wait);
 /* The next four need the mutex. wait_lose_interest notes why nobody wants the lock any more, and stops keeping the
@@ -216,7 +216,8 @@ void releases_run(struct locks *locks, uint64_t id);
 bool releases_wait(const struct locks *locks); /* Returns whether an unlock needs a retry. */
 /* Removes the bytes of a lock that was just granted from older unlocks that await a retry. */
 void releases_supersede(struct locks *locks, const struct op_lock *op);
-/* Removes the ranges of pending unlocks from what the wait would put back: before_gave_up has not seen them yet. */
+/* Removes the ranges of pending unlocks from the locks that the wait would restore. before_gave_up has not seen those
+ * unlocks yet. */
 void releases_cut(struct locks *locks, struct wait *wait);
 void releases_forget(struct locks *locks); /* Drops the pending retries after the session is lost. */
 

@@ -245,7 +245,7 @@ static void pass_on_locks(struct locks *locks, fuse_ino_t ino, uint64_t id, bool
     }
 }
 
-/* New requests for the znode need `order`, so they are submitted after the locks that are held already. */
+/* This holds `order`, so new requests for the znode are submitted after the locks that the file already has. */
 bool unnamed_name(struct locks *locks, fuse_ino_t ino, uint64_t id, struct data **last)
 {
     pthread_mutex_lock(&locks->order);

@@ -11,10 +11,10 @@ struct opening {
     fuse_ino_t ino;
     struct fuse_file_info fi;
     struct content_wait content;
-    bool made;             /* the call has created the file, which is unborn */
-    bool current;          /* the call's path has led to the file during the call, even if the file is gone by now */
-    bool repeated;         /* the kernel may be repeating the call, and would not do that a second time */
-    struct trail trail;    /* Set only for an open for writing. */
+    bool made;          /* the call has created the file, which is unborn */
+    bool current;       /* The call's path led to the file at some time during the call. The file may be gone by now. */
+    bool repeated;      /* the kernel may be repeating the call, and would not do that a second time */
+    struct trail trail; /* Set only for an open for writing. */
     struct origin *origin; /* Owned. NULL if the first commit need not check the path. */
 };
 

@@ -96,7 +96,7 @@ static void open_with_content(fuse_req_t req, struct opening *opening)
     const fuse_ino_t ino = opening->ino;
     content_pin(mount, ino);
     if (content_begin_wait(mount, ino, &opening->content))
-        call_hold(carry(call_new(req, finish_content), opening), SUBSCRIBE_CONTENT, opening->content.wanted);
+        call_subscribe(carry(call_new(req, finish_content), opening), SUBSCRIBE_CONTENT, opening->content.wanted);
     else
         open_now(req, opening);
     content_unpin(mount, ino);
@@ -151,7 +151,7 @@ static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
 }
 
 /* The view now has every change that had returned before the open. If one of them has moved the file, or something on
- * the way to it, the kernel must follow the path anew. A removed file may still be open elsewhere and be reopened
+ * the way to it, the kernel must follow the path again. A removed file may still be open elsewhere and be reopened
  * through that descriptor. */
 static void finish_round_trip(struct call *call, const struct result *result)
 {
@@ -255,7 +255,7 @@ static void finish_ask(void *arg, const struct message_status *status)
     call_free(call);
 }
 
-/* Opens a control file whose text is requested anew at each open. */
+/* Opens a control file whose text is requested from the replica at each open. */
 static void open_asking(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
     struct call *call = call_opening(call_new(req, NULL), ino, fi);

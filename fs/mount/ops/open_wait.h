@@ -1,8 +1,7 @@
 /* open_wait.h - makes an open for reading wait for what other processes on this host have written to the file.
  *
- * A file that is written within a second must be seen whole, so the reader leaves a writer the rest of its first
- * second. After that, the reader causes a commit. If the replicas do not answer, the reader gets the last committed
- * version. */
+ * A file that is written within a second must be seen whole, so the reader waits until the writer's first second is
+ * over. The reader then forces a commit. If the replicas do not answer, the reader gets the last committed version. */
 #ifndef PACT_OPEN_WAIT_H
 #define PACT_OPEN_WAIT_H
 

@@ -96,7 +96,7 @@ void orphans_changed(struct mount *mount, const struct changes *changes)
             orphans_watch(mount->orphans, changes->list[i].id);
 }
 
-/* The mount may not know its session yet, so the sweep drops the files of other sessions. */
+/* The list may have files of other sessions, because the mount may not know its session yet. The sweep drops those. */
 void orphans_replaced(struct mount *mount)
 {
     const struct node *node;

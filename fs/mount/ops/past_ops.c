@@ -20,8 +20,8 @@ static const struct fuse_lowlevel_ops *living;
 
 /* --- nodes --- */
 
-/* Gets the node of the call's inode. Replies with an error and returns false if the inode came from another worker that
- * knew more names in this past. */
+/* Gets the node of the call's inode. An inode from a previous worker may be unknown in this past. The function then
+ * replies with an error and returns false. */
 static bool get_told(const struct past_call *call, const struct past_tree *tree, struct query_item *item)
 {
     const bool found = past_at(call->ino) < past_tree_names(tree);

@@ -24,7 +24,7 @@ fuse_ino_t past_sibling(fuse_ino_t ino, uint32_t at); /* Returns the inode of an
 enum control past_control(fuse_ino_t ino);
 fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
 
-/* What the check of a call may look at. All of it is borrowed. */
+/* The data that the permission check of a call may read. All of it is borrowed. */
 struct past_look {
     struct pasts *pasts;
     uint64_t directory;           /* The id of the directory in the current tree. */
@@ -55,8 +55,9 @@ void pasts_free(struct pasts *pasts);
 
 /* Answers the call from the past that its inode belongs to, or with ESTALE if that past has been forgotten. */
 void pasts_answer(struct pasts *pasts, const struct past_call *call);
-/* Answers the call from `directory` as it was at the moment call->name; the call's inode becomes that past's top. It
- * replies ENOENT if the directory did not exist then or the moment cannot be shown; the log says which. */
+/* Answers the call from `directory` as it was at the moment that call->name gives. The call's inode becomes the top of
+ * that past state. The reply is ENOENT if the directory did not exist then, or if the moment cannot be shown. The log
+ * says which. */
 void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_call *call);
 /* Runs a query on the current tree and waits for it. Only past_call.check may call it. *told gets the answer's first
  * record, whose strings must not be read. Returns ERR_OK or the code of the answer. */

@@ -21,8 +21,8 @@ bool past_has_user(const struct handover_past *left, pid_t process)
     return false;
 }
 
-/* Returns whether a process that looks up `name` means this past. With a relative time such as -10m, a process keeps
- * seeing one moment for as long as it uses it, while a later process sees a later moment. */
+/* Returns whether a lookup of `name` by this process refers to this past. With a relative time such as -10m, a process
+ * keeps its moment for as long as it uses that moment. A later process gets a later moment. */
 static bool is_meant(const struct handover_past *left, const char *name, pid_t process)
 {
     const uint64_t now_ms = clock_ms();

@@ -23,7 +23,7 @@ struct recent_caller {
 
 struct authors {
     pthread_mutex_t lock;
-    struct recent_caller callers[RECENT_CALLERS]; /* at tid % RECENT_CALLERS */
+    struct recent_caller callers[RECENT_CALLERS]; /* indexed by tid % RECENT_CALLERS */
 };
 
 struct authors *authors_new(void)

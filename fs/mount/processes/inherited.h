@@ -2,8 +2,8 @@
  * a script leaves a process running, the child inherits the descriptor and with it the lock.
  *
  * The kernel does not report inheritance, so the descriptors of all processes are scanned when a session is lost. /proc
- * shows the file, not the open description. If a process or one of its ancestors also opened the file without locking
- * it through that description, the process is taken to be only waiting for the lock. */
+ * shows the file, not the open description. A process or its ancestor may also have opened the file through a
+ * description without a lock. Such a process counts as a waiter and not as a holder. */
 #ifndef PACT_INHERITED_H
 #define PACT_INHERITED_H
 

@@ -41,8 +41,8 @@ void owner_settle(struct mount *mount, struct owning *owning, const struct resul
 
 /* Forgets deleted nodes. Call it before the changes are announced. */
 void owners_changed(struct mount *mount, const struct changes *changes);
-/* Does the same for the difference between two views. A mount with a granted key forgets nothing then, because a node
- * that it no longer sees may have left its grants. */
+/* Does the same for the difference between two views. A mount with a granted key keeps all its records, because a
+ * missing node may only have left its grants. */
 void owners_resynced(struct mount *mount, const struct changes *difference);
 /* Returns whether the entry applied last removed a dead process's nodes. If so, the kernel does not know of the removal
  * yet, although the entry is from this mount's session. */

@@ -1,4 +1,4 @@
-/* process.h - processes: who is whose parent, their numbers in other pid namespaces, and pidfds.
+/* process.h - finds the parents of processes, their numbers in other pid namespaces, and their pidfds.
  *
  * /proc/PID/status can be read at any time. /proc/PID/stat cannot: while an execve closes descriptors, the kernel holds
  * a lock that the reader needs until this mount has answered. So a process is recognised by an open pidfd or by its
@@ -14,7 +14,7 @@
 
 enum {
     PROCESS_NAMESPACES = 33, /* nested pid namespaces: the kernel's limit is 32 below the first */
-    PROCESS_ANCESTORS = 4096 /* at most this many are visited, in case the chain keeps changing */
+    PROCESS_ANCESTORS = 4096 /* The most ancestors that are visited, in case the chain keeps changing. */
 };
 
 struct process {

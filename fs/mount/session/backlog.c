@@ -3,8 +3,8 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/events/ghost.h"
 
-/* The previous worker delayed the events for its own writes (ghost_queue.h), so those can be unannounced although they
- * are older than `announced`. */
+/* The previous worker delayed the events for its own writes (ghost_queue.h). Such writes can be unannounced even if
+ * they are older than `announced`. */
 uint64_t backlog_open(struct backlog *backlog, struct mount *mount, bool has_view)
 {
     backlog->mount = mount;

@@ -183,8 +183,8 @@ static void answer_request(struct early *early, const struct fuse_in_header *in)
     }
 }
 
-/* Returns whether the request waits at once. One that the kernel sends again was waiting when the previous worker died.
- * A call that would not be retried waits in its first GETATTR. */
+/* Returns whether the request must wait without an ESTALE first. A resent request was already waiting when the previous
+ * worker died. A call that the kernel would not retry waits in its first GETATTR. */
 static bool waits_at_once(const struct fuse_in_header *in)
 {
     const pid_t tid = (pid_t)in->pid;

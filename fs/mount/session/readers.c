@@ -28,7 +28,7 @@ void readers_init(struct readers *readers)
 static void end_busy_poll(struct readers *readers)
 {
     atomic_store(&readers->credit, 0);
-    if (!atomic_exchange(&readers->solo, NULL))
+    if (!atomic_exchange(&readers->poller, NULL))
         return;
     atomic_store(&readers->resting_ns, clock_ns() + rest_ns);
     for (unsigned i = atomic_load(&readers->standing); i > 0; i--)
@@ -40,7 +40,7 @@ static void end_busy_poll(struct readers *readers)
 static void stand_by(struct readers *readers)
 {
     atomic_fetch_add(&readers->standing, 1);
-    while (atomic_load(&readers->solo)) {
+    while (atomic_load(&readers->poller)) {
         const unsigned requests = atomic_load(&readers->requests);
         const struct timespec until = clock_at_ns(clock_ns() + watch_ns);
         if (sem_clockwait(&readers->called, CLOCK_MONOTONIC, &until) && atomic_load(&readers->requests) == requests)
@@ -63,11 +63,11 @@ static void poll_briefly(struct readers *readers, int device)
 
 void readers_await(struct readers *readers, int device)
 {
-    const void *solo = atomic_load(&readers->solo);
+    const void *poller = atomic_load(&readers->poller);
     is_reader = true;
-    if (solo == &is_reader)
+    if (poller == &is_reader)
         poll_briefly(readers, device);
-    else if (solo)
+    else if (poller)
         stand_by(readers);
 }
 
@@ -95,7 +95,7 @@ static void reward(struct readers *readers, uint64_t now_ns)
     if (credit < CREDIT_MAX)
         atomic_store(&readers->credit, credit + 1);
     if (credit >= CREDIT_TO_BEGIN)
-        atomic_compare_exchange_strong(&readers->solo, &nobody, &is_reader);
+        atomic_compare_exchange_strong(&readers->poller, &nobody, &is_reader);
 }
 
 void readers_received(struct readers *readers, uint32_t caller)
@@ -110,8 +110,8 @@ void readers_received(struct readers *readers, uint32_t caller)
         reward(readers, now_ns);
 }
 
-/* Only a reader's reply counts. No reader is polling when another thread replies, so the next request says nothing
- * about the use of polling. */
+/* Only replies by the reading threads count. While another thread replies, nobody polls, so the next request does not
+ * show whether polling pays. */
 void readers_replying(struct readers *readers)
 {
     if (is_reader)

@@ -2,12 +2,12 @@
  *
  * Normally all idle threads sleep in read(2), and the kernel wakes them in turns. For a program that makes one call
  * right after another, that waking takes a third of each call's time. So while one program keeps the mount busy, one
- * thread serves it alone and busy-polls briefly after each reply. This mode is called a solo. The other threads stand
- * by, since the kernel would wake any that is in read(2).
+ * thread serves it alone and busy-polls briefly after each reply. The other threads stand by, since the kernel would
+ * wake any that is in read(2).
  *
- * Requests that follow a reply at once earn the credit for a solo. Late requests, and those of other programs, use it
- * up. A pause ends a solo too. A handler that blocks looks like a pause, so it holds up other requests for at most
- * twice BUSY_POLL_WATCH_MS. */
+ * Requests that follow a reply at once earn credit for busy polling. Late requests, and those of other programs, use it
+ * up. A pause also ends busy polling. A handler that blocks looks like a pause, so it holds up other requests for at
+ * most twice BUSY_POLL_WATCH_MS. */
 #ifndef PACT_READERS_H
 #define PACT_READERS_H
 
@@ -15,16 +15,16 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-/* Threads update it without a lock: a lost update only begins or ends a solo a little sooner or later. */
+/* Threads update it without a lock: a lost update only begins or ends busy polling a little sooner or later. */
 struct readers {
-    const void *_Atomic solo; /* Identifies the thread that serves alone. NULL if all threads read. */
-    _Atomic uint32_t caller;  /* the thread whose requests earn credit */
+    const void *_Atomic poller; /* Identifies the thread that serves alone. NULL if all threads read. */
+    _Atomic uint32_t caller;    /* the thread whose requests earn credit */
     _Atomic unsigned credit;
     _Atomic uint64_t replied_ns; /* clock_ns of the last reply; 0 if a request has come since */
-    _Atomic uint64_t resting_ns; /* no solo begins before this time */
+    _Atomic uint64_t resting_ns; /* Busy polling does not begin before this time. */
     _Atomic unsigned requests;   /* a count, which shows progress */
     _Atomic unsigned standing;   /* threads that stand by */
-    sem_t called;                /* posted for each of them when a solo ends */
+    sem_t called;                /* posted for each waiting thread when busy polling ends */
 };
 
 void readers_init(struct readers *readers);

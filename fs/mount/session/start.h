@@ -14,7 +14,7 @@ enum { MOUNT_FLAGS = 16, MOUNT_KEPT = 16 };
 /* The source of a mount that only keeps programs out of the mountpoint until pactfs starts. */
 #define MOUNT_PLACEHOLDER "pactfs-placeholder"
 
-/* What the start does while no replica answers. With the last two, the mount is made at once. */
+/* How the start behaves while no replica answers. With the last two values, the mount is made at once. */
 enum mount_patience {
     MOUNT_GIVES_UP,      /* It fails after op_timeout. */
     MOUNT_IN_BACKGROUND, /* -o bg: it calls `waits` after op_timeout, and goes on waiting. */
@@ -24,9 +24,9 @@ enum mount_patience {
 struct mount_options {
     const char *name;       /* what `mount` and `df` show as the device */
     const char *mountpoint; /* an absolute path */
-    const char *servers;    /* as client_open takes them */
+    const char *servers;    /* in the format of client_options.servers */
     struct link_keys keys;
-    const char *key_file;               /* as client_options has it */
+    const char *key_file;               /* see client_options.key_file */
     const char *root;                   /* the directory to mount: "/", "/sub" … */
     const char *keep[MOUNT_KEPT + 1];   /* The directories that are kept here in full. The list ends with NULL. */
     const char *flags[MOUNT_FLAGS + 1]; /* Options for the kernel, such as "noexec". The list ends with NULL. */
@@ -64,8 +64,8 @@ static inline bool mount_is_early(const struct mount_options *options)
     return options->patience != MOUNT_GIVES_UP && !options->embedded;
 }
 
-/* Returns whether the daemon of the mount at this path has died. `stat` would not tell: the kernel may still answer
- * it. */
+/* Returns whether the daemon of the mount at this path has died. `stat` is no test of that, because the kernel may
+ * answer from its cache. */
 bool mount_is_dead(const char *mountpoint);
 /* Mounts without serving; the kernel's calls wait for a worker. A dead mount or a placeholder at that path is replaced.
  * Returns NULL on failure, after libfuse has printed why. */
@@ -78,10 +78,10 @@ void mount_alert_covered(const char *mountpoint);
  * below stays hidden. */
 void mount_detach(struct fuse_session *attached, const struct mount_options *options, bool keep);
 
-/* Starts the mount and returns once it answers: ERR_OK, or an error with a message in `text`. The caller must have
- * blocked the signals it waits for, so that no thread started here takes them. Everything in options must outlive the
- * mount. When it takes over from another process it waits for replicas without limit, and if it fails the existing
- * mount stays. */
+/* Starts the mount and returns once it answers. Returns ERR_OK, or an error with a message in `text`. The caller must
+ * have blocked its signals, so that the new threads do not take them. Everything in `options` must outlive the mount. A
+ * takeover from another process waits for the replicas without a limit. If the takeover fails, the existing mount
+ * stays. */
 int mount_start(const struct mount_options *options, struct mount **mount, char *text, size_t text_len);
 
 /* Stops the ghosts, the mount and the session, and frees them. Staged data of files that are still open is lost, as

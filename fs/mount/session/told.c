@@ -221,7 +221,7 @@ static bool is_unreadable(const char *key_file, char *text, size_t text_len)
     return unreadable;
 }
 
-/* Logs that no replica accepts the mount. During the start, the error goes to whoever starts it instead. */
+/* Logs that no replica accepts the mount. During the start, the error is returned to the caller instead. */
 static void on_refused_mount(void *arg, int code)
 {
     const struct serving *serving = arg;

@@ -59,8 +59,8 @@ static struct bytes filler_of(struct import_copy *copy, size_t len)
     return (struct bytes){copy->filler, len};
 }
 
-/* A znode with any_kind, as ZooKeeper clients create it, is restored as a directory if it has had children, and as a
- * file only if it has data. An empty file is therefore restored with one byte and then truncated. */
+/* A znode with any_kind, as ZooKeeper clients create it, is restored as a file only if it has data and never had
+ * children. An empty file is therefore restored with one byte and then truncated. */
 static int copy_znode(struct import_copy *copy, struct where at, const struct node_stat *stat, struct bytes acl)
 {
     if (stat->size > LIMIT_FILE_BYTES)
@@ -125,7 +125,7 @@ static void copy_item(struct import_copy *copy, const struct query_item *item)
 }
 
 /* Deleting a file frees nothing if the file has a hard link elsewhere. That link may count against the same quotas, so
- * the copy has it inside the import's directory. */
+ * the trial's copy gets such a link inside the import's directory. */
 static void keep_other_names(struct import_copy *copy, uint64_t top)
 {
     uint64_t directory = 0;

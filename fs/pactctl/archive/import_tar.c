@@ -249,7 +249,7 @@ int import_tar(struct tool *tool, const struct tar_import *import)
     return code;
 }
 
-/* The name counts too, so that a damaged archive is not reported as a damaged snapshot of ZooKeeper's. */
+/* The file's name is considered too, so that a damaged archive is not reported as a damaged ZooKeeper snapshot. */
 bool import_is_tar(const char *source)
 {
     struct stat stat_of;

@@ -130,9 +130,9 @@ static int submit(struct tool *tool, const struct requested_change *change)
     return code == ERR_OK ? EXIT_DONE : fail("member %s: %s", change->spec, member_error_text(change->op.change, code));
 }
 
-/* Waits until all replicas know that the change is committed, because a replica that restarts may need the former
- * members until then. The leader answers BUSY to every other change during that time, so a probe is sent. The probe is
- * invalid on purpose (its two ports are the same), since repeating our own change could undo another operator's. */
+/* Waits until all replicas know that the change is committed. Until then, a replica that restarts may need the former
+ * members. During that time the leader answers BUSY to any other change, so this function probes with one. The probe is
+ * invalid on purpose (its two ports are equal), because repeating our own change could undo another operator's. */
 static int probe_settled(struct tool *tool, uint32_t id)
 {
     const struct op_set_members probe = {.change = MEMBER_ADD, .id = id, .place = bytes_of_text("none:1:1")};

@@ -22,7 +22,7 @@ struct config_dir {
     struct {
         char *path;
         char *old;   /* the text before the commit; NULL if the file did not exist */
-        mode_t mode; /* of the old file */
+        mode_t mode; /* the mode of the old file */
         bool is_committed;
     } files[CONFIG_FILES];
 };

@@ -245,7 +245,7 @@ static int write_files(struct join *join)
     return code == EXIT_DONE ? config_dir_commit(&host->dir) : code;
 }
 
-/* The mount starts first, because its failure is easy to undo while the replica has no vote. */
+/* The mount starts first. If it fails, the replica has no vote yet, so the setup is easy to undo. */
 static int start(struct join *join)
 {
     struct host *host = &join->host;

@@ -11,7 +11,7 @@ struct replica_config {
     struct member_place place;      /* that entry */
     size_t member_count;            /* the entries in `ensemble` */
     char listen[MEMBER_HOST_BYTES]; /* empty if it is not set */
-    char data[PATH_MAX];            /* as pactd.conf sets it, or else the default */
+    char data[PATH_MAX];            /* the data directory from pactd.conf, or else the default */
     bool sets_data;
     bool has_data;           /* A replica has written to the data directory. */
     bool has_data_directory; /* The directory exists. */

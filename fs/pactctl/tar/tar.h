@@ -31,7 +31,7 @@ enum { TAR_PIECE_BYTES = 512 * 1024, TAR_STAT_BYTES = 512 };
 struct tar_xattr {
     char *name;
     struct bytes value;
-    bool is_comment; /* In the archive it is a comment. */
+    bool is_comment; /* The archive stores this property as a comment. */
 };
 /* Frees a list that owns its names and values. */
 void tar_free_xattrs(struct tar_xattr *xattrs, size_t count);

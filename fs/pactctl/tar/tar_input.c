@@ -24,8 +24,8 @@ struct tar_input {
     bool owns_fd;
     size_t (*decode)(struct tar_input *input, uint8_t *to, size_t len); /* returns 0 at the end or on an error */
     z_stream gzip;
-    bool is_between_streams; /* of gzip: a file can have several */
-    struct archive *archive; /* of any other compression */
+    bool is_between_streams; /* A gzip file can have several streams. */
+    struct archive *archive; /* the reader for any other compression */
     struct zstd_place zstd;
     char error[ERROR_BYTES];
     size_t at, len; /* the part of the buffer that is not used yet */

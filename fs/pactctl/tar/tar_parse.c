@@ -21,10 +21,10 @@ struct tar_parser {
     struct tar_input *input;
     bool has_begun;
     struct tar_block block;
-    struct tar_buffer records; /* those of global headers, then the member's own */
+    struct tar_buffer records; /* the records of global headers, followed by the member's own */
     size_t global_len;
     struct tar_buffer path, link, stored;
-    int64_t *map; /* of a sparse file: pairs of an offset and a length */
+    int64_t *map; /* the map of a sparse file: pairs of an offset and a length */
     size_t map_count, map_capacity;
     uint8_t *expanded; /* the content of a sparse file */
     struct tar_xattr *xattrs;
@@ -79,8 +79,8 @@ static const char *skip_content(struct tar_parser *parser, int64_t len)
 
 /* --- headers --- */
 
-/* Reads to the end of the input, where a compression has its checksum. Zeros that have overwritten a header look like
- * the end, and so does the seam between two archives: the members behind them must not be lost silently. */
+/* Reads to the end of the input, where a compression has its checksum. A header that was overwritten with zeros looks
+ * like the end, and so does the seam between two archives. The members after such a place must not be lost silently. */
 static const char *read_end(struct tar_parser *parser)
 {
     struct tar_block block;
@@ -153,14 +153,14 @@ static bool override_name(struct tar_parser *parser, const char *key, struct tar
     return name->len == value.len;
 }
 
-/* Of the programs that write pax headers, only libarchive ends the mode with a blank. */
+/* libarchive is the only writer of pax headers that ends the mode with a blank. */
 static bool is_by_libarchive(const struct tar_parser *parser)
 {
     return parser->block.mode[6] == ' ';
 }
 
-/* A sparse file has a made-up path for programs that know no holes, and its real name in a record of its own.
- * libarchive shortens a long name in that record, but then its record "path" is the real one. */
+/* For a sparse file, the header has a dummy path, and a separate record has the real name. libarchive shortens a long
+ * name in that record, and puts the real name into the record "path". */
 static bool override_path(struct tar_parser *parser)
 {
     const bool path_wins = is_by_libarchive(parser);

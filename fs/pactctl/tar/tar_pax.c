@@ -7,7 +7,7 @@
 
 #define OWN_PREFIX "user.pact."
 
-/* Cuts *rest at the first `separator`, and gives what is before it. False if there is none. */
+/* Splits *rest at the first `separator`, and returns the part before it. Returns false if there is no separator. */
 static bool cut_at(struct bytes *rest, char separator, struct bytes *before)
 {
     const char *at = rest->at, *end = rest->len == 0 ? NULL : memchr(at, separator, rest->len);

@@ -11,8 +11,8 @@ bool pax_next(struct bytes *records, struct bytes *key, struct bytes *value);
 /* Finds the last record with this key. False if there is none, or if its value is empty, which withdraws the key. */
 bool pax_find(struct bytes records, const char *key, struct bytes *value);
 
-/* Reads "SECONDS[.FRACTION]". A time beyond int64_t becomes the nearest one that fits. Before 1970 libarchive writes a
- * fraction that counts forward from the seconds: `counts_forward`. False if the text is no time. */
+/* Parses "SECONDS[.FRACTION]", and returns false if the text is not a time. A time beyond int64_t is clamped. Set
+ * `counts_forward` for libarchive, whose fractions count forward from the seconds even before 1970. */
 bool pax_time(struct bytes text, bool counts_forward, int64_t *ns);
 /* Converts seconds and nanoseconds to nanoseconds, and clamps the result as pax_time does. */
 int64_t pax_ns(int64_t seconds, int64_t ns);

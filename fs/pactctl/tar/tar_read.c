@@ -102,8 +102,8 @@ static struct tar_znode *add_znode(struct tar *tar, char *path)
     return znode;
 }
 
-/* An archive need not have the directories above a file. Each of them takes memory for its own path, so they are
- * implied only for a path that a request could name. */
+/* An archive need not list the directories above a file. Each implied directory takes memory for its path, so
+ * directories are implied only for paths within the limit of a request. */
 static bool need_parents(const struct tar_reader *reader, const char *path)
 {
     const char *last = strrchr(path, '/');
@@ -352,10 +352,9 @@ static bool take_member(struct tar_reader *reader)
     return taken;
 }
 
-/* Counts the names that will increase their directory's cversion during the import. A restored znode does not, unless
- * it has any_kind and its directory has not. A hard link always does. An export may choose another name of a file as
- * the first one. So if the archive has no cversion, all names of such a file count, and an export of the result imports
- * unchanged. */
+/* Counts the names that will increase their directory's cversion during the import. Each hard link counts. A restored
+ * znode counts only if it has any_kind and its directory does not. If the archive has no cversion, all names of a file
+ * with hard links count, because a later export may choose a different name as the first. */
 static void count_names(const struct tar *tar)
 {
     for (size_t i = 0; i < tar->count; i++) {

@@ -27,10 +27,10 @@ struct tool {
     /* Set by tool_find or tool_use. */
     char address[SERVERS_TEXT_BYTES]; /* the servers, with embedded: resolved */
     struct link_keys keys;
-    struct link_keys less_keys;              /* for replica.key: the form in which an older replica accepts the key */
-    const char *key_source;                  /* the file that tool_find has read the key from, or NULL */
-    const char *key_file;                    /* the same, if the client may read a new key from it; otherwise NULL */
-    char default_key[PATH_MAX];              /* the path of mount.key in config_dir */
+    struct link_keys less_keys; /* replica.key in the role of mount.key, which is how an older replica accepts it */
+    const char *key_source;     /* the file that tool_find has read the key from, or NULL */
+    const char *key_file;       /* `key_source`, if the client may read a new key from that file; otherwise NULL */
+    char default_key[PATH_MAX]; /* the path of mount.key in config_dir */
     char default_key_refusal[PATH_MAX + 32]; /* the message if the replicas refuse that key */
     bool key_is_default;                     /* No option or variable has named the key. */
     char listed[SERVERS_TEXT_BYTES];         /* the servers that a file in config_dir names */
@@ -48,7 +48,7 @@ extern size_t usage_line;
 
 /* --- connect.c --- */
 
-/* Resolves the servers and reads the key. EXIT_DONE, or the exit code after a message. */
+/* Resolves the servers and reads the key. Returns an exit code. */
 int tool_find(struct tool *tool);
 /* Uses these servers and this key instead of those that tool_find would find. NULL keeps the servers. */
 void tool_use(struct tool *tool, const char *servers, const struct link_keys *keys);
@@ -65,7 +65,7 @@ int need_version(const struct state *state, uint32_t version);
 
 /* --- defaults.c --- */
 
-/* Sets what no option gave: the servers, then the keys. EXIT_DONE, or the exit code after a message. */
+/* Finds the servers, and then the keys, unless an option has set them. Returns an exit code. */
 int find_servers(struct tool *tool);
 int find_key(struct tool *tool);
 /* Returns the text of a small file, which the caller frees. On failure returns NULL, with the reason in `text`. */
@@ -92,12 +92,12 @@ struct arena;
  * has answered, message->kind is MESSAGE_STATUS_REPLY and the message borrows from the arena. Otherwise `text` has the
  * reason. Returns an exit code. */
 int status_ask(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
-/* The same after tool_find, without checks or messages. */
+/* Like status_ask after tool_find, but without checks or messages. */
 void status_query(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len);
 /* Writes the servers that a client should use from now on, given the members in a status. */
 void status_list_servers(const struct tool *tool, const struct message_status *status, char list[SERVERS_TEXT_BYTES]);
-/* Asks all servers. Copies to `newest` the one whose log goes furthest, or "" if one knows a leader or none answers.
- * EXIT_DONE, or the exit code after a message. */
+/* Queries all servers, and copies the address of the one with the longest log to `newest`. `newest` is "" if a server
+ * knows a leader or none answers. Returns an exit code. */
 int status_find_newest(struct tool *tool, char *newest, size_t cap);
 
 /* --- backup.c --- */
@@ -109,9 +109,9 @@ int backup_load(const char *name, struct state **state);
 /* --- parse.c: words to requests; all borrow from the words --- */
 
 enum { DIRECTORY_MODE = 0755, FILE_MODE = 0644 };
-/* "/a/b" → below the root. */
+/* Converts a path such as "/a/b" to a place below the root. */
 struct where where_of(const char *path);
-struct where parent_of(struct where at); /* that of the root is the root */
+struct where parent_of(struct where at); /* The root is its own parent. */
 /* Returns the command of PATH [--] COMMAND…, or NULL if there is none. */
 char **command_behind(char **words);
 /* Refuses an empty path, which usually comes from an unset shell variable. Returns an exit code. */
@@ -163,7 +163,7 @@ char *created_path(struct where at, const char *name);
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap));
 /* Prints an escaped path as a line. If `to` is not NULL, " -> " and that path follow. */
 void print_path(const char *path, const char *to);
-/* The znode or NULL after a message. */
+/* Returns the znode, or prints a message and returns NULL. */
 const struct node *find_or_fail(const struct state *state, const char *path);
 
 /* --- expand.c --- */
@@ -182,7 +182,7 @@ void free_paths(struct paths *paths);
  * after a failure. */
 int list_names(struct tool *tool, const char *path, const char *pattern, struct paths *names);
 bool has_name(const struct paths *names, const char *name);
-/* Calls `visit` for each. EXIT_DONE, or the last other exit code. */
+/* Calls `visit` for each path. Returns EXIT_DONE, or the last exit code that differs from it. */
 int each_path(struct tool *tool, const char *path, int (*visit)(struct tool *tool, const char *path, bool by_pattern));
 
 /* --- progress.c --- */
@@ -204,8 +204,8 @@ const char *kind_name(enum node_kind kind);
 
 /* Makes a JSON string of any bytes, even invalid UTF-8. Only json_print can print it. */
 json_t *json_text(const void *at, size_t len);
-/* Prints the object on one line, flushes, releases it. Beside each key whose string, or array of strings, is not all
- * UTF-8 it adds KEY_base64 with the true bytes. */
+/* Prints the object on one line, flushes the output, and releases the object. If a string or an array of strings is not
+ * valid UTF-8, the key KEY_base64 is added with the exact bytes. */
 void json_print(json_t *object);
 
 /* --- write.c --- */
@@ -254,8 +254,8 @@ int command_principals(struct tool *tool, int count, char **words);
 int command_limits(struct tool *tool, int count, char **words);
 int command_member(struct tool *tool, int count, char **words);
 
-/* For commands that stay until SIGINT, SIGTERM or SIGHUP ends them, with a closed session: block_signals comes
- * before connecting, which starts threads. */
+/* These serve commands that run until SIGINT, SIGTERM or SIGHUP, and then close their session. Call block_signals
+ * before connecting, because connecting starts threads. */
 void block_signals(void);
 void wait_for_signal(void);
 

@@ -7,9 +7,9 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/codec.h"
 
-/* A first round finds a server that is well, a second one those that are slow. */
+/* A quick first round finds a healthy server. A second round gives slow servers more time. */
 enum { STATUS_QUICK_MS = 500, STATUS_PATIENT_MS = 3000 };
-enum { STATUS_SURVEY_MS = 1000 }; /* for each server, when all are asked once */
+enum { STATUS_SURVEY_MS = 1000 }; /* the timeout for each server when all are queried once */
 
 static bool decode(const struct buffer *reply, struct arena *arena, struct message *message)
 {
@@ -29,7 +29,7 @@ static int ask(struct tool *tool, const char *server, uint32_t timeout_ms, struc
     return code;
 }
 
-/* Asks the servers in turn until one answers that has a leader: keeps in `best` its answer, or else the first. */
+/* Queries the servers in turn until one knows a leader. `best` gets that answer, or else the first answer. */
 static void ask_all(struct tool *tool, uint32_t timeout_ms, struct buffer *best, struct arena *arena, char *text,
                     size_t text_len)
 {
@@ -53,7 +53,7 @@ static void ask_all(struct tool *tool, uint32_t timeout_ms, struct buffer *best,
     }
 }
 
-/* A host that the resolver does not know is none to ask; what is no address at all was not meant. */
+/* A host name that does not resolve is skipped. A malformed address is an error. */
 static int check_servers(const struct tool *tool)
 {
     struct servers servers;

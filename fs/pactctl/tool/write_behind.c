@@ -10,22 +10,23 @@
 #include "proto/base/memory.h"
 
 enum {
-    REST_FACTOR = 2,       /* A pause is this many times as long as the work before it, … */
-    REST_MAX_NS = 5000000, /* … but no longer than this. */
-    WINDOWS_WITH_REST = 8  /* A thread that pauses is preempted less often, so one preemption counts for this many. */
+    REST_FACTOR = 2,       /* A pause is this many times as long as the work before it. */
+    REST_MAX_NS = 5000000, /* the longest pause */
+    /* A thread that pauses is preempted less often, so one preemption causes pauses in this many windows. */
+    WINDOWS_WITH_REST = 8
 };
 
 struct behind {
     int fd;
-    off_t written;     /* Bytes: the file has these, … */
-    off_t handed;      /* … and the disk was given these. */
-    long preemptions;  /* This thread's count … */
-    int64_t worked_ns; /* … and its processor time, at the last window. */
+    off_t written;     /* the bytes that were written to the file */
+    off_t handed;      /* the bytes that were handed to the disk */
+    long preemptions;  /* this thread's count of preemptions at the last window */
+    int64_t worked_ns; /* this thread's processor time at the last window */
     unsigned rests_due;
 };
 
-/* Pauses if others have wanted this processor lately. A low priority would not leave them the disk, and could starve
- * this thread on a busy host. */
+/* Pauses if other threads have wanted this processor recently. A low priority would not free the disk for them, and
+ * could starve this thread on a busy host. */
 static void give_way(struct behind *behind)
 {
     struct rusage usage;

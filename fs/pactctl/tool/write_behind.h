@@ -1,6 +1,6 @@
-/* write_behind.h - a stream whose bytes go to the disk at the pace at which they are written. Left to the kernel, a
- * large file stays in memory and is written in bursts, behind which the syncs of a replica on that disk wait for
- * seconds. While other programs want its processor, the writer takes about a third of it. */
+/* write_behind.h - a stream whose bytes reach the disk as fast as they are written. Otherwise the kernel keeps a large
+ * file in memory and writes it in bursts, which delay the syncs of a replica on that disk for seconds. While other
+ * programs need the processor, the writer uses about a third of it. */
 #ifndef PACT_WRITE_BEHIND_H
 #define PACT_WRITE_BEHIND_H
 

@@ -8,9 +8,9 @@
 
 enum {
     SEND_MS = 500,            /* the members hear of this host's clocks so often, and at once after a jump */
-    STEP_NOTICE_MS = 3600000, /* `status` mentions a jump of the date for so long */
-    READ_NS = 1000000,        /* two clocks that were read further apart are read again … */
-    READ_TRIES = 3,           /* … so many times in all */
+    STEP_NOTICE_MS = 3600000, /* `status` mentions a jump of the date for this long. */
+    READ_NS = 1000000,        /* If reading both clocks takes longer than this, they are read again. */
+    READ_TRIES = 3,           /* the most attempts to read them */
     SPAN_BYTES = 48,
 };
 
@@ -137,7 +137,7 @@ static void add_notice(struct clocks *clocks, const char *text)
 
 struct difference {
     uint32_t id;
-    int64_t ahead_ns; /* of the member's clock, against the ensemble's date */
+    int64_t ahead_ns; /* how far the member's clock is ahead of the ensemble's date */
 };
 
 /* Lists this replica, and the members whose clocks are known well. Returns how many they are. */
@@ -155,7 +155,8 @@ static size_t differences(const struct replica *replica, struct difference to[LI
     return count;
 }
 
-/* A clock must come well within the limit to agree again, so that one near the limit does not fill the log. */
+/* A clock that was off counts as right again only when it is well within the limit. Otherwise a clock near the limit
+ * would fill the log. */
 static void look_at_clock(struct clocks *clocks, const struct difference *clock)
 {
     char span[SPAN_BYTES], text[128];

@@ -21,7 +21,7 @@ int64_t clocks_stamp_at(const struct replica *replica, int64_t date_ns);
 /* Tells a member of this host's clocks, if the member is new enough to understand. */
 void clocks_send(struct replica *replica, uint32_t id);
 void clocks_hear(struct replica *replica, uint32_t id, const struct peer_clock *message);
-/* Runs at each tick: tells the members, writes to the log, and updates the notice. */
+/* Runs at each tick. It sends this host's clocks to the members, logs problems, and updates the notice. */
 void clocks_look(struct replica *replica, uint64_t now_ms);
 void clocks_print_metrics(const struct replica *replica, FILE *to);
 

@@ -6,13 +6,13 @@
 
 struct replica_member {
     uint32_t id;
-    const char *address;      /* for mounts; what `status` shows */
-    const char *peer_address; /* for the other replicas */
+    const char *address;      /* the address for mounts, which `status` shows */
+    const char *peer_address; /* the address for the other replicas */
 };
 
 /* The port for ZooKeeper's clients. */
 struct replica_zookeeper {
-    const char *address;            /* to bind: HOST:PORT (port 0: any); NULL: there is none */
+    const char *address;            /* the address to bind: HOST:PORT (port 0: any); NULL: none */
     const char *tls_address;        /* the same for TLS clients */
     struct port_tls *tls;           /* the certificates for tls_address (replica/zk/port/port_tls.h); borrowed */
     const char *super;              /* the superuser's digest, USER:HASH; NULL: there is no superuser */
@@ -24,20 +24,21 @@ struct replica_zookeeper {
 /* How much history is kept (retention.h). */
 struct replica_history {
     uint64_t span_ms;   /* at most LIMIT_HISTORY_MS; 0: only what the log keeps anyway */
-    uint64_t max_bytes; /* of disk space; 0: DEFAULT_HISTORY_BYTES */
+    uint64_t max_bytes; /* the most disk space; 0: DEFAULT_HISTORY_BYTES */
 };
 
 struct replica_options {
     uint32_t id;
     const char *data;             /* directory; not that of an embedded replica, whose data is below it */
-    const char *const *addresses; /* to bind for mounts: HOST:PORT (port 0: any) or inproc:NAME */
+    const char *const *addresses; /* the addresses for mounts: HOST:PORT (port 0: any) or inproc:NAME */
     size_t address_count;
-    const char *peer_address;             /* to bind for the other replicas; NULL: the one that `members` has */
-    const struct replica_member *members; /* of the ensemble, by id, this one included; ≤ LIMIT_REPLICAS */
+    const char *peer_address;             /* the address to bind for the other replicas; NULL: the one in `members` */
+    const struct replica_member *members; /* all members by id, including this one; at most LIMIT_REPLICAS */
     size_t member_count;
     bool adopt;   /* take over a data directory that another replica wrote, or one of an ensemble of other members */
     bool recover; /* go on as an ensemble of one if the other members do not answer */
-    /* If they answer, go on as a member instead of exiting, because the option is in a configuration file. */
+    /* If the other members answer, the replica continues as a member instead of exiting. This is set if --recover is in
+     * a configuration file. */
     bool recover_stays;
     const char *restore;        /* a backup that a new ensemble begins with (restore.h); NULL: none */
     uint32_t state_version_max; /* the highest state version to move to; 0: no limit */

@@ -50,6 +50,6 @@ int peers_forward(struct replica *replica, const struct peer_forward *forward)
     if (!leader || !leader->greeted || !replica->serving)
         return ERR_NO_QUORUM;
     peers_send(replica, leader->id, &(struct peer_message){.kind = PEER_FORWARD, .forward = *forward});
-    replica_wake(replica, 0); /* in case this is outside a turn */
+    replica_wake(replica, 0); /* The caller may be outside a turn of the loop. */
     return ERR_OK;
 }

@@ -69,8 +69,8 @@ struct bytes removed_authorize(const struct replica *replica, const struct attac
     if (!attachment->judged || decode_request(encoded, replica->request_arena, &request) != ERR_OK ||
         request.kind != OP_LOCK || may_lock(replica, attachment->principal, &request.lock))
         return encoded;
-    /* The key may not write to the root either. A grant may change that before this is applied, so the write also names
-     * a version that no znode has. */
+    /* This request is certain to be refused, because the key may not write to the root. In case a grant changes that
+     * meanwhile, the write also expects an impossible version. */
     request = (struct request){.kind = OP_WRITE, .write = {.at = {.id = ROOT_ID}, .version = INT64_MAX}};
     int code = encode_request(&request, instead);
     assert(code == ERR_OK);

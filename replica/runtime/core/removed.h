@@ -9,8 +9,8 @@
 void removed_note(struct replica *replica, const struct changes *changes);
 void removed_free(struct replica *replica);
 
-/* Returns the request to log for a mount with limited rights: the request unchanged or, for a lock that its principal
- * may not take, one that apply refuses. The caller frees `instead`. */
+/* Returns the request to log for a mount with limited rights. A lock that the principal may not take is replaced by a
+ * request that apply refuses. Other requests are unchanged. The caller frees `instead`. */
 struct bytes removed_authorize(const struct replica *replica, const struct attachment *attachment, struct bytes request,
                                struct buffer *instead);
 

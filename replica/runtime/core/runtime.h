@@ -69,8 +69,8 @@ struct attachment {
     uint64_t session;            /* 0: an observer */
     struct message_attach asked; /* its ATTACH message; asked.host borrows from `host` */
     char host[LIMIT_HOST_BYTES];
-    uint64_t awaited_zxid; /* in ASKING: must be applied before the answer; 0: not known yet */
-    uint64_t applied;      /* by the mount, as its last heartbeat said */
+    uint64_t awaited_zxid; /* In ASKING, the zxid that must be applied before the answer; 0: not known yet */
+    uint64_t applied;      /* the zxid that the mount had applied at its last heartbeat */
     struct stream stream;
     struct subscriber *subscriber;   /* a view's subscriptions; NULL if `stream` sends the client everything */
     uint64_t due_zxid;               /* the position that a view waits for */
@@ -112,7 +112,7 @@ struct own_report {
 struct member_said {
     uint8_t cluster[CLUSTER_ID_BYTES];
     uint64_t list_zxid, last_zxid;
-    struct member_place place; /* by its own command line */
+    struct member_place place; /* its address on its own command line */
     bool adopts, recovers;
 };
 
@@ -131,7 +131,7 @@ struct member {
     bool full;    /* It last reported that its disk is full. */
     uint8_t identity[REPLICA_IDENTITY_BYTES];
     uint32_t state_version_max;
-    uint32_t clients_version; /* as it last reported; see struct message_member */
+    uint32_t clients_version; /* the version that it last reported; see struct message_member */
     uint64_t tree_room_bytes; /* likewise */
     uint64_t applied;         /* This zxid, `lag` and `role` are as the leader last reported them. */
     int64_t lag;              /* -1: not known */
@@ -153,7 +153,7 @@ struct install {
 
 /* A snapshot of the state on its way to disk. */
 struct checkpoint {
-    struct snapshot_cursor *cursor; /* NULL: none under way */
+    struct snapshot_cursor *cursor; /* NULL if no snapshot is in progress */
     struct snapshot_writer *writer;
     uint8_t *slice;
     size_t slice_len; /* 0 at the end, when the worker commits the snapshot */
@@ -163,14 +163,14 @@ struct checkpoint {
     bool none_at_end;
     uint64_t every_entries; /* the number of entries between two snapshots */
     uint64_t begun_ms, not_before_ms;
-    struct retention *retention; /* NULL: no more is kept than a start needs */
+    struct retention *retention; /* NULL: only what a restart needs is kept */
     uv_work_t work;
 };
 
 /* This replica's memory, and what the log has said about the limit of the tree (tree_room.h). */
 struct tree_room {
     struct memory_watch *watch; /* NULL: this replica does not know its memory */
-    uint64_t memory_bytes;      /* that the process may use; 0: not known */
+    uint64_t memory_bytes;      /* the memory that the process may use; 0: not known */
     uint64_t own_bytes;         /* the largest tree that fits into that memory; 0: not known */
     uint64_t reported_bytes;    /* own_bytes as it was last logged */
     uint64_t proposed_zxid;     /* the default that this replica proposed last is at or before this entry */
@@ -237,7 +237,7 @@ struct ensemble_part {
     uint64_t followed_zxid;                 /* the zxid of the list that the links follow */
     bool mesh_failed;                       /* The failure to open the mesh was reported. */
     struct roster *roster;                  /* how it finds its ensemble (members.h); owned */
-    int64_t lag;                            /* of this replica, as the leader last reported; -1: not known */
+    int64_t lag;                            /* this replica's lag, as the leader last reported it; -1: not known */
     uint64_t low_priority_until_ms;         /* when its lowered priority ends at the latest; 0 if it is not lowered */
     uint64_t alone_ms;                      /* since when it has not been serving */
     char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
@@ -274,7 +274,7 @@ struct replica {
     struct session_table session_table;
     struct clocks clocks;
     bool clients_resend;    /* A client's request number is missing, so clients must resend unanswered requests. */
-    struct changes changes; /* of the current entry, for `subscriptions` and `zk` */
+    struct changes changes; /* the changes of the current entry, for `subscriptions` and `zk` */
     size_t cursors;         /* snapshots being sent */
 
     struct link_keys keys; /* the keys of the links */
@@ -334,8 +334,8 @@ void replica_give_up(struct replica *replica, int code, const char *why);
 void replica_denied(struct replica *replica, const char *who, const char *what);
 
 bool replica_leads(const struct replica *replica);
-/* Returns whether the whole tree is committed, so that clients may read it and a snapshot may hold it. After a start
- * it includes the end of the log, which may not be. */
+/* Returns whether the whole tree is committed, so that clients may read it and a snapshot may hold it. After a start,
+ * the tree includes the end of the log, which may be uncommitted. */
 bool replica_is_committed(const struct replica *replica);
 /* Returns whether this replica has had no leader for so long that mounts should try another one. */
 bool replica_is_alone(const struct replica *replica, uint64_t now_ms);
@@ -351,7 +351,7 @@ struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a 
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
 /* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. The requests of one turn leave
- * together, at peers_flush: sent one by one, the first would start a sync that the others have to wait for. */
+ * together, at peers_flush. Otherwise the first would start a sync for which the others must wait. */
 int peers_forward(struct replica *replica, const struct peer_forward *forward);
 void peers_flush(struct replica *replica);
 
@@ -359,7 +359,7 @@ void peers_flush(struct replica *replica);
 
 /* start.c: loads the snapshot and the log, and starts Zab with that history. On error, `text` says what is wrong. */
 int start_load(struct replica *replica, char *text, size_t text_len);
-/* Does what start_load does in a replica that has no leader, after its disk or its list of voters was changed. */
+/* Reloads a replica that has no leader, like start_load, after its disk or its list of voters was changed. */
 int start_again(struct replica *replica, char *text, size_t text_len);
 /* Ends everything that reads the state, which is about to be replaced. */
 void start_release_state(struct replica *replica);

@@ -20,7 +20,7 @@ struct live_session {
     uint64_t heard;  /* the table's now_ms of the last sign of life */
     uint32_t timeout_ms;
     bool closing;                  /* Its close is proposed, so heartbeats are no longer acknowledged. */
-    bool has_leftovers;            /* that close is applied, and has left znodes for the leader to delete */
+    bool has_leftovers;            /* The close is applied, and has left znodes for the leader to delete. */
     bool asked_resend;             /* A resend was already requested for the current gap in its numbers. */
     struct attachment *attachment; /* NULL: no link carries it */
     UT_hash_handle hh;

@@ -4,7 +4,7 @@
 
 enum {
     ROUND_TRIP_MS = 250, /* a message that took longer says too little about its sender's clock */
-    FORGET_MS = 5000,    /* the clock of a member that is silent for so long no longer counts */
+    FORGET_MS = 5000,    /* The clock of a member that is silent for this long no longer counts. */
 };
 
 static int64_t since_boot(struct clock_reading now, int64_t origin_ns)
@@ -107,8 +107,9 @@ int64_t timekeeper_date(const struct timekeeper *keeper, struct clock_reading no
 
 /* --- leading --- */
 
-/* Elapsed time is counted by this replica or another member, or else by the host that led last if that is this host and
- * it has not booted since. Failing all of these, only the date can tell how long the ensemble was down. */
+/* Elapsed time comes from the count of this replica or of another member. Otherwise it comes from this host's uptime,
+ * if this host led last and has not rebooted. If neither is available, only the date can show how long the ensemble was
+ * down. */
 void timekeeper_lead(struct timekeeper *keeper, struct clock_reading now, const struct time_base *logged,
                      int64_t least_ns)
 {

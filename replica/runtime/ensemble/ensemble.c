@@ -16,9 +16,10 @@
 #include "replica/runtime/mounts/attach.h"
 
 enum {
-    MANY_ENTRIES = 10000,   /* A replica that lacks this many entries lowers its priority. */
-    STAND_BACK_MS = 30000,  /* The limit on that time. Without one, it might never catch up on a busy host. */
-    CLIENTS_COME_MS = 3000, /* By then, a client that lost its replica has reported its version to another. */
+    MANY_ENTRIES = 10000,  /* A replica that lacks this many entries lowers its priority. */
+    STAND_BACK_MS = 30000, /* The limit on that time. Without one, it might never catch up on a busy host. */
+    /* Within this time, a client that lost its replica has reported its version to another replica. */
+    CLIENTS_COME_MS = 3000,
 };
 
 /* --- roles --- */
@@ -123,7 +124,7 @@ void ensemble_mind_others(struct replica *replica)
     if (replica->ensemble.low_priority_until_ms == 0)
         replica->ensemble.low_priority_until_ms = now_ms + STAND_BACK_MS;
     if (now_ms < replica->ensemble.low_priority_until_ms)
-        priority_stand_back(BACK_FAR);
+        priority_lower(BACK_FAR);
     else
         priority_come_forward();
 }

@@ -52,7 +52,7 @@ void key_file_watch(struct replica *replica)
         return;
     replica->key_poll.data = replica;
     uv_fs_poll_start(&replica->key_poll, on_key_file, replica->key_file, KEY_LOOK_MS);
-    look_at_file(replica); /* it may have changed since the start */
+    look_at_file(replica); /* The file may have changed since the start. */
 }
 
 void key_file_leave(struct replica *replica)

@@ -4,7 +4,8 @@
 
 enum { DONE_TICKS = 2000 / TICK_MS }; /* A leader has had the time to log what it can. */
 
-/* A leader's first entry is the list, so a state that has an entry of this term has the list that counts. */
+/* A leader's first entry logs the list. Once the state has an entry of this term, its list is therefore the valid
+ * one. */
 static void end_override(struct replica *replica)
 {
     if (state_zxid(replica->state) >> 32 != zab_epoch(replica->ensemble.zab) ||

@@ -75,8 +75,8 @@ static bool find_claim(const struct peer_hello *hello, struct member_place *plac
     return place->peer_port != 0;
 }
 
-/* Returns whether this replica was founded alone and has stayed so, while the peer's ensemble counts it as a member.
- * Then its disk was lost, or an old copy was put back, while no member could reach it. */
+/* Returns whether this replica was founded alone and never grew, although the peer's ensemble lists it as a member.
+ * That means that its disk was lost, or an old copy was put back, while no member could reach it. */
 static bool is_outgrown(const struct replica *replica, const struct peer_hello *hello)
 {
     struct membership members;

@@ -1,6 +1,6 @@
-/* The links to the other members follow the member list. A replica's own list may be stale, so it also tries a newer
- * list that a peer has sent, the address from which a member has introduced itself and, while it has no leader, the
- * list of the command line. The list from before a change is tried as long as that change may not last. */
+/* The links to the other members follow the member list. A replica's own list may be stale, so the replica tries other
+ * addresses too. They come from a peer's newer list, from a member's introduction, and from the command line while
+ * there is no leader. The list from before a change is also tried until that change is certain to last. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 enum {
     SOURCES = 5,
     LEAVE_MS = 500, /* time for a removed member to hear that its removal is committed */
-    /* Time spent on each of a member's possible addresses. Both ends must try the right one at once, so the replica
-     * with the lower id takes longer. */
+    /* The time spent on each of a member's possible addresses. Both ends must try the right address at the same moment,
+     * so the replica with the lower id switches more slowly. */
     TRY_MS = 700,
     TRY_LONGER_MS = 1700,
 };

@@ -42,7 +42,7 @@ static size_t voters_of(const struct replica *replica, struct zab_peer_status me
     return count;
 }
 
-/* Explains why an empty replica founds no ensemble, if the reason is another than that members are missing. */
+/* Explains why an empty replica does not found an ensemble, unless the reason is just that members are missing. */
 static bool explain_founding(const struct replica *replica, char *to, size_t to_len)
 {
     const struct roster *roster = replica->ensemble.roster;
@@ -109,8 +109,8 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
                     : "Start the members that do not answer: their state is unknown");
 }
 
-/* Reports a notice only if it is the same twice in a row, because it is not known at once whether a member that has
- * just connected has a vote. */
+/* Reports a notice only if it is the same twice in a row. The reason is that the vote of a newly connected member is
+ * not known at once. */
 void status_look(struct replica *replica, bool alone)
 {
     char notice[sizeof replica->ensemble.notice] = "";

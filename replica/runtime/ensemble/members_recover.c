@@ -64,7 +64,8 @@ static void name_new_ensemble(struct replica *replica, uint64_t descent)
                                                  .set_members = {.list = {text, membership_write(&members, text)}}});
 }
 
-/* The snapshot is the step that counts. If the process ends before it, the replica is a member of the old ensemble. */
+/* Writing the snapshot commits the recovery. If the process ends before that, the replica is still a member of the old
+ * ensemble. */
 int recover_alone(struct replica *replica)
 {
     const uint64_t descent = descent_of(state_cluster(replica->state));

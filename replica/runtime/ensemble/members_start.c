@@ -43,8 +43,8 @@ static enum rule_disk disk_fact(const struct replica *replica)
     return has_entries || store_epochs(replica->store).voter ? HAS_FOUNDERS : HAS_NOTHING;
 }
 
-/* A replica without a vote has promised nothing to the founders on its disk, so any list will do. A change needs a
- * majority of the founders, so a replica can have missed one only if there were three founders at least. */
+/* A replica without a vote has promised nothing to the founding members on its disk, so it accepts any list. A change
+ * of members needs a majority of those members, so a replica can have missed one only if there were at least three. */
 static enum rule_list list_fact(const struct replica *replica)
 {
     const struct member_ids kept = store_member_ids(replica->store), *given = &replica->ensemble.roster->ids;
@@ -78,8 +78,9 @@ bool members_await_list(const struct replica *replica)
 
 /* --- options that act once --- */
 
-/* An earlier release kept no notes, and ignored --adopt once the ids were those on the disk. If such an option was left
- * on the command line of a single replica, it must not now cut that replica off from the members added since. */
+/* An earlier release kept no notes, and ignored --adopt once the ids matched those on the disk. The option may
+ * therefore still be on the command line of a single replica. It must not cut that replica off from members that were
+ * added since. */
 static bool was_adopted_unnoted(const struct replica *replica, struct start_notes notes)
 {
     const struct member_ids kept = store_member_ids(replica->store), *given = &replica->ensemble.roster->ids;
@@ -178,7 +179,8 @@ static int take_over(struct replica *replica)
     return code;
 }
 
-/* Records the founders on a disk that has none, or that has promised nothing to those that it has. */
+/* Records the ids of the founding members on the disk. Ids that are already there are replaced only if the replica has
+ * promised those members nothing. */
 static int keep_founders(struct replica *replica)
 {
     const struct member_ids kept = store_member_ids(replica->store);
@@ -253,8 +255,8 @@ static int recover(struct replica *replica, char *text, size_t text_len)
     return start_again(replica, text, text_len);
 }
 
-/* An option on the command line is meant for this start, so the replica ends. One in the configuration file must not
- * keep a member away from its ensemble. */
+/* Declines to recover. With --recover on the command line, the replica exits. With the option in the configuration
+ * file, the replica continues as a member. */
 static int decline(struct replica *replica, char *text, size_t text_len)
 {
     const uint32_t ahead = answers_ahead(replica);

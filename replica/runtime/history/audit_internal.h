@@ -36,9 +36,9 @@ struct audit_candidate {
 struct audit_page {
     uint64_t principal;
     enum audit_reach reach;
-    struct bytes path; /* of the query; owned */
+    struct bytes path; /* the query's path, which this structure owns */
     uint32_t path_depth, depth;
-    struct audit_end begin, end; /* of the next answer */
+    struct audit_end begin, end; /* the range of the next answer */
     bool is_full;
     uint64_t steps;
     struct audit_origin origin;

@@ -138,7 +138,7 @@ struct ascent {
     size_t *next; /* Directories are asked for from way[0] upwards. */
 };
 
-/* A directory that hides an unknown component counts as closed to everybody who may search it but not list it. */
+/* A directory that hides an unknown component counts as closed to a user who may search it but not list it. */
 static bool find_next(const void *arg, uint64_t id, struct directory_place *place)
 {
     const struct ascent *ascent = arg;

@@ -7,15 +7,15 @@
 #include "replica/state/principal.h"
 
 /*
- * The tree while an entry was applied. The state is the one after the entry. A multi may have moved or deleted a
- * directory after it changed something in there, so those changes are undone to find the earlier path.
+ * Describes the tree at a point within an entry. `state` is the state after the entry. A multi may move or delete a
+ * directory after changing something inside, so such later changes are undone to find the earlier path.
  */
 struct audit_tree {
     const struct state *state;
     const struct changes *changes;
     struct audit_move {
         uint64_t id;  /* of the directory */
-        size_t index; /* of the change that renamed or deleted it */
+        size_t index; /* the index of the change that renamed or deleted it */
     } * moves;        /* sorted */
     size_t count, capacity;
 };

@@ -1,4 +1,4 @@
-/* Finds out who is the author of an entry. */
+/* Finds the author of an entry. */
 #include "replica/runtime/history/audit_internal.h"
 #include "replica/zk/convert/identity.h"
 

@@ -54,7 +54,7 @@ struct check {
     struct audit_page *page;
     const struct state *now;
     struct arena *arena;
-    struct directory_place *way; /* of the side that is being checked */
+    struct directory_place *way; /* the directories above the side that is being checked */
     size_t way_capacity;
     uint64_t steps;
 };

@@ -50,7 +50,7 @@ struct past {
     struct changes changes;
     struct scratch *scratch;
     struct excerpt *excerpt;        /* NULL if the whole state is being built, or after building */
-    struct snapshot_loader *loader; /* of a whole state */
+    struct snapshot_loader *loader; /* the loader, if a whole state is built */
     uint64_t loaded;                /* bytes that the loader has got */
     struct state *state;
     struct arena *arena;
@@ -243,7 +243,8 @@ static void close_readers(struct past *past)
     past->log = NULL;
 }
 
-/* No snapshot is old enough for a page, so it begins at the oldest. That one is found by trying all of them. */
+/* If no snapshot is old enough for a page, the page begins at the oldest snapshot. This function tries all snapshots to
+ * find that one. */
 static int seek_oldest(struct past *past)
 {
     if (past->is_cut)

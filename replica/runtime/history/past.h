@@ -32,9 +32,9 @@ int past_open_audit(struct replica *replica, uint64_t principal, const struct qu
 bool past_is_over(const struct past *past, int *code);
 /* Writes a sentence for the client about such an error. */
 void past_explain(const struct past *past, int code, char *text, size_t text_len);
-struct bytes past_asked_path(const struct past *past); /* as in the query; borrowed */
+struct bytes past_asked_path(const struct past *past); /* the path of the query; borrowed */
 struct state *past_state(struct past *past);           /* borrowed; its cursors end before past_close */
 struct audit_page *past_page(struct past *past);       /* borrowed */
-void past_close(struct past *past);                    /* at any time; NULL is allowed */
+void past_close(struct past *past);                    /* may be called at any time, and with NULL */
 
 #endif

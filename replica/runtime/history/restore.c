@@ -17,7 +17,7 @@
 #define CLOCK_NS_PER_EPOCH INT64_C(500000000)
 enum {
     EPOCHS_UNSEEN = 1000
-}; /* If the clock is no guide, an ensemble is assumed to have used at most this many more epochs. */
+}; /* Without a usable clock, an ensemble is assumed to have used at most this many further epochs. */
 enum { PACED_EPOCHS = 20, NS_PER_SECOND = 1000000000 };
 
 bool cluster_is_named(const struct state *state)
@@ -96,7 +96,7 @@ void restore_keep_pace(const struct store *store)
     nanosleep(&(struct timespec){.tv_sec = (time_t)(ns / NS_PER_SECOND), .tv_nsec = (long)(ns % NS_PER_SECOND)}, NULL);
 }
 
-/* Writes the epoch before the snapshot, because a history must not have a later epoch than the accepted one. */
+/* The epoch is written before the snapshot, because the data must never have a later epoch than the accepted one. */
 int restore_write_state(struct store *store, struct state *state)
 {
     struct epochs epochs = store_epochs(store);

@@ -33,8 +33,8 @@ int restore_write(struct replica *replica, struct restore *restore, char *text, 
 void restore_drop(struct restore *restore);
 void restore_free(struct restore *restore);
 
-/* Returns an epoch above all that an ensemble can have used by now_ns, and above those of the ensembles that took its
- * place earlier. The ensemble was in `epoch` at stamp_ns. Times are in ns since 1970. */
+/* Returns an epoch above any that the ensemble can have reached by now_ns, and above those of its earlier restores. The
+ * ensemble was in `epoch` at stamp_ns. Times are in ns since 1970. */
 uint32_t restore_epoch(uint32_t epoch, int64_t stamp_ns, int64_t now_ns);
 /* Makes the next leader use an epoch above restore_epoch for this state. Returns ERR_OK or the store's error. */
 int restore_skip_epochs(struct store *store, const struct state *state);

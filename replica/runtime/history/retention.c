@@ -78,7 +78,7 @@ void retention_note_snapshots(struct retention *retention, struct store *store)
     }
     while (*link && (*link)->zxid >= store_base_zxid(store))
         link = &(*link)->next;
-    drop_points(link); /* They were purged, or the log began anew with a snapshot of the leader's. */
+    drop_points(link); /* The snapshots were purged, or the log has restarted from a snapshot of the leader's. */
 }
 
 bool retention_plan(struct retention *retention, struct store *store, int64_t now_ns)

@@ -11,7 +11,7 @@
 
 /* A sample holds the counters at one moment. */
 struct page_sample {
-    uint64_t at_ms; /* as clock_ms; 0: never */
+    uint64_t at_ms; /* on clock_ms; 0: never */
     uint64_t applied, writes, writes_ns, syncs, syncs_ns;
 };
 

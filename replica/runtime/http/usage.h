@@ -5,7 +5,7 @@
 #include "replica/runtime/core/runtime.h"
 
 struct usage {
-    uint64_t disk_size_bytes;    /* of the filesystem that has the data directory; 0 if unknown */
+    uint64_t disk_size_bytes;    /* the size of the filesystem with the data directory; 0 if unknown */
     uint64_t disk_free_bytes;    /* without the space that is reserved for root; valid if the size is known */
     uint64_t memory_used_bytes;  /* as counted against the limit; 0 if unknown */
     uint64_t memory_limit_bytes; /* 0 if unknown */

@@ -52,7 +52,7 @@ void due_run(struct replica *replica, uint64_t now_ms)
     if (clocks_need_entry(replica)) /* History lookups need the state's offset, even without writes. */
         pipeline_propose_own(replica, &(struct request){.kind = OP_NOOP});
     propose_due(replica, zab_time(replica->ensemble.zab, clocks_for_stamp(replica)));
-    if (state_has_unborn(replica->state)) /* That spares a visit to each of many idle sessions. */
+    if (state_has_unborn(replica->state)) /* This check avoids visiting each of many idle sessions. */
         propose_births(replica);
     uint64_t pause_ms = (clock_ms() - now_ms) * DUE_SHARE;
     replica->leader.due_ms = now_ms + (pause_ms < DUE_MAX_MS ? pause_ms : DUE_MAX_MS);

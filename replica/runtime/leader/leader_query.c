@@ -153,8 +153,8 @@ void leader_queries_ask_anew(struct replica *replica)
 
 /* --- answering --- */
 
-/* Returns whether the session lives, and if so notes that it was heard. It returns false once the close is proposed, or
- * the mount would rely on its session for too long. */
+/* Returns whether the session is alive, and if so records its heartbeat. The result is false as soon as the close is
+ * proposed. Otherwise the mount would rely on its session for too long. */
 static bool session_lives(struct replica *replica, uint64_t id)
 {
     struct live_session *session = session_table_find(&replica->session_table, id);
@@ -204,8 +204,7 @@ static void answer(struct replica *replica, struct leader_query *query, uint64_t
     }
 }
 
-/* Unlinks and returns the first query with this token that is a heartbeat or is not, as `heartbeat` says; NULL if
- * none. */
+/* Removes and returns the first query with this token, or NULL. `heartbeat` selects heartbeats or all other queries. */
 static struct leader_query *take(struct leader_queries *queries, uint64_t token, bool heartbeat)
 {
     struct leader_query *query;

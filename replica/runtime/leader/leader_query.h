@@ -26,7 +26,7 @@ typedef void leader_query_answer(struct replica *replica, struct attachment *att
 struct leader_query {
     struct leader_query *prev, *next;
     enum leader_query_kind kind;
-    uint64_t token; /* of the batch in which it was sent; 0: not sent yet */
+    uint64_t token; /* the token of the batch in which it was sent; 0: not sent yet */
     struct attachment *attachment;
     struct message_heartbeat heartbeat;
     leader_query_answer *answer; /* for LEADER_QUERY_COMMIT_POINT: the callback, which gets `id` */

@@ -109,7 +109,7 @@ void members_appended(struct replica *replica, const struct entry *entry)
     if (entry->request.kind != OP_SET_MEMBERS || entry->session != 0 || membership_read(op->list, &members) != ERR_OK)
         return;
     if (replica->ensemble.roster->overrides && entry->zxid >> 32 < zab_epoch(replica->ensemble.zab))
-        return; /* That list is among those which are overridden. */
+        return; /* That list is one of those that are overridden. */
     voters_of(&members, &list);
     zab_set_list(replica->ensemble.zab, entry->zxid, &list);
 }
@@ -328,8 +328,8 @@ void members_change(struct replica *replica, uint64_t session, const struct requ
     answer->set_members.code = (uint32_t)(may ? change(replica, &asked->set_members) : ERR_NOT_PERMITTED);
 }
 
-/* Returns whether the list must name the member's data directory, because its disk was lost or is new. A member that is
- * listed without a directory reports itself that it has no vote. */
+/* Returns whether the list must record the member's data directory, because its disk was lost or is new. A member that
+ * is listed without a directory reports that it has no vote. */
 static bool needs_name(const struct listed *listed, const struct member *member, const struct zab_peer_status *peer)
 {
     if (listed->any)

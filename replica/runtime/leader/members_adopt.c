@@ -1,6 +1,6 @@
-/* --adopt on a disk that has a logged list. If the ensemble has a leader, the list of --ensemble is logged as any other
- * change is. Only if nobody leads does the replica override the logged list, to elect a leader that logs the new one.
- */
+/* Implements --adopt for a disk that has a logged list. If the ensemble has a leader, the list of --ensemble is logged
+ * like any other change. Without a leader, the replica overrides the logged list, so that a leader can be elected and
+ * log the new list. */
 #include <string.h>
 
 #include "replica/runtime/core/pipeline.h"

@@ -20,7 +20,7 @@
 /* A replica that has sent frames lately, with or without a link. */
 struct caller {
     uint32_t id;     /* 0: the slot is free */
-    uint32_t ticks;  /* until it is forgotten */
+    uint32_t ticks;  /* the time until it is forgotten */
     bool is_new;     /* It said that it has no data. False if it has said nothing. */
     bool wants_link; /* A link to `place` is worth trying. */
     struct member_place place;
@@ -41,13 +41,13 @@ struct roster {
     struct restore restore;
 
     /* What the peers answer. */
-    uint32_t quiet_ticks;  /* since the last sign of an ensemble that makes waiting worthwhile */
+    uint32_t quiet_ticks;  /* the time since the last sign of an ensemble that is worth waiting for */
     uint32_t leader_ticks; /* A peer has named a leader; this counts down. */
     uint32_t successor;    /* a member of the ensemble that has taken this one's place; 0: none is known */
     struct caller callers[LIMIT_ENSEMBLE];
-    struct membership received; /* the newest list that a peer has sent, … */
-    uint64_t received_zxid;     /* … which this entry logged; 0: there is none */
-    uint32_t received_ticks;    /* until it is forgotten */
+    struct membership received; /* the newest list that a peer has sent */
+    uint64_t received_zxid;     /* the entry that logged that list; 0: there is none */
+    uint32_t received_ticks;    /* the time until it is forgotten */
 };
 
 /* --- members.c --- */
@@ -73,7 +73,7 @@ void answers_tick(struct replica *replica);
 enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk);
 /* Returns a connected member that would lose less by --recover than this replica, or 0. */
 uint32_t answers_ahead(const struct replica *replica);
-/* Returns a replica that calls this one and has not said that it is new, or 0. */
+/* Returns a replica that has contacted this one and may have data, or 0. */
 uint32_t answers_caller(const struct replica *replica);
 
 /* --- members_adopt.c --- */

@@ -8,26 +8,28 @@
 /* Each fact is a bit, so that a row of the table can name several. */
 
 enum rule_disk {
-    HAS_NOTHING = 1,    /* no entry of an ensemble, and no vote; at most a backup that no ensemble has begun with */
+    /* The disk has no entry and no vote. It may have a backup from which no ensemble has started yet. */
+    HAS_NOTHING = 1,
     HAS_FOUNDERS = 2,   /* the ids with which its ensemble was founded, and no change of the members */
     HAS_LIST = 4,       /* a logged list of members */
-    IS_FOREIGN = 8,     /* it was written under another id */
-    IS_SUPERSEDED = 16, /* it belongs to an ensemble whose place another one has taken */
+    IS_FOREIGN = 8,     /* The directory was written under another id. */
+    IS_SUPERSEDED = 16, /* The directory belongs to an ensemble that another ensemble has replaced. */
 };
 
 /* Compares the ids of --ensemble with those of the founders. */
 enum rule_list {
     LIST_SAME = 1,
-    LIST_LATER = 2, /* they differ, and the others can have changed the members without this replica */
-    LIST_OTHER = 4, /* they differ, and that cannot be the reason */
+    LIST_LATER = 2, /* The ids differ, and the others may have changed the members without this replica. */
+    LIST_OTHER = 4, /* The ids differ, and a change of members cannot be the reason. */
 };
 
 /* An option counts only until it has acted. --restore is no fact: it only says what STEP_FOUND begins with. */
 enum rule_option { ASKS_ADOPT = 1, ASKS_RECOVER = 2 };
 
 enum rule_peers {
-    PEERS_PENDING = 1,   /* the time for answers is not over */
-    PEERS_SILENT = 2,    /* it is over, and no answer below has come; to found an ensemble, all its members are here */
+    PEERS_PENDING = 1, /* the time for answers is not over */
+    /* The wait is over without any of the answers below. For a new ensemble, all its members are connected. */
+    PEERS_SILENT = 2,
     PEERS_EXIST = 4,     /* a replica with the data of an ensemble counts this one as a member */
     PEERS_AHEAD = 8,     /* a member has later entries than this replica */
     PEERS_LEAD = 16,     /* the ensemble has a leader */
@@ -43,7 +45,8 @@ struct rule_facts {
 };
 
 enum rule_step {
-    STEP_MEMBER,    /* It takes part as the disk says. --ensemble only tells where to look for the others. */
+    /* The replica takes part with the list on its disk. --ensemble only says where to look for the others. */
+    STEP_MEMBER,
     STEP_JOIN,      /* It has no vote, and follows any leader that counts it as a member. */
     STEP_FOUND,     /* It founds the ensemble of --ensemble. */
     STEP_AWAIT,     /* It talks only to peers that have a logged list. */

@@ -9,7 +9,7 @@
 
 enum {
     RECENT_SHARE = 16, /* the log in memory takes at most this part of the memory */
-    CALM_PERCENT = 75, /* of the limit: below this the warning is withdrawn, so that it does not flap */
+    CALM_PERCENT = 75, /* Below this share of the limit the warning is withdrawn. The gap keeps it from flapping. */
 };
 
 /* --- this replica's memory --- */
@@ -99,8 +99,8 @@ static void report_use(struct replica *replica)
     room->nearly_full = nearly_full;
 }
 
-/* Warns where the default does not protect this replica: an operator has set more, the tree was larger already, or the
- * ensemble is of an older state version. */
+/* Warns if the limit of the tree is too high for this replica. That happens if an operator has set it, if the tree was
+ * already larger, or under an older state version. */
 static void report_outgrown(struct replica *replica)
 {
     struct tree_room *room = &replica->leader.tree_room;

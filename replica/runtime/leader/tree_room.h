@@ -1,8 +1,8 @@
-/* tree_room.h - keeps the default limit of the tree (replica/state/tree_limit.h) at what the member with the least
- * memory has room for, and reports a tree that fills up.
+/* tree_room.h - sets the default limit of the tree (replica/state/tree_limit.h) to the size that fits the member with
+ * the least memory, and reports a tree that fills up.
  *
- * Each member tells its room in its status. The leader lowers the default as soon as any member has less room. It
- * raises the default only once it knows the room of all members, since a silent member may be the smallest. */
+ * Each member reports that size, its room, in its status. The leader lowers the default as soon as any member has less
+ * room. It raises the default only once it knows the room of all members, since a silent member may be the smallest. */
 #ifndef PACT_TREE_ROOM_H
 #define PACT_TREE_ROOM_H
 

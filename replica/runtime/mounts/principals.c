@@ -23,8 +23,8 @@ bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t p
 }
 
 /*
- * Looks up the key of a link that is up. For mount.key it is enough to check that of the newest replica.key, which is
- * valid if any is. A link with an older one was closed when its key ended, because at first all of them end.
+ * Looks up the key of an open link. For mount.key, only the one that belongs to the newest replica.key is checked,
+ * since it is valid if any is. Ending mount.key first ends all of its versions, which closes the links with older ones.
  */
 static bool owner_of_key(const struct replica *replica, uint64_t name, uint64_t *principal)
 {
@@ -44,8 +44,8 @@ void principals_welcome(const struct replica *replica, struct attachment *attach
 }
 
 /*
- * The state does not know the replicas' keys, so the leader records which mount.key a rekey has ended. A mount.key that
- * `keygen --after` makes later is then valid, which the procedure for changing replica.key needs.
+ * The leader records which mount.key a rekey has ended, because the state does not know the replicas' keys. A later
+ * mount.key from `keygen --after` is then valid. The procedure for changing replica.key depends on that.
  */
 static void record_end_of_mount_key(struct replica *replica)
 {

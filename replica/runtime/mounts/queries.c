@@ -45,7 +45,8 @@ static void end_follower(struct attachment *attachment)
 
 static void forget(struct attachment *attachment, struct pending_query *pending)
 {
-    if (pending->page) /* The page was not read to its end, so the follower's next page would not continue it. */
+    /* Drops a page that was not read to its end, because the follower's next page would not continue from there. */
+    if (pending->page)
         end_follower(attachment);
     if (pending->cursor)
         query_end(pending->cursor);
@@ -217,7 +218,7 @@ static bool await_state(struct replica *replica, struct attachment *attachment, 
     }
     uint64_t id = pending->id;
     forget(attachment, pending);
-    replica_wake(replica, 0); /* so that the next query is served */
+    replica_wake(replica, 0); /* The next turn serves the next query. */
     refuse_query(replica, attachment, id, code);
     return false;
 }

@@ -22,8 +22,8 @@ bool views_may_idle(const struct attachment *attachment); /* It has nothing left
 bool views_pump(struct replica *replica, struct attachment *attachment);
 
 /*
- * Sends every view the present position before the replica stops. A replica that starts from a snapshot knows no
- * earlier changes. It could therefore not confirm that a view whose position is a heartbeat old has missed none.
+ * Sends every view the current position before the replica stops. After a restart from a snapshot, the replica knows no
+ * earlier changes. It could then not confirm that a view with an older position has missed nothing.
  */
 void views_take_leave(struct replica *replica);
 

@@ -68,10 +68,10 @@ struct zk {
     bool resend;         /* Pending requests for sessions must be repeated. */
     bool has_guests;     /* Some links may be LINK_READ_ONLY. */
     bool opens_root;     /* The root's ACL list has been proposed. */
-    uint64_t zxid;       /* of the state, as the port knows it */
+    uint64_t zxid;       /* the state's zxid, as the port knows it */
     bool state_may_jump; /* The state may have been replaced since then. */
     char config[2 * LIMIT_ENSEMBLE_BYTES];
-    char *super;    /* as in struct replica_zookeeper */
+    char *super;    /* see replica_zookeeper.super */
     const char *as; /* likewise */
 };
 

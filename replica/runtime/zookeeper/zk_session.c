@@ -116,8 +116,8 @@ static bool claim_session(struct zk *zk, struct zk_link *link)
 }
 
 /*
- * Gives the root an open ACL list when the first client connects, since no client could begin otherwise. ZooKeeper's
- * root is open too. Mounts ignore the list.
+ * Gives the root an open ACL when the first client connects, because clients could otherwise create nothing.
+ * ZooKeeper's root is open too. Mounts ignore the ACL.
  */
 static void open_root(struct zk *zk)
 {
@@ -159,7 +159,7 @@ static bool admit_client(struct zk *zk, struct zk_link *link)
 }
 
 /* Runs once this replica has applied all that was committed when the client connected. A client that has seen more
- * comes from another history: it is told that its session has expired, and starts anew here. */
+ * comes from another history: it is told that its session has expired, so that it starts a new one. */
 static void begin_session(struct zk *zk, struct zk_link *link)
 {
     if (!admit_client(zk, link))
@@ -211,7 +211,7 @@ bool zk_is_read_only(const struct zk *zk)
            state_version(replica->state) >= version_for_clients(zk);
 }
 
-/* Only a leader can say that a session has expired, so a client with an unknown session is told nothing. */
+/* Only a leader can declare a session expired, so a client with an unknown session gets no answer. */
 static void begin_read_only(struct zk *zk, struct zk_link *link)
 {
     uint8_t ids[LIMIT_IDS_BYTES];

@@ -21,9 +21,8 @@ static bool is_plain_client(const struct actor *actor)
 }
 
 /*
- * Returns whether "others" have search permission on every directory without an ACL list, from this one up to the root.
- * With name_rights the root's mode counts too: no client chose the root's list, so that list must not open what mounts
- * have created.
+ * Returns whether "others" may search every directory without an ACL, from this one up to the root. With name_rights
+ * the root's mode counts too. No client chose the root's ACL, so that ACL must not expose what mounts have created.
  */
 static bool others_may_reach(const struct actor *actor, const struct node *directory)
 {

@@ -1,5 +1,5 @@
-/* room.h - how much a part of the tree may still grow. A client that is about to send many requests asks for it, so
- * that it can refuse before it has changed anything. */
+/* room.h - computes how much a part of the tree may still grow. A client queries this before it sends many requests, so
+ * that it can give up before it has changed anything. */
 #ifndef PACT_ROOM_H
 #define PACT_ROOM_H
 

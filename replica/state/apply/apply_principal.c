@@ -155,7 +155,7 @@ int apply_rekey(struct apply *apply, const struct op_rekey *op)
     } else {
         if (info.key_count == 0)
             return ERR_NO_NODE; /* Its only key is mount.key itself. */
-        /* A new key has replaced an older one, so the leader must record anew which mount.key has ended. */
+        /* A new key has replaced an older one, so the leader must record again which mount.key has ended. */
         if (info.key_count > 1)
             memset(info.ended_under, 0, sizeof info.ended_under);
         memmove(info.keys[0], info.keys[info.key_count - 1], PRINCIPAL_KEY_BYTES);

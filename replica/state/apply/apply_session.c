@@ -30,7 +30,7 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
         return ERR_OK;
     }
     if (op->principal > PRINCIPAL_REPLICA && principal_find(state, op->principal) == NULL)
-        return ERR_ACCESS; /* it was revoked meanwhile */
+        return ERR_ACCESS; /* The principal was revoked meanwhile. */
     struct session_info info = {.id = state->next_session,
                                 .timeout_ms = op->timeout_ms,
                                 .opened_ns = apply->now_ns,
@@ -54,7 +54,7 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
 
 /* --- a client's session --- */
 
-/* Numbers that its old connection can have given are below the multiple of 2^32 that comes next. */
+/* All request numbers of the old connection are below the next multiple of 2^32. */
 uint64_t session_number_taken(uint64_t last_number)
 {
     enum { CONNECTION_BITS = 32 };

@@ -14,8 +14,8 @@ struct lock_list {
     size_t count;
 };
 
-/* The holders or the waiters of one znode that can still lead a search somewhere, in their order. Locks of owners that
- * were reached drop out, so a search through a long queue does not read the whole queue for each waiter. */
+/* The holders or the waiters of one znode that a search has not used up yet, in their order. Locks of owners that were
+ * already reached drop out. A search through a long queue therefore need not read the whole queue for each waiter. */
 struct candidates {
     struct branch by_list;
     struct lock_list others, targets; /* `targets` has the locks of the search's target. */
@@ -25,12 +25,12 @@ struct search {
     const struct state *state;
     const struct lock_owner *target;   /* the search ends where it is found; NULL: it goes through to the end */
     bool asks;                         /* the target is about to wait for one thing more */
-    bool holders_only;                 /* of what is held, not of what was asked for earlier */
+    bool holders_only;                 /* Only granted locks count, and not earlier requests. */
     bool whole;                        /* nobody is overtaken */
     bool *reached;                     /* by lock_owner.at */
     const struct lock_owner **pending; /* reached, what they wait for has not been looked at */
     size_t pending_count;
-    struct treap candidates; /* by twice the znode's id, plus 1 for the waiters */
+    struct treap candidates; /* The key is twice the znode's id for its holders, and one more for its waiters. */
 };
 
 static void search_begin(struct search *search, const struct state *state, const struct lock_owner *target)
@@ -74,7 +74,7 @@ static bool holds_here(const struct lock_owner *owner, const struct locked *lock
     return false;
 }
 
-/* Whether an owner waits for one thing, and is not about to wait for another. */
+/* Returns whether an owner waits for exactly one lock, and is not about to wait for another. */
 static bool waits_once(const struct search *search, const struct lock_owner *owner)
 {
     return owner->waits.next->next == &owner->waits && !(search->asks && owner == search->target);

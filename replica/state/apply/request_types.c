@@ -252,8 +252,8 @@ static int handle(struct apply *apply, const struct request *request)
     return ERR_OK;
 }
 
-/* The paths of a ZooKeeper client begin at the root, so the size of its request bounds the levels that it can walk.
- * Other sessions name a directory of any depth by its id. */
+/* A ZooKeeper client's paths begin at the root, so the size of the request limits how many levels are walked. Other
+ * sessions can name a directory of any depth by its id. */
 static int on_multi(struct apply *apply, const struct request *request)
 {
     if (request->multi.count > LIMIT_MULTI_OPS && (sender_of(apply) & (ADMIN | TEAM)) != 0 &&

@@ -26,7 +26,7 @@ struct ids_index {
     bool super;
     struct id_key {
         uint32_t hash;
-        uint16_t at, len; /* of the id in the list */
+        uint16_t at, len; /* the position of the id in the list */
     } keys[];
 };
 

@@ -5,14 +5,14 @@
 #include "replica/state/base/hash.h"
 
 enum {
-    BUCKETS = 1 << 19, /* of each index: a lookup among a million records reads two heads */
+    BUCKETS = 1 << 19, /* The size of each index. A lookup among a million records reads two heads. */
     UNIT_BYTES = 8     /* `place` counts these units from 1, so 32 bits reach 32 GiB and 0 ends a chain. */
 };
 
 struct spill {
     const struct scratch *scratch;
     int code;
-    uint64_t end; /* of the file, in bytes */
+    uint64_t end; /* the size of the file in bytes */
     uint8_t *record;
     size_t capacity;
     uint32_t chains[SPILL_INDEXES][BUCKETS];

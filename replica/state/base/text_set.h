@@ -12,7 +12,7 @@ struct text_set {
     const uint8_t *list; /* borrowed */
     size_t mask;
     struct {
-        uint16_t at, len; /* in the list; len 0: the slot is free */
+        uint16_t at, len; /* the position in the list; len 0: the slot is free */
     } slots[TEXT_SET_SLOTS];
 };
 

@@ -14,8 +14,8 @@
 #include "replica/state/state.h"
 
 struct excerpt_options {
-    struct bytes path;   /* from the root; it is copied */
-    uint32_t depth;      /* as in struct query */
+    struct bytes path;   /* the path from the root, which is copied */
+    uint32_t depth;      /* see query.depth */
     uint64_t max_answer; /* maximum bytes of an answer with the whole directory; 0 means no limit */
     uint64_t max_memory; /* maximum bytes of the znodes in memory */
     /* This many bytes of content are kept in any case, so that small trees need no second pass. */
@@ -37,7 +37,8 @@ void excerpt_free(struct excerpt *excerpt); /* NULL is allowed */
  * with an empty tree.
  */
 int excerpt_load(struct excerpt *excerpt, struct bytes part);
-uint64_t excerpt_zxid(const struct excerpt *excerpt); /* of the loaded snapshot, or of the last entry applied */
+/* Returns the zxid of the last applied entry, or else of the snapshot. */
+uint64_t excerpt_zxid(const struct excerpt *excerpt);
 /* Applies the next entry, whose encoding has `len` bytes. */
 int excerpt_apply(struct excerpt *excerpt, const struct entry *entry, size_t len);
 /* Works like excerpt_apply, and fills `result` and `changes` as state_apply does. */

@@ -13,7 +13,7 @@ struct pager {
     uint64_t memory;
     uint64_t *listed; /* the ids of the snapshot's nodes that must be in memory, until pager_attach */
     size_t listed_count, listed_capacity;
-    uint8_t *body; /* of the record that is being written */
+    uint8_t *body; /* the body of the record that is being written */
     size_t body_capacity;
 };
 
@@ -55,7 +55,7 @@ uint64_t pager_memory(const struct pager *pager)
 
 uint64_t pager_node_memory(const struct node *node)
 {
-    enum { OVERHEAD_BYTES = 64 }; /* of the allocator and the tables */
+    enum { OVERHEAD_BYTES = 64 }; /* the overhead of the allocator and the tables */
     const uint64_t bytes = sizeof *node + OVERHEAD_BYTES + node->attr.name_len;
     if (node->more == NULL)
         return bytes;

@@ -21,7 +21,7 @@ struct pager_options {
     const struct scratch *scratch;
     uint64_t max_memory; /* bytes of the nodes in memory; with more the pager fails with ERR_TOO_BIG */
     void *arg;
-    /* Returns whether a znode that has content keeps it when it is paged out, or when it stays after a sweep. */
+    /* Returns whether a znode keeps its content when it is paged out, or when it stays in memory after a sweep. */
     bool (*keeps_content)(void *arg, const struct node *node);
     /* Returns whether a node stays in memory although it need not. */
     bool (*stays)(void *arg, const struct node *node);

@@ -59,7 +59,7 @@ bool identity_has(struct bytes ids, struct bytes wanted)
     return true;
 }
 
-/* Returns the user of USER:HASH. Credentials without a colon make the password the user, so such a user is left out. */
+/* Returns the user of USER:HASH. If the credentials had no colon, the user would be the password, and is left out. */
 static struct bytes public_user(struct bytes digest)
 {
     const struct zk_id parts = convert_id(digest);

@@ -83,8 +83,9 @@ struct zk_queue *zk_client_queue(struct zk_client *client);
 void zk_client_attend(struct zk_client *client);
 const char *zk_client_address(const struct zk_client *client); /* 10.0.0.7; fd00::7 */
 uint16_t zk_client_port(const struct zk_client *client);
-struct bytes zk_client_subject(const struct zk_client *client); /* of its certificate, or empty without one */
-void zk_client_set_data(struct zk_client *client, void *data);  /* for the host's own use */
+/* the subject of its certificate, or empty without one */
+struct bytes zk_client_subject(const struct zk_client *client);
+void zk_client_set_data(struct zk_client *client, void *data); /* for the host's own use */
 void *zk_client_data(const struct zk_client *client);
 
 #endif

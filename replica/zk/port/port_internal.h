@@ -31,7 +31,7 @@ struct zk_client {
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
     bool awaits_check;     /* The client is in port.unchecked, or its token is being checked. */
-    void *exchange;        /* of SASL, between two steps: see struct auth_step */
+    void *exchange;        /* the SASL exchange between two steps: see struct auth_step */
     bool is_known;         /* The host's `connect` was called for this client. */
     bool spoke;            /* The client has sent something since the last tick. */
     bool has_read_only;    /* The connect request had the readOnly field, so the reply must have it too. */
@@ -72,7 +72,7 @@ struct zk_port {
     struct sasl_check *check;    /* the token that a thread is checking, or NULL */
     struct firing *firing;       /* the undelivered events of the last entry, or NULL */
     struct zk_client *leaving;   /* closed clients that await cleanup, linked by line_prev and line_next */
-    size_t count, max;           /* of clients; `max` leaves descriptors for other uses */
+    size_t count, max;           /* the number of clients; `max` leaves descriptors for other uses */
     uint64_t told_full_ms;       /* when a full port was last logged */
     uint64_t until_ns;           /* the deadline of this turn */
     size_t accepted;             /* connections accepted in this turn */
@@ -105,7 +105,8 @@ bool zk_client_leave(struct zk_client *client);
 void zk_client_set_active(struct zk_client *client, bool active);
 /* Frees the empty buffers of an idle client, and marks it as inactive. */
 void zk_client_rest(struct zk_client *client);
-/* These two schedule the check of a SASL token if the queue has one, and end an exchange at closing (port_sasl.c). */
+/* The first function schedules the check of a queued SASL token. The second ends an exchange when the client closes.
+ * Both are in port_sasl.c. */
 void zk_client_check_token(struct zk_client *client);
 void zk_client_abandon_sasl(struct zk_client *client);
 /* Answers a four-letter command. It is defined in port_words.c. */

@@ -9,7 +9,7 @@ static void add_text(struct output *to, const char *text)
     output_add(to, text, strlen(text));
 }
 
-/* Of the many short names that OpenSSL knows, these are the ones that RFC 2253 has. */
+/* OpenSSL knows many short names. These are the ones in RFC 2253. */
 static const char *find_keyword(const ASN1_OBJECT *attribute)
 {
     static const struct {

@@ -135,7 +135,8 @@ static bool use_files(SSL_CTX *context, char *const paths[FILES], char *text, si
             return false;
     if (SSL_CTX_use_certificate_chain_file(context, paths[CERTIFICATE]) != 1)
         return explain_file(paths[CERTIFICATE], "no certificate in PEM format that can be used", text, text_len);
-    /* OpenSSL keeps a pair for each type of key. It accepts a key of another type, so the pair is checked as well. */
+    /* OpenSSL keeps one pair for each type of key, and so accepts a key whose type differs from the certificate's. The
+     * pair is therefore checked too. */
     if (SSL_CTX_use_PrivateKey_file(context, paths[KEY], SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(context) != 1)
         return explain_file(paths[KEY], "not the certificate's key in PEM format, or protected by a password", text,

@@ -74,7 +74,7 @@ static int allow_any_name(sasl_conn_t *connection, void *context, const char *wa
     return SASL_OK;
 }
 
-/* A plugin gets no context from the application, so the users are found through the context of a callback. */
+/* Cyrus SASL passes no context to a plugin, so the plugin finds the users through the context of a callback. */
 static int give_password(void *global, sasl_server_params_t *params, unsigned flags, const char *user, unsigned len)
 {
     const sasl_utils_t *utils = params->utils;

@@ -52,7 +52,7 @@ struct firing {
     void *arg;
     size_t at;                  /* the index of the next change */
     struct task *tasks, **slot; /* the remaining tasks of the last change, and where to insert the next one */
-    struct listing *listing;    /* of the TASK_WATCHED in progress, or NULL */
+    struct listing *listing;    /* the listing of the TASK_WATCHED in progress, or NULL */
     struct task *telling;       /* owns the path of `event` */
     struct watch_event event;   /* the event that is being delivered */
     struct watcher **watchers;  /* its recipients; those from index `told` on are still waiting */

@@ -18,7 +18,7 @@ enum name_list { NAME_PLAIN, NAME_RECURSIVE, NAME_LISTS };
 
 struct name {
     struct pool_head head;
-    uint32_t hash;       /* of parent and text */
+    uint32_t hash;       /* the hash of the parent and the text */
     uint32_t parent;     /* 0 for the root */
     uint32_t child;      /* the first child */
     uint32_t next, prev; /* siblings */
@@ -32,7 +32,7 @@ enum { NAME_BYTES = sizeof(struct name) + 32 };
 
 struct names {
     struct pool pool;
-    uint64_t bytes;  /* of all names but the root */
+    uint64_t bytes;  /* the memory of all names but the root */
     bool is_listing; /* During a listing, name_release keeps names that have no watch. */
 };
 

@@ -56,7 +56,7 @@ static bool reads_by_any_name(const struct state *state, uint64_t session, const
     return node;
 }
 
-/* Returns whether the directory so many steps above a znode is a grant, or on the way to one. */
+/* Returns whether the directory that many steps above a znode is granted, or leads to a grant. */
 static bool leads_to_grant(const struct state *state, uint64_t session, const struct node *node, size_t steps)
 {
     struct session_info info;
@@ -68,7 +68,7 @@ static bool leads_to_grant(const struct state *state, uint64_t session, const st
 
 /*
  * Checks access to a name that no longer exists, at its old position. If its directory has moved too, the nearest
- * remaining ancestor is checked instead, and the client must also be able to pass the moved directories.
+ * remaining ancestor is checked instead. The client must then also be able to search the moved directories.
  */
 static bool sees_former_name(const struct state *state, uint64_t session, const struct watch_event *event)
 {

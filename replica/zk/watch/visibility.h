@@ -22,7 +22,7 @@ bool viewer_may(const struct state *state, const struct viewer *viewer, const st
 bool may_see_missing(const struct state *state, const struct viewer *viewer, struct jute_bytes path);
 /* Returns whether a client may read the znode at a path, or may learn that there is none. */
 bool may_see_path(const struct state *state, const struct viewer *viewer, struct jute_bytes path);
-/* Returns whether a session may be told of an event. `state` is that after the event's entry. */
+/* Returns whether a session may receive an event. `state` is the state after the event's entry. */
 bool may_see_event(const struct state *state, uint64_t session, const struct watch_event *event);
 
 #endif

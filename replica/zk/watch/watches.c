@@ -19,7 +19,7 @@ struct watch {
     uint32_t watcher; /* the number of the watcher's struct seat */
     uint32_t name : 28, kinds : 4;
     uint32_t name_next, name_prev;
-    uint32_t own_next, own_prev; /* of the same watcher */
+    uint32_t own_next, own_prev; /* These link the watches of one watcher. */
 };
 
 /* Gives a watcher a 32-bit number, which takes less room in a watch than a pointer. */

@@ -28,7 +28,7 @@ enum watch_kind {
  */
 struct watcher {
     void *owner;    /* the caller's */
-    uint32_t count; /* of its watches; for the caller to read */
+    uint32_t count; /* the number of its watches; the caller may read it */
     /* Private. */
     uint32_t seat, first;
     uint64_t told;
@@ -60,7 +60,7 @@ unsigned watches_kinds_of(int32_t watcher_type);
 
 struct watches_count {
     uint32_t watchers; /* connections with at least one watch */
-    uint32_t paths;    /* with at least one watch */
+    uint32_t paths;    /* the paths with at least one watch */
     uint32_t watches, recursive;
 };
 struct watches_count watches_count(const struct watches *watches);

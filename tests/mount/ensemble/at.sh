@@ -1,7 +1,7 @@
 #!/bin/bash
-# .pact/at: a directory as it was, read with diff, cp and ls. A time ago is one moment to who looks; what cannot be shown
-# is refused at once, with the reason in the log; a key sees no more of the past than of the present; and all of it
-# outlives the worker.
+# .pact/at shows an earlier state of a directory to diff, cp and ls. A relative time stays fixed for one process. A
+# state that cannot be shown is refused at once, with the reason in the log. A key sees no more of the past than of the
+# present. Open past directories survive the worker's death.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -83,7 +83,7 @@ gives EROFS rename "$at/config" app/x
 gives EROFS chmod "$at/config"
 
 echo "# a time ago, as in the manual page"
-sleep 2 # a time is what this is about
+sleep 2 # The test needs time to pass.
 echo third >app/config
 check "a second ago it was another" test "$(cat app/.pact/at/-1s/config)" == second
 seen=$SECONDS

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../support/lib.sh"
 preload=$(find /usr/lib -name libfaketimeMT.so.1 -print -quit)
 check "libfaketime is there" test -n "$preload"
-# With a sanitizer, whose library would come first.
+# AddressSanitizer normally demands to be loaded before libfaketime.
 export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0
 
 set_clock() { echo "$2" >"$WORK/next" && mv "$WORK/next" "$WORK/clock-$1"; } # ID OFFSET

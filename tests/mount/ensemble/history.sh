@@ -1,11 +1,11 @@
 #!/bin/bash
-# pactd --history: the past is kept for as long as it says, also over a start, and in no more than --history-size.
+# pactd --history keeps the past for the given time, also across a restart, and stays within --history-size.
 . "$(dirname "$0")/../support/lib.sh"
 mnt=$WORK/m
 
 snapshots() { find "$DATA" -name 'snapshot-*' | sort; }
 snapshot_is_new() { [[ $(snapshots | tail -n 1) != "$1" ]]; }
-# fill TIMES: more than a segment of the log, and a snapshot, each time
+# fill TIMES: each round writes more than one segment of the log, and causes a snapshot
 fill() {
     local round i newest
     for ((round = 0; round < $1; round++)); do

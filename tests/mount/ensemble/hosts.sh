@@ -1,6 +1,6 @@
 #!/bin/bash
-# Hosts as they are set up: their own names as Debian's installer leaves them, or behind a translated address. Each has a
-# network namespace on one bridge, and its own /etc/hosts.
+# Replicas work on hosts whose own name resolves to loopback, as Debian's installer sets it up, and on hosts behind NAT.
+# Each host has a network namespace on one bridge, and its own /etc/hosts.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 [[ ${HOSTS_INSIDE:-} ]] || HOSTS_INSIDE=1 exec unshare --mount --propagation private --net bash "$0"
 # shellcheck source=tests/mount/support/lib.sh
@@ -48,7 +48,7 @@ for i in 1 2 3; do
         ((i == j)) || echo "10.88.0.$j node$j" >>"$WORK/hosts-$i"
     done
 done
-# members HOST...: a new ensemble of members 1 to the last
+# members HOST...: sets up a new ensemble with one member on each host, numbered from 1
 members() {
     local i=0 host
     rm -rf "$WORK"/data-* "$WORK"/replica-*.log
@@ -56,9 +56,9 @@ members() {
     for host; do ENSEMBLE+=${ENSEMBLE:+,}$((++i))=$host:$peer_port:$client_port; done
 }
 logged() { grep -qE -- "$2" "$WORK/replica-$1.log"; }
-# Where replica I listens for its clients.
+# Prints the address at which replica I listens for its clients.
 listens() { nsenter --net="/run/netns/${NETNS[$1]}" ss -Hltn | sed -nE "s/.* ([^ ]+):$client_port .*/\\1/p" | sort | paste -sd ' '; }
-# serves HOST FROM: host FROM reaches the replica there, and that knows the leader
+# serves HOST FROM: host FROM reaches the replica on HOST, and that replica knows the leader
 serves() {
     local WITHIN
     within "$2"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # The members of an ensemble change while programs write: each of three replicas is replaced by one at another address,
-# three become five and three again, the leader itself is removed, an observer is given a vote. A mount that was told of
-# the first three goes on all the while: no acknowledged write is lost, none is done twice, none takes a second.
+# three become five and three again, the leader itself is removed, an observer is given a vote. A mount that was given
+# only the first three addresses keeps working. No acknowledged write is lost or applied twice, and no write takes a
+# second.
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 # shellcheck source=tests/mount/support/zookeeper_clients.common
@@ -30,7 +31,7 @@ check "three are left" test "$(tr -cd , <<<"$ENSEMBLE" | wc -c)" == 2
 
 add 6 --observer
 observes() { [[ $(role "$1") == observer ]]; }
-check "it has no vote" eventually observes 6 # It may apply that entry later than the others.
+check "it has no vote" eventually observes 6 # The new member may apply that entry later than the others.
 mkdir "$WORK/near" && start_mount_on 6 "$WORK/near" && echo far >"$WORK/near/note"
 check "it serves mounts" grep -q far "$WORK/near/note"
 stop_mount "$WORK/near"

@@ -10,7 +10,7 @@ ctl rm -r /app/old >/dev/null
 ctl set /app/config second
 ctl create /app/new x >/dev/null
 
-# at WHEN FILE: what it had then
+# at WHEN FILE: prints the content that the file had at that time
 at() { ctl export --at "$1" /app - | tar -xO "./$2"; }
 names_at() { ctl export --at "$1" /app - | tar -t | tr '\n' ' '; }
 check "files are as they were at a zxid" test "$(at "$zxid" config)" = first
@@ -23,11 +23,11 @@ check "the same is there without --at" test "$(ctl export /app - | tar -xO ./con
 began=${EPOCHREALTIME/./}
 ctl sync >/dev/null
 ago=$((1 + 4 * (${EPOCHREALTIME/./} - began) / 1000000))
-sleep $((ago + 1)) # a time is what this is about
+sleep $((ago + 1)) # The test needs time to pass.
 ctl set /app/config third
 check "files are as they were $ago s ago" test "$(at "-${ago}s" config)" = second
 
-# What the manual page does with it.
+# This is the example of pactctl(1).
 start_mount "$WORK/m"
 changed() { mkdir "$WORK/then" && ctl export --at "$zxid" /app - | tar -x -C "$WORK/then" && diff -rq "$WORK/then" "$WORK/m/app"; }
 check "diff finds what has changed since" test "$(changed | sed "s,$WORK/,,g" | tr '\n' ';')" = \
@@ -44,7 +44,7 @@ refused() { # WORDS STATUS ARGUMENT...
 check "a time that is none is refused" refused 'not a zxid' 2 --at yesterday /app "$WORK/x.tar"
 check "what was not there yet is told" refused 'no such znode' 1 --at 0x100000001 /app "$WORK/x.tar"
 
-# With snapshots on disk it begins from the nearest one; what only purged parts of the log had is gone.
+# A replica rebuilds the past from the nearest snapshot. States from before the oldest snapshot are gone.
 start_mount "$WORK/m"
 snapshots() { find "$DATA" -name 'snapshot-*' | sort; }
 snapshot_is_new() { [[ $(snapshots) != "$before" ]]; }

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A look into the past costs a replica the memory of the directory that is asked for, whether the rest of the tree is
-# large files or many small ones, and however many clients look. What does not fit is refused, and the replica goes on.
+# Reading the past costs a replica only the memory of the requested directory. That holds whether the rest of the tree
+# has large files or many small ones, and for any number of clients. A directory that does not fit is refused, and the
+# replica keeps running.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,12 +1,12 @@
 #!/bin/bash
 # pactd --recover, --adopt and --restore as an operator uses them: from a configuration file, and by root on the data
-# directory of a service. The rule behind them is walked in tests/sim/test_members.c.
+# directory of a service. tests/sim/test_members.c tests every case of the underlying rule.
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 
 token() { ctl lock /lock printenv PACTFS_LOCK_ZXID; }
 logged() { grep -qE -e "$2" "$WORK/replica-$1.log"; }
-# ends_with TEXT I OPTION...: replica I ends by itself with status 1, and says so
+# ends_with TEXT I OPTION...: replica I exits by itself with status 1, and prints TEXT
 ends_with() {
     local status=0
     timeout 60 "$PACT_BIN/pactd" --id "$2" --data "$WORK/data-$2" --ensemble "$ENSEMBLE" --key "$KEYS/replica.key" \
@@ -29,7 +29,7 @@ before=$(token)
 stop_ensemble
 
 echo "# the survivor goes on"
-chown nobody "$WORK/data-1" # Its files are root's, as after a copy.
+chown nobody "$WORK/data-1" # The files in the directory belong to root, as after a copy.
 echo 'recover = yes' >"$WORK/pactd.conf"
 start_replica 1 --config "$WORK/pactd.conf"
 check "the survivor leads" eventually leads 1

@@ -1,12 +1,12 @@
 #!/bin/bash
-# Data that released programs wrote opens whole with today's: one replica and an ensemble of three, ended by SIGKILL with
-# sessions, locks and a torn log; at their own state version, at the newest one, and after one more restart.
-# tests/released/make writes the sets.
+# Today's programs open the data that released programs wrote, and lose nothing. The data comes from one replica and
+# from three, which SIGKILL ended with sessions, locks and a torn log. It is checked at its own state version, at the
+# newest one, and after one more restart. tests/released/make writes the data.
 . "$(dirname "$0")/../support/lib.sh"
 . "$(dirname "$0")/../../released/describe.sh"
 released=$(realpath "$(dirname "$0")/../../released")
 
-# same WHEN: the mount shows what its writer described
+# same WHEN: the mount shows the tree that was recorded with the data
 same() {
     start_mount "$WORK/m"
     describe "$WORK/m" >"$WORK/now"

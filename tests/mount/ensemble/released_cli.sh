@@ -27,7 +27,7 @@ exits() {
     "$@" >"$WORK/out" 2>&1 </dev/null || got=$?
     check "exit status $expected (is $got): ${*//"$PACT_BIN/"/}" test "$got" = "$expected"
 }
-# has_keys KEY...: the object on standard input has all of them; "members.KEY": so has each of its members
+# has_keys KEY...: the object on standard input has these keys. "members.KEY" asks for the key in each member.
 has_keys() {
     python3 -c 'import json, sys
 thing = json.loads(sys.stdin.readline())
@@ -35,7 +35,7 @@ for key in sys.argv[1:]:
     for part in thing["members"] if key.startswith("members.") else [thing]:
         part[key.removeprefix("members.")]' "$@"
 }
-json_has() { # COMMAND WORDS, then the keys
+json_has() { # The first argument is pactctl's command, and the others are the keys.
     local words=$1
     shift
     # shellcheck disable=SC2086

@@ -9,7 +9,7 @@ allow() { prlimit --pid "${REPLICA_PIDS[$1]}" --as="$2:"; } # REPLICA BYTES
 mapped_kib() { awk '$1 == "VmSize:" { print $2 }' "/proc/${REPLICA_PIDS[$1]}/status"; }
 shows() { ctl limits | grep "$1"; }
 logged() { grep -q "$2" "$WORK/replica-$1.log"; }
-fill() { # COUNT: so many files of 1 MB, as far as they fit
+fill() { # COUNT: writes up to that many files of 1 MB
     local i
     for ((i = 0; i < $1; i++)); do ctl create -s /file- - <"$WORK/content" || return; done
 }
@@ -60,7 +60,7 @@ ctl limits tree=1G >/dev/null 2>&1
 check "a limit that is too high is logged" eventually logged 1 'warn the tree may grow to 1.0 GiB'
 allow 1 $(($(mapped_kib 1) * 1030))
 check "memory that is short is logged" eventually logged 1 'error nearly out of memory'
-# The requests are small, since a link that finds no memory for a message is only reset.
+# The requests are small. A large one could fail for lack of memory in the link, which does not end the replica.
 yes 'create -s /directory-' | head -1000 >"$WORK/many"
 while ctl txn "$WORK/many"; do :; done >/dev/null 2>&1 &
 check "and so is the end" eventually logged 1 'error out of memory: the replica ends'

@@ -17,7 +17,7 @@ versions_are() { # N: all replicas are at this state version
     local i
     for i in 1 2 3; do [[ $(status_of "$i") == *"\"state_version\":$1,"* ]] || return 1; done
 }
-# Appends 1, 2, 3… to a file of its own until it is told to stop; the longest that one took, in ms, goes beside it.
+# Appends 1, 2, 3… to a file of its own until it is stopped. It records the slowest append, in ms, in a second file.
 write() {
     local i began took longest=0
     for ((i = 1; ; i++)); do
@@ -55,7 +55,7 @@ replace() {
     eventually in_service "$1" || fail "replica $1 does not come back"
     for name in a b; do check "$3: mount $name writes on" goes_on "$WORK/$name" $name; done
 }
-has_all() { # I NAME: replica I has exactly what that writer was told is done
+has_all() { # I NAME: replica I has exactly the writes that were acknowledged to that writer
     local count
     read -r count _ <"$WORK/written-$2"
     SERVERS=127.0.0.1:${CLIENT_PORTS[$1]} ctl get "/numbers-$2" | cmp <(seq "$count") -

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Without a majority the tools tell the truth. Status, the page and the metrics show of each member what it reported
-# itself, a mount logs why it refuses writes, and a backup can be had from the survivor whose log goes furthest. A replica
-# that catches up afterwards does not log old sessions as new.
+# Without a majority the tools tell the truth. Status, the page and the metrics show what each member reported about
+# itself. A mount logs why it refuses writes. The survivor with the longest log provides a backup. A replica that
+# catches up afterwards does not log old sessions as new.
 . "$(dirname "$0")/../support/lib.sh"
 
 KEYS=$WORK/keys mnt=$WORK/mnt

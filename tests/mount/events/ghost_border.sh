@@ -1,6 +1,6 @@
 #!/bin/bash
-# A directory that leaves a key's grant has moved away, to that key's mount. When it comes back, it is usable and watched as
-# before, also for a process that has stayed in it.
+# When a directory leaves a key's grant, that key's mount sees it move away. When the directory comes back, it can be
+# used and watched as before, even by a process that has stayed in it.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

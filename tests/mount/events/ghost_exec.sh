@@ -1,6 +1,6 @@
 #!/bin/bash
-# A ghost opens a file for writing to raise IN_CLOSE_WRITE. That makes no execve fail, and no script that starts costs a watcher
-# its event.
+# A ghost opens a file for writing to raise IN_CLOSE_WRITE. That open must not make an execve fail. A script that is
+# starting must not cost a watcher its event.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common
@@ -10,7 +10,7 @@ closes() { grep -c 'CLOSE_WRITE 0 job' "$WORK/events"; }
 has_closes() { (($(closes) == $1)); }
 write_job() { printf '#!/bin/sh\necho %s\n' "$1" >"$A/job"; }
 is_parked() { grep -q 'fuse_.*open' "/proc/$1/stack" || ! kill -0 "$1" 2>/dev/null; }
-# hold_first_open PATH: a fanotify permission listener that lets everybody open the file but the first, until it is killed
+# hold_first_open PATH: starts a fanotify listener that blocks the first open of the file until the listener is killed
 hold_first_open() {
     exec python3 -u -c '
 import ctypes, os, struct, sys

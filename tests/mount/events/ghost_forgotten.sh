@@ -1,6 +1,7 @@
 #!/bin/bash
-# A watch keeps its own inode in the kernel, and nothing else. When the kernel has forgotten the names around it and the mount has
-# let go of what it can, the watcher hears what a watcher on tmpfs hears. Once the watches end, their directories are let go.
+# A watch keeps only its own inode in the kernel. The kernel may forget the names around that inode, and the mount may
+# evict all that it can. The watcher must still get the same events as on tmpfs. Once the watches end, the mount evicts
+# their directories.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common
@@ -39,7 +40,7 @@ prepare() { # TREE
 
 names() { value_of "$B/.pact/session" names && echo "$VALUE"; }
 quiet() { waits_in "$WATCHER" poll; }
-# The mount lets go when it is idle, and a sync after that shows the replica's answer.
+# The mount unsubscribes when it is idle. A sync after that waits for the replica's answer.
 forget() {
     echo 2 >/proc/sys/vm/drop_caches
     echo 2 >/proc/sys/vm/drop_caches

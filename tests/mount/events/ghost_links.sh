@@ -1,6 +1,6 @@
 #!/bin/bash
-# The watch of a file goes on when another host removes or replaces one of several names, also if a local call tells the kernel
-# the new number of links just before the ghost removes the name.
+# A watch on a file survives when another host removes or replaces one of its hard links. That holds even if a local
+# call gives the kernel the new link count just before the ghost removes the name.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -21,7 +21,7 @@ expect() { # WHAT EVENTS
 }
 persist() { eventually "$@" || fail "$*"; }
 
-# No difference between two trees shows the first six of these events.
+# A comparison of the old and the new tree would miss the first six of these events.
 work() {
     persist mkdir "$A/team/in/brief"
     rmdir "$A/team/in/brief"
@@ -43,7 +43,7 @@ for key in "$KEYS/mount.key" "$WORK/team.key"; do
     expect "$who: a mount hears what it missed while its replica was down" "$(worked "$who-same")"
 
     begin_watch
-    head -c 600000 /dev/urandom >"$A/other/ballast" # After so much log a replica makes a snapshot when it stops.
+    head -c 600000 /dev/urandom >"$A/other/ballast" # With this much log, a replica writes a snapshot when it stops.
     "$PACT_BIN/pactctl" -s "127.0.0.1:${CLIENT_PORTS[3]}" -k "$KEYS/mount.key" stat /other/ballast >/dev/null || fail "stat"
     stop_replica 3
     work "$who-snapshot"

@@ -1,7 +1,6 @@
 #!/bin/bash
-# pactctl watch with a key for one directory, whose replica is away for a while: it is told each change that it has
-# missed, as one with a key for everything is. If the replica no longer knows the changes, it is told the difference, and says
-# so if there was more.
+# pactctl watch with a granted key prints each change that it missed while its replica was away, as it does with a full
+# key. If the replica no longer has the changes, pactctl prints the difference, and warns that changes may be missing.
 . "$(dirname "$0")/../support/lib.sh"
 
 KEYS=$WORK/keys
@@ -14,7 +13,7 @@ echo 1 >"$t/file"
 ctl grant --key-out "$WORK/reader.key" reader /team r >/dev/null || fail "grant"
 cp "$KEYS/mount.key" "$WORK/mount.key"
 
-# begin NAME KEY ARGUMENT...: watches at the third replica, and knows no other
+# begin NAME KEY ARGUMENT...: starts a watcher that knows only the third replica
 PIDS=()
 begin() {
     "$PACT_BIN/pactctl" -s "127.0.0.1:${CLIENT_PORTS[3]}" -k "$WORK/$2.key" watch "${@:3}" >"$WORK/$1.events" 2>"$WORK/$1.said" &
@@ -25,7 +24,7 @@ begin all mount -r /team
 begin team reader -r /team
 begin names reader /team
 
-# while_away COMMAND NAME: is done while that replica is stopped, and then a directory made
+# while_away COMMAND NAME: runs the command while that replica is stopped, and then creates a directory
 while_away() {
     local name
     stop_replica 3
@@ -37,7 +36,7 @@ while_away() {
         check "$2: $name is told the last change" eventually grep -qx "created /team/$2" "$WORK/$name.events"
     done
 }
-# told NAME: since it was asked before
+# told NAME: prints that watcher's lines since the last call
 declare -A SEEN=()
 told() {
     tail -n "+$((${SEEN[$1]:-0} + 1))" "$WORK/$1.events"
@@ -85,7 +84,7 @@ created /team/two"
 done
 check "a name that came and went is no reason to say more" test "$(says_more team) $(says_more names) $(says_more all)" = '0 0 0'
 
-# So many changes elsewhere that the replica forgets those before them. Each transaction has 1,024.
+# Makes so many changes elsewhere that the replica forgets the earlier ones. Each transaction has 1,024 changes.
 forget() {
     local i
     for i in {1..512}; do printf 'create /other/%s\nrm /other/%s\n' "$i" "$i"; done >"$WORK/many"

@@ -1,8 +1,8 @@
-/* Mounts an autofs at MOUNTPOINT, as systemd does for x-systemd.automount, has another process look there, and runs
- * COMMAND to mount what that one waits for.
+/* Mounts an autofs at MOUNTPOINT, as systemd does for x-systemd.automount, lets another process access it, and runs
+ * COMMAND to make the mount for which that process waits.
  *
- * usage: automount MOUNTPOINT COMMAND...
- * Exit status: 0 if the one that waited sees another file system there, 1 if not, 77 if this kernel has no autofs. */
+ * usage: automount MOUNTPOINT COMMAND... Exit status: 0 if that process then sees another file system there, 1 if not,
+ * 77 if this kernel has no autofs. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/auto_fs.h>
@@ -24,7 +24,7 @@ static int complain(const char *what)
     return error == ENODEV ? SKIPPED : 1;
 }
 
-/* In a process group of its own, which autofs holds up until the mount is there. */
+/* The child gets a process group of its own, because autofs blocks only other groups until the mount exists. */
 static pid_t start_looking(const char *mountpoint, dev_t autofs)
 {
     pid_t child = fork();

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The only replica that is left is behind what a mount has seen. That is no other history: the mount keeps what it has, says
-# nothing of the kind, and goes on when a majority is back.
+# The only remaining replica is behind the state that a mount has seen. The mount must not take this for a diverged
+# history. It keeps its view, logs no such error, and continues when a majority is back.
 . "$(dirname "$0")/../support/lib.sh"
 mnt=$WORK/mnt
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that copy all extended attributes also copy user.pact.*. They succeed in silence, the user's own attributes
-# arrive, and user.pact.* keeps saying what the znode has.
+# arrive, and user.pact.* still describes the new znode.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Who watches a copy of the mount in another mount namespace, as a container has it, hears of every change, also after
-# the mount was unmounted where it was made. With the last copy the mount ends.
+# A watcher on a copy of the mount in another mount namespace, as in a container, gets every event. That holds even
+# after the original was unmounted. The mount ends with its last copy.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 a=$WORK/a b=$WORK/b
@@ -15,7 +15,7 @@ watch_copy() {
 # shellcheck disable=SC2317  # called by eventually
 heard() { (($(wc -l <"$WORK/$1") >= $2)); } # NAME COUNT
 
-# One change at a time, each heard before the next.
+# Makes one change at a time, and waits for its event.
 hears_each() { # NAME COUNT
     local i before
     for ((i = 1; i <= $2; i++)); do

@@ -1,6 +1,6 @@
 #!/bin/bash
-# keep= names a path. The mount keeps whatever is created at that path or renamed to it, and lets go of what has left it. A path
-# that does not exist is no error, with any key.
+# keep= names a path. The mount keeps whatever is created at that path or renamed to it, and evicts what has left it. A
+# path that does not exist is no error, with any key.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 A=$WORK/a
@@ -24,7 +24,7 @@ python3 -c 'import ctypes, sys; sys.exit(ctypes.CDLL(None).renameat2(-100, sys.a
 deploy team/later/conf later
 echo file >"$A/team/file"
 
-# Each sync is a round trip behind what the mount has asked for so far, and a path takes one for each of its directories.
+# Following a path takes one round trip for each of its directories. Each sync waits for one such round trip.
 for mnt in all team sub; do for _ in 1 2 3 4 5; do sync "$WORK/$mnt"; done; done
 kill_replica 1
 has() { [[ $(<"$top/$1/web/deep/settings") == "$2" ]]; }

@@ -1,13 +1,13 @@
 #!/bin/bash
-# Hard links: one file by several names, the same on all hosts, in memory and on disk; and the programs that lock,
-# deliver and copy by link(2), as they are.
+# A file with several hard links is the same file on all hosts, also after a restart. Unmodified programs that use
+# link(2) to lock, deliver and copy work.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
 A=$WORK/a B=$WORK/b
 links() { [[ $(stat -c %h "$1") == "$2" ]]; }
 inode() { stat -c %i "$1"; }
-seen() { sync "$B" && "$@"; } # on the other host, all that was done here
+seen() { sync "$B" && "$@"; } # Runs the command once the other host shows all changes so far.
 fails() { # ERROR COMMAND...
     local error=$1
     shift

@@ -1,7 +1,7 @@
-/* A file that is mapped, and has staged writes, is one file to all on this host: two processes with descriptors and
- * shared mappings of it write, store, cut and look in turn, and each sees at once what a plain array of bytes holds.
+/* All processes on one host see the same content in a mapped file with staged writes. Two processes take turns to
+ * write, store through a shared mapping, truncate and read. Each must see what a plain array of bytes holds.
  *
- *   mapped FILE SEED COUNT     writes to standard output what the file ends with */
+ *   mapped FILE SEED COUNT     prints the file's final content */
 #include <assert.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 
 enum { FILE_BYTES = 64 * 1024, PAGE = 4096 };
 
-/* In memory that both processes share. */
+/* The model is in memory that both processes share. */
 struct model {
     size_t size;
     unsigned char bytes[FILE_BYTES];
@@ -51,7 +51,8 @@ static void write_some(struct model *model, int fd, long at)
     memcpy(model->bytes + offset, from, len);
 }
 
-/* Written back at once: the kernel does not keep a mapping and direct reads and writes of it together by itself. */
+/* The store is written back at once, because the kernel does not keep a mapping coherent with direct reads and
+ * writes. */
 static void store_some(struct model *model, unsigned char *mapping, long at)
 {
     size_t offset = (size_t)rand() % model->size, len = some_len(model, offset, 100);
@@ -60,7 +61,7 @@ static void store_some(struct model *model, unsigned char *mapping, long at)
     expect("msync", at, 0, msync(mapping, model->size, MS_SYNC));
 }
 
-/* By whole pages: what a mapping shows behind the end within the last page is nobody's. */
+/* Truncates to whole pages, because the bytes of a mapping after the end of the file are undefined. */
 static void cut(struct model *model, int fd, long at)
 {
     size_t size = PAGE * (1 + (size_t)rand() % (FILE_BYTES / PAGE));
@@ -96,8 +97,8 @@ static void change(struct model *model, int fd, unsigned char *mapping, long at)
         cut(model, fd, at);
 }
 
-/* Every other operation is this process's. It looks at the file in its own turns alone, from the first page on: the
- * other may be changing the file, and not yet the model, in between. */
+/* Makes every second operation. The process reads the file only in its own turns, because the other process changes the
+ * file before it changes the model. */
 static int play(struct model *model, const char *path, long count, int who, int in, int out)
 {
     int fd = open(path, O_RDWR);
@@ -108,7 +109,7 @@ static int play(struct model *model, const char *path, long count, int who, int 
     for (long at = who; at < count; at += 2) {
         if (at && read(in, &turn, 1) != 1)
             return 1;
-        look(model, fd, mapping, path, at); /* at what the other has made of it */
+        look(model, fd, mapping, path, at); /* This checks the other process's change. */
         change(model, fd, mapping, at);
         look(model, fd, mapping, path, at);
         if (write(out, &turn, 1) != 1)
@@ -130,7 +131,8 @@ int main(int argc, char **argv)
     expect("ftruncate", 0, 0, ftruncate(fd, PAGE));
     resize(model, PAGE);
     srand((unsigned)strtoul(argv[2], NULL, 10));
-    pid_t other = fork(); /* each keeps its ends alone: it is not left waiting if the other fails */
+    /* Each process keeps only its own ends of the pipes, so it does not hang if the other fails. */
+    pid_t other = fork();
     close(other ? there[0] : there[1]);
     close(other ? back[1] : back[0]);
     if (!other) {

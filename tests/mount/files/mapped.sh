@@ -1,6 +1,6 @@
 #!/bin/bash
-# Files that are mapped: on one host all see the same of them, at once (mapped.c), whoever looks at them meanwhile; what
-# is closed is there on other hosts. SQLite's WAL on one host stands on it.
+# All processes on one host see the same content in a mapped file at once (mapped.c), even while others read it. After
+# the close, other hosts see that content. SQLite's write-ahead log depends on this.
 . "$(dirname "$0")/../support/lib.sh"
 needs shared_mappings || skip
 
@@ -77,7 +77,7 @@ try:
     os.pwrite(one, b"1", 0)
     other.stdin.write(b"\n")
     assert other.stdout.readline() == b"written\n"
-    time.sleep(1.5) # each second what is written is committed; nothing tells when that is sent
+    time.sleep(1.5) # Writes are committed each second, and no event shows when the commit is sent.
     other.stdin.write(b"\n")
     early = select.select([other.stdout], [], [], 0.3)[0]
 finally:
@@ -102,7 +102,7 @@ os.pwrite(two, b"2", 1)
 see(b"12...")
 os.lseek(one, 2, os.SEEK_SET)
 os.pwrite(two, b"3", 2)
-assert os.read(one, 1) == b"3" # also where it reads on
+assert os.read(one, 1) == b"3" # A reader that continues sees the new content too.
 with mmap.mmap(one, 4096) as memory:
     assert memory[:5] == b"123..", memory[:5]
     memory[3] = 52

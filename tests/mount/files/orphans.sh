@@ -1,5 +1,5 @@
 #!/bin/bash
-# A new file that is left without a writer does not stay as a file that only one host sees, and that blocks its name.
+# A new file whose writer is gone must not linger. Only one host would see the file, and it would block its name.
 . "$(dirname "$0")/../support/lib.sh"
 
 A=$WORK/a B=$WORK/b

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Replicas whose command line or disk has an earlier list of members find their ensemble, over real links and with a key.
-# The rule behind that is walked in tests/sim/test_members.c.
+# Replicas whose command line or disk has an earlier list of members find their ensemble, over real links and with a
+# key. tests/sim/test_members.c tests every case of the underlying rule.
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 
@@ -12,7 +12,7 @@ mkdir "$KEYS"
 start_ensemble 1
 FIRST[1]=$ENSEMBLE
 ctl create /kept yes >/dev/null
-add 2 # with a list of two
+add 2 # The new replica starts with a list of two members.
 add 3
 
 kill_replica 1

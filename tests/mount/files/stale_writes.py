@@ -147,7 +147,7 @@ def outcome(call, top):
     try:
         call(top)
     except OSError as error:
-        # A write or close cannot say ENOENT of the open's path.
+        # A write or a close cannot return ENOENT for the path of the open, so ESTALE counts as the same.
         return 'no such file' if error.errno in (errno.ENOENT, errno.ESTALE) else errno.errorcode[error.errno]
     return 'ok'
 

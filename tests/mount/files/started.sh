@@ -1,6 +1,5 @@
 #!/bin/bash
-# Programs that are started as others start them: by nohup, by one that has blocked its signals, under a limit on the size
-# of files.
+# The programs work when started by nohup, with blocked signals, and under a limit on the size of files.
 . "$(dirname "$0")/../support/lib.sh"
 mnt=$WORK/mnt
 
@@ -13,7 +12,7 @@ ended_by() {
     return "$status"
 }
 
-# started_by NAME STATEMENT: programs in $WORK/NAME that this Python statement is run before
+# started_by NAME STATEMENT: creates wrappers in $WORK/NAME that run this Python statement and then the program
 started_by() {
     local program
     mkdir "$WORK/$1"
@@ -49,7 +48,7 @@ for signal in TERM HUP; do
     check "and so does pactd" ended_by $signal "$PACTD_PID"
 done
 PACTD_PID=''
-"$WORK/blocked/pactfs" "127.0.0.1:$PORT" "$mnt" 2>"$WORK/err" & # nobody serves: it waits for one that does
+"$WORK/blocked/pactfs" "127.0.0.1:$PORT" "$mnt" 2>"$WORK/err" & # No replica is running, so the mount waits for one.
 starting=$!
 eventually pgrep -P $starting || fail "pactfs has not gone to the background"
 status=0
@@ -66,7 +65,7 @@ mkdir "$WORK/limited"
 printf '#!/bin/bash\nulimit -f 10240\nexec %q "$@"\n' "$PACT_BIN/pactfs" >"$WORK/limited/pactfs"
 chmod +x "$WORK/limited/pactfs"
 DATA=$WORK/small PACT_BIN=$WORK/limited start_embedded "$mnt"
-write_until_snapshot() { # of some 12 MB, after 32 MB of log
+write_until_snapshot() { # Causes a snapshot of about 12 MB, after 32 MB of log.
     cp "$WORK/value" "$mnt/$((n++ % 12))" && grep -q 'snapshot failed.*File too large' "$mnt.log"
 }
 n=0

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A mount is told only of what is used there: what others do elsewhere costs it nothing, and what is looked at is there at
-# once and stays so. Watches miss nothing, whatever moves to where; and without a replica there is what was used, and
-# what -o keep names.
+# A mount receives changes only for the directories that its host uses. A directory is loaded at its first use, and then
+# stays cached. Watches miss no event, wherever a name moves. Without a replica, the mount still serves what was used
+# and what -o keep names.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common
@@ -48,7 +48,7 @@ end_watch
 echo "# letting go"
 for i in {1..300}; do cat "$B/busy/1/$i"; done >"$WORK/read"
 check "what was read is here" test "$(here "$B")" -gt 300
-forgotten() { # what was looked at lately survives the first time
+forgotten() { # A directory that was used recently survives the first round of eviction.
     echo 2 >/proc/sys/vm/drop_caches
     few 100
 }
@@ -59,7 +59,7 @@ if needs pruning; then
     sync "$B"
     ls "$B/busy/2" >"$WORK/read"
     check "names that are listed are here" test "$(here "$B")" -gt 600
-    changed_often() { # the kernel keeps them as long as it announces one of the changes
+    changed_often() { # The kernel keeps the directories while a ghost announces one of the changes.
         for i in {1..64}; do echo "$i" >"$A/busy/2/$i"; done
         few 400
     }
@@ -76,9 +76,11 @@ check "a mount begins where its root alone takes more than it is to have" begins
 
 echo "# reading ahead"
 mkdir -p "$A"/walk/{1..20}
-for i in {1..20}; do head -c 70000 /dev/zero >"$A/walk/$i/large"; done # too large to be sent unasked with the directory above
+# These files are too large to be prefetched with the parent directory.
+for i in {1..20}; do head -c 70000 /dev/zero >"$A/walk/$i/large"; done
 start_mount "$WORK/c" -o root=/walk
-has_files() { sync "$WORK/c" && (($(here "$WORK/c") == 22 + $1)); } # with the 20 directories and the two above
+# The count includes the 20 directories and their two ancestors.
+has_files() { sync "$WORK/c" && (($(here "$WORK/c") == 22 + $1)); }
 for i in {1..5}; do ls "$WORK/c/$i" >"$WORK/read"; done
 check "programs that look into one directory each get no other" has_files 5
 ls "$WORK/c"/{6..9} >"$WORK/read"

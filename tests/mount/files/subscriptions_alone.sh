@@ -1,7 +1,7 @@
 #!/bin/bash
-# Without a majority everything that was committed can be read, also what nobody has looked at before; nothing can be
-# written. With one again all goes on, and a watch that was set meanwhile is told. A key of one directory opens that one. Who
-# is in a directory can go on there if it is moved while its name is being removed elsewhere.
+# Without a majority, everything that was committed can be read, even for the first time, but nothing can be written.
+# When a majority is back, writes work again, and a watch that was set meanwhile gets its events. A granted key can read
+# its directory. A process can stay in a directory that is moved while a removal of its name is in flight.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common
@@ -35,14 +35,15 @@ stop_mount "$WORK/team"
 stop_mount "$A"
 stop_mount "$B"
 
-# The kernel would take the directory that it knows for dead: the removal was sent, and waits in a replica that is
-# stopped, when others move it away and put another in its place. Again, if the machine was too slow for that.
+# The removal waits in a stopped replica, while another host moves the directory away and puts a new one in its place.
+# The kernel would then take the moved directory for deleted. The case is repeated if the machine was too slow for this
+# order.
 eventually all_follow || fail "not all follow"
 slow=$(($(leader) % 3 + 1))
 mount_at "$A" "127.0.0.1:${CLIENT_PORTS[slow]}"
 mount_at "$B" "127.0.0.1:${CLIENT_PORTS[$(leader)]}"
 asked() { grep -qx 'in_flight 1' "$A/.pact/session"; }
-# overtaken COMMAND...: what takes the name `old` away
+# overtaken COMMAND...: the command removes the name `old`
 overtaken() {
     local moved=1
     exec 9<&-

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Where the administrator has set a timeout for calls of all FUSE mounts, a wait for a lock is longer than that, and the
-# mount goes on. A kernel that has the setting (Linux 6.15) looks every 15 s.
+# The administrator can set a timeout for the calls of all FUSE mounts (Linux 6.15). The mount must survive a wait for a
+# lock that is longer than this timeout. The kernel checks the timeout every 15 s.
 . "$(dirname "$0")/../support/lib.sh"
 
 setting=/proc/sys/fs/fuse/default_request_timeout
@@ -9,7 +9,7 @@ before=$(<$setting)
 trap 'echo "$before" >$setting; cleanup' EXIT
 
 start_pactd
-echo 1 >$setting # only a mount that is made now has it
+echo 1 >$setting # The setting applies only to mounts that are made from now on.
 start_mount "$WORK/mnt"
 echo "$before" >$setting
 start_mount "$WORK/other"
@@ -19,7 +19,7 @@ exec 9<"$WORK/other/lock"
 flock 9
 flock "$WORK/mnt/lock" true &
 waits=$!
-sleep 40 # what would end the mount comes after 15 to 30 s, and nothing tells that it has not
+sleep 40 # The kernel would end the mount after 15 to 30 s, and no event shows that it did not.
 check "the mount is there" test -e "$WORK/mnt/lock"
 flock -u 9
 ended $waits "who waits for the lock"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# open(O_TMPFILE) and linkat(2): a file has no name while it is written, and then others see all of it at once, or nothing.
-# That the calls on it answer what they do on tmpfs, tests/mount/files/posix.sh shows.
+# A file from open(O_TMPFILE) has no name while it is written. After linkat(2), others see all of its content at once.
+# tests/mount/files/posix.sh compares the results of calls on such a file with those on tmpfs.
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd
@@ -9,7 +9,7 @@ start_mount "$WORK/b"
 a=$WORK/a b=$WORK/b
 mkdir "$a/d"
 
-# try NAME CODE: Python with these at hand; files are in d
+# try NAME CODE: runs Python code with the helpers below, in the directory d
 try() {
     check "$1" python3 -IS -c 'import errno, fcntl, os, sys
 a, b = sys.argv[1] + "/d", sys.argv[2] + "/d"
@@ -18,7 +18,8 @@ def unnamed(text=b"", flags=0, mode=0o640):
     os.write(fd, text)
     return fd
 def name(fd, to):
-    os.link("/proc/self/fd/%d" % fd, a + "/" + to, src_dir_fd=0) # with it, it follows
+    # With src_dir_fd, Python calls linkat and follows the link.
+    os.link("/proc/self/fd/%d" % fd, a + "/" + to, src_dir_fd=0)
 def fails(number, call, *arguments):
     try:
         call(*arguments)
@@ -41,7 +42,8 @@ versions >"$WORK/before"
 try "it is seen by nobody, however long it is open" '
 fd = unnamed(b"written")
 os.fsync(fd)
-other = os.open(a + "/../named", os.O_CREAT | os.O_WRONLY) # is committed while it is open, after what was written before
+# This file is committed while it is open, after the earlier writes.
+other = os.open(a + "/../named", os.O_CREAT | os.O_WRONLY)
 os.write(other, b"x")
 while not os.path.exists(b + "/../named"): pass
 os.write(fd, b" and more")

@@ -1,6 +1,6 @@
 #!/bin/bash
-# What a program writes to a file that it keeps open is committed each second: others see logs, pid files and lock files
-# while the program runs, and of one that is killed only the last second is lost. No name stays nobody's.
+# Writes to a file that stays open are committed each second. Others therefore see logs, pid files and lock files while
+# the program runs, and a killed program loses only its last second. No invisible file keeps a name blocked.
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd
@@ -39,7 +39,7 @@ echo new >&9
 check "which is there after a second" eventually says new "$b/config"
 exec 9>&- 8>&-
 
-# cp -p, tar and rsync set the time before they close: a commit in between keeps it.
+# cp -p, tar and rsync set the time before they close the file. A commit in between must keep that time.
 check "a time that was set stays, whenever the content is committed" python3 -c 'import os, sys, time
 for wait in False, True:
     fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o644)
@@ -74,7 +74,7 @@ with open(sys.argv[1], "w") as file:
     file.flush()
     os.kill(pid, signal.SIGSTOP)
     threading.Timer(1.5, os.kill, (pid, signal.SIGCONT)).start()
-    until = time.monotonic() + 3 # two periodic commits fall into it
+    until = time.monotonic() + 3 # This span covers two periodic commits.
     count = 0
     while time.monotonic() < until:
         file.write("%d\n" % count)
@@ -87,9 +87,9 @@ check "a log that stays open goes on after an outage of more than op_timeout" py
 fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o644)
 os.write(fd, b"before ")
 os.kill(int(sys.argv[2]), signal.SIGSTOP)
-time.sleep(6) # the periodic commit is sent after 1 s, and given up 4 s later; nothing tells of either
+time.sleep(6) # The periodic commit is sent after 1 s, and times out 4 s later. No event shows either.
 os.kill(int(sys.argv[2]), signal.SIGCONT)
-while True: # until the mount takes changes again
+while True: # Waits until the mount accepts changes again.
     try:
         os.mkdir(sys.argv[1] + ".d")
         break
@@ -100,7 +100,7 @@ os.write(fd, b"and after")
 os.close(fd)
 assert open(sys.argv[1]).read() == "before and after"' "$a/long-outage" "$PACTD_PID"
 
-# A new file whose close fails: nothing was done. Its name must not be taken by what nobody can see.
+# If the close of a new file fails, nothing was done. No invisible file may block the name afterwards.
 mkdir "$a/d"
 inotifywait -m -e create,delete --format '%e %f' "$a/d" >"$WORK/events" 2>"$WORK/watching" &
 watcher=$!
@@ -109,7 +109,7 @@ check "a close without a quorum fails" python3 -c 'import errno, os, signal, sys
 pid = int(sys.argv[2])
 fd = os.open(sys.argv[1], os.O_CREAT | os.O_EXCL | os.O_WRONLY, 0o644)
 os.kill(pid, signal.SIGSTOP)
-while True: # until the mount knows
+while True: # Waits until the mount has noticed.
     try:
         os.mkdir(sys.argv[1] + ".d")
     except OSError as error:
@@ -131,7 +131,7 @@ echo "# a host that is cut off as it makes a file"
 start_mount "$WORK/c" -o session_timeout=300s,commit=1h
 mkdir "$b/e"
 sync "$WORK/c"
-# In a process of its own: whoever has the descriptor waits at its end for the mount.
+# This runs in a process of its own, because a process with the descriptor waits for the mount when it exits.
 python3 -c 'import os, sys, time
 fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_EXCL)
 open(sys.argv[2] + "made", "w")

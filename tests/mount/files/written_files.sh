@@ -1,6 +1,6 @@
 #!/bin/bash
-# What is left of a killed writer's data, what readers on the writer's own host get, and the option commit=0.
-# The cases are in written_files.py.
+# Tests what remains of a killed writer's data, what readers on the writer's host see, and the option commit=0. The
+# cases are in written_files.py.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A pactfs in a pid namespace of its own, as in a container that mounts for others: the kernel does not tell it who calls.
-# {owner} is possible all the same, and nobody goes on with a lock that was lost with the session.
+# When pactfs runs in a pid namespace of its own, as in a container, the kernel does not identify outside callers.
+# {owner} must still work, and no process may continue under a lock that was lost with the session.
 # shellcheck disable=SC2016  # what is given to `bash -c` or `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -14,7 +14,7 @@ start_pactd
 start_mount "$b"
 mkdir "$WORK/shared"
 mount --bind "$WORK/shared" "$WORK/shared"
-mount --make-shared "$WORK/shared" # what is mounted inside is seen here
+mount --make-shared "$WORK/shared" # Mounts from inside the namespace become visible here.
 trap 'umount -l "$a" "$WORK/shared"; cleanup' EXIT
 mkdir "$a"
 setsid unshare --pid --fork --kill-child --mount --propagation unchanged bash -c \

@@ -1,5 +1,5 @@
-/* lock_herd FILE shared|exclusive COUNT: so many threads ask for FILE's flock, each by an open of its own, and keep it
- * until this process is killed. */
+/* lock_herd FILE shared|exclusive COUNT: COUNT threads each open FILE and flock it. They keep their locks until this
+ * process is killed. */
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Hundreds of readers around one waiting writer cost the replica, and another mount that only looks on, next to nothing;
-# what is done elsewhere meanwhile is done, and in the end all are served. What counts is the time of the processors: it
-# was a hundred times as much when each request was compared with all pairs of others.
+# Hundreds of readers and one waiting writer cost the replica and an idle mount almost no processor time. Other work
+# continues meanwhile, and every waiter gets the lock in the end. Comparing each request with all pairs of other
+# requests would cost a hundred times as much.
 . "$(dirname "$0")/../support/lib.sh"
 readers=400
 start_pactd
@@ -15,9 +15,9 @@ ask() { # shared|exclusive COUNT
     "$PACT_TESTS/lock_herd" "$WORK/a/file" "$1" "$2" &
     pids+=($!)
 }
-# As the other mount sees it: so many hold the lock, so many wait.
+# Succeeds if the other mount shows these numbers of holders and waiters.
 count() { awk -v holders="$1" -v waiters="$2" '$4 == "holds" { holders-- } $4 == "waits" { waiters-- } END { exit holders || waiters }' "$WORK/b/.pact/locks"; }
-spent_ms() { # PID: of the processors' time
+spent_ms() { # PID: prints the processor time that the process has used
     local stat
     read -ra stat <"/proc/$1/stat"
     echo $(((stat[13] + stat[14]) * 1000 / $(getconf CLK_TCK)))

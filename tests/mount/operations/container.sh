@@ -1,9 +1,9 @@
 #!/bin/bash
-# Containers as examples/README.md has them: the image is built, and the page's commands are run as they stand there, first
-# on one host and then on three. podman stands for docker. Replicas are not root, stop cleanly, and keep their data; a mount
-# is seen by its host and by other containers, also after it was restarted or killed.
+# Builds the image and runs the container commands of examples/README.md, first on one host and then on three. podman
+# stands in for docker. Replicas do not run as root, stop cleanly, and keep their data. The host and other containers
+# see a mount, also after the mount was restarted or killed.
 #
-# The hosts are namespaces with a /run, an /etc and so on of their own, so nothing of podman's stays on the machine.
+# Each host is a set of namespaces with its own /run and /etc, so podman leaves nothing on the machine.
 # Label: soak
 # shellcheck disable=SC2016  # what is given to `eval` and to hosts expands there
 # shellcheck source=tests/mount/support/lib.sh
@@ -56,7 +56,7 @@ mkdir "$WORK/image"
 check "a package is made" make_package "$WORK/image"
 mmdebstrap --quiet --variant=apt bookworm "$WORK/base.tar" || skip "mmdebstrap cannot make a Debian here"
 begin_network
-hosts_up+=(0) # has the machine's network, for apt
+hosts_up+=(0) # Host 0 has the machine's network, for apt.
 boot 0 /proc/self/ns/net
 on 0 podman import --quiet "$WORK/base.tar" docker.io/library/debian:bookworm-slim >/dev/null || skip "podman does not work here"
 check "the image is built" on 0 podman build --isolation chroot --format docker \
@@ -75,7 +75,7 @@ page() {
     awk -v n="$1" '/^## /{ section = /^## In containers/ } /^```/{ code = /sh$/; block += section && code; next }
         section && code && block == n' examples/README.md
 }
-quietly() { "$@" >/dev/null 2>&1; } # without systemd podman has much to say
+quietly() { "$@" >/dev/null 2>&1; } # Without systemd, podman prints many warnings.
 seen() { on "$1" grep -q '^state connected' /mnt/pact/.pact/session; }
 reads() { [[ $(on "$@") == x ]]; } # H COMMAND...
 

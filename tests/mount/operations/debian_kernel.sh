@@ -1,12 +1,11 @@
 #!/bin/bash
-# The mount on Debian 12's own kernel, 6.1, whatever kernel this machine has: QEMU boots that kernel on the machine's files,
-# which it cannot change, with a /tmp and a /run of its own and no network but loopback, and ctest runs there:
-# debian_kernel.sh [PATTERN], with the tests whose names match it; `.` is all but the long runs. Without KVM everything
-# takes many times as long in it, hence the choice below.
+# debian_kernel.sh [PATTERN] runs the matching tests on Debian 12's own kernel, 6.1. The pattern `.` selects all but the
+# long runs. QEMU boots that kernel on the machine's files, which the guest cannot change. The guest has its own /tmp
+# and /run, and no network but loopback. Without KVM the guest is many times slower, so only a few tests run by default.
 # Label: soak
 here=$(cd "$(dirname "$0")" && pwd)
 
-# In there this script is init. The kernel hands on NAME=VALUE of its command line as the environment.
+# In the guest, this script is init. The kernel passes each NAME=VALUE of its command line in the environment.
 be_init() {
     export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root
     export PATIENCE=300 # Under emulation Java alone takes more than the usual minute to start.
@@ -26,7 +25,7 @@ be_init() {
     local place
     for place in "${here%/tests/mount/*}" "$PACT_BIN"; do mkdir -p "$place" && mount --bind "/run/host$place" "$place"; done
     echo "boots $(uname -r)"
-    ulimit -Hn 524288 # This and a process group are what systemd gives to all that it starts.
+    ulimit -Hn 524288 # systemd gives each service this limit and a process group.
     setsid -w ctest --test-dir "$PACT_BIN" -j2 -R "$CHOSEN" -E debian_kernel -LE soak --output-on-failure --no-tests=error \
         </dev/null 2>&1 | cat
     echo "ended ${PIPESTATUS[0]}"
@@ -48,7 +47,7 @@ unpack() { cd "$WORK" && apt-get download -qq "$package" && dpkg -x linux-image-
 version=${package#linux-image-}
 depmod -b "$WORK/kernel" "$version"
 
-# What it starts with: the modules that it needs to see the machine's files, and what puts a layer of memory over them.
+# The initramfs has the modules that give access to the machine's files, and those for an overlay in memory.
 mkdir -p "$WORK"/first/{bin,modules,proc,dev,below,above,all}
 cp "$(command -v busybox)" "$WORK/first/bin/"
 for module in virtio_pci 9p 9pnet_virtio overlay fuse; do modprobe -d "$WORK/kernel" -S "$version" --show-depends $module; done |
@@ -73,8 +72,8 @@ chmod +x "$WORK/first/init"
 # Emulated AVX is slow, and QEMU reuses the code it has translated only where programs are mapped at the same addresses.
 qemu=(qemu-system-x86_64 -cpu Nehalem -smp 2 -m 4G -nodefaults -display none -no-reboot -kernel "$WORK/kernel/boot/vmlinuz-$version")
 
-# Some virtual machines have a /dev/kvm that runs only kernels made for it (PVM), and any other hangs. One that does run ends at
-# once here, as it finds no root.
+# Some virtual machines have a /dev/kvm on which an ordinary kernel hangs (PVM). With a working KVM, this trial ends at
+# once, because the kernel finds no root.
 accelerator=kvm
 { timeout -s KILL 10 "${qemu[@]}" -accel kvm -append panic=-1; } </dev/null &>/dev/null || accelerator=tcg,thread=multi
 echo "# QEMU runs with $accelerator"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# cmake --install with DESTDIR, as packagers use it: all is below that, and nothing names it or the sources.
+# cmake --install with DESTDIR puts all files below that directory. No installed file names DESTDIR or the sources.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/installed.common
 . "$(dirname "$0")/installed.common"

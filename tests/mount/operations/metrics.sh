@@ -1,5 +1,5 @@
 #!/bin/bash
-# What a replica tells monitoring over HTTP: figures that follow what is done, health and readiness, and nothing else.
+# A replica serves its metrics, its health and its readiness over HTTP, and nothing else. The metrics follow the load.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# .pact/metrics: the mount's own figures follow what is done on it, and Prometheus reads them.
+# The metrics in .pact/metrics follow the use of the mount, and Prometheus can parse them.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -24,7 +24,7 @@ if command -v promtool >/dev/null; then
     check "Prometheus reads it" eval '[[ ! $(promtool check metrics <"$m/.pact/metrics" 2>&1) ]]'
 fi
 
-# What the manual page does with it.
+# This is the example of pactfs-operations(7).
 to=$WORK/collected
 mkdir "$to"
 sed -n '/^cd .*node-exporter$/,/^\.Ed$/p' "$manual" | sed "\$d; s,/mnt/pact,$m,; s,/var/lib/prometheus/node-exporter,$to," >"$WORK/collect"

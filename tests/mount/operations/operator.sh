@@ -1,8 +1,8 @@
 #!/bin/bash
-# A day in an operator's life, on hosts of their own, with the Debian package's programs, while others write all day through
-# a mount that fstab has: the replicas become newer one by one (with PACT_SOAK from the first released programs), three become
-# five, a backup is taken, a disk is lost, a host is replaced by one of another address, all keys are changed, and the backup
-# is restored elsewhere. No acknowledged write is lost, none is done twice, none takes a second.
+# An operator's routine tasks, on separate hosts with the Debian package's programs, while others write through a mount
+# from fstab. The replicas are upgraded one by one (with PACT_SOAK from the first release). Three members become five, a
+# backup is taken, a disk is lost, and a host is replaced by one with another address. All keys are changed, and the
+# backup is restored elsewhere. No acknowledged write is lost or applied twice, and no write takes a second.
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 # shellcheck source=tests/mount/support/hosts.common
@@ -39,7 +39,7 @@ place() { # a new host
     host_up $hosts
     PLACE=$(place_on $hosts)
 }
-start_newcomer() { # where the list has it
+start_newcomer() { # The new replica starts at its address in the list.
     local address
     address=$(tr , '\n' <<<"$ENSEMBLE" | sed -n "s/^$1=\([^:]*\):.*/\1/p")
     NETNS[$1]=$(host_name "${address##*.}")
@@ -48,9 +48,9 @@ start_newcomer() { # where the list has it
     watch_all
 }
 
-# Prometheus reads the figures of all of them, twice a second.
+# Prometheus scrapes all replicas twice a second.
 urls=()
-watch_all() { # it reads the file when it is replaced
+watch_all() { # Prometheus reads the file again when the file is replaced.
     printf '%s\n' "${urls[@]}" | paste -sd, | sed 's/.*/[{"targets": ["&"]}]/; s/,/", "/g' >"$WORK/new.json"
     mv "$WORK/new.json" "$WORK/targets.json"
 }
@@ -120,7 +120,7 @@ check "the leader loses its disk, and comes back" eventually all_follow
 replace "$lost"
 check "its host is replaced by another" eventually all_follow
 
-# Of the replicas, the mounts and the team: the keys that follow are made beside those in use, which end when all have them.
+# The keys of the replicas, the mounts and the team are changed. The old keys stay valid until all have the new ones.
 all_take() { # WORDS
     local i
     for i in "${!REPLICA_PIDS[@]}"; do takes "$i" "$1" || return; done
@@ -129,7 +129,7 @@ cp -p "$KEYS/mount.key" "$WORK/old.key"
 check "other keys are made for all" ctl keygen --after "$KEYS/replica.key" "$WORK/next"
 for i in "${!REPLICA_PIDS[@]}"; do put "$i" "$WORK/next/replica.key"; done
 check "each replica takes its own while it runs" all_take 'its key counts, and still the one before'
-mv "$WORK/next"/*.key "$KEYS" # where the mounts look, too
+mv "$WORK/next"/*.key "$KEYS" # The mounts read their keys from this directory too.
 check "the team gets another key" ctl rekey --key-out "$WORK/new.key" team
 check "and its old one ends" ctl rekey --end-old team
 check "it opens nothing more" not team "$WORK/team.key" get /team/note
@@ -139,7 +139,7 @@ check "and so does that of the mounts, which came of it" not team "$WORK/old.key
 check "the team's new one does" test "$(team "$WORK/new.key" get /team/note)" == after
 check "all five follow or lead" eventually all_follow
 
-elsewhere() { # the backup, in an ensemble of its own
+elsewhere() { # Restores the backup in a separate ensemble.
     local SERVERS
     start_pactd --key "$KEYS/replica.key" --restore "$WORK/backup"
     check "the backup is restored elsewhere" test "$(ctl get /team/note)" == before

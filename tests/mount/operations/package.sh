@@ -1,6 +1,5 @@
 #!/bin/bash
-# The Debian package in a system of its own (this one, with what is written to it kept apart): installed, used, upgraded,
-# removed, purged.
+# The Debian package is installed, used, upgraded, removed and purged. This happens in an overlay of this system.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/package.common

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The page of `pactd --http`: it names nobody's locks unless it is told to, others' names stay text on it, and in a browser
-# it follows what changes, and says so when the replica is silent.
+# The page of `pactd --http` shows locks only with --http-locks, and escapes all names. In a browser it follows changes,
+# and reports a replica that does not answer.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -12,7 +12,7 @@ start_mount "$WORK/m"
 field() { ctl --json status | grep -oP "\"$1\":\"\K[^\"]+" | head -1; }
 check "the page names the product and its version" grep -qF "<strong>pactfs</strong> $(field version)<" <(page)
 check "the page names the cluster" grep -qF "cluster <code>$(field cluster)</code>" <(page)
-# The lock's path and command would be elements of the page.
+# Without escaping, the lock's path and command would become elements of the page.
 directory="$WORK/m/<script>document.title=1<"
 command="$WORK/bin/<b>\"o&o\""
 mkdir "$directory" "$WORK/bin"
@@ -21,7 +21,7 @@ take() { exec {lock}>"$directory/script>" && "$command" "$lock"; }
 take
 check "a process holds a lock" eval 'ctl locks | grep -q holds'
 check "by default the page shows no locks" eval 'grep -q Members <(page) && ! page | grep "Locks\|script&\|o&#38;o"'
-exec {lock}>&- # no pactd is to have it
+exec {lock}>&- # No pactd may inherit the descriptor.
 stop_pactd
 
 printf 'http = %s\nhttp-locks = yes\n' "$http" >"$WORK/pactd.conf"
@@ -35,7 +35,7 @@ check "--http-locks needs --http" eval '
 if [[ ${PACT_SANITIZED:-} ]] || ! command -v chromium >/dev/null; then
     echo "# no chromium, or sanitizers: the page is not tried in a browser"
 else
-    # Time passes there as fast as the replica answers. What is printed is the page as it stands at the end.
+    # The browser's virtual time advances as fast as the replica answers. The browser prints the final page.
     chromium --headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking \
         --disable-component-update --disable-sync --user-data-dir="$WORK/browser" --virtual-time-budget=300000 --dump-dom \
         "http://127.0.0.1:$http/" {lock}>&- >"$WORK/seen" 2>"$WORK/browser.said" &

@@ -7,7 +7,7 @@
 sources=$(realpath "$(dirname "$0")/../../..")
 "$sources/examples/packages" prometheus prometheus-node-exporter faketime curl || fail "the packages cannot be installed"
 examples=$sources/examples/monitoring mnt=$WORK/mnt
-port=$(free_ports 5) # of Prometheus. Replica I has port + I, and the node exporter has port + 4.
+port=$(free_ports 5) # This is Prometheus's port. Replica I has port + I, and the node exporter has port + 4.
 export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 # libfaketime is loaded first.
 
 ask() { python3 "$(dirname "$0")/prometheus.py" "127.0.0.1:$port" "$@"; }

@@ -14,7 +14,7 @@ trap 'cd / && rm -rf "$scratch"' EXIT
 for directory in /mnt /run /var/lib /var/log; do
     mount -t tmpfs none "$directory"
 done
-cp -a /etc "$scratch/etc" # as it is, but for what the pages make
+cp -a /etc "$scratch/etc" # The copy keeps the pages' commands from changing the real /etc.
 rm -rf "$scratch/etc/pactfs"
 mount --bind "$scratch/etc" /etc
 ip link set lo up
@@ -30,11 +30,11 @@ matches() {
     [[ $(<"$scratch/output") == ${pattern//…/*} ]]
 }
 
-# check COMMAND EXPECTED: in this very shell, so that jobs and variables last as they do for a reader
+# check COMMAND EXPECTED: runs the command in this shell, so that jobs and variables last as they do for a reader
 check() {
     commands=$((commands + 1))
     eval "$1" >"$scratch/output" 2>&1 </dev/null
-    disown -a # what a shell says of a job that was killed is not in the pages
+    disown -a # The pages do not show the shell's messages about killed jobs.
     matches "$2" && return
     printf 'FAIL: %s says\n$ %s\n%s\nand it printed\n%s\n' "$page" "$1" "$2" "$(<"$scratch/output")"
     exit 1
@@ -63,7 +63,7 @@ for page in README.md examples/README.md; do
     echo "readme: $commands commands print what $page says"
 done
 
-# The script that copies an etcd's keys, beside something that answers as etcdctl does.
+# Runs the script that copies the keys of an etcd, with a stand-in for etcdctl.
 mkdir "$scratch/bin"
 cat >"$scratch/bin/etcdctl" <<'END'
 #!/bin/bash
@@ -83,7 +83,7 @@ sed -n '/^This copies all keys/,/^```$/p' "$root/examples/README.md" | sed '1,/^
     { echo "FAIL: not all keys of an etcd are copied" && exit 1; }
 echo "readme: the keys of an etcd are copied as examples/README.md says"
 
-# What the documents name is there: files in backquotes, and links to pages and their headings.
+# Every file in backquotes, and the target of every link, must exist.
 cd "$root" || exit 1
 documents=(README.md {replica,fs,tests,examples}/README.md tests/*/README.md)
 # shellcheck disable=SC2016  # backquotes are meant

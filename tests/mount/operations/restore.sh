@@ -1,5 +1,5 @@
 #!/bin/bash
-# pactd --restore: a new ensemble begins with what a backup has, whoever of its members is given the file.
+# With pactd --restore, a new ensemble starts from a backup, whichever member is given the file.
 . "$(dirname "$0")/../support/lib.sh"
 
 backup=$WORK/backup
@@ -20,7 +20,7 @@ eventually is_locked || fail "the lock is not there"
 ln "$WORK/m/right" "$WORK/m/same"
 setfattr -n user.note -v kept "$WORK/m/right"
 
-# Both change together, all the time: a backup that mixed two moments would have two numbers.
+# The two znodes always change together, so an inconsistent backup would show two different numbers.
 (for ((i = 1;; i++)); do printf 'set /left %d\nset /right %d\n' "$i" "$i" | ctl txn - || exit; done) >/dev/null 2>&1 &
 writer=$!
 check "a backup is taken while a mount and others write" ctl backup "$backup"
@@ -34,7 +34,7 @@ stop_ensemble
 mkdir "$WORK/lost"
 mv "$WORK"/data-* "$WORK/lost"
 
-# as_it_was: what the new ensemble has
+# as_it_was: checks the tree of the new ensemble
 as_it_was() {
     check "znodes and data are back, of one moment" test "$(ctl get /left)" = "$(ctl get /right)"
     check "names of files, too" test "$(ctl get /same)" = "$(ctl get /right)"
@@ -92,7 +92,7 @@ as_it_was
 check "all replicas have it" eventually same_digests
 stop_ensemble
 
-# An ensemble of other members, with other ports.
+# The backup can also be restored with other members and ports.
 start_pactd --restore "$backup"
 check "one replica alone can begin with it, too" test "$(ctl get /left)" = "$(ctl get /right)"
 stop_pactd

@@ -1,6 +1,6 @@
 #!/bin/bash
-# What is installed, and its unit as systemd runs it: units that are ordered after it find the mount, and a killed mount
-# comes back. systemd is process 1 of namespaces of its own, with no other units than those named here.
+# Real systemd runs the installed unit. Units that are ordered after it find the mount, and a killed mount comes back.
+# systemd is process 1 in namespaces of its own, and has only the units that this test names.
 . "$(dirname "$0")/../support/lib.sh"
 
 prefix=$WORK/usr
@@ -11,7 +11,7 @@ check "the unit is a file to read" test "$(stat -c %a "$unit")" == 644
 check "it names the program that was installed" grep -q "^ExecStart=$prefix/bin/pactfs " "$unit"
 check "recipes are programs" test -x "$prefix/share/doc/pactfs/examples/queue-lock"
 
-# What process 1 needs: a control group that it may divide, and files of its own where it writes.
+# Process 1 needs a control group that it may divide, and private copies of the directories that it writes to.
 cat >"$WORK/boot" <<'END_OF_BOOT'
 work=$1
 mount -o remount,ro,bind /proc/sys 2>/dev/null || mount --bind -o ro /proc/sys /proc/sys || exit 1
@@ -70,7 +70,7 @@ RemainAfterExit=yes
 ExecStart=mkdir /mnt/pact/made-at-once
 END
 start_pactd --key "$WORK/etc/pactfs/replica.key"
-kill -STOP "$PACTD_PID" # the mount takes its time
+kill -STOP "$PACTD_PID" # This delays the start of the mount.
 echo "PACTFS_SERVERS=$SERVERS" >"$WORK/etc/pactfs/mount"
 boot || { sed 's/^/# /' "$WORK/systemd.log" && echo "# skipped: systemd cannot run in a namespace here" && finish; }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The commands of an administrator do not copy the tree, and a change of the members that another one overtakes ends at
-# once without undoing the other.
+# Administrative commands do not copy the tree. A change of members that is overtaken by another change ends at once,
+# and does not undo the other change.
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 

@@ -37,7 +37,7 @@ full() { (ulimit -f 100 && refused 'File too large' 1 "$backup"); }
 check "without space it fails" full
 check "and leaves the last one as it was" is_untouched
 
-# One that is killed: no replica answers it, so it has begun and waits.
+# This backup is killed halfway. No replica answers, so the backup has begun and is waiting.
 for pid in "${REPLICA_PIDS[@]}"; do kill -STOP "$pid"; done
 "$PACT_BIN/pactctl" -s "$SERVERS" --key "$KEYS/mount.key" backup "$backup" &
 killed=$!
@@ -52,7 +52,7 @@ check "the next one replaces both" eventually ctl backup "$backup"
 check "with what is there now" test "$(fact "$backup" znodes)" = 4
 check "and nothing is left over" test ! -e "$backup.partial"
 
-# A file that waits in memory is written in one burst, and the syncs of a replica on that disk wait behind it.
+# Dirty pages would be written in one burst, which delays the syncs of a replica on the same disk.
 cached() { fincore --bytes --noheadings --output RES "$1"; }
 for i in {1..4}; do ctl create "/large$i" - >/dev/null < <(head -c 1000000 /dev/urandom); done
 ctl backup "$backup" >/dev/null

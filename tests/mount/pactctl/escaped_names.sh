@@ -1,6 +1,6 @@
 #!/bin/bash
-# A name with a newline or an escape sequence adds no line and steers no terminal: not through pactctl's lists and errors,
-# not through the logs, and not through what the examples write.
+# A name with a newline or an escape sequence cannot add a line or control the terminal. This is checked for pactctl's
+# lists and errors, for the logs, and for the output of the examples.
 . "$(dirname "$0")/../support/lib.sh"
 recipes=$(dirname "$0")/../../../examples
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# pactctl export and import: a tar archive that any tar reads, from which everything comes back as it was.
+# pactctl export writes an archive that any tar can read, and import restores everything from that archive.
 # shellcheck disable=SC2016  # ZooKeeper's and Python's text is meant literally
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -30,7 +30,7 @@ mkdir "$m/app/pool/one"
 check "a directory is exported" ctl export /app "$WORK/app.tar"
 mkdir "$WORK/plain"
 check "GNU tar reads it" tar -C "$WORK/plain" -xf "$WORK/app.tar"
-rmdir "$m/app/leader" # it belongs to a session, and is not in an archive
+rmdir "$m/app/leader" # An ephemeral belongs to a session, and is not exported.
 check "and gives the same files" diff -r --no-dereference "$m/app" "$WORK/plain"
 attributes_in() { (cd "$1" && find . -mindepth 1 -printf '%P %M %U:%G %TY-%Tm-%Td %TT %l\0' | sort -z | tr '\0' '\n'); }
 check "with their attributes" diff -a <(attributes_in "$m/app") <(attributes_in "$WORK/plain")
@@ -64,7 +64,7 @@ ctl create /copy/file-of-mine x >/dev/null
 check "but if asked" ctl import -f "$WORK/app.tar" /copy
 check "and what is not in the archive stays" test "$(ctl get /copy/file-of-mine)" = x
 
-# Archives that others made: plain ones work, others are refused as a whole.
+# Plain archives of other programs are imported. An archive with an unsupported member is refused whole.
 cd "$WORK/plain" || fail "no directory"
 tar -czf "$WORK/other.tar.gz" file jobs/job-0000000000
 check "an archive of GNU tar, compressed" ctl import "$WORK/other.tar.gz" /other
@@ -75,7 +75,7 @@ for size in 100 3000 1000000; do
     head -c "$size" "$WORK/app.tar" >"$WORK/half.tar"
     check "the first $size bytes of an archive are refused" refused '' 1 "$WORK/half.tar" /half
 done
-last=$(tar -tvRf "$WORK/app.tar" 2>/dev/null | sed -nE 's/^block ([0-9]+): h.*/\1/p') # where its header is
+last=$(tar -tvRf "$WORK/app.tar" 2>/dev/null | sed -nE 's/^block ([0-9]+): h.*/\1/p') # the position of its header
 head -c $((last * 512)) "$WORK/app.tar" >"$WORK/half.tar"
 check "an archive that ends between two members, too" refused 'its end is missing' 1 "$WORK/half.tar" /half
 head -c 600 "$WORK/app.tar" >"$WORK/half.tar"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# pactctl completion bash: commands and the cluster's paths are completed, and a name in the tree is never carried out.
+# pactctl completion bash completes commands and the paths of znodes. It never executes a name from the tree.
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 ctl mkdir /app /app/dir
@@ -10,9 +10,9 @@ cd "$WORK" || exit
 PATH=$PACT_BIN:$PATH
 # shellcheck disable=SC1090
 source <(pactctl completion bash)
-compopt() { :; } # it works only while the shell itself completes
+compopt() { :; } # The real compopt works only during a completion.
 
-# completes LINE EXPECTED: what is offered at the end of the line, one a line
+# completes LINE EXPECTED: EXPECTED lists the completions of LINE, one on each line
 completes() {
     COMP_LINE=$1 COMP_POINT=${#1} COMPREPLY=()
     _pactctl

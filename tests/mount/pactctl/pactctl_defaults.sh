@@ -1,6 +1,6 @@
 #!/bin/bash
-# Where pactctl finds the servers and the key: options win over the environment, that over /etc/pactfs, that over
-# 127.0.0.1:7181. A key that nobody asked for is no hindrance where none is needed.
+# pactctl finds the servers and the key in this order: options, the environment, /etc/pactfs, and 127.0.0.1:7181. A
+# default key does not prevent a connection to a replica that has no key.
 . "$(dirname "$0")/../support/pactctl.common"
 bare=$PACT_BIN/pactctl
 mkdir /etc/pactfs
@@ -36,7 +36,7 @@ exits 2 "/nowhere" env PACTFS_KEY=/nowhere "$bare" ls
 gives "an option wins over that, too" there env PACTFS_KEY=/nowhere "$bare" ls --key "$WORK/keys/mount.key"
 exits 1 "a key is needed" env PACTFS_KEY= "$bare" ls
 chmod 600 /etc/pactfs/mount.key
-cp "$bare" "$WORK/pactctl" # where nobody may read it
+cp "$bare" "$WORK/pactctl" # The user nobody can run this copy.
 chmod 755 "$WORK" "$WORK/pactctl"
 exits 1 "a key is needed" setpriv --reuid 65534 --regid 65534 --clear-groups "$WORK/pactctl" ls
 "$bare" keygen "$WORK/others" >/dev/null

@@ -1,11 +1,12 @@
 #!/bin/bash
-# pactctl edit: what the editor leaves is written back if nobody was faster; else the text is kept and its place told.
+# pactctl edit writes the edited text back unless the znode has changed meanwhile. Otherwise it keeps the text in a
+# file, and prints the file's path.
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 mkdir "$WORK/tmp"
 export TMPDIR=$WORK/tmp VISUAL='' EDITOR
 
-# edits STATUS EDITOR PATH: with this editor, which finds the file as its last argument
+# edits STATUS EDITOR PATH: pactctl edit exits with STATUS. The editor gets the file as its last argument.
 edits() {
     EDITOR=$2
     status_is "$1" ctl edit "$3"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# pactctl elect: of all who stand one leads, others can read who, and the next one in line takes over when it ends.
+# With pactctl elect, exactly one candidate leads, and others can read which one. When the leader ends, the next
+# candidate takes over.
 . "$(dirname "$0")/../support/pactctl.common"
 start_ensemble 3
 

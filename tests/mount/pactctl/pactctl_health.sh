@@ -1,5 +1,6 @@
 #!/bin/bash
-# pactctl health tells by its exit status whether the ensemble can be written to: as members stop one by one, and come back.
+# The exit status of pactctl health says whether the ensemble accepts writes, while members stop one by one and come
+# back.
 . "$(dirname "$0")/../support/pactctl.common"
 
 # healthy STATUS LINE: exits with this status and prints this one line

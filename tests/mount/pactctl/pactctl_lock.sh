@@ -1,6 +1,6 @@
 #!/bin/bash
-# pactctl lock: one command at a time in the whole cluster, in the order of asking, with flock on a mount as one of them. A
-# command never outlives its lock.
+# pactctl lock runs one command at a time in the whole cluster, in the order of the requests. flock on a mount competes
+# for the same lock. A command never outlives its lock.
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 start_mount "$WORK/mnt"
@@ -122,7 +122,7 @@ check "pactctl is killed: the command ends, too" eventually not kill -0 "$child"
 
 echo "# the session is lost"
 check "the lock of the killed one goes with its session" ctl lock -w 60 /l true
-# A command that does not mind SIGTERM, and what it has started.
+# This command ignores SIGTERM, and has started a child.
 begin /l sh -c "trap '' TERM; sleep 1000 & echo \$\$ \$! >'$WORK/go'; wait; sleep 1000" 2>"$WORK/lost"
 read -r child grandchild <"$WORK/go"
 kill -STOP "$PACTD_PID"

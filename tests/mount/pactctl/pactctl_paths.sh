@@ -1,5 +1,5 @@
 #!/bin/bash
-# Paths as a shell's users know them: mkdir -p, create -p, and wildcards that pactctl expands itself.
+# pactctl has mkdir -p and create -p, and expands wildcards as a shell does.
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 

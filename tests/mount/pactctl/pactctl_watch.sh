@@ -1,10 +1,10 @@
 #!/bin/bash
-# pactctl watch PATH -- COMMAND: the command runs for what has changed, one run at a time, and no last change is missed.
+# pactctl watch PATH -- COMMAND runs the command after changes. Runs never overlap, and the last change is never missed.
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 ctl create /app >/dev/null
 
-# begin ARGUMENT...: watches in the background until it has begun; sets PID
+# begin ARGUMENT...: starts a watcher in the background, waits until it is ready, and sets PID
 begin() {
     : >"$WORK/watching"
     "$PACT_BIN/pactctl" -s "$SERVERS" watch "$@" >>"$WORK/log" 2>"$WORK/watching" &
@@ -17,7 +17,7 @@ ends() {
     check "  its exit status is $1 (is $got)" test "$got" = "$1"
 }
 logged() { [[ $(<"$WORK/log") == "$1" ]]; }
-# logs NAME TEXT: all that the runs have said since the last time
+# logs NAME TEXT: the runs have printed exactly this text since the last call
 logs_now() {
     check "$1" eventually logged "$2" || sed 's/^/#   got: /' "$WORK/log"
     : >"$WORK/log"

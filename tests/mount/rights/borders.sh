@@ -11,7 +11,7 @@ KEYS=$WORK/keys
 start_ensemble 1
 start_mount "$A"
 told() { grep -q " $1 .* $2\$" "$WORK/events"; }
-# A change of the mount's state, as a reconnect makes one, modifies .pact/session.
+# A reconnect changes the mount's state, which raises an event on .pact/session.
 stayed_connected() { ! grep -q '^[^ ]* 1 MODIFY' "$WORK/events"; }
 
 for user in '' 1000:1000; do

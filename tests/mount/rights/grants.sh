@@ -1,6 +1,6 @@
 #!/bin/bash
-# Teams that share an ensemble: each has a key of its own, which opens what it was granted and nothing else, for root as
-# well; keys are changed, and taken away, while others go on.
+# Teams share an ensemble. Each team's key gives access only to what was granted, even for root. Keys are changed and
+# revoked while the other teams keep working.
 . "$(dirname "$0")/../support/lib.sh"
 
 KEYS=$WORK/keys
@@ -33,7 +33,8 @@ echo "# what a replica keeps of root's rights, and what a core would have of its
 replica=/proc/${REPLICA_PIDS[1]}
 check "no new privileges" grep -q '^NoNewPrivs:.1$' "$replica/status"
 [[ ${PACT_SANITIZED:-} ]] || check "what a replica never does is forbidden to it" grep -q '^Seccomp:.2$' "$replica/status"
-kept=$(sed -n 's/^CapEff:\t/0x/p' "$replica/status") # files, ports, priority, limits
+# The replica keeps the capabilities for files, ports, priority and limits.
+kept=$(sed -n 's/^CapEff:\t/0x/p' "$replica/status")
 check "none of root's other rights" test $((kept & ~0x1800402)) == 0
 check "nothing of a replica's memory" grep -q '^00000000$' "$replica/coredump_filter"
 check "nor of a mount's" grep -q '^00000000$' "/proc/$(mount_pid "$WORK/mnt")/coredump_filter"
@@ -110,7 +111,7 @@ check "the new one does" with "$WORK/new.key" status
 
 echo "# mount.key"
 cd / || exit 1
-check "nobody takes away his own rights" not ctl revoke mount
+check "a key cannot revoke its own rights" not ctl revoke mount
 check "who has replica.key does" with "$KEYS/replica.key" revoke mount
 check "mount.key opens nothing any more" not ctl status
 check "and can be replaced" with "$KEYS/replica.key" grant --key-out "$WORK/mount.key" mount / rw

@@ -1,6 +1,6 @@
 #!/bin/bash
-# What export, watch and import do with each kind of key, at each place: a table. Then that a key which opens a directory
-# alone gets the same of it as one that opens everything, to the byte and to the line.
+# A table lists what export, watch and import do with each kind of key in each place. For its own directory, a granted
+# key must then get exactly the same output as a key with full access.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -13,7 +13,7 @@ mkdir -p "$m"/{team/in/deep,other}
 printf 'some\0bytes' >"$m/team/in/file"
 ln "$m/team/in/file" "$m/team/in/same"
 echo theirs >"$m/other/file"
-ln "$m/other/file" "$m/team/in/shared" # made with a name that the key does not open
+ln "$m/other/file" "$m/team/in/shared" # The file's first name is outside the key's grant.
 echo '{owner}' >"$m/team/in/deep/.pact/children"
 mkdir "$m/team/in/deep/job-{seq}" "$m/team/in/{ephemeral}leader"
 mkdir -m 700 "$m/team/closed"

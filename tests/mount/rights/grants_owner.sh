@@ -30,7 +30,7 @@ own() {
     has_other_worker() { [[ $(worker_of "$(mount_pid "$team")") =~ ^[0-9]+$ && ${BASH_REMATCH[0]} != "$1" ]]; }
 }
 hidden() { eventually not test -e "$team/$1" || fail "the team still sees $1"; }
-# goes WHAT: the owner dies.
+# goes WHAT: kills the owner, and checks that its files are removed.
 goes() {
     check "$1: the node stays while its process lives" not none_left
     kill_hard "$owner"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# History in the rights matrix: reading the past needs the permission of then and that of now, for a user of a mount, for
-# a key that acts as this user, and for that key's exports. Then .pact/locks, and the digests of ACL lists.
+# Reading the past needs permission both then and now. This is checked for a user of a mount, for a key that acts as
+# this user, and for that key's exports. The test then checks who can see .pact/locks and the digests of ACLs.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -34,7 +34,7 @@ mount_at "$WORK/fixed" "$SERVERS" -o "key=$WORK/fixed.key"
 mount_at "$WORK/reader" "$SERVERS" -o "key=$WORK/reader.key"
 
 # Each case has the file CASE/d/f. The columns say whether it is read in the past by the user, by the key that acts as
-# the user, and by a key that acts as nobody. Then come the commands before the moment and those after it.
+# the user, and by a key without a user. Then come the commands before the moment and those after it.
 cases=$(
     cat <<'TABLE'
 unchanged        yes yes yes | :                         | :
@@ -83,7 +83,7 @@ by_export() { with "$2" export --at "$then" "/t/$1/d/f" - | tar -xO; }
 reads() { # yes|no COMMAND...
     if [[ $1 == yes ]]; then [[ $("${@:2}") == old ]]; else denied "${@:2}"; fi
 }
-# The mounts keep this past from now on, and must still notice what is closed afterwards.
+# From now on the mounts cache this past state. They must still notice permissions that are withdrawn later.
 check "the past is kept" eval 'by_user closed-now && by_mount closed-now fixed && by_mount moved-outside reader'
 in_each_case 2
 while read -r name as_user as_fixed as_reader _; do
@@ -127,7 +127,7 @@ begin client
 is "a client connects" new client connect "$port"
 zk client create /t/zk/file old >/dev/null
 zk client create /t/zk/directory '' >/dev/null
-ls "$WORK/reader/t/zk" >/dev/null # This mount gets the lists as changes, and the next one in a listing.
+ls "$WORK/reader/t/zk" >/dev/null # This mount gets the ACLs as changes, and the next mount gets them in a listing.
 open=$(now)
 check "the user reads the past of an open znode" reads yes user cat "$m/t/zk/.pact/at/$open/file"
 for name in file directory; do

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Keys change while everything runs: a mount goes on with the key that is in its file by then, with its session, locks and
-# open files, and so does the next worker of a mount and a pactctl that holds a lock.
+# Keys change while everything runs. A mount continues with the new key in its file, and keeps its session, locks and
+# open files. So do a mount's next worker and a pactctl that holds a lock.
 . "$(dirname "$0")/../support/lib.sh"
 
 KEYS=$WORK/keys
@@ -16,7 +16,7 @@ with() {
 session_of() { sed -n 's/^session //p' "$1/.pact/session"; }
 longest_us() { sed -nE 's/.* max ([0-9]+) failed 0$/\1/p' "$1"; }
 
-# As an operator does: the new key takes the place of the old one on the host, and then the old one ends.
+# Changes a key as an operator does: it replaces the key file on the host, and then ends the old key.
 rekey() { # NAME FILE
     cp "$2" "$WORK/old.key"
     ctl rekey --key-out "$2.new" "$1" && mv "$2.new" "$2" && ctl rekey --end-old "$1"

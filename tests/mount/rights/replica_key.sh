@@ -1,6 +1,6 @@
 #!/bin/bash
-# replica.key changes while three replicas run and programs write: each replica moves in its own time, some by a new start,
-# some by the file alone, and then the old key ends. Nothing is lost, and nobody waits long.
+# replica.key changes while three replicas run and programs write. The replicas switch one by one, by a restart or by
+# reading the new file. Then the old key ends. No write is lost or waits long.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/keys.common
 . "$(dirname "$0")/../support/keys.common"

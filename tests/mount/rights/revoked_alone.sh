@@ -1,6 +1,6 @@
 #!/bin/bash
-# A replica that is cut off does not know of a key that was revoked since. Nobody comes anew with a key that was granted,
-# but the mounts that were there before go on reading, also what they had not read before and after their session is lost.
+# A replica that is cut off cannot know whether a key was revoked. It therefore refuses new clients with a granted key.
+# Mounts that were already connected can still read, even new directories and after their session is lost.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -9,7 +9,7 @@ KEYS=$WORK/keys m=$WORK/m old=$WORK/old
 start_ensemble 3
 start_mount "$m"
 mkdir -p "$m/team/first"
-head -c 200000 /dev/zero >"$m/team/first/much" # more than a mount is told before it looks
+head -c 200000 /dev/zero >"$m/team/first/much" # This file is too large to be prefetched.
 mkdir "$m"/team/{soon,later}
 for name in soon later; do echo "$name" >"$m/team/$name/file"; done
 ctl grant --key-out "$WORK/team.key" team /team rw || fail "grant"
@@ -20,7 +20,8 @@ eventually same_digests || fail "a replica lags behind"
 
 echo "# replica 3 hears nothing of what the others do, and then is alone"
 check "a mount has not all of it" test "$(sed -n 's/^names //p' "$old/.pact/session")" -lt 9
-# The mount stands still with it. If it heard of a later zxid from the others, it would rightly refuse this replica.
+# The mount is stopped together with its replica. After seeing a later zxid elsewhere, the mount would rightly refuse
+# this replica.
 stopped=("$(worker_of "$(mount_pid "$old")")" "${REPLICA_PIDS[3]}")
 kill -STOP "${stopped[@]}"
 all=$SERVERS SERVERS=127.0.0.1:${CLIENT_PORTS[1]},127.0.0.1:${CLIENT_PORTS[2]}
@@ -31,8 +32,8 @@ kill -CONT "${stopped[@]}"
 SERVERS=$all
 state_is() { [[ $(sed -n 's/^state //p' "$old/.pact/session") == "$1" ]]; }
 check "who was there reads on" eventually eval '[[ $(cat "$old/team/soon/file") == soon ]]'
-check "his session is lost" eventually state_is expired
-check "he reads on" eventually eval '[[ $(cat "$old/team/later/file") == later ]]'
+check "the session of the mount is lost" eventually state_is expired
+check "the mount can still read" eventually eval '[[ $(cat "$old/team/later/file") == later ]]'
 mount_at "$WORK/admin" "$SERVERS"
 check "a new mount with mount.key can read" test "$(cat "$WORK/admin/team/soon/file")" = soon
 stop_mount "$WORK/admin"
@@ -53,7 +54,7 @@ said=$(comes left)
 check "the key is known to be revoked: $said" test "${said##*revoked}" = ''
 check "who was there goes on" eventually state_is connected
 check "and can write" mkdir "$old/team/new"
-check "what went with his session has gone" eventually test ! -e "$m/team/here"
+check "the ephemeral of that session is gone" eventually test ! -e "$m/team/here"
 stop_mount "$old"
 stop_mount "$m"
 stop_ensemble

@@ -1,6 +1,6 @@
 #!/bin/bash
-# One principal with all the links that it can get, and connections that never show a key, keep nobody else out. The
-# replica has few descriptors, so that its ports are full soon.
+# Neither a principal that opens all the links it can get, nor connections without a key, can lock others out. The
+# replica has few descriptors, so that its ports fill quickly.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

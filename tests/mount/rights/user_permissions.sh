@@ -1,6 +1,6 @@
 #!/bin/bash
 # On a mount made without root the kernel checks no permissions. The mount's own checks must answer as those of a local
-# filesystem do, for example to whoever creates a read-only file and then writes it. The calls are in
+# filesystem do, for example when a process creates a read-only file and then writes it. The calls are in
 # user_permissions.py.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

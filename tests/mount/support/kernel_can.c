@@ -1,6 +1,6 @@
-/* kernel_can FEATURE - whether this kernel has it: a mount is begun, and the kernel lists its FUSE's features in the
- * first request. What it does not list is tried. Exits 0 if it has it, 1 if not, and then says what is missing; 2: it
- * could not be asked. */
+/* kernel_can FEATURE - tests whether this kernel has a feature. The program begins a mount and reads the FUSE features
+ * from the kernel's first request. A feature that is never listed there is tried. The exit status is 0 if the kernel
+ * has the feature, 1 with a message if not, and 2 if the test was not possible. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 enum { WAIT_MS = 60000, NOTIFY_INC_EPOCH = 8, NOTIFY_PRUNE = 9, MOVE_BENEATH = 0x200 };
-#define NEW_EPOCHS (1ull << 63) /* no flags of the kernel */
+#define NEW_EPOCHS (1ull << 63) /* These are not flags of the kernel. */
 #define PRUNING    (1ull << 62)
 #define BENEATH    (1ull << 61)
 #define IDENTITIES (1ull << 60)
@@ -76,7 +76,8 @@ static bool answer(int fd, uint64_t unique)
     return write(fd, &reply, sizeof reply) == (ssize_t)sizeof reply;
 }
 
-/* Stores the kernel's flags; false if no such request came. Kernels before 5.17 send one without the second word. */
+/* Stores the flags of the kernel's INIT request. Returns false if none came. Before Linux 5.17 the request lacks the
+ * second word. */
 static bool ask(const char *dir, uint64_t *flags)
 {
     char options[64];

@@ -1,6 +1,6 @@
 #!/bin/bash
-# pactctl import: the znodes of a ZooKeeper, from files that this test writes itself, and from a real one that runs and
-# is written to meanwhile, if Debian's libzookeeper-java is installed.
+# pactctl import copies the znodes of a ZooKeeper from files that this test writes. If Debian's libzookeeper-java is
+# installed, it also copies them from a real ZooKeeper while clients write to it.
 . "$(dirname "$0")/../support/lib.sh"
 
 files=$WORK/version-2 jar=/usr/share/java/zookeeper.jar
@@ -47,7 +47,7 @@ if [[ -e $jar ]] && command -v java >/dev/null; then
         >"$WORK/zoo.cfg"
     java -cp "$jar" org.apache.zookeeper.server.quorum.QuorumPeerMain "$WORK/zoo.cfg" >"$WORK/zookeeper.log" 2>&1 &
     zookeeper=$!
-    # It listens for a while before it serves.
+    # ZooKeeper opens its port a while before it serves.
     serves() { (exec 3<>"/dev/tcp/127.0.0.1/$port" && printf srvr >&3 && timeout 2 grep -q ^Mode <&3) 2>/dev/null; }
     eventually serves || fail "ZooKeeper does not start"
     { echo 'create /live' && printf 'create /live/%d text-%d\n' {1..50}{,} && echo 'set /live/7 again'; } | shell

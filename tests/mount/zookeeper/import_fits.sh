@@ -1,6 +1,7 @@
 #!/bin/bash
 # An import that does not fit, by quota, rights or any other rule, is refused before anything is deleted. One that fits
-# only after its deletions is carried out. The archives need several transactions, so no single one protects them.
+# only after its deletions is carried out. The archives need several transactions, so the atomicity of one transaction
+# does not help.
 . "$(dirname "$0")/../support/lib.sh"
 KEYS=$WORK/keys
 "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null

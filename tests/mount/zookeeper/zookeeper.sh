@@ -1,5 +1,5 @@
 #!/bin/bash
-# ZooKeeper's clients and mounts share one namespace: what one side does the other reads, and hears of.
+# ZooKeeper clients and mounts share one tree. Each side can read the other's changes, and gets their events.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common
@@ -76,7 +76,7 @@ is "is for those who may" 3 a set /app/config four
 check "and inotify tells it" wait "$watcher"
 
 echo "# a file in another's place"
-# Both were written as often, and a client that has read the old one compares versions, as Curator's cache does.
+# Both files have the same version. A client that has read the old file compares versions, as Curator's cache does.
 printf before >"$mnt/app/saved"
 printf after >"$mnt/app/draft"
 is "sync" / a sync
@@ -91,7 +91,7 @@ is "sync" / a sync
 is "which the client must know to write" "error -103" a set /app/saved lost "$version"
 check "mounts show it" test "$(getfattr --absolute-names --only-values -n user.pact.version "$mnt/app/saved")" == $((version + 1))
 # shellcheck disable=SC2317  # called by check
-cons_tells_zxid() { # of what the client was answered last; an entry of the mount's may come in between
+cons_tells_zxid() { # cons shows the zxid of the client's last reply. An entry of the mount may come in between.
     zk a set /app/saved again >/dev/null
     printf -v seen ',lzxid=0x%x,' "$(zk a stat /app/saved mzxid)"
     (exec 3<>"/dev/tcp/127.0.0.1/$zookeeper" && printf cons >&3 && timeout 10 grep -q -- "$seen" <&3)

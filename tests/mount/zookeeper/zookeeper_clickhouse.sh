@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two ClickHouse servers, unchanged, keep a ReplicatedMergeTree through three replicas whose leaders die:
-# both have each row once, and a mount shows the table's replicas.
+# Two unmodified ClickHouse servers keep a ReplicatedMergeTree on three replicas whose leaders die. Both servers must
+# have each row once, and a mount shows the table's replicas.
 # Label: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -33,7 +33,7 @@ END
 
 sql() { clickhouse-client --host 127.0.0.1 --port $((ports + $1 - 1)) --query "$2" </dev/null; }
 has_all() { [[ $(sql "$1" 'SELECT count(), uniqExact(n) FROM t') == "$rows"$'\t'"$rows" ]]; }
-# A server whose replica was killed has to begin a new session; an insert that it repeats is known by its content.
+# A server whose replica was killed has to begin a new session. ClickHouse recognises a repeated insert by its content.
 insert_all() { for ((n = 0; n < rows; n++)); do eventually sql $((n % 2 + 1)) "INSERT INTO t VALUES ($n)" || return 1; done; }
 mount_shows() { [[ $(cd "$mnt/tables/t/replicas" && echo *) == 'server1 server2' ]]; }
 

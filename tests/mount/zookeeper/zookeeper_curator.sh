@@ -1,5 +1,5 @@
 #!/bin/bash
-# Curator's recipes, from Java, on three replicas whose leaders die meanwhile (zookeeper/Recipes.java).
+# Curator's recipes run on three replicas while leaders are killed (zookeeper/Recipes.java).
 # Label: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -19,8 +19,8 @@ CLIENTS, BATCH = 4, 12
 TURNS, AHEAD = 60, 50  # batches at the same registers, one request at each; and how many such sets there are in advance
 BAD_VERSION, NEVER = -103, 2 ** 64 - 1
 TOP = '/histories-%d' % os.getpid()
-BAD = 9  # the status that says so
-numbers, turns = itertools.count(1), itertools.count()  # a next() of them is atomic
+BAD = 9  # the exit status for a violation
+numbers, turns = itertools.count(1), itertools.count()  # next() on these counters is atomic.
 stop = threading.Event()
 
 
@@ -184,7 +184,7 @@ class Keeper:
             try:
                 self.client.create('%s/%d' % (TOP, self.made), '0')
                 self.made += 1
-            except LookupError:  # it was made, and the answer got lost
+            except LookupError:  # The znode was created, but the reply was lost.
                 self.made += 1
             except OSError:
                 try:

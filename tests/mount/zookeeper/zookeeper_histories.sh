@@ -1,6 +1,7 @@
 #!/bin/bash
-# What ZooKeeper's clients see on three replicas, while leaders die: writes are linearizable, and each client sees its own
-# writes, and nothing go back (zookeeper_histories.py). Bugs that are planted in the replicas must be found.
+# ZooKeeper clients work on three replicas while leaders die. Writes must be linearizable, each client must see its own
+# writes, and no read may go back in time (zookeeper_histories.py). The test must also find bugs that are planted in the
+# replicas.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_leaders.common
@@ -9,7 +10,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 times=$(repeated 20)
 ((times >= 2)) || times=2
 
-# historians SECONDS: so long, or until "$WORK/enough" is there; what they saw is judged, and told
+# historians SECONDS: runs the clients for that time, or until "$WORK/enough" exists, and then checks their histories
 historians() {
     PYTHONDONTWRITEBYTECODE=1 python3 "$here/zookeeper_histories.py" "$WORK/history" "$WORK/enough" "$1" \
         "$base" $((base + 1)) $((base + 2)) && "$PACT_TESTS/sim/judge" "$WORK/history"

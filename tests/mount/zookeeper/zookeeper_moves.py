@@ -18,7 +18,7 @@ stop = threading.Event()
 class Mover:
     def __init__(self, name, ports):
         self.name, self.ports, self.sent, self.moves, self.lost = name, ports, 0, 0, 0
-        self.answered = {}  # what was sent → the name that it got
+        self.answered = {}  # maps each request to the name that it created
         self.client = Client()
 
     def batch(self):

@@ -1,6 +1,6 @@
 #!/bin/bash
-# ZooKeeper's clients move between three replicas with requests under way, while leaders die: each request is done once or
-# not at all, and in order (zookeeper_moves.py).
+# ZooKeeper clients move between three replicas with requests in flight, while leaders die. Each request must be applied
+# at most once, and in order (zookeeper_moves.py).
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_leaders.common

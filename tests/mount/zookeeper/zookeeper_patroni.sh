@@ -1,6 +1,7 @@
 #!/bin/bash
-# Patroni, unchanged, keeps two PostgreSQL servers through three replicas: a mount shows who leads, an election of the
-# replicas does not disturb them, and when the leading server is killed the other one takes over with what was written.
+# Unmodified Patroni manages two PostgreSQL servers through three replicas. A mount shows which server leads, and an
+# election among the replicas does not disturb the servers. When the leading server is killed, the other takes over and
+# has all data.
 # Label: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Where ZooKeeper's clients meet the users of mounts: who may remove what, what an editor keeps of a znode, and which
-# names of a hard link a client hears of.
+# Tests rights between ZooKeeper clients and the users of mounts: who may remove a znode, what a znode keeps when an
+# editor replaces it, and for which hard links a client gets events.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,6 +1,6 @@
 #!/bin/bash
-# ZooKeeper's clients of several teams, on one port: each acts for a principal, by its certificate or by the port, and may do
-# what both that and the ACL lists allow.
+# ZooKeeper clients of several teams share one port. The certificate or the port's option selects each client's
+# principal. A client may do only what both the principal's grants and the ACLs allow.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

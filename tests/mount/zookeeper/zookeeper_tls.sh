@@ -1,11 +1,12 @@
 #!/bin/bash
-# ZooKeeper's clients over TLS: who they are is in their certificates, and the replica's own can be renewed while it runs.
+# Over TLS, a ZooKeeper client's certificate identifies the client. The replica's own certificate can be renewed while
+# the replica runs.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common
 . "$(dirname "$0")/../support/zookeeper_clients.common"
 
-# refused WHAT PATTERN NAME COMMAND WORD...: what the client is told matches
+# refused WHAT PATTERN NAME COMMAND WORD...: the client's error matches PATTERN
 refused() {
     local what=$1 pattern=$2 got
     shift 2
@@ -13,7 +14,7 @@ refused() {
     check "$what" grep -qiE "^broken: .*($pattern)" <<<"$got" || echo "#   got: $got"
 }
 
-# renew FILE: the replica's certificate and key become these; the port reads them at the next connection
+# renew FILE: replaces the replica's certificate and key, which the port reads at the next connection
 renew() {
     cp "$certificates/$1.key" "$certificates/replica.key"
     cp "$certificates/$1.pem" "$certificates/replica.pem"
@@ -53,7 +54,7 @@ done
 zk bob tls "$certificates/ours.pem" "$certificates/bob.pem" TLSv1_2 >/dev/null
 zk nobody tls "$certificates/ours.pem" >/dev/null
 
-# Says nothing, and hears how long the port waits for it.
+# This client sends nothing, and measures how long the port keeps its connection.
 python3 -c "
 import socket, time
 client = socket.create_connection(('127.0.0.1', $secure), 60)

@@ -29,7 +29,7 @@ static void repeat_report(struct alarm *alarm, bool stopping)
         submit_report((struct report *)alarm);
 }
 
-/* A close that is reported twice does no harm, so one with an unknown outcome is repeated as well. */
+/* A duplicate report of a close is harmless, so a report with an unknown outcome is repeated too. */
 static void finish_report(void *arg, const struct result *result)
 {
     struct report *report = arg;

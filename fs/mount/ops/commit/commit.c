@@ -38,7 +38,8 @@ static void settle_left(struct handle *handle)
     files_settle_lent(handle->mount->files, handle);
 }
 
-/* Only the previous worker knew what to do if the check of an open's path fails, so the writes are lost. */
+/* If the check of an open's path has failed, the writes are lost. Only the previous worker knew how to redirect
+ * them. */
 static int resumed_code(int code)
 {
     return code == ERR_BAD_VERSION ? ERR_SESSION_EXPIRED : code;
@@ -72,8 +73,8 @@ static void begin_waiting(struct handle *handle, struct call *calls)
 }
 
 /* Returns whether a failed commit should be retried. No caller waits for a periodic commit, and it has no appends, so
- * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A probe
- * carries no data at all, so the end of the session loses nothing of it. */
+ * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A probe has
+ * no data, so it can be repeated even after the session has ended. */
 static bool is_put_off(const struct call *call, int code)
 {
     struct mount *mount = call->mount;
@@ -225,7 +226,7 @@ static void take_staged(struct handle *handle, const struct edit *append, struct
     data_unref(base);
 }
 
-/* What a commit sends, once the handle is unlocked. */
+/* The data that a commit sends after the handle is unlocked. */
 struct commit {
     struct request request;
     struct request ops[3]; /* the staged attributes, the write, and the attributes that follow from the write */
@@ -257,8 +258,8 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     struct request *ops = commit->ops + 1;
     size_t count = 0;
     bool made_empty = handle->unborn && !handle->written; /* A new file is empty already, with or without O_TRUNC. */
-    /* A write-only creator started from an empty file, so it replaces what another process or host has written since. A
-     * creator that also reads, such as a database, shares the file with them. */
+    /* A write-only creator started from an empty file, so its commit replaces what others have written since. A creator
+     * that also reads, such as a database, shares the file with those others. */
     bool anew = handle->unborn && handle->write_only && handle->written && !files_joined(handle->mount->files, handle);
     const bool stage_empties = handle->stage.truncated && !handle->stage.low && !made_empty;
     if ((files_take_emptied(handle->mount->files, handle->ino, handle) || anew) && !stage_empties)

@@ -63,8 +63,8 @@ bool commit_resumed(struct handle *handle);
 
 /* Returns whether commit_timed may be called for the locked handle. */
 bool commit_is_possible(const struct handle *handle);
-/* Commits what the handle owes although no call of its writer asks for that. Without a majority the data stays staged.
- * Takes over the handle's lock and reference. */
+/* Commits the handle's staged writes without a call from the writer. Without a majority the data stays staged. Takes
+ * over the handle's lock and reference. */
 void commit_timed(struct handle *handle);
 /* Commits the handle's writes if they are due and can be sent now. Takes over a reference to the handle. */
 void commit_due(struct handle *handle);

@@ -62,8 +62,9 @@ static void finish_through(struct call *call, const struct result *result)
     call->again(call);
 }
 
-/* While the kernel waits for a truncation it writes no page of the file back. The client thread would wait for that
- * when it drops the pages of a mapped file, and could never reply. Such a file is left to the timed commit. */
+/* The truncation of a mapped file is left to the timed commit, to avoid a deadlock. The kernel writes back no page
+ * while it waits for a truncation, but the client thread would wait for that writeback when it drops the file's
+ * pages. */
 void commit_through(struct call *call, uint64_t fh, void (*then)(struct call *call))
 {
     struct handle *handle = call->mount->writes_through ? handle_lock(call->mount, fh) : NULL;

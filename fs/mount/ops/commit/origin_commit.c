@@ -125,8 +125,8 @@ static bool is_portable(const struct first_commit *first)
     return (first->origin->flags & O_TRUNC) || !write->count || write->edits[0].kind == EDIT_APPEND;
 }
 
-/* Moves the handle and its commit to the file that the path names now. A user's write would have to clear the set-ID
- * bits of that file, which the commit does not provide for. */
+/* Moves the handle and its commit to the file that the path names now. That fails if a user's write would have to clear
+ * the file's set-ID bits, because the commit cannot do that. */
 static void take_file(struct first_commit *first, const struct node_stat *file, bool made)
 {
     struct handle *handle = first->call->handle;
@@ -164,8 +164,9 @@ static void finish_create(struct call *step, const struct result *result)
     take_file(first, &file, file.czxid == result->zxid);
 }
 
-/* The kernel does not pass the mode of an open that finds its file. The new file is no more open to others than the old
- * one, nor than the opener's umask allows. A name that its directory would number, or tie to a process, is not made. */
+/* The kernel does not pass the mode of an open that finds its file. The new file therefore gets the old file's
+ * permissions, less the opener's umask. No file is created if the directory would number the name or tie it to a
+ * process. */
 static void create_file(struct first_commit *first, const struct node_stat *directory)
 {
     struct mount *mount = first->call->mount;
@@ -192,7 +193,7 @@ static void create_file(struct first_commit *first, const struct node_stat *dire
 
 static void follow_path(struct first_commit *first);
 
-static void finish_hold(struct call *step, const struct result *result)
+static void finish_subscription(struct call *step, const struct result *result)
 {
     if (result->code != ERR_OK)
         fail_reopen(step->arg, result->code);
@@ -215,7 +216,7 @@ static void follow_path(struct first_commit *first)
         if (code != ERR_OK)
             break;
         if (directory.partial) {
-            call_hold(new_step(first, finish_hold), SUBSCRIBE_NAMES, directory.id);
+            call_subscribe(new_step(first, finish_subscription), SUBSCRIBE_NAMES, directory.id);
             return;
         }
         const bool there = mount_child(mount, directory.id, name, &found);

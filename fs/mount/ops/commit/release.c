@@ -17,8 +17,8 @@
 
 /* --- removing an unborn file that is never committed --- */
 
-/* Lets another handle that is writing this unborn file publish it. Returns false if there is none; then no writer can
- * be added until the file's removal has ended. */
+/* Leaves the publishing of this unborn file to another handle that is writing it. Returns false if there is none. No
+ * writer can then be added until the file's removal has ended. */
 static bool pass_on(const struct handle *handle)
 {
     struct files *files = handle->mount->files;
@@ -193,8 +193,8 @@ static bool is_all(const struct handle *handle)
     return handle->written || closing_alone(handle->staged.tgid, handle_kernel_ino(handle), handle->mount->device);
 }
 
-/* Returns whether no other process has the descriptor after the opener's last close, so that the close can be reported
- * to other hosts now. In doubt RELEASE reports it, which costs a transaction of its own. */
+/* Returns whether the opener's last close is the file's last close, which can then be reported to other hosts now. In
+ * doubt, RELEASE reports the close, which costs an extra transaction. */
 static bool is_last_close(const struct handle *handle, pid_t flusher)
 {
     const struct mount *mount = handle->mount;
@@ -311,8 +311,8 @@ static bool has_to_commit(const struct handle *handle)
     return (handle_owes(handle) || handle->origin || handle->writing_back) && !handle->discarded && !handle->error;
 }
 
-/* Another handle's commit may by now have carried what this one owed. A mapping's last stores may be staged on a handle
- * that was released earlier, and nobody else would commit them promptly. */
+/* Another handle's commit may already have included this handle's writes. A mapping's last stores may also be staged on
+ * a handle that was released earlier, and only this call commits them promptly. */
 static void release_now(void *arg)
 {
     struct call *call = arg;

@@ -39,7 +39,7 @@ bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct
 {
     struct looked looked;
     const bool differs = add_staged_attr(mount, ino, attr);
-    /* A ghost descends from no writer, and learning that from /proc would cost more than the rest of its request. */
+    /* A ghost is never a writer's descendant. Checking that in /proc would cost more than the rest of its request. */
     if (!files_look(mount, ino, mount_ghost(mount, req) ? -1 : fuse_req_ctx(req)->pid, &looked))
         return differs;
     attr_set_size(attr, looked.view);

@@ -20,8 +20,8 @@ struct node_change *by_path_new(uint64_t id, enum retry retry, size_t room)
     return change;
 }
 
-/* Returns whether the kernel repeats the call after ESTALE. The mount does not see who has a directory or a fifo
- * open. If /proc does not say, a call on what may be open counts as one by descriptor. */
+/* Returns whether the kernel will repeat the call after ESTALE. The mount cannot see which processes have a directory
+ * or a fifo open. If /proc gives no answer, a call on such an inode counts as a call by descriptor. */
 static bool came_by_path(fuse_req_t req, uint64_t id)
 {
     struct mount *mount = mount_of(req);

@@ -149,7 +149,7 @@ void call_submit(struct call *call, const struct request *request)
     unref(call);
 }
 
-void call_hold(struct call *call, enum subscription_kind kind, uint64_t id)
+void call_subscribe(struct call *call, enum subscription_kind kind, uint64_t id)
 {
     call->interruptible = false;
     client_subscribe(call->mount->client, kind, id, done, call);

@@ -49,7 +49,7 @@ struct call {
     struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commit_confirm. */
     struct op_unlock unlock; /* The unlock that follows a commit. */
 
-    struct author author;  /* That of a commit. For other calls, call_submit names the caller of `req`. */
+    struct author author;  /* The author of a commit. For other calls, call_submit names the caller of `req`. */
     uint64_t submitted_ns; /* When a change was submitted (clock.h), or 0 if the call changes nothing. */
 
     _Atomic int refs;
@@ -70,8 +70,8 @@ void call_free(struct call *call); /* Frees a call that was not submitted. */
  * refused (SESSION_EXPIRED). A request that was checked before the session was lost is never sent under the next
  * session. */
 void call_submit(struct call *call, const struct request *request);
-void call_hold(struct call *call, enum subscription_kind kind,
-               uint64_t id);       /* finish runs once client_subscribe is done */
+void call_subscribe(struct call *call, enum subscription_kind kind,
+                    uint64_t id);  /* finish runs once client_subscribe is done */
 void call_sync(struct call *call); /* Runs `finish` once this mount shows all that was committed before. */
 
 /* Serves as a `finish` that replies with the result code only. */

@@ -75,8 +75,8 @@ static int check_way_of_now(const struct check *check, uint64_t directory)
 }
 
 /* Checks the znode that is now at the path of a past name. *is_same says whether that is still the same znode. The
- * lookups that led to the name have checked its directories, but the inode of a file with several names does not say
- * which name was used. */
+ * lookups have already checked the directories above the name. With hard links, however, the inode does not show which
+ * name was used. */
 static int check_successor(const struct check *check, uint32_t at, bool *is_same)
 {
     char room[LIMIT_PATH_BYTES];

@@ -1,7 +1,7 @@
 /* path_check.h - makes a change of names act on what its path names now (files/route.h).
  *
  * The transaction begins with a check of the directories and symlinks on the way, which costs no round trip. If another
- * host has moved or removed one of them, the call is answered with ESTALE, and the kernel follows the path anew. */
+ * host has moved or removed one of them, the call is answered with ESTALE, and the kernel follows the path again. */
 #ifndef PACT_PATH_CHECK_H
 #define PACT_PATH_CHECK_H
 
@@ -18,9 +18,9 @@ bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_pare
 void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count);
 /* Returns whether a check has failed. If so, it has answered the call. The call's `finish` begins with this. */
 bool path_check_failed(const struct call *call, const struct result *result);
-/* Returns whether a call whose check has failed may go on without one. That is considered only for a call that the
- * kernel will not repeat, whose ESTALE would reach the process. It may go on if this host has made the move, or if the
- * caller has probably come from a working directory that moved along. Call it in the client thread. */
+/* Returns whether a call may proceed although its path check has failed. This applies only to a call that the kernel
+ * will not repeat, whose ESTALE would reach the process. The call may proceed if this host made the move, or if the
+ * caller's working directory has probably moved along. Call this in the client thread. */
 bool path_check_is_waived(const struct call *call, const struct trail *trail);
 
 #endif

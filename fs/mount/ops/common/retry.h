@@ -1,4 +1,4 @@
-/* retry.h - calls that are answered with ESTALE, so that the kernel follows their path anew and repeats them.
+/* retry.h - calls that are answered with ESTALE, so that the kernel follows their path again and repeats them.
  *
  * The kernel repeats a call once, and does not say that a request is the repetition. The repetition may also end in the
  * kernel, for example when permission is denied. So the mount can only expect it: for a short time, each lookup of the

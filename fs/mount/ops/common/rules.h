@@ -7,9 +7,9 @@
 
 /* Returns whether a ghost has caused this request. */
 bool mount_ghost(struct mount *mount, fuse_req_t req);
-/* Returns the error that a modifying call of this caller would get now: as mount_writable, and SESSION_EXPIRED if the
- * caller is fenced (fence.h). What it then passes to call_submit is sent under the session that was checked, or not at
- * all. */
+/* Returns the error that a modifying call of this caller would get now: that of mount_writable, or SESSION_EXPIRED if
+ * the caller is fenced (fence.h). A following call_submit sends its request only under the session that was checked
+ * here. */
 int mount_may_change(fuse_req_t req);
 
 /* Returns whether this mount shows a znode. An unborn file is shown only where it is being written, and not while it is

@@ -12,7 +12,7 @@ bool view_lacks(struct mount *mount, uint64_t id, enum need need)
     return lacks;
 }
 
-static void finish_hold(struct call *call, const struct result *result)
+static void finish_subscription(struct call *call, const struct result *result)
 {
     if (result->code == ERR_OK) {
         call->again(call);
@@ -26,7 +26,7 @@ static void finish_hold(struct call *call, const struct result *result)
 
 struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call))
 {
-    struct call *call = call_new(req, finish_hold);
+    struct call *call = call_new(req, finish_subscription);
     call->again = again;
     return call;
 }
@@ -34,5 +34,5 @@ struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call))
 void subscribe_submit(struct call *call, uint64_t id, enum need need)
 {
     call->awaited = id;
-    call_hold(call, need == NEED_NAMES ? SUBSCRIBE_NAMES : SUBSCRIBE_SUMS, id);
+    call_subscribe(call, need == NEED_NAMES ? SUBSCRIBE_NAMES : SUBSCRIBE_SUMS, id);
 }

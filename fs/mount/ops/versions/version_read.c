@@ -97,7 +97,7 @@ static void fetch_content(struct reading *reading)
         return;
     }
     content_pin(mount, wanted); /* This counts as an open, so the view drops other content first. */
-    call_hold(reading_call(reading, take_fetched), SUBSCRIBE_CONTENT, wanted);
+    call_subscribe(reading_call(reading, take_fetched), SUBSCRIBE_CONTENT, wanted);
     content_unpin(mount, wanted);
 }
 

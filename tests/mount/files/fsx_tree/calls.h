@@ -39,7 +39,7 @@ void do_hold(int host);
 /* Compares a directory's names, attributes and contents with the model. */
 void do_list(int host);
 void check_directory(int host, int directory);
-/* Reads other directories, so that a mount with little memory lets go of the model's. */
+/* Reads other directories, so that a mount with little memory evicts those of the model. */
 void do_browse(int host);
 
 /* --- watches.c --- */

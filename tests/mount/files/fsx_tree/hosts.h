@@ -18,7 +18,7 @@ const char *host_name(int host);
 int patience_ms(void);
 
 struct path host_path(int host, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* The team's host looks for every directory inside its grant, also for one that is not there. */
+/* The team's host always uses the path inside its grant, even while the directory is outside. */
 struct path directory_path(int host, int directory);
 struct path name_path(int host, int name, const char *token);
 

@@ -1,4 +1,4 @@
-/* zk_sample DIRECTORY - writes what a stopped ZooKeeper leaves there: a snapshot, and a log with what came after it. */
+/* zk_sample DIRECTORY - writes the files of a stopped ZooKeeper: a snapshot, and a log of later transactions. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-/* plant.c - makes pactd_planted of pactd: the bug is chosen by PACT_BUG, 1 to 3. */
+/* plant.c - turns pactd into pactd_planted, which has the bug that PACT_BUG selects (1 to 3). */
 #include <stdlib.h>
 
 #include "replica/state/base/plant.h"
@@ -49,7 +49,7 @@ void plant_give_event(struct zk_queue *queue)
     held.of = NULL;
 }
 
-/* Of another bug in the same file, which is not planted here. */
+/* This hook belongs to another bug in the same source file, and is not used here. */
 void plant_keep(struct state *state, struct node *node)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* Chooses the carrier: the one handle that stages the writes of all joined handles (file.h). */
+/* Chooses the staging handle: the one handle that stages the writes of all joined handles (file.h). */
 #include <utlist.h>
 
 #include "fs/mount/files/file_internal.h"
@@ -19,9 +19,9 @@ static bool is_joined(const struct handle *handle, const struct handle *other)
     return handle->tgid && handle->tgid == other->tgid && !is_apart(handle) && !is_apart(other);
 }
 
-/* Returns the carrier with a reference, or NULL. A closed handle qualifies only while it has writes staged or in
+/* Returns the staging handle with a reference, or NULL. A closed handle qualifies only while it has writes staged or in
  * flight: otherwise its RELEASE would commit the new writes at once. The caller holds the lock. */
-static struct handle *find_carrier(const struct handle *handle)
+static struct handle *find_staging_handle(const struct handle *handle)
 {
     struct handle *other;
     DL_FOREACH2(handle->file->writers, other, staged.writer_next)
@@ -33,18 +33,18 @@ static struct handle *find_carrier(const struct handle *handle)
     return NULL;
 }
 
-struct handle *files_carrier(struct files *files, struct handle *handle)
+struct handle *files_staging_handle(struct files *files, struct handle *handle)
 {
     pthread_mutex_lock(&files->lock);
     bool apart = !handle->file->shared && is_apart(handle);
-    struct handle *carrier = apart ? NULL : find_carrier(handle);
-    if (!carrier) {
+    struct handle *staging = apart ? NULL : find_staging_handle(handle);
+    if (!staging) {
         handle->staged.carries = !apart;
-        carrier = handle_ref(handle);
+        staging = handle_ref(handle);
     }
-    handle->staged.lent |= carrier != handle;
+    handle->staged.lent |= staging != handle;
     pthread_mutex_unlock(&files->lock);
-    return carrier;
+    return staging;
 }
 
 bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid)
@@ -62,32 +62,32 @@ bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid)
     return lends;
 }
 
-void files_end_carrying(struct files *files, struct handle *handle)
+void files_end_staging(struct files *files, struct handle *handle)
 {
     pthread_mutex_lock(&files->lock);
     handle->staged.carries = false;
     pthread_mutex_unlock(&files->lock);
 }
 
-void files_fail_lent(struct files *files, const struct handle *carrier, int code)
+void files_fail_lent(struct files *files, const struct handle *staging, int code)
 {
     struct handle *other;
     pthread_mutex_lock(&files->lock);
-    DL_FOREACH2(carrier->file->writers, other, staged.writer_next)
+    DL_FOREACH2(staging->file->writers, other, staged.writer_next)
     {
-        if (other != carrier && other->staged.lent && is_joined(carrier, other))
+        if (other != staging && other->staged.lent && is_joined(staging, other))
             atomic_store(&other->lent_error, code);
     }
     pthread_mutex_unlock(&files->lock);
 }
 
-void files_settle_lent(struct files *files, const struct handle *carrier)
+void files_settle_lent(struct files *files, const struct handle *staging)
 {
     struct handle *other;
     pthread_mutex_lock(&files->lock);
-    DL_FOREACH2(carrier->file->writers, other, staged.writer_next)
+    DL_FOREACH2(staging->file->writers, other, staged.writer_next)
     {
-        if (other != carrier && other->staged.lent && !other->staged.listed && is_joined(carrier, other))
+        if (other != staging && other->staged.lent && !other->staged.listed && is_joined(staging, other))
             handle_mark(other, HANDOVER_STAGED, false);
     }
     pthread_mutex_unlock(&files->lock);
@@ -150,17 +150,17 @@ void files_show(struct files *files, struct handle *handle, struct data *view)
     pthread_mutex_unlock(&files->lock);
 }
 
-void files_share(struct files *files, struct file *file, struct handle *carrier)
+void files_share(struct files *files, struct file *file, struct handle *staging)
 {
     struct handle *handle;
     pthread_mutex_lock(&files->lock);
     DL_FOREACH2(file->writers, handle, staged.writer_next)
     {
-        handle->staged.carries = handle == carrier;
+        handle->staged.carries = handle == staging;
     }
-    if (carrier && carrier->staged.listed) { /* This moves it to the end of the list, whose last stage wins. */
-        staged_set_listed(carrier, false);
-        staged_set_listed(carrier, true);
+    if (staging && staging->staged.listed) { /* This moves it to the end of the list, whose last stage wins. */
+        staged_set_listed(staging, false);
+        staged_set_listed(staging, true);
     }
     file->shared = true;
     pthread_mutex_unlock(&files->lock);
