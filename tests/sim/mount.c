@@ -325,7 +325,7 @@ void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed)
 {
     struct cluster *cluster = mount->cluster;
     if (mount->has_programs && mount->done_called_us < since_us)
-        violated(cluster, "Liveness", "no write of mount %u has succeeded since all is well", mount->index);
+        violated(cluster, "Liveness", "no write of mount %u was committed since all is well", mount->index);
     if (mount->position < committed && secrets_open_since(check_secrets(cluster), mount->key_name) <= committed)
         violated(cluster, "Liveness", "mount %u stands at %" PRIx64 ", but %" PRIx64 " was committed long ago",
                  mount->index, mount->position, committed);

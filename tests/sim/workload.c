@@ -76,10 +76,12 @@ static void returned(void *arg, const struct result *result)
     trace(mount->cluster, "mount %u: #%llu returns %s at %llx", mount->index, (unsigned long long)op->uid,
           error_name(result->code), (unsigned long long)result->zxid);
     check_returned(mount->cluster, op, definite, result);
+    /* A request that the tree refuses was committed too, so it shows that the ensemble makes progress. */
+    const bool committed = result->code == ERR_OK || (definite && result->zxid != 0 && result->code != ERR_NO_SESSION);
+    if (committed && op->called_us > mount->done_called_us)
+        mount->done_called_us = op->called_us;
     if (result->code != ERR_OK)
         return;
-    if (op->called_us > mount->done_called_us)
-        mount->done_called_us = op->called_us;
     if (op->type == DO_MAKE && mount->made_count < 16)
         memcpy(mount->made[mount->made_count++], result->name, sizeof mount->made[0]);
     if (op->type == DO_MAKE)
