@@ -123,8 +123,8 @@ static bool is_within(const struct state *view, const struct node *node, const s
 }
 
 /* Returns whether SUBSCRIBE_KEEP must be sent for this path. For a directory that the key may not read, the replica
- * keeps the granted directories below it instead. Ending another keep below the path can undo that, so the path is then
- * asked for again. */
+ * keeps the granted directories below it instead. Ending another keep above or below the path can undo that, so the
+ * path is then asked for again. */
 static bool must_ask(const struct keeps *keeps, const struct keep *keep, const struct state *view)
 {
     const struct node *node = state_node(view, keep->id);
@@ -133,8 +133,8 @@ static bool must_ask(const struct keeps *keeps, const struct keep *keep, const s
     bool is_asked = keeps->asked_by_path && keep->id == keeps->root_id && !node_is_partial(node), is_undone = false;
     for (const struct keep *other = keeps->list; other < keeps->list + keeps->count; other++) {
         is_asked |= other->was == keep->id;
-        is_undone |=
-            other->was != 0 && !is_kept(keeps, other->was) && is_within(view, state_node(view, other->was), node);
+        const struct node *ended = other->was == 0 || is_kept(keeps, other->was) ? NULL : state_node(view, other->was);
+        is_undone |= ended != NULL && (is_within(view, ended, node) || is_within(view, node, ended));
     }
     return !is_asked || is_undone;
 }

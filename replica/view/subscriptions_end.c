@@ -44,8 +44,8 @@ static bool lists_a_tree(const struct subscriber *subscriber)
 
 /* The subscription is not replaced while the view may lack a part of the subtree. A subscriber that acts as a user may
  * always lack a part. */
-void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
-                       uint64_t id)
+static void unkeep_directory(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                             const struct state *state, uint64_t id)
 {
     const struct node *top = state_node(state, id), *at = top;
     struct subscription *subscription = subscription_find(subscriber, id);
@@ -63,6 +63,19 @@ void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *s
     for (at = top; (at = next_below(subscriber, state, top, at));)
         subscription_add(subscriptions, subscriber, node_own_id(at), SUBSCRIBE_NAMES);
     set_kind(subscriptions, subscription, SUBSCRIBE_NAMES);
+}
+
+/* In place of a directory that the key may not read, the granted directories below it were kept. */
+void subscriber_unkeep(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
+                       uint64_t id)
+{
+    const struct node *top = state_node(state, id), *granted;
+    uint32_t index = 0;
+    unkeep_directory(subscriptions, subscriber, state, id);
+    if (!top || !subscriber_may_not_read(subscriber, state, top))
+        return;
+    while ((granted = principal_next_grant(state, subscriber->principal, top, &index)))
+        unkeep_directory(subscriptions, subscriber, state, node_own_id(granted));
 }
 
 /* --- one directory or znode --- */

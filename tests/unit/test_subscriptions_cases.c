@@ -169,6 +169,21 @@ static void content_comes_back_if_the_file_is_kept_by_now(void **state)
     assert_true(has_content(rig, id));
 }
 
+static void content_stays_dropped_after_a_keep_above_the_grant_has_ended(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t id = id_of(rig, "out/way/team/a/file");
+    write_start(rig, "out/way/team/a/file", LARGE_BYTES);
+    limit_to(rig, "out/way/team");
+    subscribe(rig, SUBSCRIBE_KEEP, "out/way");
+    subscribe(rig, SUBSCRIBE_UNKEEP, "out/way");
+    assert_true(has_content(rig, id));
+    view_drop_content(rig->view, id);
+    subscriber_unsubscribe_content(rig->subscriptions, rig->subscriber, rig->story->state, id, rig->installed);
+    deliver(rig);
+    assert_false(has_content(rig, id));
+}
+
 /* --- moves --- */
 
 static void a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry(void **state)
@@ -264,6 +279,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_patch_on_its_way_brings_no_content, set_up, tear_down),
         cmocka_unit_test_setup_teardown(content_comes_back_if_the_file_is_kept_by_now, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(content_stays_dropped_after_a_keep_above_the_grant_has_ended, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended, set_up,
                                         tear_down),
