@@ -22,9 +22,11 @@ compile() {
         PKG_CONFIG=$2-pkg-config cmake -S . -B build/$1 -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER=$2-gcc \
             -DPACT_TESTS=OFF -DPACT_WERROR=ON
         cmake --build build/$1 -j2 -- -k 0 --quiet" || return
-    mkdir "$WORK/$1"
+    # apt may remove these libraries when it installs those of the next architecture.
+    mkdir -p "$WORK/$1/lib"
+    cp -a "$WORK/cross/usr/lib"/{"$2",ld-linux-*} "$WORK/$1/lib"
     for program in pactd pactctl; do
-        printf '#!/bin/sh\nexec %s -L %s %s "$@"\n' "$WORK/cross"{"/usr/bin/qemu-$3-static",,"/src/build/$1/$program"} |
+        printf '#!/bin/sh\nexec %s -L %s %s "$@"\n' "$WORK"/{"cross/usr/bin/qemu-$3-static","$1","cross/src/build/$1/$program"} |
             install /dev/stdin "$WORK/$1/$program"
     done
 }
