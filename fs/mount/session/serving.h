@@ -22,8 +22,9 @@ struct serving {
     bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */
     int device;           /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
     bool looping;
-    struct early *early; /* NULL unless the mount was served before the tree had arrived. */
-    bool replays_init;   /* A previous worker has answered INIT. */
+    struct early *early;        /* NULL unless the mount was served before the tree had arrived. */
+    bool replays_init;          /* A previous worker has answered INIT. */
+    _Atomic bool init_answered; /* This worker has sent its reply to INIT. */
     /* The mount serves, or has begun to wait. Until then the starting command reports problems itself. */
     _Atomic bool in_use;
     bool backgrounded; /* options->waits has been called. */

@@ -71,18 +71,24 @@ enum {
  * INIT is dropped, because a previous worker has answered it. */
 static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
 {
-    struct mount *mount = userdata;
-    if (!mount->init_patched && ((struct serving *)mount)->replays_init) {
+    struct serving *serving = userdata;
+    struct mount *mount = &serving->mount;
+    const bool is_first = !mount->init_patched;
+    if (is_first && serving->replays_init) {
         mount->init_patched = true;
         return (ssize_t)iov[0].iov_len + (ssize_t)iov[1].iov_len;
     }
-    if (!mount->init_patched && count == 2 && iov[1].iov_len == sizeof(struct fuse_init_out)) {
+    if (is_first && count == 2 && iov[1].iov_len == sizeof(struct fuse_init_out)) {
         attach_complete_init(iov[1].iov_base);
         mount->init_patched = true;
     }
-    if (((const struct fuse_out_header *)iov[0].iov_base)->unique) /* A notification has none. */
-        readers_replying(&((struct serving *)mount)->readers);
-    return writev(fd, iov, count);
+    if (!((const struct fuse_out_header *)iov[0].iov_base)->unique) /* A notification has none. */
+        return writev(fd, iov, count);
+    readers_replying(&serving->readers);
+    const ssize_t sent = writev(fd, iov, count);
+    if (is_first)
+        atomic_store(&serving->init_answered, true);
+    return sent;
 }
 
 static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
@@ -453,14 +459,20 @@ static int find_root(struct serving *serving, char *text, size_t text_len)
     return ERR_OK;
 }
 
-/* Waits for INIT, after which the mount answers. This thread must not access the mount: if the process were killed
- * meanwhile, its own call would wait for the next worker, which cannot start until this process has died. */
+static bool is_initialized(struct serving *serving)
+{
+    return serving->replays_init || atomic_load(&serving->init_answered);
+}
+
+/* Waits until INIT is answered. The kernel refuses notifications before, and cache_start would conclude that the kernel
+ * lacks them. This thread must not access the mount: if the process were killed meanwhile, its own call would wait for
+ * the next worker, which cannot start until this process has died. */
 static int await_init(struct serving *serving, char *text, size_t text_len)
 {
     struct mount *mount = &serving->mount;
     if (!mount->resumed) {
         struct timespec look = {.tv_nsec = WAKE_MS * 100000L};
-        for (int i = 0; i < INIT_LOOKS && !handover_left(mount->handover); i++)
+        for (int i = 0; i < INIT_LOOKS && !is_initialized(serving); i++)
             nanosleep(&look, NULL);
     }
     if (mount->device && handover_left(mount->handover))
