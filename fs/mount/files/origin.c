@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/mount/base/handover.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
@@ -36,6 +37,8 @@ struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t
                               .opener = *fuse_req_ctx(req),
                               .flags = flags,
                               .mode = file->mode,
+                              .session = atomic_load(&mount->own_session),
+                              .last_sent = atomic_load(&mount->handover->client.last_number),
                               .times = {.opened_wall_ns = clock_wall_ns(), .opened_ns = clock_ns()}};
     pthread_mutex_lock(&mount->origins->lock);
     DL_APPEND(mount->origins->list, origin);
@@ -109,6 +112,13 @@ static bool leads_to_file(const struct state *state, const struct route *route)
     return stat.id == route->ids[0];
 }
 
+/* A request that was under way at the open may have been committed before the open, and other hosts may have acted on
+ * it. The removal of a file whose owner has ended is such a request. */
+static bool was_sent_later(const struct origin *origin, const struct changes *own)
+{
+    return own->session != origin->session || own->number > origin->last_sent;
+}
+
 void origins_changed(struct mount *mount, const struct changes *changes, const struct change *change)
 {
     struct origin *origin;
@@ -124,7 +134,7 @@ void origins_changed(struct mount *mount, const struct changes *changes, const s
         if (broken == origin->broken)
             continue;
         origin->broken = broken;
-        origin->broken_here |= broken && own;
+        origin->broken_here |= broken && own && was_sent_later(origin, changes);
         origin->times.changed =
             broken && stamped ? (struct stamp){changes->zxid, state_stamp_ns(state)} : (struct stamp){0};
     }

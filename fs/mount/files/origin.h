@@ -28,10 +28,12 @@ struct origin {
     struct fuse_ctx opener;
     int flags;     /* The flags of the open. */
     uint32_t mode; /* The mode of the file that was opened. */
+    /* The session at the open, and the number of the last request that had been sent under it. */
+    uint64_t session, last_sent;
     /* The lock of the origins protects the remaining fields. */
     struct origin_times times;
     bool broken;      /* the view shows that the path no longer leads to the file */
-    bool broken_here; /* A call on this mount broke the path, so the change came after the open. */
+    bool broken_here; /* A request that this mount sent after the open broke the path. */
     struct origin *prev, *next;
 };
 
@@ -44,7 +46,7 @@ void origins_free(struct origins *origins); /* Call it after the handles are fre
 struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t cwd, int flags);
 void origin_free(struct mount *mount, struct origin *origin); /* NULL is allowed */
 
-/* Returns whether the path needs no check any more, because this mount has itself removed or moved the file. */
+/* Returns whether the path needs no check any more, because this mount has removed or moved the file since the open. */
 bool origin_is_moot(struct mount *mount, const struct origin *origin);
 /* Returns the times of an origin whose check, sent at `sent_ns`, has just failed. Call it in the client thread. */
 struct origin_times origin_times(struct mount *mount, const struct origin *origin, uint64_t sent_ns);
