@@ -522,6 +522,30 @@ static void test_removed_while_it_rests(void **unused)
     expect_empty(queue);
 }
 
+/* A deferred job keeps its place in its lanes. Other lanes go on, and a rest there ends on time. */
+static void test_deferred_job(void **unused)
+{
+    (void)unused;
+    const uint64_t later_ns = START + UINT64_C(1000) * MS;
+    struct ghost_queue *queue = new_at(START);
+    push_directory(queue, GHOST_DELETE, 5, 1, "d");
+    push_directory(queue, GHOST_CREATE, 6, 1, "d");
+    ghost_queue_defer(queue, expect(queue, GHOST_DELETE, 5), later_ns);
+    assert_null(ghost_queue_take(queue));
+    assert_int_equal(ghost_queue_due_ns(queue), DUE);
+    assert_int_equal(ghost_queue_info(queue).resting, 0);
+    push_own(queue, 7, 2, 40);
+    ghost_queue_pass_time(queue, DUE);
+    expect_done(queue, GHOST_DATA, 7);
+    ghost_queue_pass_time(queue, later_ns - 1);
+    assert_null(ghost_queue_take(queue));
+    ghost_queue_pass_time(queue, later_ns);
+    expect_done(queue, GHOST_DELETE, 5);
+    expect_done(queue, GHOST_CREATE, 6);
+    assert_int_equal(ghost_queue_due_ns(queue), 0);
+    expect_empty(queue);
+}
+
 /* Pushes a change of one file for each letter: 'w' is a write, 'c' a close, 'b' both. Returns the one job. */
 static struct ghost_change merged(const char *letters, void (*add)(struct ghost_queue *, const struct ghost_change *))
 {
@@ -579,6 +603,7 @@ int main(void)
         cmocka_unit_test(test_own_content_rests),
         cmocka_unit_test(test_rest_is_disturbed),
         cmocka_unit_test(test_removed_while_it_rests),
+        cmocka_unit_test(test_deferred_job),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,9 +32,9 @@ struct inode {
     bool inherited;      /* It was looked up under a previous worker, so the kernel's count is higher than `lookups`. */
     uint64_t doubted_ms; /* Since when it is unknown whether the kernel still has the inode, or 0 if it is known. */
     bool paged, attr_cached, attr_late;
-    bool content_void;     /* The kernel has invalidated the cached size and times itself. */
-    uint64_t named;        /* The value of inodes.names when its name was cached, or 0. */
-    uint64_t barred_ms[2]; /* Indexed by enum inode_bar. */
+    bool content_void;              /* The kernel has invalidated the cached size and times itself. */
+    uint64_t named;                 /* The value of inodes.names when its name was cached, or 0. */
+    uint64_t barred_ms[INODE_BARS]; /* Indexed by enum inode_bar. */
     struct staleness staleness;
     mode_t mode; /* The mode, owner and group of the last reply. `mode` is 0 before the first. */
     uid_t uid;

@@ -7,6 +7,9 @@
 
 #include "fs/mount/cache/inode.h"
 
+/* consistency=open assumes that a busy host stops a thread for at most this long in the middle of a path. */
+enum { PATH_STALL_MS = 1000 };
+
 /* Records that a lookup by thread `tid` has found the inode under this name. The thread's path is no longer known to be
  * current. */
 void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name);

@@ -3,6 +3,7 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_dentry.h"
+#include "fs/mount/cache/inode_path.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/versions/versions.h"
@@ -146,10 +147,21 @@ static void drop_dentries(struct inodes *inodes, const struct ghost_change *chan
     inodes_drop_dentry(inodes, change->other);
 }
 
+/* Once the kernel has seen a directory removed, it answers each lookup there with ENOENT and does not ask the mount.
+ * With consistency=open, a thread that has entered the directory by an outdated path must get ESTALE instead. Cached
+ * names hide such a thread from the mount, so the ghost waits for as long as the thread may take. */
+static void bar_removal(struct mount *mount, const struct ghost_change *change)
+{
+    const uint64_t directory = ghost_removed_directory(change);
+    if (mount->close_to_open && kernel_knows(mount, directory))
+        inodes_bar(mount->inodes, directory, BAR_REMOVAL, clock_ms() + PATH_STALL_MS);
+}
+
 static void queue_change(struct ghosts *ghosts, push_function *to_queue, const struct ghost_change *change)
 {
     if (ghosts_wanted(ghosts->mount, change)) {
         keep_dentries(ghosts->mount->inodes, change);
+        bar_removal(ghosts->mount, change);
         to_queue(ghosts->queue, change);
     } else {
         drop_dentries(ghosts->mount->inodes, change);

@@ -42,4 +42,12 @@ struct ghost_change {
     const char *name, *to_name;
 };
 
+/* Returns the directory that the change removes or replaces, or 0. */
+static inline uint64_t ghost_removed_directory(const struct ghost_change *change)
+{
+    if (change->kind == GHOST_DELETE && change->node_kind == KIND_DIRECTORY)
+        return change->id;
+    return change->kind == GHOST_RENAME && change->other_kind == KIND_DIRECTORY ? change->other : 0;
+}
+
 #endif

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/log.h"
+#include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_place.h"
 #include "fs/mount/events/ghost_thread.h"
@@ -97,6 +98,17 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     ghosts_note_announced(ghosts);
 }
 
+/* Gives the job back to the queue if it removes a directory too early. Returns whether it did. Locked. */
+static bool defer_if_barred(struct ghosts *ghosts, struct ghost_job *job)
+{
+    const uint64_t directory = ghost_removed_directory(&job->change);
+    const uint64_t until_ms = directory ? inodes_barred_ms(ghosts->mount->inodes, directory, BAR_REMOVAL) : 0;
+    if (!until_ms || until_ms <= clock_ms())
+        return false;
+    ghost_queue_defer(ghosts->queue, job, until_ms * UINT64_C(1000000));
+    return true;
+}
+
 static void note_refused(struct ghosts *ghosts, const char *reason)
 {
     if (!atomic_exchange(&ghosts->refused, true))
@@ -179,11 +191,10 @@ static void *ghost_main(void *arg)
         if (ghost_queue_due_ns(ghosts->queue))
             ghost_queue_pass_time(ghosts->queue, clock_ns());
         struct ghost_job *job = ghost_queue_take(ghosts->queue);
-        if (job) {
+        if (!job)
+            idle(ghosts);
+        else if (!defer_if_barred(ghosts, job))
             perform(thread, job);
-            continue;
-        }
-        idle(ghosts);
     }
     thread->tid = 0;
     if (thread->left)

@@ -66,6 +66,12 @@ static void wake_due(struct ghost_queue *queue)
 {
     while (queue->resting && queue->resting->due_ns <= queue->now_ns)
         stand_up(queue, &queue->resting->places[0]);
+    while (queue->deferred && queue->deferred->due_ns <= queue->now_ns) {
+        struct waiting *job = queue->deferred;
+        job->due_ns = 0;
+        DL_DELETE(queue->deferred, job);
+        stand_in_line(&queue->fresh, job);
+    }
 }
 
 void ghost_queue_pass_time(struct ghost_queue *queue, uint64_t now_ns)
@@ -73,16 +79,24 @@ void ghost_queue_pass_time(struct ghost_queue *queue, uint64_t now_ns)
     queue->now_ns = now_ns;
 }
 
+static uint64_t end_of_rest_ns(const struct ghost_queue *queue)
+{
+    return queue->now_ns + GHOST_REST_MS * UINT64_C(1000000);
+}
+
+/* Nobody wakes the caller for a job that begins to rest later. So the time is never more than one rest away. */
 uint64_t ghost_queue_due_ns(const struct ghost_queue *queue)
 {
-    return queue->resting ? queue->resting->due_ns : 0;
+    if (queue->resting)
+        return queue->resting->due_ns;
+    return queue->deferred ? end_of_rest_ns(queue) : 0;
 }
 
 /* Returns the time until which a change rests, or 0 if it does not. */
 static uint64_t rest_ns(const struct ghost_queue *queue, const struct ghost_change *change)
 {
     bool rests = change->kind == GHOST_DATA && change->own && queue->now_ns;
-    return rests ? queue->now_ns + GHOST_REST_MS * UINT64_C(1000000) : 0;
+    return rests ? end_of_rest_ns(queue) : 0;
 }
 
 /* --- lanes --- */
@@ -380,6 +394,14 @@ struct ghost_job *ghost_queue_take(struct ghost_queue *queue)
     ghost_forget_repeated(queue, job);
     job->taken = true;
     return &job->job;
+}
+
+void ghost_queue_defer(struct ghost_queue *queue, struct ghost_job *taken, uint64_t due_ns)
+{
+    struct waiting *job = (struct waiting *)taken;
+    job->taken = false;
+    job->due_ns = due_ns;
+    DL_INSERT_INORDER(queue->deferred, job, by_due);
 }
 
 bool ghost_queue_tell(struct ghost_job *taken)

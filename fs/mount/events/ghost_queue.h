@@ -39,7 +39,7 @@ void ghost_queue_free(struct ghost_queue *queue);
 
 /* Sets the time (CLOCK_MONOTONIC), so that jobs that have rested can be taken. If it is never called, no job rests. */
 void ghost_queue_pass_time(struct ghost_queue *queue, uint64_t now_ns);
-/* Returns when the next resting job is due, or 0 if none rests. */
+/* Returns when to look for a resting or deferred job that is due, or 0 if there is no such job. */
 uint64_t ghost_queue_due_ns(const struct ghost_queue *queue);
 /* Copies the change and its names. */
 void ghost_queue_push(struct ghost_queue *queue, const struct ghost_change *change);
@@ -51,6 +51,8 @@ void ghost_queue_overtake(struct ghost_queue *queue, const struct ghost_change *
 void ghost_queue_push_difference(struct ghost_queue *queue, const struct ghost_change *change);
 /* Returns the next job that waits for nothing, or NULL. The job stays at the head of its lanes until it is done. */
 struct ghost_job *ghost_queue_take(struct ghost_queue *queue);
+/* Gives a taken job back until `due_ns`. The jobs behind it in its lanes wait with it. */
+void ghost_queue_defer(struct ghost_queue *queue, struct ghost_job *job, uint64_t due_ns);
 /* Marks a taken job as being announced. The kernel holds the locks of its directories then, so later local changes come
  * after it. Returns false if the job is void. */
 bool ghost_queue_tell(struct ghost_job *job);

@@ -62,8 +62,9 @@ struct ghost_queue {
     struct line fresh, backlog; /* ready: on arrival; when what was ahead was done */
     bool backlog_next;          /* they take turns */
     uint64_t now_ns;
-    struct waiting *resting; /* heads of lanes, the first that is due first */
-    size_t rests;            /* jobs that rest, those behind such heads included */
+    struct waiting *resting;  /* heads of lanes, the first that is due first */
+    size_t rests;             /* jobs that rest, those behind such heads included */
+    struct waiting *deferred; /* Jobs that were given back, in order of due_ns. They do not count as resting. */
     struct ghost_diff *diff;
     struct named *buckets[NAME_BUCKETS];
 };

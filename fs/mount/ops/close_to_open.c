@@ -4,6 +4,7 @@
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_path.h"
 #include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/process.h"
@@ -12,12 +13,7 @@
 #include "replica/os/clock.h"
 #include "replica/state/base/hash.h"
 
-enum {
-    /* A busy host may stop a thread for this long in the middle of a path. A change has the replicas check its path,
-     * but a read relies on the recent moves alone, so a read looks further back. */
-    STALL_MS = 1000,
-    LOST_NAMES = 1024, /* Names share these slots, and the latest wins. */
-};
+enum { LOST_NAMES = 1024 }; /* Names share these slots, and the latest wins. */
 
 /* The gate of cache.h guards them. */
 struct lost_names {
@@ -26,10 +22,11 @@ struct lost_names {
     } slots[LOST_NAMES];
 };
 
+/* A change has the replicas check its path. A read relies on the recent moves alone, so a read looks further back. */
 static void begin_trail(fuse_req_t req, struct trail *trail)
 {
     routes_take_links(mount_of(req)->routes, fuse_req_ctx(req)->pid, trail);
-    trail->began_ms -= number_min(trail->began_ms, STALL_MS);
+    trail->began_ms -= number_min(trail->began_ms, PATH_STALL_MS);
 }
 
 /* Ends the trail at the znode. Nothing moves the mount's root. */

@@ -3,6 +3,7 @@
  * The kernel follows the path through its caches and the view, which may both lag. The request that ends the walk then
  * syncs: an OPEN, an OPENDIR, or a LOOKUP that would fail. If the synced view shows that something on the path has just
  * moved or is gone (files/route.h), the answer is ESTALE, and the kernel follows the path anew (common/retry.h).
+ * A directory that the kernel has seen removed ends a walk without any request, so ghosts remove it late (ghost.c).
  * Without a leader the request is answered from the view. */
 #ifndef PACT_CLOSE_TO_OPEN_H
 #define PACT_CLOSE_TO_OPEN_H

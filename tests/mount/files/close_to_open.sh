@@ -4,6 +4,8 @@
 # open. Then it reads at full speed while leaders die: 360 times, and 100,000 times with PACT_SOAK. COUNT=N sets that.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/ghost.common
+. "$(dirname "$0")/../support/ghost.common"
 W=$WORK/writer R=$WORK/reader
 ways=(place rename directory removed symlink link)
 patient=session_timeout=300s,op_timeout=60s
@@ -84,6 +86,17 @@ check "a descriptor is reopened with the new content" has "/dev/fd/$held" third
 lagging rm "$W/home/f"
 check "it is reopened after the file's removal too" has "/dev/fd/$held" third
 exec {held}<&- {directory}<&-
+
+# The kernel fails a path in a removed directory without asking the mount. So it must learn of the removal late.
+echo "# directories that a thread may have entered"
+has_ended() { grep -q " 0 DELETE_SELF " "$WORK/events"; }
+ends_late() { # COMMAND...: removes the directory `entered`
+    mkdir "$W/entered" && watch "$R/entered" || return
+    local began_us=${EPOCHREALTIME/[.,]/}
+    "$@" && eventually has_ended && end_watch && ((${EPOCHREALTIME/[.,]/} - began_us > 990000))
+}
+check "a removal is announced after a second" ends_late rmdir "$W/entered"
+check "a replacement is announced after a second" ends_late mv -T "$W/home" "$W/entered"
 
 if needs new_epochs; then
     mkdir -p "$W/a/b/c" && echo still >"$W/a/b/c/f"
