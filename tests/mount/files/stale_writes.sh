@@ -40,6 +40,28 @@ check "a watcher there hears of the creation" eventually created_last
 check "and reads what was written" test "$(<"$WORK/far/watched")" == new
 kill $watcher
 
+echo "# a removal that the writer's own mount has sent before the open"
+(echo owned >"$WORK/far/{owner=$BASHPID}reused" && exec sleep infinity) &
+owner=$!
+eventually test -s "$WORK/near/reused" || fail "the owner's file is missing"
+sync "$WORK/far"
+kill -USR1 $relay
+eventually grep -q held "$WORK/relay" || fail "the relay does not hold the answers"
+kill $owner
+eventually not test -e "$WORK/near/reused" || fail "the owner's file stays"
+echo first >"$WORK/near/reused"
+python3 -c 'import os, signal, sys
+with open(sys.argv[1], "a") as file:
+    os.kill(int(sys.argv[2]), signal.SIGUSR2)
+    file.write("second\n")' "$WORK/far/reused" $relay
+sync "$WORK/near"
+check "an append goes to the file that has the name now" test "$(<"$WORK/near/reused")" == $'first\nsecond'
+exec 3>>"$WORK/far/reused"
+rm "$WORK/far/reused"
+echo third >&3
+exec 3>&-
+check "but a removal there after the open stays" test ! -e "$WORK/far/reused"
+
 stop_mount "$WORK/far"
 stop_mount "$WORK/near"
 stop_pactd

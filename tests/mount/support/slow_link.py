@@ -1,7 +1,8 @@
 """A slow network before a port of this machine: slow_link.py PORT BYTES_PER_SECOND [DELAY_MS]. It prints its own port.
-The delay is that of a round trip."""
+The delay is that of a round trip. SIGUSR1 holds back the server's answers and prints "held". SIGUSR2 lets them go."""
 import contextlib
 import queue
+import signal
 import socket
 import sys
 import threading
@@ -10,21 +11,28 @@ import time
 PIECE = 16384
 UNDER_WAY = 64  # pieces
 DELAY_S = int(sys.argv[3]) / 2000 if len(sys.argv) > 3 else 0
+requests_pass, answers_pass = threading.Event(), threading.Event()
 
 
-def deliver(under_way, sink):
+def hold_answers(*_):
+    answers_pass.clear()
+    print('held', flush=True)
+
+
+def deliver(under_way, sink, passes):
     """A piece that is under way does not hold up the next, as it would if the receiving thread slept."""
     for due, piece in iter(under_way.get, None):
         time.sleep(max(0, due - time.monotonic()))
+        passes.wait()
         with contextlib.suppress(OSError):
             sink.sendall(piece)
     with contextlib.suppress(OSError):
         sink.shutdown(socket.SHUT_RDWR)
 
 
-def carry(source, sink, rate):
+def carry(source, sink, passes, rate):
     under_way = queue.Queue(UNDER_WAY)
-    threading.Thread(target=deliver, args=(under_way, sink), daemon=True).start()
+    threading.Thread(target=deliver, args=(under_way, sink, passes), daemon=True).start()
     with contextlib.suppress(OSError):
         while piece := source.recv(PIECE):
             under_way.put((time.monotonic() + DELAY_S, piece))
@@ -32,11 +40,15 @@ def carry(source, sink, rate):
     under_way.put(None)
 
 
+requests_pass.set()
+answers_pass.set()
+signal.signal(signal.SIGUSR1, hold_answers)
+signal.signal(signal.SIGUSR2, lambda *_: answers_pass.set())
 listener = socket.create_server(('127.0.0.1', 0))
 print(listener.getsockname()[1], flush=True)
 while True:
     near = listener.accept()[0]
     far = socket.create_connection(('127.0.0.1', int(sys.argv[1])))
-    for ends in (near, far), (far, near):
+    for ends in (near, far, requests_pass), (far, near, answers_pass):
         ends[1].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         threading.Thread(target=carry, args=(*ends, int(sys.argv[2])), daemon=True).start()
