@@ -81,8 +81,8 @@ static void send_round(struct client *client, struct asks *asks, enum subscripti
     client_view_send(client, asks->list, asks->count);
 }
 
-/* Returns the zxid after which the client wants the changes that it has missed, or 0. A saved view lacks the
- * ephemerals, so the changes would not fit it, and only its difference is told. */
+/* Returns the zxid after which the client wants its missed changes, or 0 for none. A saved view wants none, because it
+ * lacks the ephemerals that the changes may refer to. Only the difference of the trees is reported then. */
 static uint64_t missed_since(const struct client *client)
 {
     const uint64_t shown = state_zxid(client->tree.state);

@@ -249,7 +249,7 @@ static bool keeps_entries(const struct client *client, uint64_t id)
     return keeps_pass(client->view.keeps, id) || keeps_cover(client->view.keeps, view, state_node(view, id));
 }
 
-/* The kept paths are followed only in a view, so in a whole tree every change counts. */
+/* Kept paths are tracked only in a view. For a client with the whole tree, every change counts. */
 bool client_keeps_changed(const struct client *client, const struct changes *changes)
 {
     const struct state *view = client->tree.state;

@@ -14,8 +14,8 @@
 #define LIMIT_PATH_BYTES        4096u       /* a path of a request */
 #define LIMIT_DEPTH             4096u       /* components between a znode and the root */
 #define LIMIT_FILE_NAMES        8192u       /* names (hard links) of one file or symlink */
-#define LIMIT_FILE_BYTES        (16u * MIB) /* a znode's data; an operator may set a lower limit … */
-#define LIMIT_FILE_MIN_BYTES    (4u * KIB)  /* … down to this, which leaves room for the target of any symlink */
+#define LIMIT_FILE_BYTES        (16u * MIB) /* a znode's data; an operator may set a lower limit */
+#define LIMIT_FILE_MIN_BYTES    (4u * KIB)  /* the lowest such limit; any symlink's target still fits */
 #define LIMIT_DATA_BYTES        (1u * MIB) /* one operation's data within an entry; a znode's before state version 13 */
 #define LIMIT_BLOCK_BYTES       4096u      /* data is kept and hashed in blocks of this size */
 #define LIMIT_XATTR_NAME_BYTES  255u       /* including the prefix "user." */

@@ -244,7 +244,7 @@ bool subscriber_lags(const struct subscriptions *subscriptions, const struct sub
 struct view_bytes *subscriber_step(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
     enum { SMALL_BYTES = 256 };
-    /* The files of one multi can have more data together than a subscriber may be owed. */
+    /* The files of one multi can together have more data than a subscriber's queue may hold. */
     const bool is_long = subscriber->stepping && subscriber->owed.len - subscriber->step_from > LIMIT_DATA_BYTES;
     subscriber->owed.copy_max = is_long ? SMALL_BYTES : LIMIT_DATA_BYTES;
     if (subscriber->stepping)

@@ -80,7 +80,8 @@ void drafts_free(struct drafts *drafts)
 
 /* --- the workload --- */
 
-/* Content is an array of words. The first is the array's length, and each other follows from the second. */
+/* Content is an array of words. The first word is the array's length, and all later words are derived from the
+ * second. */
 static uint64_t *content_new(uint64_t words, uint64_t seed)
 {
     uint64_t *content = mem_alloc(words * sizeof *content);

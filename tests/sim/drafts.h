@@ -16,13 +16,13 @@ void drafts_free(struct drafts *drafts);
 
 /* Now and then replaces one of the two files. */
 void drafts_turn(struct mount *mount);
-/* Decides whether the mount's next request is split, and returns what the request is recognized by in the log. The
- * result is borrowed from cluster.encoded. drafts_submitted ends the decision. */
+/* Decides whether the mount's next request is split. Returns the bytes that identify the request in the log, which are
+ * borrowed from cluster.encoded. The decision holds until drafts_submitted. */
 struct bytes drafts_prepare(struct mount *mount, enum op_type type, const struct request *request);
 void drafts_submitted(void);
 
-/* Checks an entry of a session that the reference has applied. `encoded` is its request, and becomes what
- * drafts_prepare returned for the whole. Returns false for a part. */
+/* Checks a session's entry that the reference has applied. `encoded` holds the entry's request, and is replaced by what
+ * drafts_prepare returned for the whole request. Returns false for a part. */
 bool drafts_recognize(struct cluster *cluster, const struct entry *entry, struct buffer *encoded);
 /* Checks the reference after each entry. */
 void drafts_applied(struct cluster *cluster, const struct changes *changes);

@@ -415,8 +415,8 @@ static void cause(struct world *world, enum mishap mishap)
     zk_queue_go_on(&world->queue);
 }
 
-/* A large write stands between two small ones, and a mishap comes after so many entries. Returns false if the large
- * write was done before that. */
+/* Sends a large write between two small ones, and injects a fault after a given number of entries. Returns false if the
+ * large write was complete before the fault. */
 static bool write_large(struct world *world, struct jute_bytes value, enum mishap mishap, size_t entries)
 {
     static const int32_t ops[] = {ZK_OP_CREATE, ZK_OP_SET_DATA, ZK_OP_CREATE};

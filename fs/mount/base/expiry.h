@@ -1,4 +1,4 @@
-/* expiry.h - a thread that makes the kernel give up cached names.
+/* expiry.h - a thread that invalidates the kernel's cached names.
  *
  * The notification for a name takes its directory's lock. A call that holds that lock may itself wait for the client
  * thread, so the client thread only queues the names, and waits for a limited time.

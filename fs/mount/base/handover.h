@@ -2,7 +2,7 @@
  * updated as things happen. A worker may die between any two writes, so each table has one word, written last, that
  * says which of its contents are valid.
  *
- * With it the next worker goes on with the same session, the same descriptors and the same kernel:
+ * This state lets the next worker continue with the same session, descriptors and FUSE connection:
  *
  *   session, requests   learner_handover.h; a call that the kernel sends again finds what became of its request by its
  *                       number (`unique`), which is the request's tag
@@ -10,7 +10,7 @@
  *   root                the znode that is mounted: root=/DIR may be another's path by now
  *   handles             one slot for each open description, by its fh
  *   owned               which process owns or has made which znode
- *   fenced              who lost something under an earlier session
+ *   fenced              the processes that lost something under an earlier session
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
  *   retries             threads whose call the kernel is expected to repeat
  *   refused             directories in which systemd got ENOENT because no replica answered

@@ -43,7 +43,8 @@ static void touch_version(int at, const struct ghost_change *touch)
         touch_in_place(at, touch);
 }
 
-/* The ghost's name would keep the version in the kernel, so the name is then looked up again, and not found. */
+/* Touches a version, and then looks its name up again, which fails. Otherwise the ghost's name would keep the version
+ * in the kernel. */
 static void touch_and_forget(struct ghost_thread *thread, int at, const struct ghost_change *touch)
 {
     struct statx stat;

@@ -21,7 +21,8 @@ enum { WALKS = 16 }; /* A name on the way may change during a walk. */
 
 /* --- choosing a name. The caller holds ghosts.lock --- */
 
-/* Returns whether a process has found another node under the name. A lookup would take the name from that node. */
+/* Returns whether a process has found another node under the name. A ghost's lookup would detach that node from the
+ * name. */
 static bool is_name_taken(struct mount *mount, const struct ghost_step *step)
 {
     struct node_stat there;

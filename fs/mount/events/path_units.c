@@ -26,7 +26,8 @@ void path_units_refused(struct mount *mount, uint64_t directory)
     atomic_store(&mount->handover->has_refused, true);
 }
 
-/* Adds the changes of a directory that came and went. Its id is one that the tree will not reach. */
+/* Adds the creation and the deletion of a directory that does not exist. Its id is higher than any that the tree will
+ * use. */
 static void add_alert(const struct state *state, const struct node *directory, struct changes *changes)
 {
     static const enum change_kind kinds[] = {CHANGE_CREATE, CHANGE_DELETE};

@@ -136,7 +136,7 @@ struct candidates {
 
 static void add_files(struct mount *mount, const struct node *directory, struct candidates *found)
 {
-    /* The files of a small directory come with its listing and stay with it, unless they are above one entry's size. */
+    /* The files of a small directory are loaded and evicted with its listing, unless they are larger than one entry. */
     const size_t stays_bytes = node_is_partial(directory) || node_is_large_directory(directory) ? 0 : LIMIT_DATA_BYTES;
     for (const struct node *file = node_first_child(directory); file; file = node_next_sibling(file)) {
         const uint64_t id = node_own_id(file);

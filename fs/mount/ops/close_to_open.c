@@ -57,7 +57,8 @@ static void finish_open_sync(struct call *call, const struct result *result)
     }
 }
 
-/* A current path needs a sync too, because the thread may have come by a descriptor, long after its lookup. */
+/* Even a path that is known to be current needs a sync. The thread may be reopening a descriptor long after its
+ * lookup. */
 void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, void (*again)(struct call *call))
 {
     struct call *call = call_new(req, finish_open_sync);
@@ -105,8 +106,9 @@ static bool is_lost(const struct lost_names *names, uint64_t parent, const char 
 
 /* --- lookups --- */
 
-/* A trail follows only the oldest name of a file, so the directory of the name that was used is added like a symlink.
- * The kernel caches no name of such a file, so each open comes this way. */
+/* A trail follows only a file's oldest name. For a file with hard links, the directory of the name that was used is
+ * therefore added to the trail, like a symlink. The kernel caches no name of such a file, so each open passes through
+ * here. */
 void close_to_open_found(fuse_req_t req, uint64_t parent, const struct node_stat *stat)
 {
     struct mount *mount = mount_of(req);
@@ -114,7 +116,7 @@ void close_to_open_found(fuse_req_t req, uint64_t parent, const struct node_stat
         routes_note_link(mount->routes, fuse_req_ctx(req)->pid, parent);
 }
 
-/* Returns whether the kernel can come to the directory without a lookup, even when it follows the path anew. */
+/* Returns whether the kernel can reach the directory without a lookup, even when it resolves the path again. */
 static bool begins_path(fuse_req_t req, uint64_t directory)
 {
     const struct mount *mount = mount_of(req);

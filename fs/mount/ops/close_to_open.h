@@ -28,7 +28,8 @@ enum missing {
 /* Call this outside the gate of cache.h when the view lacks a name in the directory `parent`. */
 enum missing close_to_open_missing(fuse_req_t req, uint64_t parent, const char *name);
 
-/* The names that other hosts have just taken from inodes that the kernel knows. The caller frees them with free(). */
+/* Returns an empty list of the names that other hosts have just removed from inodes that the kernel knows. The caller
+ * frees the list with free(). */
 struct lost_names *lost_names_new(void);
 /* Follows the changes of an entry, unless mount->lost_names is NULL. The client thread calls it inside the gate. */
 void lost_names_changed(struct mount *mount, const struct changes *changes);

@@ -40,7 +40,8 @@ static void forget_written(struct saving *saving)
     }
 }
 
-/* The number of entries makes a listing that is still arriving differ from one attempt to the next. */
+/* Records a gap. The hash includes the number of entries, so that a listing in progress gives a different hash each
+ * time. */
 static void note_gap(struct saving *saving, const struct node *node)
 {
     struct node_stat stat;

@@ -71,8 +71,8 @@ static uint64_t copy_view(struct saver *saver, struct view_bytes *records)
     return gaps;
 }
 
-/* A view has gaps for a moment when a directory comes to a kept path, and the old file is then the better one. Gaps
- * that stay although a leader answers are what the key may not read. */
+/* Saves the view, unless it has new gaps. Gaps appear briefly when a directory moves to a kept path, and the old file
+ * is then the better one. Gaps that persist although a leader answers are parts that the key may not read. */
 static void save(struct saver *saver)
 {
     struct view_bytes records = {0};
@@ -96,7 +96,7 @@ static void save(struct saver *saver)
     saver->is_dirty |= !saver->has_saved && has_leader;
 }
 
-/* The file is saved anew if somebody has removed it, or if its gaps may have been filled without a change. */
+/* The file is saved again if somebody has removed it, or if its gaps may have been filled without a change. */
 static void confirm_date(struct saver *saver)
 {
     saver->confirm_ms = clock_ms() + CONFIRM_EVERY_MS;

@@ -71,8 +71,8 @@ bool mount_is_dead(const char *mountpoint);
  * Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *mount_attach(const struct mount_options *options);
 int mount_attached_device(struct fuse_session *attached);
-/* Raises IN_CREATE in the directory below the mount. Mounting raises no event, so a watcher that came earlier, such as
- * a .path unit of systemd, would go on watching that directory. Does nothing without root. */
+/* Raises IN_CREATE in the directory underneath the mount. Mounting raises no event, so an earlier watcher such as a
+ * .path unit of systemd would keep watching that directory. Does nothing without root. */
 void mount_alert_covered(const char *mountpoint);
 /* Closes the descriptor and unmounts, if nobody else has. With `keep` the mount stays, dead, so that the directory
  * below stays hidden. */

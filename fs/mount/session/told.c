@@ -112,7 +112,7 @@ static void on_told(void *arg)
         ghosts_begin(ghosts);
 }
 
-/* A saved view wakes them only once, or systemd would try for ever a path that the view lacks. */
+/* A saved view wakes the path units only once. Otherwise systemd would retry forever a path that the view lacks. */
 static void wake_path_units(struct serving *serving, struct ghosts *ghosts)
 {
     if (serving->outage.connected || (atomic_load(&serving->mount.cached_ns) && !serving->woke_path_units))

@@ -5,7 +5,7 @@
 
 #include "fs/mount/base/mount.h"
 
-/* The node id of a version has the fourth bit from the top set. This one is no version's. It belongs to the directory
+/* The node id of a version has the fourth bit from the top set. This id has that bit too, but belongs to the directory
  * in which ghosts find versions. */
 #define VERSIONS_DIRECTORY      (1ull << 60)
 #define VERSIONS_DIRECTORY_NAME "versions"

@@ -32,7 +32,7 @@ static struct entry_list *pool_for(struct versions *versions, const struct versi
     return data_size(entry->data) > LIMIT_BLOCK_BYTES ? &versions->large_content : NULL;
 }
 
-/* The entry itself keeps its content, or a file above the limit could not be read at all. */
+/* The entry that is being read keeps its content. Otherwise a file above the limit could not be read at all. */
 void entry_use_data(struct versions *versions, struct version_entry *entry)
 {
     leave_pool(entry);
@@ -184,7 +184,8 @@ struct version_entry *entry_find(const struct versions *versions, fuse_ino_t ino
     return entry && entry->record->ino == ino ? entry : NULL;
 }
 
-/* A name that was leaving counts as cached again. The first view shows that it is wrong. */
+/* A name whose invalidation was pending counts as cached again. The check against the first view invalidates it once
+ * more. */
 void entries_restore(struct versions *versions)
 {
     versions->entries = mem_array(LIMIT_VERSIONS, sizeof(struct version_entry *));

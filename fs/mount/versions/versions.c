@@ -219,8 +219,8 @@ static bool hand_out(struct versions *versions, struct version_entry *entry, str
     return entry;
 }
 
-/* While one name of a file still leads to the previous version, all its names do. A reader that alternates between the
- * names would go back otherwise. */
+/* While one name of a file still leads to the previous version, all its names must. Otherwise a reader that alternates
+ * between the names would see the file go back. */
 static struct version_entry *find_leaving_link(const struct versions *versions, const struct node_stat *stat)
 {
     struct version_entry *entry = stat->names > 1 ? entries_of(versions, stat->id) : NULL;
@@ -377,8 +377,8 @@ static int fill_fixed(struct versions *versions, const struct state *state, stru
     return ERR_OK;
 }
 
-/* While a change is leaving the kernel, its new content may be taken only in the client thread, which has waited for
- * that. The reader's next open could find the previous version otherwise. */
+/* While a change's invalidation is pending, only the client thread may take the new content, because it has waited for
+ * the invalidation. Otherwise the reader's next open could find the previous version. */
 static int fill_by_name(struct versions *versions, const struct state *state, struct version_entry *entry,
                         bool subscribed, uint64_t *wanted)
 {

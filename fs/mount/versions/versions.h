@@ -23,7 +23,7 @@
 #include "fs/mount/base/xattrs.h"
 #include "fs/mount/versions/version_store.h"
 
-/* How many seconds the kernel may cache what only a notification makes wrong. */
+/* How many seconds the kernel may cache data that the mount invalidates explicitly. */
 #define VERSIONS_KEEP_S (7 * 24 * 3600.0)
 
 struct versions;
@@ -72,7 +72,7 @@ bool versions_note_name(struct versions *versions, const struct node *name);
 bool versions_add_control(struct versions *versions, const struct node_stat *stat, struct version *version);
 /* Counts another lookup of a version. Returns false if there is no such version. */
 bool versions_count(struct versions *versions, fuse_ino_t ino, struct version *version);
-/* Takes a FORGET. For a node id that is no version's, the table of inodes must have taken it before. */
+/* Handles a FORGET. If the node id is not a version's, the table of inodes must have handled the FORGET first. */
 void versions_forget(struct versions *versions, fuse_ino_t ino, uint64_t lookups);
 
 /* --- reading. Each function returns false or ERR_NO_NODE if there is no such version --- */

@@ -177,9 +177,9 @@ struct paths {
  * returned unchanged. Returns an exit code. Call free_paths even after a failure. */
 int expand_path(struct tool *tool, const char *path, struct paths *paths);
 void free_paths(struct paths *paths);
-/* Lists the names in a directory that match `pattern`, with long names in full, or all of the tree's own names if it is
- * NULL, sorted. The list is empty if the path is not a directory. Returns ERR_OK or an error code. Call free_paths even
- * after a failure. */
+/* Lists the names in a directory that match `pattern`, sorted and with long names in full. If `pattern` is NULL, it
+ * lists all names as the tree stores them. The list is empty if the path is not a directory. Returns ERR_OK or an error
+ * code. Call free_paths even after a failure. */
 int list_names(struct tool *tool, const char *path, const char *pattern, struct paths *names);
 bool has_name(const struct paths *names, const char *name);
 /* Calls `visit` for each path. Returns EXIT_DONE, or the last exit code that differs from it. */

@@ -99,7 +99,8 @@ static void fill_field(void *arg, struct bytes *field, enum field_kind kind)
         filler->levels += ((const char *)field->at)[i] == '/';
 }
 
-/* The paths may have as many levels as fit into one entry, since the levels decide how long the entry takes. */
+/* The paths may have only as many levels as fit into one entry, because the number of levels decides how long applying
+ * takes. */
 static int fill_request(struct request *request, struct bytes rest, size_t body_len)
 {
     struct filler filler = {.in = {rest.at, rest.len, false}, .body_len = body_len};

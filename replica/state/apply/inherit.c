@@ -39,7 +39,8 @@ static void inherit_lifetime(struct apply *apply, struct node *file, const struc
     lifetime_index(apply->state, file);
 }
 
-/* The long name belongs to the place and gives no access, so no right to the file is needed. */
+/* The long name belongs to the position in the tree and gives no access, so inheriting it needs no right to the
+ * file. */
 static void inherit_long_name(struct node *name, const struct inheritance *inheritance)
 {
     if (name->attr.kind == KIND_FILE && name->attr.links == 0)

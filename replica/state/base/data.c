@@ -221,7 +221,7 @@ uint64_t data_hash(const struct data *data)
     return data == NULL ? 0 : data->hash;
 }
 
-/* The bytes from offset to the end of the block they are in, or of the data. */
+/* Returns the bytes from `offset` to the end of their block, or to the end of the data. */
 static const uint8_t *piece(const struct data *data, uint64_t offset, size_t *len)
 {
     *len = min_size(BLOCK - offset % BLOCK, data->size - offset);
@@ -261,7 +261,7 @@ bool data_next_difference(const struct data *before, const struct data *after, u
 
 /* --- editing --- */
 
-/* Reads the bytes that lie under the written blocks: those of `from` as far as it is kept, and then zeros. */
+/* Reads the content underneath the written blocks. That is the kept part of `from`, followed by zeros. */
 static void read_kept(const struct editor *editor, uint64_t offset, uint8_t *to, size_t len)
 {
     size_t old = offset < editor->kept ? min_size(len, editor->kept - offset) : 0;
@@ -360,7 +360,8 @@ static bool has_same_piece(const struct editor *editor, uint64_t start, size_t l
     return size > BLOCK && start + len <= editor->kept && (len == unit || start + len == size);
 }
 
-/* The block of the finished version: the written one, the old one if it is whole and unchanged, or a hole. */
+/* Returns a block of the finished version. That is the written block, or the old block if it is complete and unchanged,
+ * or a hole. */
 static struct block *seal_block(struct editor *editor, size_t index)
 {
     const uint64_t start = (uint64_t)index * BLOCK;

@@ -142,7 +142,7 @@ static struct bytes long_name_before(const struct change *change)
     return bytes_of_text(change->long_name != NULL ? change->long_name : "");
 }
 
-/* A znode that has left a name may be gone, or may have inherited another long name. Its change has the old one. */
+/* The change has the old long name. The znode itself may be gone by now, or may have inherited another long name. */
 struct bytes entry_history_name(const struct entry_history *history, uint64_t id, struct bytes name,
                                 char room[SHOWN_NAME_BYTES])
 {

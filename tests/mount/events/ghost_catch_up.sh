@@ -28,7 +28,7 @@ rmdir "$A/d/brief"
 echo 2 >"$A/d/written"
 rm "$A/d/removed"
 mv "$A/d/renamed" "$A/d/moved"
-head -c 600000 /dev/urandom >"$A/ballast" # After so much log a replica makes a snapshot when it stops.
+head -c 600000 /dev/urandom >"$A/ballast" # With this much log, a replica writes a snapshot when it stops.
 stop_mount "$A"
 stop_pactd
 start_pactd

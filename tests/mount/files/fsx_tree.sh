@@ -1,9 +1,10 @@
 #!/bin/bash
-# Features meet: random calls on a small tree do what a model says (fsx_tree/model.h), with all of these at once. One mount has
-# a granted key and little memory, lags, and loses its connection. A second host replaces its files, and moves files and
+# Tests features in combination. Random calls on a small tree must match a model (fsx_tree/model.h). One mount has a
+# granted key and little memory, lags, and loses its connection. A second host replaces its files, and moves files and
 # directories across the grant's border. Files have hard links, lifetimes and watches of their own. With an odd seed the
-# first mount is made without root. Then the model of one file (fsx/model.h) runs on the same mounts, through two names of an
-# ephemeral file. Each seed is also played with -o ro,versions on the first mount, which then only reads and watches.
+# first mount is made without root. Then the model of one file (fsx/model.h) runs on the same mounts, through two names
+# of an ephemeral file. Each seed is also played with -o ro,versions on the first mount, which then only reads and
+# watches.
 #
 # The seeds of OPEN_SEEDS have consistency=open on both mounts. Their first mount also has cache=FILE: it starts from that file,
 # and at the end the file must equal the tree.

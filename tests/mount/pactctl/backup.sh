@@ -1,6 +1,6 @@
 #!/bin/bash
-# pactctl backup: all of a running ensemble as it was at one moment, in a file that is whole or not there.
-# pactctl export --from takes one directory out of such a file.
+# pactctl backup writes a consistent copy of a running ensemble. The file is either complete or absent. pactctl export
+# --from takes one directory out of such a file.
 . "$(dirname "$0")/../support/lib.sh"
 
 backup=$WORK/backup

@@ -1,5 +1,6 @@
 #!/bin/bash
-# -o ro,versions without root, and with a granted key. Nobody asks the mount at an open, so the rights must hold anyway.
+# Tests -o ro,versions without root, and with a granted key. The mount gets no request at an open, but the rights must
+# still be enforced.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

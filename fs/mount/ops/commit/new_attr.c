@@ -45,7 +45,8 @@ static bool is_granted_change(struct mount *mount, const struct node_stat *was, 
     return granted;
 }
 
-/* The replicas must tell the time for "now", and check the path of a call that may have followed one (by_path.h). */
+/* A change is not staged if it needs the replicas. They supply the time for "now", and check the path of a call that
+ * may have used one (by_path.h). */
 static bool may_stage_attr(fuse_req_t req, fuse_ino_t ino, const struct op_set_attr *set)
 {
     struct mount *mount = mount_of(req);
@@ -108,7 +109,8 @@ bool new_attr_send(fuse_req_t req, fuse_ino_t ino, void (*done)(void *arg, int c
         return false;
     }
     pthread_mutex_unlock(&writer->lock);
-    /* The call has no number of the kernel: the next worker must find the caller's own request under that number. */
+    /* This call gets no kernel request number, because the next worker must find the caller's own request under that
+     * number. */
     struct call *call = call_new_own(mount, finish_attr);
     call->handle = writer;
     call->author = author_of(req);

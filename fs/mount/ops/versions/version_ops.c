@@ -40,11 +40,10 @@ static void reply_version(fuse_req_t req, const struct version *version, bool ke
         versions_forget(mount->versions, version->ino, 1);
 }
 
-/* Another name of a file can give a limited key the right to read the file, or take the right away. The view is told of
- * that without a change.
- *
- * A ghost opens the name for writing to announce a change. If the name were cached, the ghost would open the version,
- * and execve would fail with ETXTBSY meanwhile. So a program's name is cached only after the announcement. */
+/* Returns whether the kernel may cache the name. With a limited key, another hard link can give or withdraw the right
+ * to read the file, and the view learns that without a change. A program's name is cached only after its change is
+ * announced. Otherwise the ghost would open the cached version for writing, and execve would fail with ETXTBSY
+ * meanwhile. */
 static bool may_keep_name(struct mount *mount, const struct node_stat *stat)
 {
     struct client_info info = {0};
@@ -157,8 +156,8 @@ static void look_up_control_file(fuse_req_t req, fuse_ino_t ino)
         reply_code(req, ERR_TOO_MANY);
 }
 
-/* Only an OPEN could check the current rights to a file of the past. So the past is closed to callers who need that
- * check. */
+/* A mount with versions gets no OPEN, in which it could check the current rights to a past file. The past is therefore
+ * closed to callers who need that check. */
 static void look_up_virtual(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     const enum control directory = control_is(parent) ? control_kind(parent) : CONTROL_NONE;

@@ -175,7 +175,7 @@ static int check_readable(fuse_req_t req, const struct node_stat *stat)
     return mount_of(req)->kernel_permissions || stat->kind == KIND_SYMLINK ? ERR_OK : access_allowed(req, stat, R_OK);
 }
 
-/* The kernel reads by the size that it was told, so the version must not become another one. */
+/* The kernel reads with the size that it was given, so the version must not change from here on. */
 static void begin_reading(struct reading *reading)
 {
     struct versions *versions = mount_of(reading->req)->versions;
