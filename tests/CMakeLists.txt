@@ -131,7 +131,7 @@ list(FILTER mount_scripts EXCLUDE REGEX "/support/")
 # What counts milliseconds or takes both processors has them for itself.
 set(alone catchup crash failover netns storm)
 # These count the names that a mount has kept.
-set(counts_kept mounting)
+set(counts_kept caches close_to_open mounting versions_reads)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
 set(essential at backup borders missed export fsx fsx_tree subscriptions links locks members metrics posix restore session

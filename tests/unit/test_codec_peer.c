@@ -131,7 +131,7 @@ static void lengths_are_limited(void **state)
     assert_limit(&message, &message.refused.text.len, LIMIT_TEXT_BYTES);
     message = (struct peer_message){.kind = PEER_SNAPSHOT_CHUNK, .chunk = {bytes, 0}};
     assert_limit(&message, &message.chunk.len, LIMIT_CHUNK_BYTES);
-    message = (struct peer_message){.kind = PEER_FORWARD, .forward = {UINT64_MAX, UINT64_MAX, 0, {bytes, 0}}};
+    message = (struct peer_message){.kind = PEER_FORWARD, .forward = {UINT64_MAX, UINT64_MAX, 0, {bytes, 0}, {0}}};
     assert_limit(&message, &message.forward.request.len, LIMIT_REQUEST_BYTES);
     struct bytes entry = {bytes, 0};
     message = (struct peer_message){.kind = PEER_ENTRIES, .entries = {{.kind = ZAB_ENTRIES, .count = 1}, &entry, 1}};

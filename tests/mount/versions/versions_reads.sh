@@ -35,7 +35,7 @@ echo one | tee "$A"/dir/sub/{file,other} "$A"/{kept,closed}/file >/dev/null
 ln -s dir/sub "$A/current"
 ln "$A/dir/sub/other" "$A/link"
 mkfifo "$A/fifo"
-head -c 300000 /dev/urandom >"$A/dir/large"
+seq 60000 >"$A/dir/large"
 start_mount "$B" -o ro,versions,keep=/kept
 file=$B/dir/sub/file
 
