@@ -50,10 +50,11 @@ bool __wrap_state_next_due(const struct state *state, int64_t now_ns, uint64_t a
 {
     static const struct state *tried_in;
     static uint64_t tried_id;
-    if (PLANTED(TTL_TRIED_ONCE) && tried_in == state && after_id < tried_id)
-        after_id = tried_id;
-    if (!__real_state_next_due(state, now_ns, after_id, del))
-        return false;
+    do {
+        if (!__real_state_next_due(state, now_ns, after_id, del))
+            return false;
+        after_id = del->at.id;
+    } while (PLANTED(TTL_TRIED_ONCE) && tried_in == state && after_id <= tried_id);
     tried_in = state;
     tried_id = del->at.id;
     if (PLANTED(TTL_UNCHECKED))
