@@ -190,8 +190,10 @@ bool end_stalled(const struct cluster *cluster, unsigned end, uint64_t *until_us
 /* What comes for a stalled process waits, in its order, until it goes on. */
 static bool wait_for_end(struct cluster *cluster, struct event *event)
 {
-    uint64_t until_us;
-    if (!end_stalled(cluster, event->end, &until_us))
+    uint64_t until_us = 0;
+    const bool stalled = end_stalled(cluster, event->end, &until_us);
+    /* A packet that arrives at the very end of a stall must not overtake the packets that have waited. */
+    if (!stalled && !(event->drop && !event->waits && until_us == cluster->now_us))
         return false;
     add(cluster, event, until_us, true);
     return true;
