@@ -265,8 +265,8 @@ int command_txn(struct tool *tool, int count, char **words)
     FILE *file = standard_input ? stdin : fopen(words[1], "r");
     if (file == NULL)
         return fail("%s: %s", words[1], strerror(errno));
-    struct txn *txn = calloc(1, sizeof *txn);
-    int code = txn == NULL ? fail("out of memory") : read_file(txn, file, words[1]);
+    struct txn *txn = mem_new(sizeof *txn);
+    int code = read_file(txn, file, words[1]);
     if (code == EXIT_DONE && txn->count == 0)
         code = usage("%s has no operation", words[1]);
     if (code == EXIT_DONE)
