@@ -234,14 +234,13 @@ static int read_file(const char *path, char content[FILE_BYTES], char *text, siz
     struct stat stat;
     int err = ERR_OK;
     ssize_t len = 0;
-    if (fstat(fd, &stat) != 0)
-        err = fail_errno(path, text, text_len);
-    else if (!S_ISREG(stat.st_mode))
+    const bool has_stat = fstat(fd, &stat) == 0;
+    if (has_stat && !S_ISREG(stat.st_mode))
         err = fail_key(ERR_BAD_FORMAT, path, "not a key file", text, text_len);
-    else if (!is_private(&stat))
+    else if (has_stat && !is_private(&stat))
         err = fail_key(ERR_ACCESS, path, "others can read this key: chmod 600 it (640 is allowed if root owns it)",
                        text, text_len);
-    else if ((len = read(fd, content, FILE_BYTES - 1)) < 0)
+    else if (!has_stat || (len = read(fd, content, FILE_BYTES - 1)) < 0)
         err = fail_errno(path, text, text_len);
     close(fd);
     size_t text_bytes = len > 0 ? (size_t)len : 0;

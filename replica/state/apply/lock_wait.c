@@ -189,11 +189,12 @@ void lock_reach_forget(struct lock_reach *reach)
 static void search_all(const struct state *state, const struct lock_owner *from, struct lock_reach *reach)
 {
     struct search search;
-    lock_reach_forget(reach);
     search_begin(&search, state, NULL);
     reach_owner(&search, from);
     search_run(&search);
-    *reach = (struct lock_reach){from, search.reached};
+    free(reach->reached);
+    reach->from = from;
+    reach->reached = search.reached;
     search.reached = NULL;
     search_end(&search);
 }
@@ -203,7 +204,7 @@ static void search_all(const struct state *state, const struct lock_owner *from,
 static bool waits_for(const struct state *state, const struct lock_owner *from, const struct lock_owner *target,
                       struct lock_reach *reach)
 {
-    if (reach->from != from)
+    if (reach->reached == NULL || reach->from != from)
         search_all(state, from, reach);
     return reach->reached[target->at];
 }

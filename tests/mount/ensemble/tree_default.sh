@@ -62,9 +62,13 @@ allow 1 $(($(mapped_kib 1) * 1030))
 check "memory that is short is logged" eventually logged 1 'error nearly out of memory'
 # The requests are small. A large one could fail for lack of memory in the link, which does not end the replica.
 yes 'create -s /directory-' | head -1000 >"$WORK/many"
-while ctl txn "$WORK/many"; do :; done >/dev/null 2>&1 &
-check "and so is the end" eventually logged 1 'error out of memory: the replica ends'
+# The allocator has reserved much memory already, so this takes hundreds of requests.
+has_ended() { logged 1 'error out of memory: the replica ends'; }
+for ((deadline = SECONDS + 300; SECONDS < deadline; )); do
+    ctl txn "$WORK/many" >/dev/null 2>&1 || ! has_ended || break
+done
+check "and so is the end" has_ended
 kill_hard "${REPLICA_PIDS[1]}"
 restart 80000
-check "also at the next start" eventually logged 1 'error out of memory: the replica ends'
+check "also at the next start" eventually has_ended
 finish
