@@ -58,17 +58,11 @@ check "and gets the default once it has shrunk" eventually shows 'the default$'
 echo "# memory runs out"
 ctl limits tree=1G >/dev/null 2>&1
 check "a limit that is too high is logged" eventually logged 1 'warn the tree may grow to 1.0 GiB'
+fill 40 >/dev/null || fail "the tree does not grow"
 allow 1 $(($(mapped_kib 1) * 1030))
 check "memory that is short is logged" eventually logged 1 'error nearly out of memory'
-# The requests are small. A large one could fail for lack of memory in the link, which does not end the replica.
-yes 'create -s /directory-' | head -1000 >"$WORK/many"
-# The allocator has reserved much memory already, so this takes hundreds of requests.
-has_ended() { logged 1 'error out of memory: the replica ends'; }
-for ((deadline = SECONDS + 300; SECONDS < deadline; )); do
-    ctl txn "$WORK/many" >/dev/null 2>&1 || ! has_ended || break
-done
-check "and so is the end" has_ended
+# In a running replica, the first allocation that fails may be that of a link, which only ends the link.
 kill_hard "${REPLICA_PIDS[1]}"
 restart 80000
-check "also at the next start" eventually has_ended
+check "a start with too little memory logs why it ends" eventually logged 1 'error out of memory: the replica ends'
 finish
