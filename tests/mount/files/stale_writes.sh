@@ -18,8 +18,9 @@ cases() { python3 "$here/stale_writes.py" "$WORK/near" "$WORK/far" "$WORK/local"
 check "O_TRUNC and O_APPEND write to the file that has the name now, or create it" cases ordinary
 check "so do writes in place, and without O_CREAT the open fails" cases in-place
 check "a hard link that was removed and a symlink that was replaced count as well" cases links
-check "new names are made in the directory that has the path now" cases names
-check "unlink and rename act there too, or fail without a change" cases removals
+# These two assume that the kernel follows a path within 250 ms (PATHS in pactfs-semantics(7)).
+timed check "new names are made in the directory that has the path now" cases names
+timed check "unlink and rename act there too, or fail without a change" cases removals
 check "an open that came first needs no round trip, and keeps its file" cases opened
 
 echo "# the writer's own host"
