@@ -306,6 +306,10 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
         code = check(req, id, attr, to_set);
     if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr->st_size))
         code = ERR_TOO_BIG;
+    /* truncate(2) changes what the file's writers have staged, so its path must be known to be current before. */
+    const bool cuts_staged = code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && files_in_flux(mount->files, ino);
+    if (cuts_staged && by_path_send_back(req, id, retry))
+        return;
     if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)

@@ -120,6 +120,30 @@ def by_descriptor(change):
         os.close(fd)
 
 
+def truncated_while_written():
+    """A truncate that the kernel repeats has no effect on staged writes until its path is current."""
+    mine, theirs = fresh()
+    fd = os.open(mine, os.O_RDWR)
+    os.write(fd, b"staged")
+    behind(lambda: rotate(theirs), lambda: os.truncate(mine, 1))
+    os.close(fd)
+    sync(there)
+    assert (text_of(theirs), text_of(theirs + ".1")) == ("n", "staged")
+
+    def there_and_back(directory):
+        os.rename(directory, directory + ".1")
+        os.rename(directory + ".1", directory)
+        sync(here)
+
+    mine, theirs = fresh()
+    fd = os.open(mine, os.O_RDWR | os.O_TRUNC)
+    there_and_back(os.path.dirname(theirs))
+    os.truncate(mine, 2)
+    sync(there)
+    assert text_of(theirs) == "\0\0", "the truncation by O_TRUNC was lost"
+    os.close(fd)
+
+
 def linked():
     for change in replace, rotate:
         mine, theirs = fresh()
@@ -256,6 +280,7 @@ def often_replaced():
     "descriptor-replaced": lambda: by_descriptor(replace),
     "descriptor-rotated": lambda: by_descriptor(rotate),
     "swapped": swapped,
+    "truncated-while-written": truncated_while_written,
     "linked": linked,
     "other-name": other_name,
     "after-refusal": after_refusal,

@@ -17,6 +17,7 @@ check "calls by path follow a directory or a symlink that was swapped" try swapp
 if [[ -r /proc/self/syscall ]]; then
     check "calls by path change the new file while the replaced one is open" try replaced-open
     check "calls by path leave an open file that was renamed away" try rotated-open
+    check "truncate changes staged writes only of the file that its path names" try truncated-while-written
 else
     echo "# left out: the kernel has no /proc/PID/syscall"
 fi

@@ -1,5 +1,6 @@
 #include "fs/mount/ops/common/by_path.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "fs/mount/base/inode_attr.h"
@@ -30,6 +31,15 @@ static bool came_by_path(fuse_req_t req, uint64_t id)
     if (!unseen && !files_is_open(mount->files, inode_of(mount, id)))
         return true;
     return caller_follows_path(fuse_req_ctx(req)->pid);
+}
+
+bool by_path_send_back(fuse_req_t req, uint64_t id, enum retry retry)
+{
+    if (retry != RETRY_NONE || unnamed_is(id) || !came_by_path(req, id))
+        return false;
+    retry_expect(req, id);
+    fuse_reply_err(req, ESTALE);
+    return true;
 }
 
 static void end_change(fuse_req_t req, struct node_change *change, int code)

@@ -24,6 +24,11 @@ struct node_change {
     char room[]; /* Storage for names and values. */
 };
 
+/* Makes the kernel follow the call's path again, unless the call is a repetition or came by a descriptor. A handler
+ * calls this before an effect on this mount that a failed path check could not undo. Returns true if the call has been
+ * answered. `retry` is what retry_take has returned. */
+bool by_path_send_back(fuse_req_t req, uint64_t id, enum retry retry);
+
 /* Returns a change without operations, with `room` bytes behind it. `retry` is what retry_take has returned. */
 struct node_change *by_path_new(uint64_t id, enum retry retry, size_t room);
 /* Submits the change and takes it over. `finish` may run before this returns. */

@@ -33,7 +33,6 @@ enum { COMMIT_MS = 60000, PAGE = 4096 };
 static struct model model;
 static const char *paths[MOUNTS];
 static int mounts, directories[MOUNTS];
-static bool linked; /* the two paths are different names of the file */
 static uint8_t buffer[FILE_BYTES], seen[FILE_BYTES + 1];
 
 /* In a copy from a mapping: no stdio of this program is under way. */
@@ -227,9 +226,6 @@ static void cut(struct handle *handle)
 static void cut_by_name(struct handle *handle)
 {
     size_t size = some_offset();
-    /* By one of several names the kernel may repeat the call, which then also commits what it has cut to nothing. */
-    if (!size && linked && model_any_staged(&model, handle->mount))
-        return;
     tell("truncate(%zu) on mount %d", size, handle->mount);
     expect("truncate", 0, truncate(paths[handle->mount], (off_t)size));
     model_truncate(&model, handle->mount, size);
@@ -399,8 +395,7 @@ static void drop_token(char *path)
 static void link_second_name(void)
 {
     char first[PATH_MAX];
-    linked = mounts > 1 && access(paths[1], F_OK) != 0;
-    if (!linked)
+    if (mounts == 1 || access(paths[1], F_OK) == 0)
         return;
     const char *name = strrchr(paths[0], '/'), *directory = memrchr(paths[0], '/', (size_t)(name - paths[0]));
     snprintf(first, sizeof first, "..%s", directory);
