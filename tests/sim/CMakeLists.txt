@@ -35,9 +35,9 @@ foreach(name test_history test_sim test_members)
   set_tests_properties(sim.${name} PROPERTIES LABELS sim TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-# Other seeds in each run; the first line of the output says which.
 add_test(NAME sim.seeds COMMAND sim --seeds 1:150)
 set_tests_properties(sim.seeds PROPERTIES LABELS "sim;long" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
+# Other seeds in each run; the first line of the output says which.
 add_test(NAME sim.fresh COMMAND sim --fresh 5000)
 set_tests_properties(sim.fresh PROPERTIES LABELS "sim;soak" TIMEOUT 3600 ENVIRONMENT "${sanitizer_environment}")
 

@@ -10,13 +10,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "proto/base/number.h"
 #include "replica/state/base/plant.h"
 #include "replica/view/plant_view.h"
 #include "replica/zab/plant.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/plant.h"
 
-enum { FROM = 1, RUN_S = 20 /* of a processor: fifty times what a seed takes */ };
+enum { RUN_S = 20 /* of a processor: fifty times what a seed takes */ };
 
 struct bug {
     const char *name;
@@ -28,6 +29,8 @@ struct bug {
     /* Some bugs show only under faults that rarely meet by chance. Their runs get those faults alone, so that a few
      * seeds find them however the product's timing changes. */
     struct cluster_options run;
+    /* The search begins here, at a seed that is known to find the bug. If it no longer does, the search goes on. */
+    uint64_t first_seed;
 };
 
 #define ZAB(bug)   .name = "zab:" #bug, .zab = BUG_##bug
@@ -40,8 +43,9 @@ struct bug {
  * on its way any more. What it guards against comes only through a link that lets it through. */
 static const struct bug bugs[] = {
     {ZAB(ACK_BEFORE_FSYNC)},
-    {ZAB(EPOCH_BEFORE_HISTORY), .run = {.faults = F(MID_TURN) | F(POWER_MIDWAY) | F(ROTATE), .servers = 3}},
-    {ZAB(NEW_LEADER_EARLY)},
+    {ZAB(EPOCH_BEFORE_HISTORY), .run = {.faults = F(MID_TURN) | F(POWER_MIDWAY) | F(ROTATE), .servers = 3},
+     .first_seed = 158},
+    {ZAB(NEW_LEADER_EARLY), .first_seed = 21},
     {ZAB(HISTORY_KEPT)},
     {ZAB(OVER_TRUNCATION)},
     {ZAB(UNDER_TRUNCATION)},
@@ -52,9 +56,9 @@ static const struct bug bugs[] = {
     {ZAB(LONELY_EPOCH), .run = {.faults = F(ROTATE) | F(SPLIT) | F(ISOLATE)}},
     {ZAB(MINORITY)},
     {ZAB(NON_VOTER), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
-    {ZAB(LONELY_BARRIER), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {ZAB(LONELY_BARRIER), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}, .first_seed = 89},
     {ZAB(NEW_LIST_ALONE), .run.members = true},
-    {ZAB(SECOND_CHANGE), .run.members = true},
+    {ZAB(SECOND_CHANGE), .run.members = true, .first_seed = 54},
     {SIM(SNAPSHOT_NOT_DURABLE), .run = {.faults = F(WIPE) | F(POWER)}},
     {SIM(TRUNCATE_FAILURE_IGNORED), .run = {.faults = F(FULL_DISK) | F(ISOLATE)}},
     {SIM(NUMBERS_NOT_IN_SNAPSHOT)},
@@ -62,14 +66,14 @@ static const struct bug bugs[] = {
     {SIM(DUPLICATES_PROPOSED)},
     {SIM(GAP_PROPOSED)},
     {SIM(LEASE_BY_WALL_CLOCK), .run = {.faults = F(CLOCK_JUMP)}},
-    {SIM(NO_GRACE)},
+    {SIM(NO_GRACE), .first_seed = 20},
     {SIM(HEARTBEAT_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
-    {SIM(BARRIER_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(BARRIER_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}, .first_seed = 31},
     {SIM(STREAM_UNCOMMITTED)},
     {SIM(EPOCHS_NOT_DURABLE)},
     {SIM(WIPED_VOTER), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
     {SIM(RENEWED_ON_ACK), .run = {.faults = F(MOUNT_PAUSE)}},
-    {SIM(LEADER_ACKS_ALONE), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(LEADER_ACKS_ALONE), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}, .first_seed = 81},
     {SIM(HEARTBEAT_NOT_HEARD)},
     {SIM(TTL_UNCHECKED)},
     {SIM(TTL_TRIED_ONCE), .run.liveness = true},
@@ -201,7 +205,7 @@ int main(int argc, char **argv)
                                             {"seeds", required_argument, NULL, 's'},
                                             {NULL, 0, NULL, 0}};
     const char *only = NULL;
-    uint64_t from = FROM, count = 1000;
+    uint64_t from = 0, count = 1000;
     unsigned missed = 0, tried = 0;
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -219,7 +223,7 @@ int main(int argc, char **argv)
         if (only && strcmp(only, bugs[i].name) != 0)
             continue;
         tried++;
-        missed += !try_bug(&bugs[i], from, count);
+        missed += !try_bug(&bugs[i], from ? from : number_max(bugs[i].first_seed, 1), count);
     }
     printf("%u planted bugs, %u not caught\n", tried, missed);
     return tried == 0 || missed > 0;
