@@ -29,6 +29,8 @@ struct client_events {
     void (*changing)(void *arg);
     void (*changed)(void *arg, const struct changes *changes);
     void (*replaced)(void *arg);
+    /* Between `changing` and `changed`, a view names the files whose link count or readability has changed. */
+    void (*relinked)(void *arg, const uint64_t *ids, size_t count);
     /* What an entry changed, after the tree shows it and before the results of own requests in it are delivered. In
      * the client thread, without any lock held. `changes` is borrowed. Must not wait. */
     void (*changes)(void *arg, const struct changes *changes);

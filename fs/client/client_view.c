@@ -389,6 +389,8 @@ static int take_live_step(struct client *client, struct bytes records)
     pthread_rwlock_wrlock(&client->tree.lock);
     int code = view_install(client->tree.state, records, step);
     pthread_rwlock_unlock(&client->tree.lock);
+    if (code == ERR_OK && step->relinked_count > 0 && events->relinked != NULL)
+        events->relinked(events->arg, step->relinked, step->relinked_count);
     if (events->changed != NULL)
         events->changed(events->arg, code == ERR_OK && step->changes.count > 0 ? &step->changes : NULL);
     if (code != ERR_OK)

@@ -180,6 +180,10 @@ struct view_step {
     size_t answer_count, answer_capacity;
     struct view_bytes missed; /* the step's VIEW_MISSED records, checked */
     bool missed_end;          /* the step has VIEW_MISSED_END */
+    /* The files whose link count or readability the step has changed. If the cause is a name that the key may not see,
+     * `changes` has nothing about it. */
+    uint64_t *relinked;
+    size_t relinked_count, relinked_capacity;
     uint64_t *lifted;
     size_t lifted_count, lifted_capacity;
 };

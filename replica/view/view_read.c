@@ -22,6 +22,7 @@ void view_step_free(struct view_step *step)
 {
     changes_free(&step->changes);
     free(step->answers);
+    free(step->relinked);
     free(step->lifted);
     view_bytes_free(&step->missed);
     *step = (struct view_step){0};
@@ -274,7 +275,31 @@ static int patch_data(struct data *from, struct reader *in, struct data **data)
     return code == ERR_OK ? ERR_OK : ERR_CORRUPT;
 }
 
-static int take_node(struct state *view, struct reader *in)
+static void add_number(uint64_t **list, size_t *count, size_t *capacity, uint64_t id)
+{
+    *list = mem_reserve(*list, capacity, *count + 1, sizeof **list);
+    (*list)[(*count)++] = id;
+}
+
+/* Works like view_put, and notes a file that is relinked. */
+static int put_node(struct state *view, struct node *fresh, uint64_t parent, uint32_t names, struct view_step *step)
+{
+    const uint64_t id = fresh->id;
+    const struct node *node = tree_node(view, id);
+    struct node_stat before, after;
+    if (node == NULL || node_is_directory(node))
+        return view_put(view, fresh, parent, names);
+    node_stat(node, &before);
+    const int code = view_put(view, fresh, parent, names);
+    if (code != ERR_OK || (node = tree_node(view, id)) == NULL)
+        return code;
+    node_stat(node, &after);
+    if (before.names != after.names || before.withheld != after.withheld)
+        add_number(&step->relinked, &step->relinked_count, &step->relinked_capacity, id);
+    return ERR_OK;
+}
+
+static int take_node(struct state *view, struct reader *in, struct view_step *step)
 {
     struct node *fresh;
     uint64_t parent;
@@ -286,7 +311,7 @@ static int take_node(struct state *view, struct reader *in)
         const struct bytes record = {in->at, in->left};
         table_prefetch(&view->by_name, record_name_hash(record));
         code = record_read_node(record, &fresh, &parent, &head_len);
-        return code == ERR_OK ? view_put(view, fresh, parent, names) : code;
+        return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
     }
     struct reader patch = *in;
     if (content == VIEW_PATCHED) { /* Skip the patch for now, because the id of the znode comes after it. */
@@ -301,7 +326,7 @@ static int take_node(struct state *view, struct reader *in)
     /* The replica may not know yet that this view has dropped the content. */
     if (content == VIEW_ABSENT || (there != NULL && data_is_absent(there->attr.data))) {
         code = record_read_node_absent((struct bytes){in->at, in->left}, &fresh, &parent);
-        return code == ERR_OK ? view_put(view, fresh, parent, names) : code;
+        return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
     }
     struct data *data = there == NULL ? NULL : data_ref(there->attr.data);
     if (content == VIEW_PATCHED) {
@@ -314,7 +339,7 @@ static int take_node(struct state *view, struct reader *in)
     }
     code = record_read_node_with((struct bytes){in->at, in->left}, data, &fresh, &parent);
     data_unref(data);
-    return code == ERR_OK ? view_put(view, fresh, parent, names) : code;
+    return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
 }
 
 /* --- directories --- */
@@ -387,12 +412,6 @@ static int take_result(struct state *view, struct reader *in, struct view_step *
     return ERR_OK;
 }
 
-static void add_number(uint64_t **list, size_t *count, size_t *capacity, uint64_t id)
-{
-    *list = mem_reserve(*list, capacity, *count + 1, sizeof **list);
-    (*list)[(*count)++] = id;
-}
-
 /* --- steps --- */
 
 /* A newer state version is no error: a view applies no entries, and its records have the format that it requested. */
@@ -453,7 +472,7 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
     case VIEW_PRINCIPAL:
         return record_read_principal(payload, view);
     case VIEW_NODE:
-        return take_node(view, &in);
+        return take_node(view, &in, step);
     case VIEW_LIFT:
     case VIEW_GONE:
     case VIEW_LISTED:
@@ -544,7 +563,7 @@ int view_install(struct state *view, struct bytes records, struct view_step *ste
     int code = ERR_OK;
     changes_clear(&step->changes);
     step->answered = false;
-    step->answer_count = 0;
+    step->answer_count = step->relinked_count = 0;
     step->missed_end = false;
     view_bytes_free(&step->missed);
     if (!read_position(view, records, step))

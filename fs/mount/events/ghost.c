@@ -275,6 +275,14 @@ void ghosts_rename_template(struct ghosts *ghosts, uint64_t parent, const char *
                                                 .to_name = name});
 }
 
+void ghosts_announce_close(struct ghosts *ghosts, uint64_t id)
+{
+    const struct ghost_change close = {
+        .kind = GHOST_DATA, .node_kind = KIND_FILE, .id = id, .name = "", .nameless = true, .unmodified = true};
+    if (cache_forget_attr(ghosts->mount, id))
+        announce_one(ghosts, &close);
+}
+
 /* The table of inodes does not count these files. The invalidation tells whether the kernel has the inode. */
 void ghosts_touch_virtual(struct ghosts *ghosts, fuse_ino_t ino)
 {

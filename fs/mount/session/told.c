@@ -60,6 +60,12 @@ static void on_changing(void *arg)
     cache_changing(mount->cache);
 }
 
+static void on_relinked(void *arg, const uint64_t *ids, size_t count)
+{
+    const struct mount *mount = arg;
+    versions_relinked(mount->versions, ids, count);
+}
+
 static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
@@ -267,6 +273,7 @@ struct client_events told_events(struct serving *serving)
                                   .changing = on_changing,
                                   .changed = on_changed,
                                   .replaced = on_replaced,
+                                  .relinked = on_relinked,
                                   .changes = on_tree_changes,
                                   .told = on_told,
                                   .idle = on_idle,

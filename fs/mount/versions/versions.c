@@ -129,6 +129,12 @@ static void check_list(struct versions *versions, const struct state *state, enu
     }
 }
 
+static void check_node(struct versions *versions, const struct state *state, uint64_t id)
+{
+    for (struct version_entry *entry = entries_of(versions, id); entry; entry = entry->next_of_node)
+        check_entry(versions, state, entry);
+}
+
 /* --- changes --- */
 
 /* Returns whether a change of a directory may have changed what the key sees below it. */
@@ -156,9 +162,19 @@ void versions_changed(struct versions *versions, const struct changes *changes)
         check_list(versions, state, ENTRY_NAME);
     }
     for (size_t i = 0; !all && i < changes->count; i++)
-        for (struct version_entry *entry = entries_of(versions, changes->list[i].id); entry;
-             entry = entry->next_of_node)
-            check_entry(versions, state, entry);
+        check_node(versions, state, changes->list[i].id);
+    pthread_mutex_unlock(&versions->lock);
+    client_unlock(versions->mount->client);
+}
+
+void versions_relinked(struct versions *versions, const uint64_t *ids, size_t count)
+{
+    if (!versions)
+        return;
+    const struct state *state = client_lock(versions->mount->client);
+    pthread_mutex_lock(&versions->lock);
+    for (size_t i = 0; i < count; i++)
+        check_node(versions, state, ids[i]);
     pthread_mutex_unlock(&versions->lock);
     client_unlock(versions->mount->client);
 }

@@ -8,6 +8,7 @@ import ctypes
 import errno
 import itertools
 import os
+import select
 import signal
 import sys
 import threading
@@ -142,6 +143,25 @@ def truncated_while_written():
     sync(there)
     assert text_of(theirs) == "\0\0", "the truncation by O_TRUNC was lost"
     os.close(fd)
+
+
+def closed_elsewhere():
+    """A write to a name that has just got another file raises the close on that file."""
+    libc, close_write = ctypes.CDLL(None), 8
+
+    def append(path):
+        with open(path, "a") as file:
+            file.write("er")
+
+    mine, theirs = fresh()
+    put(theirs + ".1", "new")
+    sync(here)
+    watcher = libc.inotify_init()
+    assert libc.inotify_add_watch(watcher, (mine + ".1").encode(), close_write) > 0
+    os.stat(mine)
+    behind(lambda: os.rename(theirs + ".1", theirs), lambda: append(mine))
+    assert text_of(theirs) == "newer"
+    assert select.select([watcher], [], [], 30)[0], "no event has come"
 
 
 def linked():
@@ -281,6 +301,7 @@ def often_replaced():
     "descriptor-rotated": lambda: by_descriptor(rotate),
     "swapped": swapped,
     "truncated-while-written": truncated_while_written,
+    "closed-elsewhere": closed_elsewhere,
     "linked": linked,
     "other-name": other_name,
     "after-refusal": after_refusal,

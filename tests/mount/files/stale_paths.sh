@@ -23,6 +23,7 @@ else
 fi
 check "calls by descriptor change a file that was replaced" try descriptor-replaced
 check "calls by descriptor change a file that was renamed away" try descriptor-rotated
+check "a write that goes to the replacing file raises its close there" try closed-elsewhere
 check "link gives a name to the file that its path names" try linked
 check "chmod leaves a replaced file that lives on under another name" try other-name
 check "a call after one that the kernel has refused is not lost" try after-refusal

@@ -126,6 +126,9 @@ static void end_release(struct handle *handle, fuse_req_t req)
     handle_relock(handle);
     handle->ended = true;
     close_report(handle);
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    if (ghosts && handle->opened) /* The kernel has raised the close on the file that the handle had opened. */
+        ghosts_announce_close(ghosts, handle->id);
     abandon(handle, req);
 }
 

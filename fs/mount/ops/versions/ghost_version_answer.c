@@ -26,7 +26,14 @@ static struct stat versions_directory_attr(void)
                          .st_gid = getegid()};
 }
 
-/* The kernel ends the watches of a file when its last link is removed, so a version to be removed has one link. */
+/* The kernel ends the watches of a file when its last link is removed. So a version to be removed has one link, and one
+ * more for each name that the view still counts. The view keeps a file whose other names are not subscribed. */
+static nlink_t links_before_removal(struct mount *mount, uint64_t id)
+{
+    struct node_stat stat;
+    return 1 + (mount_stat(mount, id, &stat) == ERR_OK ? stat.names : 0);
+}
+
 static void reply_shown(struct mount *mount, fuse_req_t req, const char *name)
 {
     struct ghost_thread *thread = ghosts_thread(mount->ghosts, req);
@@ -43,7 +50,7 @@ static void reply_shown(struct mount *mount, fuse_req_t req, const char *name)
     }
     entry.attr_timeout = describe_version(mount, &version, &entry.attr);
     if (removes)
-        entry.attr.st_nlink = 1;
+        entry.attr.st_nlink = links_before_removal(mount, version.stat.id);
     if (fuse_reply_entry(req, &entry))
         versions_forget(mount->versions, entry.ino, 1);
 }

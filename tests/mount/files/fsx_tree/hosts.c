@@ -1,5 +1,6 @@
 #include "tests/mount/files/fsx_tree/hosts.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -105,13 +106,21 @@ struct content write_some(int fd, struct content before)
     return content_extend(before, buffer, len);
 }
 
+bool try_read_and_close(int fd, struct content *content)
+{
+    ssize_t len;
+    *content = (struct content){0};
+    while ((len = read(fd, buffer, sizeof buffer)) > 0)
+        *content = content_extend(*content, buffer, (size_t)len);
+    const int error = errno;
+    close(fd);
+    errno = error;
+    return len == 0;
+}
+
 struct content read_and_close(int fd)
 {
-    struct content content = {0};
-    ssize_t len;
-    while ((len = read(fd, buffer, sizeof buffer)) > 0)
-        content = content_extend(content, buffer, (size_t)len);
-    expect("read", 0, len);
-    close(fd);
+    struct content content;
+    expect("read", 0, try_read_and_close(fd, &content) ? 0 : -1);
     return content;
 }

@@ -33,5 +33,7 @@ int some_free_name(int host);
 struct content write_some(int fd, struct content before);
 /* Reads to the end of the file, and closes it. */
 struct content read_and_close(int fd);
+/* Does the same, but returns false with errno set if a read fails. */
+bool try_read_and_close(int fd, struct content *content);
 
 #endif

@@ -35,11 +35,17 @@ static int open_to_read(int host, const char *path)
     return open(path, O_RDONLY);
 }
 
+/* A mount with versions that lags may open a version whose content the replica no longer has. */
 static void read_name(int host, int name)
 {
     const int fd = open_to_read(host, name_path(host, name, "").text);
     const int error = fd < 0 ? errno : 0;
-    const struct content seen = fd < 0 ? (struct content){0} : read_and_close(fd);
+    struct content seen = {0};
+    if (fd >= 0 && !try_read_and_close(fd, &seen)) {
+        tell("%s: read f%d fails", host_name(host), name);
+        expect("errno of read", model_has_versions(host) && !model_is_current(host) ? ESTALE : 0, errno);
+        return;
+    }
     const struct file *newest = model_file(host, name);
     tell("%s: read f%d: errno %d, %zu bytes; by now it has %zu bytes and %d names", host_name(host), name, error,
          seen.len, newest ? model_content(newest).len : 0, newest ? model_links(newest) : 0);
@@ -75,21 +81,16 @@ void do_hold(int host)
 /* A mount with little memory drops the content of old versions, and then refuses to read them. */
 static void check_kept_version(const struct held *slot, int fd)
 {
-    uint8_t bytes[4096];
-    struct content seen = {0};
-    ssize_t len = -1;
-    while (fd >= 0 && (len = read(fd, bytes, sizeof bytes)) > 0)
-        seen = content_extend(seen, bytes, (size_t)len);
-    if (len < 0)
+    struct content seen;
+    if (fd < 0 || !try_read_and_close(fd, &seen))
         expect("errno for a dropped version", ESTALE, errno);
     else
         expect("the descriptor has kept its version", 1,
                seen.len == slot->content.len && seen.hash == slot->content.hash);
-    close(fd);
 }
 
 /* A file that has left the grant may be closed to the team's host, even through a descriptor. O_PATH does not bring
- * a file's content to the host, so a mount with little memory may lack the content of a file that is removed. */
+ * a file's content to the host, so the host may lack the content of a file that is removed. */
 void do_reopen(int host)
 {
     struct held *slot = &held[host][chance(HELD_EACH)];
@@ -105,7 +106,7 @@ void do_reopen(int host)
         return;
     }
     const bool lacks_content = fd < 0 && errno == ESTALE && slot->path_only && !model_links(slot->file);
-    if (fd < 0 && host == TEAM && (slot->file->left_grant || lacks_content))
+    if (lacks_content || (fd < 0 && host == TEAM && slot->file->left_grant))
         return;
     expect("open", 1, fd < 0 ? -1 : 1);
     const struct content seen = read_and_close(fd);
