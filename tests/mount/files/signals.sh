@@ -25,6 +25,13 @@ await() {
     for pid in "${pids[@]}"; do wait "$pid" || fail "$(cat "$WORK/errors" "$WORK"/said-*)"; done
 }
 end() { kill "${pids[@]}" && await; }
+# A call may first wait for its directory's names or, just after a reconnect, for a check of its path. No signal ends these
+# waits, and the call is not sent meanwhile. A new mount that has listed the directories needs neither.
+mount_anew() {
+    stop_mount "$a"
+    start_mount "$a" -o op_timeout=3s -o session_timeout=60s
+    ls "$a"/[0-3] >/dev/null
+}
 
 start_pactd
 start_mount "$a" -o op_timeout=3s -o session_timeout=60s
@@ -56,6 +63,7 @@ done
 echo "# not sent"
 interrupted=0 most=0
 for ((round = 0; interrupted < signals / 4 && round < rounds; round++)); do
+    mount_anew
     kill_hard "$PACTD_PID"
     eventually grep -qx 'state suspended' "$a/.pact/session" || fail "the mount does not know that it has no replica"
     begin mkdir "$a/%/unsent-$round" 1000000
@@ -76,10 +84,7 @@ done
 pass "without a replica: $interrupted calls interrupted and not done, the slowest after $most ms"
 
 echo "# sent"
-# Just after a reconnect a call first waits for a round trip that checks its path, and would not be sent. A new mount does not.
-stop_mount "$a"
-start_mount "$a" -o op_timeout=3s -o session_timeout=60s
-ls "$a"/[0-3] >/dev/null
+mount_anew
 kill -STOP "$PACTD_PID"
 begin mkdir "$a/%/sent" 1
 eventually grep -q '^in_flight 4$' "$a/.pact/session" || fail "they are not in flight"
