@@ -38,7 +38,24 @@ moved_by() { # WHO MNT
     exec {there}<&- {here}<&-
 }
 
+# The kernel has never looked `upper` up, and the tree already has it below `lower` when the first move is announced.
+turned_over() {
+    local worker
+    mkdir -p "$A"/{to,from/upper/lower}
+    sync "$B"
+    watch "$B"/{to,from}
+    worker=$(worker_of "$(mount_pid "$B")")
+    kill -STOP "$worker"
+    mv "$A/from/upper/lower" "$A/to/lower"
+    mv "$A/from/upper" "$A/to/lower/upper"
+    kill -CONT "$worker"
+    announced
+    end_watch
+    check "a directory arrives from one that is moved below it next" grep -q ' 0 MOVED_TO,ISDIR .* lower$' "$WORK/events"
+}
+
 start_two
+turned_over
 moved_by other "$A"
 moved_by own "$B"
 none_refused
