@@ -40,15 +40,16 @@ moved_by() { # WHO MNT
 
 # The kernel has never looked `upper` up, and the tree already has it below `lower` when the first move is announced.
 turned_over() {
-    local worker
+    stop_mount "$B"
     mkdir -p "$A"/{to,from/upper/lower}
-    sync "$B"
+    start_mount "$B" -o keep=/from,keep=/to
     watch "$B"/{to,from}
-    worker=$(worker_of "$(mount_pid "$B")")
-    kill -STOP "$worker"
+    hold directory "$B/to"
+    mkdir "$A/to/first" # The moves wait behind this change.
     mv "$A/from/upper/lower" "$A/to/lower"
     mv "$A/from/upper" "$A/to/lower/upper"
-    kill -CONT "$worker"
+    sync "$B"
+    release
     announced
     end_watch
     check "a directory arrives from one that is moved below it next" grep -q ' 0 MOVED_TO,ISDIR .* lower$' "$WORK/events"
