@@ -176,6 +176,7 @@ bool files_move_writer(struct files *files, struct handle *handle, struct file *
     const bool may = !to->deleting, listed = staged->listed;
     if (may) {
         staged_set_listed(handle, false);
+        staged->carried = false;
         DL_DELETE2(handle->file->writers, handle, staged.writer_prev, staged.writer_next);
         file_set_closing(files, handle->file, false);
         handle->opened = handle->file;

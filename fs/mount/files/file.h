@@ -14,6 +14,7 @@
 
 #include "fs/mount/base/mount.h"
 
+struct admission;
 struct files;
 struct handle;
 
@@ -43,7 +44,11 @@ struct file {
     struct data *last;     /* The newest version seen. The file owns this reference. */
     struct handle *staged; /* The list of handles whose writes are staged or in flight. */
     struct staged_attr attr;
-    bool queued; /* The file is closing, and its commit is not submitted yet. */
+    /* These three fields belong to file_admission.h. */
+    unsigned admitted;                 /* The number of transactions in flight. */
+    const struct admission *exclusive; /* The one among them that all later ones wait for, or NULL. */
+    struct admission *waiting;         /* The list of those that wait, oldest first. */
+    bool queued;                       /* The file is closing, and its commit is not submitted yet. */
     struct file *queue_prev, *queue_next;
     UT_hash_handle hh;
 };
@@ -61,6 +66,7 @@ struct staged {
     bool emptied;   /* The file was truncated to zero, and nothing was written since. */
     /* If `emptied` is set, the committed version at the time of the truncation. This structure owns the reference. */
     struct data *over;
+    bool carried;        /* A transaction in flight carries that truncation (file_admission.h). */
     bool clears_set_id;  /* the commit takes the set-user-ID and set-group-ID bits away */
     bool taken_by_other; /* Another thread group's commit has taken over the truncation to zero. */
     bool joined;         /* its thread group has committed through another descriptor since it was opened */
@@ -71,8 +77,9 @@ struct staged {
     int64_t mtime_ns;
     bool listed;
     struct handle *prev, *next;
-    bool writes; /* The handle is in the file's list of writers. */
-    bool left;   /* Its opener has closed all descriptors of it. */
+    bool writes;   /* The handle is in the file's list of writers. */
+    bool rewrites; /* It was opened with O_TRUNC. */
+    bool left;     /* Its opener has closed all descriptors of it. */
     struct handle *writer_prev, *writer_next;
 };
 
@@ -144,6 +151,8 @@ void files_set_left(struct files *files, struct handle *handle);
 /* Returns whether a new writer of thread `tid` might have its writes staged through another handle
  * (files_staging_handle). */
 bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid);
+/* Returns whether a writer's commit might add to the file's content, and so carry another handle's truncation there. */
+bool files_would_carry(struct files *files, fuse_ino_t ino);
 /* Returns whether the file is open for writing here, so that its attributes may change at any time. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
 /* Returns whether written data of the file is staged or in flight. */
@@ -182,18 +191,17 @@ struct handle *files_committing(struct mount *mount, const struct handle *handle
 void files_show(struct files *files, struct handle *handle, struct data *view);
 /* Marks the file as shared. `staging` has all staged writes, or is NULL if there are none. */
 void files_share(struct files *files, struct file *file, struct handle *staging);
-/* Returns whether the handle's stage is visible. A truncation to zero is hidden once others have committed after it. */
+/* Returns whether the handle's stage is visible. A truncation to zero is hidden once others have committed after it, or
+ * are about to. */
 bool files_shows(struct files *files, const struct handle *handle);
 
-/* Returns the next fh after `fh` through which the thread's process has staged something, or 0. */
-uint64_t files_next_staged(struct mount *mount, fuse_ino_t ino, pid_t tid, uint64_t fh);
-/* Takes over the stages of the file's other handles (all, if `handle` is NULL) that only truncate it to zero. They came
- * first, so they go with the commit that the caller is about to make. Returns whether there were any. */
-bool files_take_emptied(struct files *files, fuse_ino_t ino, const struct handle *handle);
+/* Works like files_next_writer for the handles whose staged writes a truncate(2) by thread `tid` cuts: those of its
+ * process, or all in a shared file. */
+struct handle *files_next_staged(struct mount *mount, fuse_ino_t ino, pid_t tid, uint64_t fh);
 /* Returns whether the handle's process has committed to the file through another handle since this one was opened.
- * files_take_emptied notes that at each commit. */
+ * files_admit notes that at each commit. */
 bool files_joined(struct files *files, const struct handle *handle);
-/* Returns whether files_take_emptied took this handle's stage. */
+/* Returns whether another transaction has committed this handle's pending truncation (file_admission.h). */
 bool files_taken(struct files *files, const struct handle *handle);
 
 /* Handles utimes on a file with staged writes (cp -p, tar, rsync): what is staged so far is committed with this

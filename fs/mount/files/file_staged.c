@@ -11,7 +11,7 @@ void staged_clear(struct staged *staged)
     data_unref(staged->view);
     data_unref(staged->over);
     staged->view = staged->over = NULL;
-    staged->emptied = staged->in_flight = false;
+    staged->emptied = staged->carried = staged->in_flight = false;
 }
 
 void staged_set_listed(struct handle *handle, bool listed)
@@ -130,41 +130,6 @@ bool files_taken(struct files *files, const struct handle *handle)
     return taken;
 }
 
-/* Tells the process's writers of its commit: what they have begun adds to the commit, and their reads continue from it.
- * The caller holds the lock. */
-static void join_commit(const struct file *file, const struct handle *by)
-{
-    struct handle *other;
-    DL_FOREACH2(file->writers, other, staged.writer_next)
-    {
-        if (other->staged.tgid != by->staged.tgid)
-            continue;
-        other->staged.joined |= other != by;
-        atomic_store(&other->moves_on, true);
-    }
-}
-
-bool files_take_emptied(struct files *files, fuse_ino_t ino, const struct handle *handle)
-{
-    struct handle *other, *next;
-    bool any = false;
-    pthread_mutex_lock(&files->lock);
-    const struct file *file = file_find(files, ino);
-    DL_FOREACH_SAFE2((file ? file->staged : NULL), other, next, staged.next)
-    {
-        if (other == handle || !other->staged.emptied)
-            continue;
-        staged_clear(&other->staged);
-        other->staged.taken_by_other = handle && handle->staged.tgid != other->staged.tgid;
-        staged_set_listed(other, false);
-        any = true;
-    }
-    if (file && handle)
-        join_commit(file, handle);
-    pthread_mutex_unlock(&files->lock);
-    return any;
-}
-
 bool files_joined(struct files *files, const struct handle *handle)
 {
     pthread_mutex_lock(&files->lock);
@@ -278,22 +243,25 @@ bool files_begins_sharing(struct mount *mount, const struct handle *handle, pid_
     return !shared && (all || mapped || (staged && staged_for(mount, file->ino, tid, &by)));
 }
 
-uint64_t files_next_staged(struct mount *mount, fuse_ino_t ino, pid_t tid, uint64_t fh)
+static bool is_cut_by(struct files *files, const struct handle *handle, struct by by)
 {
-    struct files *files = mount->files;
-    const struct handle *handle;
-    uint64_t next = 0;
-    struct by by = {process_of(tid), tid, atomic_load(&mount->own_session)};
     pthread_mutex_lock(&files->lock);
-    const struct file *file = file_find(files, ino);
-    DL_FOREACH2((file ? file->staged : NULL), handle, staged.next)
-    {
-        bool open = !handle->staged.in_flight && staged_by(handle, by);
-        if (open && handle->fh > fh && (!next || handle->fh < next))
-            next = handle->fh;
-    }
+    if (handle->file->shared)
+        by = (struct by){.session = by.session};
+    const bool cut = handle->staged.listed && !handle->staged.carried && staged_by(handle, by);
     pthread_mutex_unlock(&files->lock);
-    return next;
+    return cut;
+}
+
+struct handle *files_next_staged(struct mount *mount, fuse_ino_t ino, pid_t tid, uint64_t fh)
+{
+    const struct by by = {process_of(tid), tid, atomic_load(&mount->own_session)};
+    struct handle *writer;
+    while ((writer = files_next_writer(mount->files, ino, fh)) && !is_cut_by(mount->files, writer, by)) {
+        fh = writer->fh;
+        handle_unref(writer);
+    }
+    return writer;
 }
 
 void files_set_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns)

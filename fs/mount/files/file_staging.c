@@ -62,6 +62,21 @@ bool files_would_lend(struct files *files, fuse_ino_t ino, pid_t tid)
     return lends;
 }
 
+/* A writer that has rewritten the file adds to it once a commit has left the file open. */
+bool files_would_carry(struct files *files, fuse_ino_t ino)
+{
+    const struct handle *other;
+    bool carries = false;
+    pthread_mutex_lock(&files->lock);
+    const struct file *file = file_find(files, ino);
+    DL_FOREACH2((file ? file->writers : NULL), other, staged.writer_next)
+    {
+        carries |= !other->staged.rewrites || handle_is_marked(other, HANDOVER_UNCLOSED);
+    }
+    pthread_mutex_unlock(&files->lock);
+    return carries;
+}
+
 void files_end_staging(struct files *files, struct handle *handle)
 {
     pthread_mutex_lock(&files->lock);
@@ -169,7 +184,7 @@ void files_share(struct files *files, struct file *file, struct handle *staging)
 bool files_shows(struct files *files, const struct handle *handle)
 {
     pthread_mutex_lock(&files->lock);
-    bool shows = handle->staged.listed && staged_shows(handle->file, &handle->staged);
+    bool shows = handle->staged.listed && !handle->staged.carried && staged_shows(handle->file, &handle->staged);
     pthread_mutex_unlock(&files->lock);
     return shows;
 }

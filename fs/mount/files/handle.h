@@ -92,7 +92,7 @@ struct handle {
     bool in_flight;       /* A commit is not answered yet. The handle shows the result as `version` meanwhile. */
     struct stage sent;    /* The writes of that commit. */
     uint64_t sent_bytes;  /* What that commit adds to the mount's staged_bytes. */
-    bool writing_back;    /* That commit is a periodic one, and may be repeated. */
+    bool writing_back;    /* A periodic commit has begun and not ended. */
     struct call *waiting; /* Calls that wait for that commit, because a second commit could overtake it. */
     struct {
         uint64_t due_ms; /* When the periodic commit is due (CLOCK_MONOTONIC), or 0. */
@@ -184,6 +184,8 @@ int handle_write(struct handle *handle, uint64_t offset, const void *at, size_t 
 int handle_truncate(struct handle *handle, uint64_t size);
 /* Stages a size set by ftruncate(2) or fallocate(2), with the same results. */
 int handle_resize(struct handle *handle, uint64_t size);
+/* Gives the staged writes, if there are any, the size that a truncate(2) has committed. */
+void handle_follow_size(struct handle *handle, uint64_t size);
 /* Returns whether what the handle staged, created or held locked was lost with its session. */
 bool handle_lost(const struct handle *handle);
 /* Returns whether the ensemble's limit for files allows a file to go from one size to another. */

@@ -296,6 +296,14 @@ int handle_resize(struct handle *handle, uint64_t size)
     return code;
 }
 
+/* The replicas have accepted the size, so no limit applies here. */
+void handle_follow_size(struct handle *handle, uint64_t size)
+{
+    const uint64_t before = handle->stage.bytes;
+    if (handle->stage.open && stage_truncate(&handle->stage, NULL, size) == ERR_OK)
+        has_staged(handle, before);
+}
+
 /* Empties the handle's stage, and moves its content to *stage if that is not NULL. */
 void handle_give(struct handle *handle, struct stage *stage)
 {

@@ -118,6 +118,7 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
     handle->opener = fdtable_identity(opener);
     fdtables_put(mount->fdtables, opener);
     handle->staged.tgid = writes ? handle->tgid : 0;
+    handle->staged.rewrites = fi->flags & O_TRUNC;
     handle->newest_pid = writes ? fdtables_newest_pid(mount->fdtables) : 0;
     if (writes && !files_add_writer(mount->files, handle)) {
         io_close(mount, handle->fh);

@@ -178,14 +178,15 @@ static void open_judged(fuse_req_t req, const struct opening *opening)
 }
 
 /* Returns whether the first commit can check the path in place of a round trip now. That takes a handle that can move
- * to another file: it never reads the old content, and stages its writes itself. It also takes a path that is known:
- * without symlinks, and to the file's only name. */
+ * to another file: it never reads the old content, and no other handle commits its writes or its truncation. It also
+ * takes a path that is known: without symlinks, and to the file's only name. */
 static bool is_ordinary(fuse_req_t req, const struct opening *opening, const struct node_stat *file)
 {
     struct mount *mount = mount_of(req);
     const int flags = opening->fi.flags;
-    const bool blind = (flags & O_TRUNC) || ((flags & O_APPEND) && (flags & O_ACCMODE) == O_WRONLY);
-    return blind && !control_is(opening->ino) && opening->trail.count == 1 && file->names == 1 &&
+    const bool movable = flags & O_TRUNC ? !files_would_carry(mount->files, opening->ino)
+                                         : (flags & O_APPEND) && (flags & O_ACCMODE) == O_WRONLY;
+    return movable && !control_is(opening->ino) && opening->trail.count == 1 && file->names == 1 &&
            !mount->writes_through && route_can_check(mount) &&
            !files_would_lend(mount->files, opening->ino, fuse_req_ctx(req)->pid);
 }

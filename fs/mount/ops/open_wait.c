@@ -50,7 +50,7 @@ static uint64_t hurry_writer(struct handle *writer, const struct reader *reader)
 {
     const bool staged = came_before(writer->written_ns, reader);
     uint64_t next_ms = 0;
-    if (writer->in_flight) {
+    if (writer->in_flight || writer->writing_back) {
         next_ms = staged || came_before(writer->sent_ns, reader) ? UINT64_MAX : 0;
     } else if (staged && commit_is_possible(writer)) {
         next_ms = whole_until_ms(writer);

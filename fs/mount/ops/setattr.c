@@ -13,6 +13,7 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/new_attr.h"
+#include "fs/mount/ops/commit/resize.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/by_path.h"
@@ -145,50 +146,24 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
     return code;
 }
 
-/* truncate(2) also truncates the writes that its process has staged. */
-static void cut_staged(fuse_req_t req, fuse_ino_t ino, uint64_t size)
-{
-    struct mount *mount = mount_of(req);
-    pid_t tid = fuse_req_ctx(req)->pid;
-    uint64_t fh = 0;
-    while ((fh = files_next_staged(mount, ino, tid, fh))) {
-        struct handle *handle = handle_lock(mount, fh);
-        if (!handle)
-            continue;
-        if (handle->stage.open)
-            handle_truncate(handle, size);
-        handle_unlock(handle);
-    }
-}
-
-/* Returns the request that resizes an inode with the data of znode `id`. The request borrows `edits`, which has room
- * for 2. */
-static struct request resize(fuse_req_t req, fuse_ino_t ino, uint64_t id, uint64_t size, struct edit *edits)
-{
-    size_t count = 0;
-    if (files_take_emptied(mount_of(req)->files, ino, NULL))
-        edits[count++] = (struct edit){.kind = EDIT_TRUNCATE};
-    cut_staged(req, ino, size);
-    edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = size};
-    return (struct request){.kind = OP_WRITE,
-                            .write = {.at = {.id = id}, .version = NO_VERSION_CHECK, .edits = edits, .count = count}};
-}
-
 /* Submits the size, the attributes, or both, as one transaction. */
 static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
     struct mount *mount = mount_of(req);
     struct node_change *change = by_path_new(znode_of(mount, ino), retry, 0);
     const struct op_set_attr set = attributes(change->id, attr, to_set);
-    if (to_set & FUSE_SET_ATTR_SIZE)
-        change->ops[change->count++] = resize(req, ino, change->id, (uint64_t)attr->st_size, change->edits);
+    const bool resizes = to_set & FUSE_SET_ATTR_SIZE;
+    change->count = resizes;
     if (set.mask)
         change->ops[change->count++] = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
     /* Data that is already staged may be committed right after this request, before its answer arrives. */
     if (set.mask & ATTR_MTIME)
         files_set_mtime(mount->files, ino, set.mtime_ns);
     change->finish = finish_setattr;
-    by_path_submit(req, change);
+    if (resizes)
+        resize_submit(req, ino, (uint64_t)attr->st_size, change);
+    else
+        by_path_submit(req, change);
 }
 
 /* A change that waits until the file's staged attributes are committed, because they would undo it otherwise. */
@@ -233,6 +208,14 @@ static void finish_control(struct call *call, const struct result *result)
         reply_attr(call->req, call->fi.fh);
 }
 
+static void finish_own_data(fuse_req_t req, const struct node_change *change, int code)
+{
+    if (code != ERR_OK)
+        reply_inode_code(req, code);
+    else
+        reply_attr(req, control_ino(CONTROL_DATA, change->id));
+}
+
 /* Builds the request that cuts a policy's or quota's text to `size`. The call gets EINVAL if the remaining text does
  * not parse. */
 static int cut_text(struct mount *mount, fuse_ino_t ino, uint64_t size, char room[CONTROL_TEXT_BYTES],
@@ -256,7 +239,6 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
     enum control kind = control_kind(ino);
     uint64_t id = control_id(ino), size = (uint64_t)attr->st_size;
     char room[CONTROL_TEXT_BYTES];
-    struct edit edits[2];
     struct request request;
     int code = to_set & FUSE_SET_ATTR_SIZE ? ERR_OK : ERR_NOT_PERMITTED;
     if (code == ERR_OK)
@@ -269,8 +251,13 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
         reply_inode_code(req, code);
         return;
     }
-    if (kind == CONTROL_DATA)
-        request = resize(req, ino, id, size, edits);
+    if (kind == CONTROL_DATA) {
+        struct node_change *change = by_path_new(id, RETRY_CURRENT, 0);
+        change->count = 1;
+        change->finish = finish_own_data;
+        resize_submit(req, ino, size, change);
+        return;
+    }
     struct call *call = call_new(req, finish_control);
     call->fi.fh = ino;
     call_submit(call, &request);
@@ -306,9 +293,9 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
         code = check(req, id, attr, to_set);
     if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr->st_size))
         code = ERR_TOO_BIG;
-    /* truncate(2) changes what the file's writers have staged, so its path must be known to be current before. */
-    const bool cuts_staged = code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && files_in_flux(mount->files, ino);
-    if (cuts_staged && by_path_send_back(req, id, retry))
+    /* truncate(2) may wait for the commits of the file's writers. */
+    const bool may_wait = code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && files_in_flux(mount->files, ino);
+    if (may_wait && by_path_send_back(req, id, retry))
         return;
     if (code != ERR_OK)
         reply_code(req, code);

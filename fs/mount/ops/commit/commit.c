@@ -60,21 +60,17 @@ bool commit_resumed(struct handle *handle)
     return true;
 }
 
-/* Starts the calls that waited for a commit, oldest first. Any of them may have to wait again. The caller has a
- * reference to the handle, but not its lock. */
-static void begin_waiting(struct handle *handle, struct call *calls)
+/* Starts a call that has waited for another transaction. It may have to wait again. */
+static void begin_again(void *arg)
 {
-    struct call *call, *next;
-    LL_FOREACH_SAFE(calls, call, next)
-    {
-        handle_relock(handle);
-        commit_owed(handle, call);
-    }
+    struct call *call = arg;
+    handle_relock(call->handle);
+    commit_owed(call->handle, call);
 }
 
-/* Returns whether a failed commit should be retried. No caller waits for a periodic commit, and it has no appends, so
- * repeating it is harmless even if it did succeed. This lets a log file that stays open survive an outage. A probe has
- * no data, so it can be repeated even after the session has ended. */
+/* Returns whether a failed commit should be retried. Only staged writes are sent again, never an append, so the
+ * repetition is harmless even if the commit did succeed. This lets a log file that stays open survive an outage. A
+ * probe has no data, so it can be repeated even after the session has ended. */
 static bool is_put_off(const struct call *call, int code)
 {
     struct mount *mount = call->mount;
@@ -85,7 +81,7 @@ static bool is_put_off(const struct call *call, int code)
 }
 
 /* Runs under the handle's lock. A failed commit breaks the handle: if a later fsync succeeded, its caller would believe
- * that the data dropped here was written. */
+ * that the data dropped here was written. An append on its own drops nothing that an earlier call has confirmed. */
 static int settle_commit(struct call *call, int code)
 {
     struct handle *handle = call->handle;
@@ -98,20 +94,20 @@ static int settle_commit(struct call *call, int code)
         files_set_last(mount->files, handle->file, handle->version);
         code = ERR_OK;
     }
-    bool again = is_put_off(call, code);
-    if (code != ERR_OK && !again && !call->appends)
+    const bool again = is_put_off(call, code), drops = code != ERR_OK && !again && (!call->appends || call->stage);
+    if (drops) {
         handle->error = code;
+        files_fail_lent(mount->files, handle, code);
+    }
     if (code != ERR_OK && call->was_unborn) {
         handle->unborn = true;
-        handle->discarded = !again;
+        handle->discarded = drops;
     }
-    if (code != ERR_OK && !again && !call->appends)
-        files_fail_lent(mount->files, handle, code);
     if (code != ERR_OK && call->closes && handle->has_committed)
         handle_mark(call->closed, HANDOVER_UNCLOSED, true);
     if (again && call->stage)
         handle_restage(handle, call->stage);
-    if (again)
+    if (code != ERR_OK && !drops)
         writeback_add(mount->writeback, handle);
     if (code == ERR_OK && !handle->stage.open)
         settle_left(handle);
@@ -119,7 +115,7 @@ static int settle_commit(struct call *call, int code)
     handle_settle(handle);
     if (handle->error && handle->kept) /* The handle is closed, so nothing else would discard its stage. */
         handle_discard(handle);
-    return again && (call->stage || call->closes) ? ERR_OK : code;
+    return again && !call->appends && (call->stage || call->closes) ? ERR_OK : code;
 }
 
 int commit_end(struct call *call, const struct result *result)
@@ -127,12 +123,16 @@ int commit_end(struct call *call, const struct result *result)
     struct handle *handle = call->handle;
     handle_relock(handle);
     int code = settle_commit(call, resumed_code(result->code));
-    if (call->stage)
+    if (call->stage && !call->appends)
         handle->writing_back = false;
-    struct call *waiting = handle->waiting;
+    struct call *waiting = handle->waiting, *each, *next;
     handle->waiting = NULL;
     pthread_mutex_unlock(&handle->lock);
-    begin_waiting(handle, waiting);
+    files_end_admission(call->mount, &call->admission, result->code == ERR_OK || result->code == ERR_NO_NODE);
+    LL_FOREACH_SAFE(waiting, each, next)
+    {
+        begin_again(each);
+    }
     return code;
 }
 
@@ -234,6 +234,7 @@ struct commit {
     void *bytes;                   /* The data that `edits` point to. */
     char room[CONTROL_TEXT_BYTES]; /* Storage for a control file's request. */
     bool checks;                   /* the handle has an origin, so `ops` go to origin_commit */
+    bool waits;                    /* The file has not admitted the commit yet. */
     bool sends;                    /* False if there is nothing to do, or if the commit is refused with `code`. */
     int code;
 };
@@ -253,6 +254,10 @@ static enum write_end note_end(struct handle *handle, const struct call *call, b
 /* The next four functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
+    call->admission = (struct admission){.handle = handle, .again = begin_again, .arg = call};
+    commit->waits = !files_admit(handle->mount, handle->ino, &call->admission);
+    if (commit->waits)
+        return;
     /* Besides the ranges there may be three truncations and an append. */
     struct edit *edits = mem_alloc((handle->stage.count + 4) * sizeof *edits);
     struct request *ops = commit->ops + 1;
@@ -262,7 +267,7 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
      * that also reads, such as a database, shares the file with those others. */
     bool anew = handle->unborn && handle->write_only && handle->written && !files_joined(handle->mount->files, handle);
     const bool stage_empties = handle->stage.truncated && !handle->stage.low && !made_empty;
-    if ((files_take_emptied(handle->mount->files, handle->ino, handle) || anew) && !stage_empties)
+    if ((call->admission.carries || anew) && !stage_empties)
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE};
     if (handle->stage.open && !made_empty)
         count += stage_edits(&handle->stage, edits + count, &commit->bytes);
@@ -285,6 +290,8 @@ static void prepare_data(struct handle *handle, struct call *call, const struct 
     commit->request = all.count > 1 ? (struct request){.kind = OP_MULTI, .multi = all} : ops[0];
     commit->edits = edits;
     commit->sends = true;
+    if (append && handle->stage.open)
+        call->stage = mem_new(sizeof *call->stage);
     take_staged(handle, append, call->stage);
 }
 
@@ -349,17 +356,18 @@ static void keep_append(struct call *call)
  */
 static void commit_owed(struct handle *handle, struct call *call)
 {
-    struct commit commit = {0};
-    const bool waits = handle->in_flight;
+    struct commit commit = {.waits = handle->in_flight};
     call->handle = handle;
-    if (waits || handle->origin)
+    if (handle->origin)
         keep_append(call);
-    if (waits)
+    if (commit.waits)
         LL_APPEND(handle->waiting, call);
     else
         prepare_commit(handle, call, &commit);
+    if (commit.waits)
+        keep_append(call);
     pthread_mutex_unlock(&handle->lock); /* `finish` locks it, perhaps before the submission returns */
-    if (waits)
+    if (commit.waits)
         return;
     if (commit.checks) {
         origin_commit(call, commit.ops + 1, commit.edits, commit.bytes);
@@ -503,10 +511,16 @@ static void finish_due(struct call *call, const struct result *result)
     handle_unref(call->handle);
 }
 
+/* Returns whether a commit of the handle could begin now. */
+static bool is_ready(const struct handle *handle)
+{
+    return !handle->discarded && !handle->error && !handle->in_flight && !handle->writing_back;
+}
+
 /* A control file waits until its text is complete. */
 bool commit_is_possible(const struct handle *handle)
 {
-    return handle_has_data(handle) && handle_owes(handle) && !handle->discarded && !handle->error && !handle->in_flight;
+    return handle_has_data(handle) && handle_owes(handle) && is_ready(handle);
 }
 
 static void begin_timed(struct handle *handle, bool probes)
@@ -541,7 +555,7 @@ void commit_due(struct handle *handle)
         release_again(handle);
     } else if (reachable && is_due(handle)) {
         commit_timed(handle);
-    } else if (reachable && handle->origin && !handle->in_flight && !handle->error && !handle->discarded) {
+    } else if (reachable && handle->origin && is_ready(handle)) {
         begin_timed(handle, true);
     } else {
         if (!handle->origin && !handle_owes(handle))

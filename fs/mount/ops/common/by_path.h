@@ -21,12 +21,13 @@ struct node_change {
     /* Replies, and must not wait. If the znode is `gone`, the code is ERR_NO_NODE and the change applies to the last
      * state (inode_last.h). With ERR_NO_NODE and without `certain`, nothing was done and the reply must be ESTALE. */
     void (*finish)(fuse_req_t req, const struct node_change *change, int code);
+    void *arg;   /* Borrowed, for `finish`. */
     char room[]; /* Storage for names and values. */
 };
 
 /* Makes the kernel follow the call's path again, unless the call is a repetition or came by a descriptor. A handler
- * calls this before an effect on this mount that a failed path check could not undo. Returns true if the call has been
- * answered. `retry` is what retry_take has returned. */
+ * calls this before a wait, because the path check works only for a path that was followed just before. Returns true
+ * if the call has been answered. `retry` is what retry_take has returned. */
 bool by_path_send_back(fuse_req_t req, uint64_t id, enum retry retry);
 
 /* Returns a change without operations, with `room` bytes behind it. `retry` is what retry_take has returned. */

@@ -5,6 +5,7 @@
 
 #include "fs/mount/base/mount.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/files/file_admission.h"
 #include "fs/mount/files/stage.h"
 #include "fs/mount/processes/owner.h"
 
@@ -39,9 +40,11 @@ struct call {
     bool sets_attr;           /* The commit carries the staged attributes (file_attr.h). */
     bool probes;              /* The commit sends no staged data, and only checks the path of the open. */
     void *arg;                /* Borrowed, for `finish`. */
-    struct stage *stage;      /* A periodic commit's data. It is staged again unless the commit is known to be done. */
-    struct data *linked;      /* An unnamed file's data when the link was requested. The reference is owned. */
-    struct bytes append;      /* If `appends`, the data. It points into the kernel's request or to `copy`. */
+    /* The staged writes of a periodic commit, or those that go with an append. An outage stages them again. */
+    struct stage *stage;
+    struct admission admission; /* A commit's place among the file's transactions. */
+    struct data *linked;        /* An unnamed file's data when the link was requested. The reference is owned. */
+    struct bytes append;        /* If `appends`, the data. It points into the kernel's request or to `copy`. */
     void *copy;
     struct call *next;       /* Links the calls that wait for a handle's commit. */
     struct turn turn;        /* Used by a RELEASE. */
