@@ -204,11 +204,11 @@ bool files_joined(struct files *files, const struct handle *handle);
 /* Returns whether another transaction has committed this handle's pending truncation (file_admission.h). */
 bool files_taken(struct files *files, const struct handle *handle);
 
-/* Handles utimes on a file with staged writes (cp -p, tar, rsync): what is staged so far is committed with this
- * time. */
-void files_set_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns);
-/* Undoes files_set_mtime after the utimes was refused. */
-void files_drop_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns);
+/* Handles utimes on a file with staged writes (cp -p, tar, rsync): what is staged so far is committed with this time.
+ * NULL stands for the time of the commit. */
+void files_set_mtime(struct files *files, fuse_ino_t ino, const int64_t *mtime_ns);
+/* Gives the handle's staged writes the time that files_staged_mtime had reported before they were staged again. */
+void files_keep_mtime(struct files *files, struct handle *handle);
 /* Gets the mtime for the commit of the handle's staged writes. Returns false if the time of the commit applies. */
 bool files_staged_mtime(struct files *files, const struct handle *handle, int64_t *mtime_ns);
 

@@ -60,7 +60,7 @@ bool files_admit(struct mount *mount, fuse_ino_t ino, struct admission *admissio
         DL_APPEND(file->waiting, admission);
     } else {
         admission->file = file;
-        admission->carries = carry_truncations(file, by, atomic_load(&mount->own_session));
+        admission->carries = admission->writes && carry_truncations(file, by, atomic_load(&mount->own_session));
         file->admitted++;
         file->exclusive = admission->carries || !by ? admission : NULL;
     }

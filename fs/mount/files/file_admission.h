@@ -1,11 +1,11 @@
-/* file_admission.h - orders the transactions that change the data of one open file.
+/* file_admission.h - orders the transactions of one open file.
  *
  * A handle that has only truncated its file to zero commits nothing yet: it has a pending truncation. That truncation
- * came first, so the file's next transaction carries it. The handle keeps the truncation until that transaction has
+ * came first, so the file's next write carries it. The handle keeps the truncation until that transaction has
  * succeeded. The file's other commits depend on the result, so they wait for it.
  *
- * truncate(2) also cuts staged writes, and does so only once it has succeeded. It therefore waits for the commits in
- * flight, and later commits wait for it.
+ * truncate(2) and utimes(2) also apply to staged writes, and do so only once they have succeeded. They therefore wait
+ * for the commits in flight, and later commits wait for them.
  *
  * All other commits of a file are admitted at once. The functions are thread-safe. */
 #ifndef PACT_FILE_ADMISSION_H
@@ -16,9 +16,10 @@
 struct file;
 struct handle;
 
-/* One transaction's place in the order. The caller sets the first three fields. */
+/* One transaction's place in the order. The caller sets the first four fields. */
 struct admission {
-    const struct handle *handle; /* The handle that commits, or NULL for truncate(2). */
+    const struct handle *handle; /* The handle that commits, or NULL for truncate(2) and utimes(2). */
+    bool writes;                 /* The transaction changes the data, so it can carry a truncation. */
     /* Asks for the admission again after a wait. It runs without a lock, mostly in the client thread. */
     void (*again)(void *arg);
     void *arg;

@@ -55,7 +55,7 @@ void files_commit(struct files *files, struct handle *handle)
     pthread_mutex_lock(&files->lock);
     data_unref(staged->over);
     staged->over = NULL;
-    staged->emptied = staged->keeps_mtime = staged->anew = staged->taken_by_other = false;
+    staged->emptied = staged->anew = staged->taken_by_other = false;
     staged->in_flight = staged->listed;
     if (staged->listed) {
         data_unref(staged->view);
@@ -68,6 +68,7 @@ void files_end_commit(struct files *files, struct handle *handle)
 {
     pthread_mutex_lock(&files->lock);
     if (handle->staged.in_flight) {
+        handle->staged.keeps_mtime = false;
         staged_clear(&handle->staged);
         staged_set_listed(handle, false);
     }
@@ -264,30 +265,23 @@ struct handle *files_next_staged(struct mount *mount, fuse_ino_t ino, pid_t tid,
     return writer;
 }
 
-void files_set_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns)
-{
-    struct handle *handle;
-    pthread_mutex_lock(&files->lock);
-    struct file *file = file_find(files, ino);
-    if (file)
-        DL_FOREACH2(file->staged, handle, staged.next)
-        {
-            /* A commit in flight was sent before this utimes. */
-            handle->staged.keeps_mtime = !handle->staged.in_flight;
-            handle->staged.mtime_ns = mtime_ns;
-        }
-    pthread_mutex_unlock(&files->lock);
-}
-
-void files_drop_mtime(struct files *files, fuse_ino_t ino, int64_t mtime_ns)
+void files_set_mtime(struct files *files, fuse_ino_t ino, const int64_t *mtime_ns)
 {
     struct handle *handle;
     pthread_mutex_lock(&files->lock);
     const struct file *file = file_find(files, ino);
     DL_FOREACH2((file ? file->staged : NULL), handle, staged.next)
     {
-        handle->staged.keeps_mtime &= handle->staged.mtime_ns != mtime_ns;
+        handle->staged.keeps_mtime = mtime_ns;
+        handle->staged.mtime_ns = mtime_ns ? *mtime_ns : 0;
     }
+    pthread_mutex_unlock(&files->lock);
+}
+
+void files_keep_mtime(struct files *files, struct handle *handle)
+{
+    pthread_mutex_lock(&files->lock);
+    handle->staged.keeps_mtime = true;
     pthread_mutex_unlock(&files->lock);
 }
 

@@ -343,11 +343,15 @@ void handle_take(struct handle *handle, struct stage *stage)
 void handle_restage(struct handle *handle, struct stage *stage)
 {
     uint64_t before = handle->stage.bytes;
+    int64_t mtime_ns;
     if (!stage->open)
         return;
+    const bool keeps_mtime = files_staged_mtime(handle->mount->files, handle, &mtime_ns);
     stage_resume(&handle->stage, stage);
     handle->written = true;
     has_staged(handle, before);
+    if (keeps_mtime)
+        files_keep_mtime(handle->mount->files, handle);
 }
 
 void handle_settle(struct handle *handle)

@@ -13,7 +13,7 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/new_attr.h"
-#include "fs/mount/ops/commit/resize.h"
+#include "fs/mount/ops/commit/size_mtime.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/by_path.h"
@@ -122,8 +122,6 @@ static void finish_setattr(fuse_req_t req, const struct node_change *change, int
             resize_removed(mount, change->id, &op->write);
         else if (change->gone)
             inodes_set_attr(mount->inodes, change->id, &op->set_attr);
-        else if (code != ERR_OK && op->kind == OP_SET_ATTR && (op->set_attr.mask & ATTR_MTIME))
-            files_drop_mtime(mount->files, ino, op->set_attr.mtime_ns);
     }
     if (code == ERR_OK || change->gone)
         reply_attr(req, ino);
@@ -150,20 +148,14 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
 static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
     struct mount *mount = mount_of(req);
-    struct node_change *change = by_path_new(znode_of(mount, ino), retry, 0);
+    struct node_change *change = by_path_new(req, znode_of(mount, ino), retry, 0);
     const struct op_set_attr set = attributes(change->id, attr, to_set);
-    const bool resizes = to_set & FUSE_SET_ATTR_SIZE;
-    change->count = resizes;
+    if (to_set & FUSE_SET_ATTR_SIZE)
+        size_mtime_add_size(change, (uint64_t)attr->st_size);
     if (set.mask)
         change->ops[change->count++] = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
-    /* Data that is already staged may be committed right after this request, before its answer arrives. */
-    if (set.mask & ATTR_MTIME)
-        files_set_mtime(mount->files, ino, set.mtime_ns);
     change->finish = finish_setattr;
-    if (resizes)
-        resize_submit(req, ino, (uint64_t)attr->st_size, change);
-    else
-        by_path_submit(req, change);
+    size_mtime_submit(req, ino, change);
 }
 
 /* A change that waits until the file's staged attributes are committed, because they would undo it otherwise. */
@@ -252,10 +244,10 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
         return;
     }
     if (kind == CONTROL_DATA) {
-        struct node_change *change = by_path_new(id, RETRY_CURRENT, 0);
-        change->count = 1;
+        struct node_change *change = by_path_new(req, id, RETRY_CURRENT, 0);
+        size_mtime_add_size(change, size);
         change->finish = finish_own_data;
-        resize_submit(req, ino, size, change);
+        size_mtime_submit(req, ino, change);
         return;
     }
     struct call *call = call_new(req, finish_control);
@@ -293,10 +285,6 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
         code = check(req, id, attr, to_set);
     if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr->st_size))
         code = ERR_TOO_BIG;
-    /* truncate(2) may wait for the commits of the file's writers. */
-    const bool may_wait = code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && files_in_flux(mount->files, ino);
-    if (may_wait && by_path_send_back(req, id, retry))
-        return;
     if (code != ERR_OK)
         reply_code(req, code);
     else if (submits)

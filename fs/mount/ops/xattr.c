@@ -234,7 +234,7 @@ static void finish_change(fuse_req_t req, const struct node_change *change, int 
 /* Copies the name and the value, which the kernel's request only lends. */
 static void submit_xattr(fuse_req_t req, enum op_kind kind, struct op_xattr op, enum retry retry)
 {
-    struct node_change *change = by_path_new(op.at.id, retry, op.name.len + op.value.len);
+    struct node_change *change = by_path_new(req, op.at.id, retry, op.name.len + op.value.len);
     op.name.at = memcpy(change->room, op.name.at, op.name.len);
     if (op.value.len)
         op.value.at = memcpy(change->room + op.name.len, op.value.at, op.value.len);

@@ -32,6 +32,11 @@ def set_quota(size=1000):
     (THERE / '.pact/quota').write_text(f'bytes {size}\n')
 
 
+def rotate():
+    (THERE / 'f').rename(THERE / 'f.1')
+    (THERE / 'f').write_bytes(OLD)
+
+
 def error_of(call, *arguments):
     try:
         call(*arguments)
@@ -124,6 +129,31 @@ def mapped_cut():
     expect(b'st')
 
 
+# --- utimes(2) ---
+
+def mtime_of(name='f'):
+    catch_up()
+    return (THERE / name).stat().st_mtime
+
+
+def refused_utimes():
+    fd = opened(O_RDWR)
+    os.write(fd, b'new')
+    os.utime(fd, (5, 5))
+    assert behind(rotate, (os.utime, HERE / 'f', (7, 7))) == [None]
+    os.close(fd)
+    assert (mtime_of('f.1'), mtime_of()) == (5, 7)
+
+
+def touched():
+    fd = opened(O_RDWR)
+    os.write(fd, b'new')
+    os.utime(fd, (5, 5))
+    os.utime(fd)
+    os.close(fd)
+    assert mtime_of() > 5
+
+
 # --- a commit that carries a truncation ---
 
 def refused_append():
@@ -193,10 +223,6 @@ def new_file():
 
 
 def stale_path():
-    def rotate():
-        (THERE / 'f').rename(THERE / 'f.1')
-        (THERE / 'f').write_bytes(OLD)
-
     with open(HERE / 'f', 'ab') as log:
         os.fsync(log)
         daemon = subprocess.Popen('cat', stdin=subprocess.PIPE, stdout=log)
@@ -224,6 +250,7 @@ def outage():
     log = opened(O_WRONLY | O_TRUNC | O_APPEND, 'log')
     truncator, writer = opened(O_WRONLY | O_TRUNC), opened(O_WRONLY)
     os.write(writer, b'new')
+    os.utime(writer, (5, 5))
     pause()
     assert error_of(os.write, log, b'first') == 'EROFS'
     print('refused', flush=True)
@@ -233,6 +260,7 @@ def outage():
         os.close(fd)
     expect(b'second', 'log')
     expect(b'new')
+    assert mtime_of() == 5
 
 
 THERE.mkdir()

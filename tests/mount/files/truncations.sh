@@ -1,6 +1,6 @@
 #!/bin/bash
 # A truncation by O_TRUNC is committed with the file's next transaction. It survives if that transaction fails. A
-# truncate(2) changes staged writes only if it succeeds. The cases are in truncations.py.
+# truncate(2) or utimes(2) changes staged writes only if it succeeds. The cases are in truncations.py.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -19,6 +19,10 @@ check "a refused truncate leaves staged writes whole" on far refused_cut
 check "a truncate cuts or grows staged writes up to the quota" on far accepted_cut
 check "a truncate cuts what another process has staged in a mapped file" on far mapped_cut
 
+echo "# utimes(2)"
+check "a utimes by a stale path leaves the time of staged writes" on far refused_utimes
+check "the current time replaces the time that staged writes were given" on far touched
+
 echo "# a commit that carries a truncation"
 check "a refused append leaves another descriptor's truncation" on far refused_append
 check "a close waits for the commit that carries its truncation" on far close_waits
@@ -36,10 +40,10 @@ around() { # MOUNT CASE COMMAND...
     mkfifo "$WORK/$2.in"
     on "$1" "$2" <>"$WORK/$2.in" >"$WORK/$2.out" 2>&1 &
     pid=$!
-    eventually says_or_ended "$WORK/$2.out" $pid paused
+    eventually says_or_ended "$WORK/$2.out" "$pid" paused
     "${@:3}"
     echo 1<>"$WORK/$2.in"
-    wait $pid || { cat "$WORK/$2.out" && false; }
+    wait "$pid" || { cat "$WORK/$2.out" && false; }
 }
 
 echo "# a session that ends"
@@ -67,7 +71,7 @@ outage() {
     eventually mkdir "$WORK/plain/back"
     eventually sync "$WORK/near"
 }
-check "truncations outlast an append and a periodic commit that fail" around plain outage outage
+check "truncations and times outlast an append and a periodic commit that fail" around plain outage outage
 
 stop_mount "$WORK/plain"
 stop_mount "$WORK/near"

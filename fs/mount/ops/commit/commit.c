@@ -254,7 +254,7 @@ static enum write_end note_end(struct handle *handle, const struct call *call, b
 /* The next four functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
-    call->admission = (struct admission){.handle = handle, .again = begin_again, .arg = call};
+    call->admission = (struct admission){.handle = handle, .writes = true, .again = begin_again, .arg = call};
     commit->waits = !files_admit(handle->mount, handle->ino, &call->admission);
     if (commit->waits)
         return;

@@ -74,7 +74,7 @@ bool new_attr_stage(fuse_req_t req, fuse_ino_t ino, const struct op_set_attr *se
     if (staged)
         handle_mark(writer, HANDOVER_STAGED, true);
     if (staged && set->mask & ATTR_MTIME)
-        files_set_mtime(mount->files, ino, set->mtime_ns);
+        files_set_mtime(mount->files, ino, &set->mtime_ns);
     handle_unlock(writer);
     return staged;
 }

@@ -13,11 +13,15 @@
 #include "fs/mount/ops/common/path_check.h"
 #include "proto/base/memory.h"
 
-struct node_change *by_path_new(uint64_t id, enum retry retry, size_t room)
+/* A file that no lookup has found was created through the caller's descriptor, or is the mount's root. */
+struct node_change *by_path_new(fuse_req_t req, uint64_t id, enum retry retry, size_t room)
 {
+    struct mount *mount = mount_of(req);
     struct node_change *change = mem_new(sizeof *change + room);
     change->id = id;
     change->certain = retry == RETRY_CURRENT || unnamed_is(id);
+    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &change->trail);
+    change->parent = change->certain ? 0 : inodes_found_as(mount->inodes, id, change->name);
     return change;
 }
 
@@ -31,15 +35,6 @@ static bool came_by_path(fuse_req_t req, uint64_t id)
     if (!unseen && !files_is_open(mount->files, inode_of(mount, id)))
         return true;
     return caller_follows_path(fuse_req_ctx(req)->pid);
-}
-
-bool by_path_send_back(fuse_req_t req, uint64_t id, enum retry retry)
-{
-    if (retry != RETRY_NONE || unnamed_is(id) || !came_by_path(req, id))
-        return false;
-    retry_expect(req, id);
-    fuse_reply_err(req, ESTALE);
-    return true;
 }
 
 static void end_change(fuse_req_t req, struct node_change *change, int code)
@@ -100,27 +95,23 @@ static bool has_moved(struct mount *mount, const struct trail *trail)
     return moved;
 }
 
-/* A file that no lookup has found was created through the caller's descriptor, or is the mount's root. */
 void by_path_submit(fuse_req_t req, struct node_change *change)
 {
     struct mount *mount = mount_of(req);
-    char name[LIMIT_NAME_BYTES + 1];
-    struct trail trail;
-    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &trail);
-    const uint64_t parent = change->certain ? 0 : inodes_found_as(mount->inodes, change->id, name);
+    struct trail *trail = &change->trail;
     if (unnamed_is(change->id)) {
         end_change(req, change, ERR_NO_NODE);
         return;
     }
-    if (!parent || !route_can_check(mount)) {
+    if (!change->parent || !route_can_check(mount)) {
         submit(req, change, &(struct trail){0}, NULL);
         return;
     }
     const struct op_check check = {
-        .at = {parent, bytes_of_text(name)}, .version = NO_VERSION_CHECK, .expect_id = change->id};
-    trail.ids[trail.count++] = parent;
-    if (has_moved(mount, &trail))
+        .at = {change->parent, bytes_of_text(change->name)}, .version = NO_VERSION_CHECK, .expect_id = change->id};
+    trail->ids[trail->count++] = change->parent;
+    if (has_moved(mount, trail))
         go_on_stale(req, change, true);
     else
-        submit(req, change, &trail, &(struct request){.kind = OP_CHECK, .check = check});
+        submit(req, change, trail, &(struct request){.kind = OP_CHECK, .check = check});
 }

@@ -7,14 +7,19 @@
 #ifndef PACT_BY_PATH_H
 #define PACT_BY_PATH_H
 
+#include "fs/mount/files/route.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/retry.h"
 
 /* A change, which owns all that its operations point to. */
 struct node_change {
     uint64_t id;
-    bool certain;          /* The call is known to mean this znode, whatever its path names now. */
-    bool gone;             /* Set before `finish` if the call means this znode and the znode was removed. */
+    bool certain; /* The call is known to mean this znode, whatever its path names now. */
+    bool gone;    /* Set before `finish` if the call means this znode and the znode was removed. */
+    /* The way by which the kernel has come to the znode. `parent` is 0 if there is no name to check. */
+    struct trail trail;
+    uint64_t parent;
+    char name[LIMIT_NAME_BYTES + 1];
     struct request ops[2]; /* They form one transaction. */
     size_t count;
     struct edit edits[2]; /* for an OP_WRITE */
@@ -25,13 +30,9 @@ struct node_change {
     char room[]; /* Storage for names and values. */
 };
 
-/* Makes the kernel follow the call's path again, unless the call is a repetition or came by a descriptor. A handler
- * calls this before a wait, because the path check works only for a path that was followed just before. Returns true
- * if the call has been answered. `retry` is what retry_take has returned. */
-bool by_path_send_back(fuse_req_t req, uint64_t id, enum retry retry);
-
-/* Returns a change without operations, with `room` bytes behind it. `retry` is what retry_take has returned. */
-struct node_change *by_path_new(uint64_t id, enum retry retry, size_t room);
+/* Returns a change without operations, with `room` bytes behind it. `retry` is what retry_take has returned. The change
+ * notes the call's path now, so it may wait before it is submitted. */
+struct node_change *by_path_new(fuse_req_t req, uint64_t id, enum retry retry, size_t room);
 /* Submits the change and takes it over. `finish` may run before this returns. */
 void by_path_submit(fuse_req_t req, struct node_change *change);
 
