@@ -199,6 +199,7 @@
 #define LIMIT_VERSIONS      262144u      /* file versions and directory names that the kernel has with -o versions */
 #define LIMIT_GHOSTS        65536u       /* pending changes to announce */
 #define LIMIT_HOLDERS       16384u       /* processes that hold a lock, or own or made an ephemeral, of one mount */
+#define LIMIT_PAGE_THREADS  16u          /* threads that drop cached pages, each of which a truncation can hold up */
 #define LIMIT_INHERITED_S   2u           /* the time to find the processes that inherited a lost lock */
 #define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */

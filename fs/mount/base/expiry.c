@@ -1,17 +1,13 @@
 #include "fs/mount/base/expiry.h"
 
-#include <errno.h>
-#include <linux/close_range.h>
 #include <pthread.h>
-#include <sched.h>
-#include <unistd.h>
+#include <stdlib.h>
+#include <string.h>
 
-#include "fs/mount/base/log.h"
+#include "fs/mount/base/notifier.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 #include "replica/os/signals.h"
-
-enum { STOP_MS = 1000 };
 
 struct name {
     uint64_t parent;
@@ -43,15 +39,6 @@ static void free_names(struct name *list)
     }
 }
 
-/* Gives the thread its own descriptor table. It may be blocked in the kernel when the process is killed, and must not
- * keep open the files that the next worker locks. In the foreground stderr stays open for the sanitizers. */
-static bool separate(const struct expiry *expiry)
-{
-    unsigned device = (unsigned)fuse_session_fd(expiry->session);
-    return !unshare(CLONE_FILES) && (device <= 3 || !close_range(3, device - 1, 0)) &&
-           !close_range(device + 1, ~0u, 0) && (!expiry->background || log_leave_standard());
-}
-
 /* The caller holds the lock, which is released meanwhile. */
 static void send_queued(struct expiry *expiry)
 {
@@ -72,8 +59,7 @@ static void send_queued(struct expiry *expiry)
 static void *expire_main(void *arg)
 {
     struct expiry *expiry = arg;
-    if (!separate(expiry))
-        log_line("the expiry of names keeps files open: %s", strerror(errno));
+    notifier_close_files(expiry->session, expiry->background);
     pthread_mutex_lock(&expiry->lock);
     while (!expiry->stopping)
         if (expiry->list)
@@ -111,7 +97,7 @@ bool expiry_start(struct expiry *expiry, const struct mount *mount)
 /* Returns false if the kernel holds the thread. */
 static bool end_expiry_thread(struct expiry *expiry)
 {
-    const struct timespec until = clock_at_ms(clock_ms() + STOP_MS);
+    const struct timespec until = clock_at_ms(clock_ms() + NOTIFIER_STOP_MS);
     pthread_mutex_lock(&expiry->lock);
     const bool started = expiry->running;
     expiry->stopping = true;

@@ -40,6 +40,7 @@ struct mount {
     struct orphans *orphans;        /* new files that may be left without a writer: orphans.h */
     struct locks *locks;            /* advisory locks: lock.h */
     struct cache *cache;            /* what the kernel may keep: cache.h */
+    struct pages *pages;            /* drops of the kernel's cached pages: pages.h */
     struct unused *unused;          /* what nobody here uses: unused.h */
     struct templates *templates;    /* names with tokens, for a moment after the create: template.h */
     struct backups *backups;        /* znodes that editors have just renamed: backups.h */

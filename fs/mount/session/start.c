@@ -20,6 +20,7 @@
 #include "fs/client/servers.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/base/pages.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/unused.h"
@@ -82,8 +83,10 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
         attach_complete_init(iov[1].iov_base);
         mount->init_patched = true;
     }
-    if (!((const struct fuse_out_header *)iov[0].iov_base)->unique) /* A notification has none. */
+    const uint64_t unique = ((const struct fuse_out_header *)iov[0].iov_base)->unique;
+    if (!unique) /* A notification has none. */
         return writev(fd, iov, count);
+    pages_note_reply(mount->pages, unique);
     readers_replying(&serving->readers);
     const ssize_t sent = writev(fd, iov, count);
     if (is_first)
@@ -101,8 +104,10 @@ static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
     }
     if (got >= (ssize_t)sizeof(struct fuse_in_header))
         readers_received(&serving->readers, ((const struct fuse_in_header *)at)->pid);
-    if (got > 0)
+    if (got > 0) {
         calls_count(serving->mount.calls, at, (size_t)got);
+        pages_note_request(serving->mount.pages, at, (size_t)got);
+    }
     return got;
 }
 
@@ -542,6 +547,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .inodes = inodes_new(options->handover),
         .calls = calls_new(),
         .pasts = pasts_new(options->handover, &reach),
+        .pages = pages_new(),
         .unused = unused_new(),
         .files = files_new(),
         .routes = routes_new(),
@@ -651,6 +657,7 @@ void mount_stop(struct mount *mount)
     cache_free(mount->cache);
     versions_free(mount->versions);
     locks_free(mount->locks);
+    pages_free(mount->pages);
     if (mount->session) {
         fuse_session_unmount(mount->session);
         fuse_session_destroy(mount->session);

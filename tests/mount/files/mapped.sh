@@ -55,6 +55,28 @@ assert one[:10] == b"helloworld", one[:10]
 for memory in one, two: memory.flush(); memory.close()
 assert open(sys.argv[1], "rb").read(10) == b"helloworld"' "$a/twice"
 
+echo "# a truncation while pages are dirty"
+start_mount "$WORK/through" -o commit=0
+truncates() { # MOUNT NAME
+    timeout -s KILL 120 python3 -c 'import mmap, os, subprocess, sys
+path, elsewhere = sys.argv[1:]
+with open(path, "wb") as file: file.write(b"." * 8192)
+subprocess.run(["sync", os.path.dirname(elsewhere)], check=True)
+other = subprocess.Popen(["bash", "-c", """trap exit TERM; while printf o 1<>"$0"; do :; done""", elsewhere])
+fd = os.open(path, os.O_RDWR)
+with mmap.mmap(fd, 8192) as memory:
+    for size in range(8193, 8293):
+        memory[4096] = size % 256
+        os.truncate((path, fd)[size % 2], size)
+        assert memory[4096] == size % 256 and os.fstat(fd).st_size == size
+other.terminate()
+other.wait()
+os.close(fd)' "$1/$2" "$b/$2" && sync "$b" && [[ $(stat -c %s "$b/$2") == 8292 ]] && cmp "$1/$2" "$b/$2"
+}
+check "returns, also while another host writes to the file" truncates "$a" dirty
+check "and with commit=0" truncates "$WORK/through" dirty-through
+stop_mount "$WORK/through"
+
 echo "# two programs, and a commit under way"
 check "that closes what another's commit carries waits for it" python3 -c 'import mmap, os, select, signal, subprocess, sys, time
 path, pactd = sys.argv[1], int(sys.argv[2])

@@ -62,15 +62,12 @@ static void finish_through(struct call *call, const struct result *result)
     call->again(call);
 }
 
-/* The truncation of a mapped file is left to the timed commit, to avoid a deadlock. The kernel writes back no page
- * while it waits for a truncation, but the client thread would wait for that writeback when it drops the file's
- * pages. */
 void commit_through(struct call *call, uint64_t fh, void (*then)(struct call *call))
 {
     struct handle *handle = call->mount->writes_through ? handle_lock(call->mount, fh) : NULL;
     if (handle)
         handle = handle_committing(handle);
-    if (handle && handle_has_data(handle) && handle_owes(handle) && !atomic_load(&handle->file->paged)) {
+    if (handle && handle_has_data(handle) && handle_owes(handle)) {
         call->finish = finish_through;
         call->again = then;
         commit_begin(handle, call);

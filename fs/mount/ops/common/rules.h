@@ -16,8 +16,8 @@ int mount_may_change(fuse_req_t req);
  * being removed. */
 bool mount_visible(struct mount *mount, const struct node_stat *stat);
 
-/* Drops the kernel's cached pages of a file whose data changed, and tells the kernel if the file has grown. Hold no
- * lock: the kernel may come back with a request to write a mapped page. */
+/* Drops the kernel's cached pages of a file whose data changed, and tells the kernel if the file has grown. The rules
+ * of pages_drop apply. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
 
 /* Replies with an entry that the kernel must not cache, and counts the lookup. */

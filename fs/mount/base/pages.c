@@ -1,0 +1,213 @@
+#include "fs/mount/base/pages.h"
+
+#include <linux/fuse.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "fs/mount/base/log.h"
+#include "fs/mount/base/notifier.h"
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
+#include "replica/os/signals.h"
+
+/* An inode has at most one of these. */
+struct drop {
+    fuse_ino_t ino;
+    struct last_byte last;
+    bool due;   /* The file has changed since the last notification began. */
+    bool taken; /* A thread is sending the notification. */
+    struct drop *prev, *next;
+};
+
+/* Each belongs to a caller that waits in the kernel. */
+struct truncation {
+    uint64_t unique;
+    fuse_ino_t ino;
+    struct truncation *prev, *next;
+};
+
+struct pages {
+    pthread_mutex_t lock;
+    pthread_cond_t work, progress; /* CLOCK_MONOTONIC */
+    struct fuse_session *session;
+    bool background, stopping;
+    struct drop *drops;
+    unsigned drop_count, thread_count, running;
+    pthread_t threads[LIMIT_PAGE_THREADS];
+    struct truncation *truncations;
+    _Atomic bool truncating; /* The list is not empty. Most replies therefore need no lock. */
+};
+
+/* --- the threads --- */
+
+/* The caller holds the lock, which is released meanwhile. */
+static void notify_kernel(struct pages *pages, struct drop *drop)
+{
+    drop->due = false;
+    drop->taken = true;
+    pthread_mutex_unlock(&pages->lock);
+    fuse_lowlevel_notify_inval_inode(pages->session, drop->ino, 0, 0);
+    pthread_mutex_lock(&pages->lock);
+    struct last_byte last = drop->last;
+    if (last.size && !drop->due && !pages->stopping) {
+        struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last.value);
+        bytes.buf[0].mem = &last.value;
+        pthread_mutex_unlock(&pages->lock);
+        fuse_lowlevel_notify_store(pages->session, drop->ino, (off_t)last.size - 1, &bytes, 0);
+        pthread_mutex_lock(&pages->lock);
+    }
+    drop->taken = false;
+    if (drop->due)
+        return;
+    DL_DELETE(pages->drops, drop);
+    pages->drop_count--;
+    free(drop);
+    pthread_cond_broadcast(&pages->progress);
+}
+
+static void *run_drops(void *arg)
+{
+    struct pages *pages = arg;
+    notifier_close_files(pages->session, pages->background);
+    pthread_mutex_lock(&pages->lock);
+    while (!pages->stopping) {
+        struct drop *drop;
+        DL_SEARCH_SCALAR(pages->drops, drop, taken, false);
+        if (drop)
+            notify_kernel(pages, drop);
+        else
+            pthread_cond_wait(&pages->work, &pages->lock);
+    }
+    pages->running--;
+    pthread_cond_broadcast(&pages->progress);
+    pthread_mutex_unlock(&pages->lock);
+    return NULL;
+}
+
+/* The caller holds the lock. */
+static void add_thread(struct pages *pages, const struct mount *mount)
+{
+    if (!pages->thread_count) {
+        pages->session = mount->session;
+        pages->background = mount->background;
+    }
+    if (!thread_start_unsignalled(&pages->threads[pages->thread_count], run_drops, pages)) {
+        log_line("cannot start a thread, so a mapping may show old data");
+        return;
+    }
+    pages->thread_count++;
+    pages->running++;
+}
+
+struct pages *pages_new(void)
+{
+    struct pages *pages = mem_new(sizeof *pages);
+    pthread_mutex_init(&pages->lock, NULL);
+    condition_init(&pages->work);
+    condition_init(&pages->progress);
+    return pages;
+}
+
+/* Returns false if the kernel holds a thread. */
+static bool end_page_threads(struct pages *pages)
+{
+    const struct timespec until = clock_at_ms(clock_ms() + NOTIFIER_STOP_MS);
+    pthread_mutex_lock(&pages->lock);
+    pages->stopping = true;
+    pthread_cond_broadcast(&pages->work);
+    while (pages->running && !pthread_cond_timedwait(&pages->progress, &pages->lock, &until))
+        ;
+    const bool ended = !pages->running;
+    pthread_mutex_unlock(&pages->lock);
+    for (unsigned i = 0; i < pages->thread_count; i++)
+        (void)(ended ? pthread_join(pages->threads[i], NULL) : pthread_detach(pages->threads[i]));
+    return ended;
+}
+
+void pages_free(struct pages *pages)
+{
+    struct drop *drop, *next_drop;
+    struct truncation *truncation, *next;
+    if (!end_page_threads(pages)) /* The thread goes with the process, and so does what it uses. */
+        return;
+    DL_FOREACH_SAFE(pages->drops, drop, next_drop)
+    {
+        free(drop);
+    }
+    DL_FOREACH_SAFE(pages->truncations, truncation, next)
+    {
+        free(truncation);
+    }
+    pthread_cond_destroy(&pages->work);
+    pthread_cond_destroy(&pages->progress);
+    pthread_mutex_destroy(&pages->lock);
+    free(pages);
+}
+
+/* --- the client thread --- */
+
+/* Returns whether the inode's drop is under way, and can end without the client thread. A drop that has no thread of
+ * its own may stand behind another file's truncation. The caller holds the lock. */
+static bool can_await(const struct pages *pages, fuse_ino_t ino)
+{
+    const struct drop *drop;
+    const struct truncation *truncation;
+    DL_SEARCH_SCALAR(pages->drops, drop, ino, ino);
+    DL_SEARCH_SCALAR(pages->truncations, truncation, ino, ino);
+    return drop && !truncation && (drop->taken || pages->drop_count <= pages->thread_count);
+}
+
+void pages_drop(const struct mount *mount, fuse_ino_t ino, struct last_byte last)
+{
+    struct pages *pages = mount->pages;
+    struct drop *drop;
+    pthread_mutex_lock(&pages->lock);
+    DL_SEARCH_SCALAR(pages->drops, drop, ino, ino);
+    if (!drop) {
+        drop = mem_new(sizeof *drop);
+        drop->ino = ino;
+        DL_APPEND(pages->drops, drop);
+        pages->drop_count++;
+    }
+    drop->last = last;
+    drop->due = true;
+    if (pages->thread_count < pages->drop_count && pages->thread_count < LIMIT_PAGE_THREADS)
+        add_thread(pages, mount);
+    pthread_cond_signal(&pages->work);
+    while (can_await(pages, ino))
+        pthread_cond_wait(&pages->progress, &pages->lock);
+    pthread_mutex_unlock(&pages->lock);
+}
+
+/* --- truncations --- */
+
+void pages_note_request(struct pages *pages, const void *request, size_t len)
+{
+    const struct fuse_in_header *header = request;
+    const struct fuse_setattr_in *setattr = (const struct fuse_setattr_in *)(header + 1);
+    if (len < sizeof *header + sizeof *setattr || header->opcode != FUSE_SETATTR || !(setattr->valid & FATTR_SIZE))
+        return;
+    struct truncation *truncation = mem_alloc(sizeof *truncation);
+    *truncation = (struct truncation){.unique = header->unique, .ino = header->nodeid};
+    pthread_mutex_lock(&pages->lock);
+    DL_APPEND(pages->truncations, truncation);
+    atomic_store(&pages->truncating, true);
+    pthread_cond_broadcast(&pages->progress);
+    pthread_mutex_unlock(&pages->lock);
+}
+
+void pages_note_reply(struct pages *pages, uint64_t unique)
+{
+    struct truncation *truncation;
+    if (!atomic_load(&pages->truncating))
+        return;
+    pthread_mutex_lock(&pages->lock);
+    DL_SEARCH_SCALAR(pages->truncations, truncation, unique, unique);
+    if (truncation)
+        DL_DELETE(pages->truncations, truncation);
+    atomic_store(&pages->truncating, pages->truncations != NULL);
+    pthread_mutex_unlock(&pages->lock);
+    free(truncation);
+}
