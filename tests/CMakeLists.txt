@@ -134,7 +134,7 @@ set(alone catchup crash failover netns storm)
 set(counts_kept caches close_to_open mounting versions_reads)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
-set(essential at backup borders missed export fsx fsx_tree subscriptions links locks members metrics posix restore session
+set(essential at backup borders crowd missed export fsx fsx_tree subscriptions links locks members metrics posix restore session
               versions_reads versions_rights zookeeper)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
