@@ -16,7 +16,7 @@ crowd() { # DIRECTORY FIRST-SEED
         pids+=($!)
     done
     for pid in "${pids[@]}"; do wait "$pid" || status=1; done
-    return $status
+    return "$status"
 }
 agree() { sync "$WORK/a" "$WORK/b" && diff -r "$WORK/a" "$WORK/b"; }
 

@@ -511,8 +511,7 @@ static void finish_due(struct call *call, const struct result *result)
     handle_unref(call->handle);
 }
 
-/* Returns whether a commit of the handle could begin now. */
-static bool is_ready(const struct handle *handle)
+static bool can_begin_commit(const struct handle *handle)
 {
     return !handle->discarded && !handle->error && !handle->in_flight && !handle->writing_back;
 }
@@ -520,7 +519,7 @@ static bool is_ready(const struct handle *handle)
 /* A control file waits until its text is complete. */
 bool commit_is_possible(const struct handle *handle)
 {
-    return handle_has_data(handle) && handle_owes(handle) && is_ready(handle);
+    return handle_has_data(handle) && handle_owes(handle) && can_begin_commit(handle);
 }
 
 static void begin_timed(struct handle *handle, bool probes)
@@ -555,7 +554,7 @@ void commit_due(struct handle *handle)
         release_again(handle);
     } else if (reachable && is_due(handle)) {
         commit_timed(handle);
-    } else if (reachable && handle->origin && is_ready(handle)) {
+    } else if (reachable && handle->origin && can_begin_commit(handle)) {
         begin_timed(handle, true);
     } else {
         if (!handle->origin && !handle_owes(handle))
