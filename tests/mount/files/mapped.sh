@@ -57,6 +57,7 @@ assert open(sys.argv[1], "rb").read(10) == b"helloworld"' "$a/twice"
 
 echo "# a truncation while pages are dirty"
 start_mount "$WORK/through" -o commit=0
+# shellcheck disable=SC2016  # the inner shell expands it
 truncates() { # MOUNT NAME
     timeout -s KILL 120 python3 -c 'import mmap, os, subprocess, sys
 path, elsewhere = sys.argv[1:]
