@@ -234,7 +234,6 @@ struct commit {
     void *bytes;                   /* The data that `edits` point to. */
     char room[CONTROL_TEXT_BYTES]; /* Storage for a control file's request. */
     bool checks;                   /* the handle has an origin, so `ops` go to origin_commit */
-    bool waits;                    /* The file has not admitted the commit yet. */
     bool sends;                    /* False if there is nothing to do, or if the commit is refused with `code`. */
     int code;
 };
@@ -254,10 +253,6 @@ static enum write_end note_end(struct handle *handle, const struct call *call, b
 /* The next four functions run under the handle's lock. */
 static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
 {
-    call->admission = (struct admission){.handle = handle, .writes = true, .again = begin_again, .arg = call};
-    commit->waits = !files_admit(handle->mount, handle->ino, &call->admission);
-    if (commit->waits)
-        return;
     /* Besides the ranges there may be three truncations and an append. */
     struct edit *edits = mem_alloc((handle->stage.count + 4) * sizeof *edits);
     struct request *ops = commit->ops + 1;
@@ -311,7 +306,8 @@ static void prepare_control(struct handle *handle, struct commit *commit)
     handle_take(handle, NULL);
 }
 
-static void prepare_commit(struct handle *handle, struct call *call, struct commit *commit)
+/* Returns false if the file makes the commit wait (file_admission.h). */
+static bool prepare_commit(struct handle *handle, struct call *call, struct commit *commit)
 {
     struct edit edit = {EDIT_APPEND, 0, call->append};
     const struct edit *append = call->appends ? &edit : NULL;
@@ -331,14 +327,18 @@ static void prepare_commit(struct handle *handle, struct call *call, struct comm
     call->interruptible = append && !handle->stage.open; /* A signal must not drop staged writes. */
     if (commit->code != ERR_OK)
         handle_discard(handle);
+    call->admission = (struct admission){.handle = handle, .writes = true, .again = begin_again, .arg = call};
     if (commit->checks && !carries)
         prepare_probe(handle, call, commit);
     else if (commit->code != ERR_OK || removed || !carries)
         handle->in_flight = true; /* `finish` follows at once and clears this. */
-    else if (handle_has_data(handle))
+    else if (!handle_has_data(handle))
+        prepare_control(handle, commit);
+    else if (files_admit(handle->mount, handle->ino, &call->admission))
         prepare_data(handle, call, append, commit);
     else
-        prepare_control(handle, commit);
+        return false;
+    return true;
 }
 
 /* Copies an append that may be needed after the kernel's request is gone. */
@@ -356,18 +356,17 @@ static void keep_append(struct call *call)
  */
 static void commit_owed(struct handle *handle, struct call *call)
 {
-    struct commit commit = {.waits = handle->in_flight};
+    struct commit commit = {0};
     call->handle = handle;
     if (handle->origin)
         keep_append(call);
-    if (commit.waits)
+    if (handle->in_flight)
         LL_APPEND(handle->waiting, call);
-    else
-        prepare_commit(handle, call, &commit);
-    if (commit.waits)
+    const bool waits = handle->in_flight || !prepare_commit(handle, call, &commit);
+    if (waits)
         keep_append(call);
     pthread_mutex_unlock(&handle->lock); /* `finish` locks it, perhaps before the submission returns */
-    if (commit.waits)
+    if (waits)
         return;
     if (commit.checks) {
         origin_commit(call, commit.ops + 1, commit.edits, commit.bytes);
