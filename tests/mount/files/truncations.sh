@@ -17,7 +17,9 @@ echo "# truncate(2)"
 check "a refused truncate leaves the truncation by O_TRUNC" on far refused_truncate
 check "a refused truncate leaves staged writes whole" on far refused_cut
 check "a truncate cuts or grows staged writes up to the quota" on far accepted_cut
-check "a truncate cuts what another process has staged in a mapped file" on far mapped_cut
+if needs shared_mappings; then
+    check "a truncate cuts what another process has staged in a mapped file" on far mapped_cut
+fi
 
 echo "# utimes(2)"
 check "a utimes by a stale path leaves the time of staged writes" on far refused_utimes
