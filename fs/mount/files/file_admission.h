@@ -16,7 +16,7 @@
 struct file;
 struct handle;
 
-/* One transaction's place in the order. The caller sets the first four fields. */
+/* One transaction's place in the order. The caller sets `handle`, `writes`, `again` and `arg`. */
 struct admission {
     const struct handle *handle; /* The handle that commits, or NULL for truncate(2) and utimes(2). */
     bool writes;                 /* The transaction changes the data, so it can carry a truncation. */

@@ -93,7 +93,7 @@ struct handle {
     struct stage sent;    /* The writes of that commit. */
     uint64_t sent_bytes;  /* What that commit adds to the mount's staged_bytes. */
     bool writing_back;    /* A periodic commit has begun and not ended. */
-    struct call *waiting; /* Calls that wait for that commit, because a second commit could overtake it. */
+    struct call *waiting; /* Calls that wait for the commit in flight, which a second could overtake. */
     struct {
         uint64_t due_ms; /* When the periodic commit is due (CLOCK_MONOTONIC), or 0. */
         struct handle *prev, *next;

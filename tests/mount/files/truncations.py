@@ -67,7 +67,9 @@ def behind(change, *calls):
 
 
 def is_waiting(threads):
-    """Returns whether the thread stays in the kernel's FUSE code for longer than the mount takes to answer alone."""
+    """Returns whether the thread stays in the kernel's FUSE code for longer than the mount takes to answer alone.
+
+    No event shows that the mount has queued a call. A wrong answer only loses the overlap, and fails no case."""
     for _ in range(10):
         if not threads or 'fuse' not in Path(f'/proc/{threads[0]}/stack').read_text():
             return False
