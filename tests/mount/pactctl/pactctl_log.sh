@@ -135,7 +135,8 @@ check "a new member names the same author" eventually same_end
 
 echo "# --follow"
 ctl mkdir /queue
-"$PACT_BIN/pactctl" -s "$SERVERS" -k "$KEYS/mount.key" log --follow --since "$(newest_zxid)" /queue >"$WORK/followed" 2>"$WORK/follow.log" &
+before=$(newest_zxid) # Within the next command, the background job would ask for the zxid while the changes begin.
+"$PACT_BIN/pactctl" -s "$SERVERS" -k "$KEYS/mount.key" log --follow --since "$before" /queue >"$WORK/followed" 2>"$WORK/follow.log" &
 follower=$!
 # Each replica is lost in turn, so the command loses its own at least once.
 for i in 1 2 3; do

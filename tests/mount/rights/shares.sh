@@ -34,13 +34,15 @@ disperse() {
 silent=() watchers=()
 
 echo "# links of mounts and pactctl"
-for _ in {1..40}; do
-    "$PACT_BIN/pactctl" -s "$SERVERS" --key "$WORK/greedy.key" watch / >/dev/null 2>&1 &
+# A watcher closes its first link and opens another, so a place is taken for good only when the watch has begun.
+for i in {1..27}; do
+    "$PACT_BIN/pactctl" -s "$SERVERS" --key "$WORK/greedy.key" watch / >"$WORK/watcher-$i" 2>&1 &
     watchers+=($!)
+    eventually grep -q '^watching' "$WORK/watcher-$i" || fail "watcher $i does not get in: $(<"$WORK/watcher-$i")"
 done
-check "a principal reaches its share, and the log names it" \
-    eventually grep -q 'no more can be for greedy, which has 27 of them' "$WORK/pactd.log"
-check "its next client is told why" grep -q 'room for another client' <(as greedy status 2>&1)
+pass "a principal gets its share"
+check "its next client is told why there is no more" grep 'room for another client' <(as greedy status 2>&1)
+check "the log names the principal" grep -q 'no more can be for greedy, which has 27 of them' "$WORK/pactd.log"
 check "another principal gets in" as other ls /
 crowd "$port"
 check "also among connections without a key" as other ls /
