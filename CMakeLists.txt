@@ -51,14 +51,16 @@ include(CheckCSourceCompiles)
 if(NOT PACT_SANITIZE)
   add_compile_options(-fPIE -fstack-protector-strong -Wformat -Werror=format-security)
   add_link_options(-pie LINKER:-z,relro,-z,now)
-  # Each of these exists only for some processors.
+  # Each of these exists only for some processors. For the other processors clang only warns.
+  set(CMAKE_REQUIRED_FLAGS -Werror)
   foreach(flag -fstack-clash-protection -fcf-protection -mbranch-protection=standard)
-    string(MAKE_C_IDENTIFIER "has${flag}" has_flag)
+    string(MAKE_C_IDENTIFIER "compiles_with${flag}" has_flag)
     check_c_compiler_flag(${flag} ${has_flag})
     if(${has_flag})
       add_compile_options(${flag})
     endif()
   endforeach()
+  unset(CMAKE_REQUIRED_FLAGS)
   # _FORTIFY_SOURCE needs optimisation. A level that the compiler or CFLAGS has chosen already stays.
   set(CMAKE_TRY_COMPILE_CONFIGURATION ${CMAKE_BUILD_TYPE})
   unset(wants_fortify CACHE)
