@@ -7,6 +7,7 @@
 #            helpers built of tests/mount/*/*.c in $PACT_TESTS
 #   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
 #   sim      tests/sim: whole ensembles in simulated time: seeds, planted bugs, the checkers themselves
+#   fast     the main paths, for tests/run --fast; the target `fast` builds what they need
 #   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus/NAME, and seeds_*.c make some
 set(sanitizer_environment
     "ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:strict_string_checks=1:detect_stack_use_after_return=0"
@@ -37,6 +38,8 @@ else()
 endif()
 
 add_custom_target(threads) # all that ThreadSanitizer is for
+add_custom_target(fast)
+add_dependencies(fast pactd pactfs pactctl)
 file(GLOB unit_sources CONFIGURE_DEPENDS unit/test_*.c)
 foreach(source ${unit_sources})
   get_filename_component(name ${source} NAME_WE)
@@ -96,6 +99,7 @@ foreach(source ${helper_sources})
   add_executable(${name} ${source})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE Threads::Threads)
+  add_dependencies(fast ${name})
 endforeach()
 
 # Those of several files: the cases of mount/files/posix.sh, the models and the calls of mount/files/fsx.sh and mount/files/fsx_tree.sh.
@@ -106,6 +110,7 @@ foreach(name posix fsx fsx_tree)
   list(FILTER parts EXCLUDE REGEX "/journal[.]c$")
   add_executable(${name} ${parts})
   target_link_libraries(${name} PRIVATE pact_journal)
+  add_dependencies(fast ${name})
 endforeach()
 # The cases ignore the results of their preparations, since the calls that follow show them and are compared with tmpfs.
 target_compile_options(posix PRIVATE -Wno-unused-result)
@@ -188,6 +193,15 @@ foreach(script ${legacy_scripts})
     legacy.${name}
     PROPERTIES LABELS legacy TIMEOUT 900 SKIP_RETURN_CODE 77
                ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment}")
+endforeach()
+
+# The main paths. Together with sim.few they must stay under 2 minutes on two processors.
+set(fast_files posix fsx closing writeback written_files truncations mapped tmpfile links)
+set(fast_locks locks session)
+set(fast_events ghost_events ghost_kinds close_events)
+set(fast_others members versions_reads grants zookeeper pactctl)
+foreach(name ${fast_files} ${fast_locks} ${fast_events} ${fast_others})
+  set_property(TEST mount.${name} APPEND PROPERTY LABELS fast)
 endforeach()
 
 if(PACT_FUZZ)

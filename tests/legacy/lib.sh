@@ -58,7 +58,7 @@ row_if() {
         row "$@"
     else
         ROWS+=("| $1 | $2 | works |")
-        echo "# not here: $needed: $1, $2"
+        leave_out "there is no $needed: $1, $2"
     fi
 }
 

@@ -37,6 +37,9 @@ endforeach()
 
 add_test(NAME sim.seeds COMMAND sim --seeds 1:150)
 set_tests_properties(sim.seeds PROPERTIES LABELS "sim;long" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
+add_test(NAME sim.few COMMAND sim --fresh 20)
+set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
+add_dependencies(fast sim)
 # Other seeds in each run; the first line of the output says which.
 add_test(NAME sim.fresh COMMAND sim --fresh 5000)
 set_tests_properties(sim.fresh PROPERTIES LABELS "sim;soak" TIMEOUT 3600 ENVIRONMENT "${sanitizer_environment}")

@@ -28,7 +28,7 @@ found=$(lacking "$planted/bare")
     { echo "FAIL: a program without any protection lacks only: $found"; exit 1; }
 
 if grep -q '^PACT_SANITIZE:STRING=.' "$build/CMakeCache.txt"; then
-    echo "hardening: skipped, since a sanitizer's build is not hardened"
+    echo "1..0 # skipped: a sanitizer's build is not hardened"
     exit 77
 fi
 # _FORTIFY_SOURCE has no effect without optimisation.

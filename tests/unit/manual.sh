@@ -18,6 +18,8 @@ if command -v groff >/dev/null; then # man-db, which most people read them with,
         warnings=$(groff -mandoc -Tutf8 -ww -z "$page" 2>&1)
         [[ -z $warnings ]] || fault "groff warns: $warnings"
     done
+else
+    echo "# left out: groff is not installed"
 fi
 options() { grep -oE -- '(^|[[:space:],[])--[a-z][a-z-]+' | grep -oE -- '--[a-z-]+' | sort -u; }
 text_of() { mandoc -T utf8 "$1" | sed 's/.\x08//g'; }

@@ -9,7 +9,7 @@
 # --- the hosts ---
 
 prefix=hosts$$ peer_port=7281 client_port=7181
-trap 'cleanup; network_down' EXIT
+trap 'network_down; cleanup' EXIT
 network_down() {
     local name
     for name in "$prefix"-{1,2,3,inside}; do ip netns del "$name"; done

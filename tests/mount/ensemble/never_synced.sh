@@ -81,7 +81,7 @@ if nft -f - <<<'table ip slow {
     nft delete table ip slow
     for i in 2 3; do start_replica $i; done
 else
-    echo "# left out: this kernel's packet filter has no quotas"
+    leave_out "this kernel's packet filter has no quotas"
     start_first
 fi
 

@@ -154,7 +154,7 @@ if "${AS_USER[@]}" unshare --user --map-root-user --mount true; then
     hears_all "a user namespace's mount with ro"
     unmount_by umount
 else
-    echo "# left out: users may not make user namespaces"
+    leave_out "users may not make user namespaces"
 fi
 
 stop_mount "$A"

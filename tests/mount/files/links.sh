@@ -71,14 +71,14 @@ check "a lock by link, left by who was killed" eventually not test -e "$A/lock"
 check "there, too" eventually not test -e "$B/lock"
 
 echo "# locks and deliveries, by the programs that do it so"
-if command -v dotlockfile >/dev/null; then
+if installed dotlockfile; then
     check "dotlockfile" dotlockfile -r 0 -p "$A/box.lock"
     check "held, for the other host too" seen not dotlockfile -r 0 -p "$B/box.lock"
     check "unlocked" dotlockfile -u "$A/box.lock"
     check "free" seen dotlockfile -r 0 -p "$B/box.lock"
     dotlockfile -u "$B/box.lock"
 fi
-if command -v lockfile-create >/dev/null; then
+if installed lockfile-create; then
     check "lockfile-create" lockfile-create --retry 0 "$A/spool"
     check "held, for the other host too" seen not lockfile-create --retry 0 "$B/spool"
     check "lockfile-remove" lockfile-remove "$A/spool"
@@ -92,7 +92,7 @@ done
 sync "$A"
 check "a maildir of two hosts" test "$(cat "$A"/maildir/new/* | sort -u | wc -l)" = 20
 check "nothing is left in between" rmdir "$A/maildir/tmp"
-if command -v ssh-keygen >/dev/null; then
+if installed ssh-keygen; then
     ssh-keygen -q -t ed25519 -N '' -f "$WORK/key"
     for host in one two; do echo "$host $(cut -d' ' -f1,2 "$WORK/key.pub")"; done >"$A/known_hosts"
     check "ssh-keygen -R" ssh-keygen -R one -f "$A/known_hosts"
@@ -102,7 +102,7 @@ check "cp -al" cp -al "$A/maildir" "$A/copy"
 check "is the same files" links "$A/copy/new/1.a" 2
 check "of which one can go" rm -r "$A/maildir"
 check "the other stays" links "$A/copy/new/1.a" 1
-if command -v git >/dev/null; then
+if installed git; then
     export GIT_AUTHOR_NAME=n GIT_AUTHOR_EMAIL=e GIT_COMMITTER_NAME=n GIT_COMMITTER_EMAIL=e GIT_CONFIG_GLOBAL=/dev/null
     git init -q "$A/repository" && echo text >"$A/repository/file" && git -C "$A/repository" add file
     git -C "$A/repository" commit -qm first || fail "git commit"

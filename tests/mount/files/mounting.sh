@@ -51,7 +51,7 @@ eventually not kill -0 "$captured"
 timeout -k 1 60 "$PACT_TESTS/automount" "$WORK/captured" "$pactfs" "$SERVERS" "$WORK/captured" 2>"$WORK/said"
 status=$?
 if ((status == 77)); then
-    echo "# skipped: a mount that somebody waits for: $(<"$WORK/said")"
+    leave_out "a mount that somebody waits for: $(<"$WORK/said")"
 else
     check "who waits for the mount gets it" test $status == 0
     captured=$(pgrep -f -x -- "$pactfs $SERVERS $WORK/captured")

@@ -19,7 +19,7 @@ if [[ -r /proc/self/syscall ]]; then
     check "calls by path leave an open file that was renamed away" try rotated-open
     check "truncate changes staged writes only of the file that its path names" try truncated-while-written
 else
-    echo "# left out: the kernel has no /proc/PID/syscall"
+    leave_out "the kernel has no /proc/PID/syscall"
 fi
 check "calls by descriptor change a file that was replaced" try descriptor-replaced
 check "calls by descriptor change a file that was renamed away" try descriptor-rotated

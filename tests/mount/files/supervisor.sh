@@ -18,6 +18,7 @@ kill_worker() {
 replaced() { now=$(worker_of "$(mount_pid "$a")") && [[ $now && $now != "$worker" ]]; }
 dead() { [[ $(ls "$a" 2>&1) == *'Transport endpoint is not connected' ]]; }
 
+export ABORTS_WORKERS=1
 start_pactd
 if ! needs resent_calls; then
     start_mount "$a"

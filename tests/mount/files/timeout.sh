@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../support/lib.sh"
 
 setting=/proc/sys/fs/fuse/default_request_timeout
-[[ -w $setting ]] || { echo "# skipped: this kernel has no $setting" && finish; }
+[[ -w $setting ]] || skip "this kernel has no $setting"
 before=$(<$setting)
 trap 'echo "$before" >$setting; cleanup' EXIT
 

@@ -35,7 +35,7 @@ memory_is_right() {
 check "the memory in use is what the kernel reports" eventually memory_is_right
 check "every line is a comment or a sample" eval '! get /metrics |
     grep -vE "^(# (HELP|TYPE) [a-z_]+ .*|[a-z_]+(\{[a-z]+=\"[^\"]*\"(,[a-z_]+=\"[^\"]*\")*\})? [0-9.e+-]+)$"'
-if command -v promtool >/dev/null; then
+if installed promtool; then
     check "promtool accepts the metrics" eval '[[ ! $(get /metrics | promtool check metrics 2>&1 | grep -i "error\|pactfs_") ]]'
 fi
 check "the status page is served" grep -q '<h1>Replica 1</h1>' <(get /)

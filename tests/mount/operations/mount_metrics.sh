@@ -20,7 +20,7 @@ ls "$m/first/.pact/at/$(getfattr --only-values -n user.pact.czxid "$m/second")" 
 check "a directory of the past is counted" test "$(metric past_directories)" == 1
 check "each figure is explained" eval '! comm -23 <(sed -E "/^#/d; s/(_bucket|_sum|_count)?[ {].*//" "$m/.pact/metrics" | sort -u) \
     <(sed -nE "s/^# TYPE ([a-z_]+) .*/\1/p" "$m/.pact/metrics" | sort) | grep .'
-if command -v promtool >/dev/null; then
+if installed promtool; then
     check "Prometheus reads it" eval '[[ ! $(promtool check metrics <"$m/.pact/metrics" 2>&1) ]]'
 fi
 

@@ -55,7 +55,7 @@ watch_all() { # Prometheus reads the file again when the file is replaced.
     mv "$WORK/new.json" "$WORK/targets.json"
 }
 begin_watching() {
-    command -v prometheus >/dev/null || { echo "# left out: prometheus is not installed" && return; }
+    installed prometheus || return 0
     cat >"$WORK/prometheus.yml" <<END
 scrape_configs:
   - job_name: pactd

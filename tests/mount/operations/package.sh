@@ -7,7 +7,7 @@
 
 check "a package is made" make_package "$WORK"
 package=$(echo "$WORK"/pactfs_*.deb)
-check "lintian finds no error" eval '! command -v lintian || lintian --fail-on error "$package"'
+! installed lintian || check "lintian finds no error" lintian --fail-on error "$package"
 
 mkdir "$WORK/upper" "$WORK/work" "$WORK/root"
 check "a place for what is written" eval 'mount -t tmpfs none "$WORK/upper" && mkdir "$WORK/upper/"{files,work}'
@@ -25,7 +25,7 @@ check "with a user of its own, who has the data directory" \
 for page in man8/pactd.8 man7/pactfs-{semantics,operations,zookeeper}.7; do
     check "the manual page $page is there" inside test -e "/usr/share/man/$page.gz"
 done
-if inside sh -c 'command -v systemd-analyze' >/dev/null; then
+if installed systemd-analyze; then
     check "systemd takes the units" \
         inside systemd-analyze verify --man=no /lib/systemd/system/{pactd,pactfs,pactfs@mnt-pact}.service
 fi

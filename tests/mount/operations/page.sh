@@ -33,7 +33,7 @@ check "--http-locks needs --http" eval '
     [[ $("$PACT_BIN/pactd" --id 1 --data "$WORK/none" --ensemble 1=127.0.0.1:0:1 --http-locks 2>&1) == *"--http, which is missing" ]]'
 
 if [[ ${PACT_SANITIZED:-} ]] || ! command -v chromium >/dev/null; then
-    echo "# no chromium, or sanitizers: the page is not tried in a browser"
+    leave_out "no chromium, or sanitizers: the page is not tried in a browser"
 else
     # The browser's virtual time advances as fast as the replica answers. The browser prints the final page.
     chromium --headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking \

@@ -4,23 +4,15 @@
 # shellcheck disable=SC2016  # the small tests expand their own text
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-tests=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=tests/mount/operations/small_tests.common
+. "$(dirname "$0")/small_tests.common"
 
-# judged TEST...: prints what becomes of a run of these tests: "passes", "again" with the tests' names, or "fails". Each
-# test is the body of a mount test, or of a legacy test after "legacy:".
+# judged TEST...: prints what becomes of a run of these tests: "passes", "again" with the tests' names, or "fails".
 judged() {
-    local body library names number=0 run
-    run=$(mktemp -d "$WORK/run-XXXXXX")
-    for body; do
-        library=mount/support number=$((number + 1))
-        [[ $body != legacy:* ]] || library=legacy body=${body#legacy:}
-        printf '. %q\n%s\n' "$tests/$library/lib.sh" "$body" >"$run/t$number"
-        printf 'add_test(t%d bash %s)\nset_tests_properties(t%d PROPERTIES SKIP_RETURN_CODE 77)\n' $number "$run/t$number" $number
-    done >"$run/CTestTestfile.cmake"
-    echo "${MORE_TESTS:-}" >>"$run/CTestTestfile.cmake"
-    if ctest --test-dir "$run" --output-junit "$run/report.xml" >"$run/output" 2>&1; then
+    local names
+    if run_small "$WORK/report.xml" "$@"; then
         echo passes
-    elif names=$("$tests/may_run_again" "$run/report.xml"); then
+    elif names=$("$tests/may_run_again" "$WORK/report.xml"); then
         echo "again ${names//$'\n'/ }"
     else
         echo fails
@@ -43,7 +35,7 @@ outcome "the mark does not cover what the check's command fails" fails 'timed ch
 outcome "nor a script that breaks off" fails "$late; echo \$not_set; finish"
 outcome "nor a sanitizer's report" fails "echo 'ERROR: AddressSanitizer' >\$WORK/pactd.log; $late; finish"
 outcome "nor a program's failed assertion" fails "echo 'Assertion x failed' >\$WORK/pactd.log; $late; finish"
-outcome "only the late tests of a run are named" 'again t2 t4' finish "$late; finish" skip "$late; finish"
+outcome "only the late tests of a run are named" 'again t2 t4' 'pass right; finish' "$late; finish" skip "$late; finish"
 outcome "none is if another test fails" fails "$late; finish" 'fail wrong'
 MORE_TESTS='add_test(absent /absent)' outcome "or cannot be started" fails "$late; finish"
 outcome "a timed row of a legacy test is run again" 'again t1' 'legacy:timed row program late false; finish'

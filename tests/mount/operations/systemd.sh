@@ -44,7 +44,7 @@ shut_down() {
 trap 'shut_down; cleanup' EXIT
 
 echo "# as systemd runs it"
-command -v systemd systemctl >"$WORK/said" || { echo "# skipped: there is no systemd" && finish; }
+installed systemd || finish
 mkdir "$WORK/units" "$WORK/etc" "$WORK/etc/pactfs"
 cp /etc/{passwd,group,machine-id} "$WORK/etc"
 "$PACT_BIN/pactctl" keygen "$WORK/etc/pactfs" || fail "keygen"
@@ -72,7 +72,7 @@ END
 start_pactd --key "$WORK/etc/pactfs/replica.key"
 kill -STOP "$PACTD_PID" # This delays the start of the mount.
 echo "PACTFS_SERVERS=$SERVERS" >"$WORK/etc/pactfs/mount"
-boot || { sed 's/^/# /' "$WORK/systemd.log" && echo "# skipped: systemd cannot run in a namespace here" && finish; }
+boot || { sed 's/^/# /' "$WORK/systemd.log" && leave_out "systemd cannot run in a namespace here" && finish; }
 
 state() { inside systemctl show -P ActiveState "$1"; }
 is() { [[ $(state "$1") == "$2" ]]; }

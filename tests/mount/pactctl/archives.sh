@@ -69,7 +69,7 @@ echo "# compressions"
 mkdir small && echo 'workers = 4' >small/web.conf
 has_file() { "$@" && ctl import -f archive /small && [[ $(ctl get /small/web.conf) == 'workers = 4' ]] && ctl rm /small/web.conf; }
 for program in gzip bzip2 xz lzma zstd lz4 lzip lzop; do
-    command -v $program >/dev/null || { echo "# left out: $program is missing" && continue; }
+    installed $program || continue
     check "GNU tar's $program is imported" has_file by tar small -I $program
 done
 for option in -z -j -J -Z --lzma --zstd --lz4 --uuencode; do

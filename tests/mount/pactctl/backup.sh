@@ -60,7 +60,7 @@ dd if=/dev/zero of="$WORK/probe" bs=1M count=1 conv=fsync status=none && dd if="
 if (($(cached "$WORK/probe") == 0)); then
     check "a large one goes to the disk as it is written" test "$(cached "$backup")" -le $((512 * 1024))
 else
-    echo "# skipped: this file system keeps what is written in memory"
+    leave_out "this file system keeps what is written in memory"
 fi
 check "a large one is whole" test "$(fact "$backup" znodes)" = 8
 

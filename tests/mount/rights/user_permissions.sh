@@ -38,7 +38,7 @@ answers() { as_user python3 "$WORK/home/user_permissions.py" "$1" 2>&1; }
 answers "$WORK/local/d" >"$WORK/wanted" || fail "locally: $(tail -n 3 "$WORK/wanted")"
 answers "$WORK/home/mnt/d" >"$WORK/got"
 if ! setfattr -n user.a "$WORK/local/d"; then
-    echo "# left out: this kernel's tmpfs has no extended attributes"
+    leave_out "this kernel's tmpfs has no extended attributes"
     sed -i /setxattr/d "$WORK/wanted" "$WORK/got"
 fi
 check "$(wc -l <"$WORK/wanted") calls are answered as by tmpfs" diff "$WORK/wanted" "$WORK/got"

@@ -25,9 +25,13 @@
 #   repeated N                      how often: N with PACT_SOAK, else a tenth; a fortieth under the sanitizers
 #   needs FEATURE                   whether this kernel has it (kernel_can.c lists them); says so if not. For a part of a test:
 #                                   `if needs …; then`, for all of it: `needs … || skip`
-#   skip [REASON]                   ends the test, which ctest shows as skipped
+#   installed PROGRAM               the same for a program
+#   leave_out REASON                says that a part of the test is not run; tests/run lists it
+#   skip [REASON]                   ends the test, which counts as skipped; by default for the reason that was given last
 #   finish                          prints the count and ends with 0 or 1
 #
+# A test also fails if it ends without `finish`, makes no check, calls a command that does not exist, or if a program's log
+# reports a crash. With ABORTS_WORKERS=1 a worker may end by SIGABRT.
 # Everything is in $WORK, logs are $WORK/pactd.log, replica-I.log and MNT.log; all that was started is ended at exit, by its pid.
 # shellcheck shell=bash
 set -uo pipefail
@@ -46,16 +50,30 @@ declare -A MOUNT_PIDS=()
 declare -a REPLICA_PIDS=() CLIENT_PORTS=() NETNS=() WITHIN=()
 ENSEMBLE='' KEYS=''
 CHECKS=0 FAILURES=0 PORT=0
-TIMED='' CONCLUDED=''
+TIMED='' CONCLUDED='' LEFT_OUT=''
+declare -A LOG_FILES=()
 
-# Whether the test has reached `finish` or `fail`, every failure is marked, and no program has reported a bug of its own.
-only_timed_failed() {
-    [[ $CONCLUDED && -s $WORK/.failures ]] && ! grep -qvx timed "$WORK/.failures" &&
-        ! grep -qsE 'Sanitizer|runtime error:|[Aa]ssertion' "$WORK"/*.log
+# The supervisor replaces a worker that has crashed, so the checks of a test may not notice the crash.
+note_crashes() { # LOG...
+    local log signals='SEGV|BUS|ILL|FPE|SYS' report
+    [[ ${ABORTS_WORKERS:-} ]] || signals+='|ABRT'
+    for log; do
+        [[ -f $log && -s $log ]] || continue
+        report=$(grep -aE -m 1 -A 60 "(ERROR|WARNING|FATAL): [A-Za-z]+Sanitizer|runtime error:|Assertion .* failed|worker was ended by SIG($signals)" "$log") ||
+            continue
+        not_ok '' "${log##*/} reports a crash"
+        echo "#   ${report//$'\n'/$'\n'#   }"
+    done
+}
+
+# Without this, `not misspelled` would pass.
+command_not_found_handle() {
+    not_ok '' "there is no command $1" >&2
+    return 127
 }
 
 cleanup() {
-    local pid mnt only_timed=''
+    local pid mnt log failures=''
     cd /
     for mnt in "${!MOUNT_PIDS[@]}"; do
         umount -l "$mnt" 2>/dev/null
@@ -65,10 +83,13 @@ cleanup() {
     done
     wait 2>/dev/null
     grep -lsF "mountpoint $WORK/" /run/pactfs/* | xargs -r rm # what killed mounts would tell their like
-    ! only_timed_failed || only_timed=1
+    for log in "$WORK"/*.log; do LOG_FILES[$log]=1; done
+    note_crashes "${!LOG_FILES[@]}"
+    [[ $CONCLUDED ]] || not_ok '' "the test has ended before its last line"
+    [[ ! -e $WORK/.failures ]] || failures=$(sort -u "$WORK/.failures")
     if [[ ${PACT_KEEP:-} ]]; then echo "# kept: $WORK"; else rm -rf --one-file-system "$WORK"; fi
-    [[ ! $only_timed ]] || echo "# only timed checks have failed" # tests/may_run_again looks for this last line
-    ((FAILURES == 0)) || exit 1 # also of a test that does not end with `finish`
+    [[ $failures != timed ]] || echo "# only timed checks have failed" # tests/may_run_again looks for this last line
+    [[ ! $failures ]] || exit 1
 }
 trap cleanup EXIT
 
@@ -181,8 +202,14 @@ ended() {
     ((status == 0)) || fail "$2 ended with status $status"
 }
 
+begin_log() { # FILE
+    note_crashes "$1"
+    LOG_FILES[$1]=1
+    : >"$1"
+}
+
 start_pactd() {
-    : >"$WORK/pactd.log"
+    begin_log "$WORK/pactd.log"
     ((PORT)) || PORT=$(free_ports 1) # keeps it while it is down
     # Not from here, which may be in a mount.
     (cd / && exec "$PACT_BIN/pactd" --id 1 --data "$DATA" --ensemble "1=127.0.0.1:0:$PORT" "$@" 2>"$WORK/pactd.log") &
@@ -336,16 +363,10 @@ mount_at() {
     shift 2
     [[ ! $KEYS ]] || set -- -o "key=$KEYS/mount.key" "$@"
     [[ -d $mnt ]] || mkdir -p "$mnt" 2>/dev/null # a dead mount is there and cannot be looked at
-    local attempt
-    for attempt in 1 2 3; do # on a machine that stands still no replica may answer for op_timeout
-        : >"$mnt.log"
-        (cd / && exec ${WITHIN[@]+"${WITHIN[@]}"} ${PACT_NO_HANDLES:+setpriv --bounding-set=-dac_read_search --inh-caps=-dac_read_search} \
-            "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
-        MOUNT_PIDS[$mnt]=$!
-        eventually says_or_ended "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers'
-        grep -q 'no replica can be reached' "$mnt.log" || break
-        echo "# attempt $attempt: $(<"$mnt.log")"
-    done
+    begin_log "$mnt.log"
+    (cd / && exec ${WITHIN[@]+"${WITHIN[@]}"} ${PACT_NO_HANDLES:+setpriv --bounding-set=-dac_read_search --inh-caps=-dac_read_search} \
+        "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
+    MOUNT_PIDS[$mnt]=$!
     started "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers' "the mount at $mnt"
 }
 
@@ -376,22 +397,35 @@ kill_hard() {
     return 0
 }
 
+leave_out() {
+    LEFT_OUT=$1
+    echo "# left out: $1" # tests/count looks for this line
+}
+
+installed() {
+    command -v "$1" >/dev/null && return
+    leave_out "$1 is not installed"
+    return 1
+}
+
 needs() {
     local missing status=0
     missing=$("$PACT_TESTS/kernel_can" "$1") || status=$?
     ((status < 2)) || fail "the kernel does not say whether it has $1"
-    [[ ! $missing ]] || echo "# left out: $missing"
+    [[ ! $missing ]] || leave_out "$missing"
     return $status
 }
 
 skip() {
-    echo "1..0 # skipped${1:+: $1}"
+    CONCLUDED=1
+    echo "1..0 # skipped: ${1:-$LEFT_OUT}"
     exit 77 # SKIP_RETURN_CODE
 }
 
 finish() {
+    ((CHECKS)) || fail "the test has made no check"
     CONCLUDED=1
-    ((FAILURES == 0)) || logs
+    [[ ! -e $WORK/.failures ]] || logs
     echo "1..$CHECKS"
     echo "# $((CHECKS - FAILURES)) of $CHECKS checks passed"
     exit $((FAILURES > 0))

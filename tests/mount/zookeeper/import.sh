@@ -66,7 +66,7 @@ if [[ -e $jar ]] && command -v java >/dev/null; then
     kill "$zookeeper"
     wait "$zookeeper"
 else
-    echo "# no libzookeeper-java: a running ZooKeeper is not tried"
+    leave_out "no libzookeeper-java: a running ZooKeeper is not tried"
 fi
 stop_mount "$WORK/m"
 stop_pactd

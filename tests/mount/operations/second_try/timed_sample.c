@@ -1,4 +1,5 @@
-/* A cmocka program for second_try.sh. Each argument makes one kind of check fail: "timed" or "plain". */
+/* A cmocka program for second_try.sh and counting.sh. The arguments "timed" and "plain" each make that kind of check
+ * fail, and "skip" skips the case. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,11 +9,13 @@
 
 #include "tests/support/timed.h"
 
-static bool timed_fails, plain_fails;
+static bool timed_fails, plain_fails, skips;
 
 static void test_both_kinds(void **data)
 {
     (void)data;
+    if (skips)
+        skip();
     assert_timed(!timed_fails);
     assert_false(plain_fails);
 }
@@ -23,6 +26,7 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         timed_fails |= strcmp(argv[i], "timed") == 0;
         plain_fails |= strcmp(argv[i], "plain") == 0;
+        skips |= strcmp(argv[i], "skip") == 0;
     }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
