@@ -7,6 +7,7 @@
 #            helpers built of tests/mount/*/*.c in $PACT_TESTS
 #   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
 #   sim      tests/sim: whole ensembles in simulated time: seeds, planted bugs, the checkers themselves
+#   released check-data and check-cli of ../shared/released, if that folder exists
 #   fast     the main paths, for tests/run --fast; the target `fast` builds what they need
 #   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus/NAME, and seeds_*.c make some
 set(sanitizer_environment
@@ -194,6 +195,16 @@ foreach(script ${legacy_scripts})
     PROPERTIES LABELS legacy TIMEOUT 900 SKIP_RETURN_CODE 77
                ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment}")
 endforeach()
+
+# A checkout may have further checks of the released data and commands beside it. mount.released and mount.released_cli
+# run in any case.
+set(outside ${PROJECT_SOURCE_DIR}/../shared/released)
+if(EXISTS ${outside})
+  foreach(name check-data check-cli)
+    add_test(NAME released.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check ${outside}/${name} ${CMAKE_BINARY_DIR})
+    set_tests_properties(released.${name} PROPERTIES LABELS released TIMEOUT 900)
+  endforeach()
+endif()
 
 # The main paths. Together with sim.few they must stay under 2 minutes on two processors.
 set(fast_files posix fsx closing writeback written_files truncations mapped tmpfile links)

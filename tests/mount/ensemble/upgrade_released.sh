@@ -1,6 +1,7 @@
 #!/bin/bash
 # From the first released programs to these, one host after the other, while mounts write: the ensemble's replicas first, then
-# the hosts that mount. upgrade_views.sh runs the same from a later release, whose mounts have views.
+# the hosts that mount. upgrade_views.sh and upgrade_last.sh run the same from later releases, whose mounts have views.
+# Mounts a and b are old, and mount c is new from the start. At each step all three add to one counter under its lock.
 # The replicas are replaced in the order follower, leader, follower, and a new one leads an old one as well as the reverse.
 # Every write that was acknowledged must be on every replica, once and in order.
 # Label: soak
@@ -43,17 +44,36 @@ end_writing() { # MNT NAME
 further() { (($(tail -n 1 "$1/numbers-$2") > $3)); }
 goes_on() { eventually further "$1" "$2" "$(tail -n 1 "$1/numbers-$2")"; }
 declare -A WRITERS
+count_up() { # MNT
+    local i
+    for i in {1..10}; do
+        # shellcheck disable=SC2016  # the inner shell expands it
+        flock "$1/counter" bash -c 'echo $(($(<"$0") + 1)) >"$0"' "$1/counter" || return
+    done
+}
+count_together() {
+    local name pid counters=()
+    echo 0 >"$WORK/a/counter"
+    for name in a b c; do
+        sync "$WORK/$name"
+        count_up "$WORK/$name" &
+        counters+=($!)
+    done
+    for pid in "${counters[@]}"; do wait "$pid" || return; done
+    diff <(echo 30) <(flock "$WORK/a/counter" cat "$WORK/a/counter")
+}
 # replace I PROGRAMS WHAT: stops replica I under load and starts it from that directory of programs
 replace() {
     local name
     stop_replica "$1"
     eventually leader >/dev/null || fail "nobody leads without replica $1"
-    for name in a b; do check "replica $1 is stopped: mount $name writes on" goes_on "$WORK/$name" $name; done
+    for name in a b c; do check "replica $1 is stopped: mount $name writes on" goes_on "$WORK/$name" $name; done
     use "$2"
     start_replica "$1"
     use "$new"
     eventually in_service "$1" || fail "replica $1 does not come back"
-    for name in a b; do check "$3: mount $name writes on" goes_on "$WORK/$name" $name; done
+    for name in a b c; do check "$3: mount $name writes on" goes_on "$WORK/$name" $name; done
+    check "$3: old and new mounts share a lock" count_together
 }
 has_all() { # I NAME: replica I has exactly the writes that were acknowledged to that writer
     local count
@@ -66,12 +86,14 @@ start_ensemble 3
 first=$(($(leader) % 3 + 1))
 start_mount_on "$(leader)" "$WORK/a"
 start_mount_on $first "$WORK/b"
-for name in a b; do
+use "$new"
+start_mount "$WORK/c"
+for name in a b c; do
     begin_writing "$WORK/$name" $name
     eventually test -s "$WORK/$name/numbers-$name" || fail "nothing is written"
 done
 old=$(status_of 1 | sed -nE 's/.*"state_version":([0-9]+).*/\1/p')
-use "$new"
+check "all replicas are old: old and new mounts share a lock" count_together
 replace $first "$new" "replica $first, a follower, is new"
 second=$(leader)
 ((second != first)) || second=$((first % 3 + 1)) # A busy machine has caused an election.
@@ -90,13 +112,13 @@ if [[ ${FROM_REVISION:-} ]]; then
 else
     check "status says what keeps the ensemble at version $old" eventually held
 fi
-check "a mount of these programs works beside them" start_mount "$WORK/c"
 end_writing "$WORK/a" a
 stop_mount "$WORK/a"
 start_mount "$WORK/a"
 check "one old mount is left: it writes on" goes_on "$WORK/b" b
 check "and the ensemble is where it was" versions_are "$old"
 end_writing "$WORK/b" b
+end_writing "$WORK/c" c
 check "no write failed" not cat "$WORK/failed"
 stop_mount "$WORK/b"
 check "the last one is gone: the ensemble goes on to version $newest by itself" eventually versions_are "$newest"
@@ -107,7 +129,7 @@ for i in 1 2 3; do kill_replica $i; done
 for i in 1 2 3; do start_replica $i; done
 eventually all_follow || fail "the ensemble does not come back from its disks"
 for i in 1 2 3; do
-    for name in a b; do check "after a restart of all, replica $i has every write of $name" has_all $i $name; done
+    for name in a b c; do check "after a restart of all, replica $i has every write of $name" has_all $i $name; done
 done
 stop_ensemble
 finish
