@@ -93,6 +93,8 @@ static Pact__Write *pack_write(struct arena *arena, const struct op_write *from)
         to->edits[i] = pack_edit(arena, &from->edits[i]);
     to->n_edits = from->count;
     to->end = from->end;
+    to->mtime_ns = from->mtime_ns;
+    to->ctime_ns = from->ctime_ns;
     return to;
 }
 
@@ -107,6 +109,7 @@ static Pact__SetAttr *pack_set_attr(struct arena *arena, const struct op_set_att
     to->gid = from->gid;
     to->atime_ns = from->atime_ns;
     to->mtime_ns = from->mtime_ns;
+    to->ctime_ns = from->ctime_ns;
     return to;
 }
 

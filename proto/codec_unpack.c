@@ -73,6 +73,8 @@ static bool unpack_write(struct arena *arena, const Pact__Write *from, struct op
     to->edits = edits;
     to->count = from->n_edits;
     to->end = from->end;
+    to->mtime_ns = from->mtime_ns;
+    to->ctime_ns = from->ctime_ns;
     return unpack_where(from->at, &to->at);
 }
 
@@ -85,6 +87,7 @@ static bool unpack_set_attr(const Pact__SetAttr *from, struct op_set_attr *to)
     to->gid = from->gid;
     to->atime_ns = from->atime_ns;
     to->mtime_ns = from->mtime_ns;
+    to->ctime_ns = from->ctime_ns;
     return unpack_where(from->at, &to->at);
 }
 

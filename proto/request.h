@@ -190,6 +190,13 @@ struct op_write {
     const struct edit *edits;
     size_t count;
     enum write_end end;
+    /*
+     * The times that the writer has shown for the file, since the epoch; 0 means the entry's date. They apply if the
+     * write has edits or commits an uncommitted file. If edits come with the mtime that the file has already, that
+     * mtime is raised by 1 ns. The entry's date replaces a time for a directory, and a time that is more than
+     * LIMIT_TIME_AGE_MS before that date or more than LIMIT_TIME_AHEAD_MS after it. State version 14.
+     */
+    int64_t mtime_ns, ctime_ns;
 };
 
 enum attr_mask {
@@ -208,6 +215,7 @@ struct op_set_attr {
     uint32_t mask; /* enum attr_mask; the _NOW bits take the entry's stamp */
     uint32_t mode, uid, gid;
     int64_t atime_ns, mtime_ns; /* since the epoch */
+    int64_t ctime_ns;           /* as in op_write; it applies unless `mask` is 0 */
 };
 
 enum rename_flag { RENAME_PLAIN = 0, RENAME_NO_REPLACE = 1, RENAME_SWAP = 2 };

@@ -27,6 +27,12 @@
 #define SEQUENCE_DIGITS         10u
 #define LIMIT_SEQUENCE          9999999999ull /* ten digits; the next sequential create is refused */
 
+/* A znode's versions and times (replica/state/apply/times.h). */
+#define LIMIT_REWRITES      0xfffffu  /* after this value, node_stat.rewrites begins again at 0 */
+#define LIMIT_TIME_AGE_MS   86400000u /* a writer's time may be this much before the date of its entry */
+#define LIMIT_TIME_AHEAD_MS 60000u    /* a writer's time may be this much after the date of its entry */
+#define LIMIT_TIME_RAISE_MS 1u        /* the most by which an mtime is raised so that it differs from earlier ones */
+
 /* The memory of the whole tree (replica/state/tree_limit.h). */
 #define LIMIT_TREE_BYTES         (1ull << 52) /* the highest limit that can be set; exact in an IEEE double */
 /* the smallest reserve for locks, which is otherwise a sixteenth of the limit */

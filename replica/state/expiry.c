@@ -122,11 +122,12 @@ static bool ttl_is_over(const struct node *node, int64_t now_ns)
     return ttl_ns(node) > 0 && now_ns > from_ns && time_distance(now_ns, from_ns) >= ttl_ns(node);
 }
 
-/* A change that is dated after the newest entry was made before the date jumped back. */
+/* A change that is dated after the newest entry was made before the date jumped back, unless its time was raised. */
 static bool has_rested(const struct state *state, const struct node *node, int64_t now_ns)
 {
     const int64_t date_ns = time_plus(now_ns, state->time_base.offset_ns), ctime_ns = node->attr.ctime_ns;
-    return time_minus(date_ns, CONTAINER_REST_NS) >= ctime_ns || ctime_ns > state_date_ns(state);
+    return time_minus(date_ns, CONTAINER_REST_NS) >= ctime_ns ||
+           (ctime_ns > state_date_ns(state) && !time_is_near(ctime_ns, state_date_ns(state), LIMIT_TIME_RAISE_MS));
 }
 
 static bool has_expired(const struct state *state, const struct node *node, int64_t now_ns)

@@ -474,6 +474,8 @@ int apply_edits(const struct apply *apply, const struct data *from, const struct
 /* Touches a znode and notes that it itself was changed; or that its children were. */
 void apply_changed(struct apply *apply, struct node *node);
 void apply_children_changed(struct apply *apply, struct node *directory);
+/* Works like apply_children_changed, but leaves cversion, which counts only creations and deletions. */
+void apply_listing_changed(struct apply *apply, struct node *directory);
 /* As tree_find. To clients a mount's file on the way, and an unborn file, is not there: NO_NODE. Who may not know
  * whether there is anything gets ACCESS. */
 struct node *apply_find(struct apply *apply, struct where at, int *code);

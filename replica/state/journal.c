@@ -164,7 +164,7 @@ static void undo(struct state *state, struct step *step)
         break;
     case STEP_REMOVE:
         tree_know(state, node);
-        node->attr.touch &= (uint8_t)~REMOVED;
+        node->attr.touch &= TOUCHED | ADDED;
         lifetime_index(state, node);
         break;
     case STEP_PLACE:

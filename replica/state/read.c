@@ -94,6 +94,7 @@ void node_stat(const struct node *name, struct node_stat *stat)
         .change_zxid = attr->change_zxid,
         .version = attr->version,
         .aversion = attr->aversion,
+        .rewrites = attr->rewrites,
         .size = data_size(attr->data),
         .any_kind = (attr->flags & NODE_ANY_KIND) != 0,
         .no_data = (attr->flags & NODE_NO_DATA) != 0,

@@ -57,6 +57,8 @@ static void put_attr(struct writer *out, const struct node_attr *attr)
     put_u16(out, attr->mode);
     put_u32(out, (uint32_t)data_size(attr->data));
     put_u64(out, data_hash(attr->data));
+    if (attr->rewrites != 0)
+        put_u32(out, attr->rewrites);
 }
 
 static unsigned more_of(const struct node *node)
@@ -71,11 +73,11 @@ size_t record_node(const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES])
 {
     struct writer out = {to};
     struct bytes name = node_name(node);
-    unsigned more = more_of(node);
+    const unsigned more = more_of(node), rewrites = node->attr.rewrites == 0 ? 0 : RECORD_REWRITES;
     put_u64(&out, node->id);
     put_u64(&out, node->parent == NULL ? 0 : node->parent->id);
     put_u8(&out, node->attr.kind);
-    put_u8(&out, (uint8_t)(more | (unsigned)node->attr.flags << RECORD_FLAGS_SHIFT));
+    put_u8(&out, (uint8_t)(more | rewrites | (unsigned)node->attr.flags << RECORD_FLAGS_SHIFT));
     put_u8(&out, (uint8_t)name.len);
     put_bytes(&out, name.at, name.len);
     if (node_is_link(node)) {

@@ -10,6 +10,8 @@ enum { RECORD_HEAD_MAX_BYTES = 1024, RECORD_RESULT_MAX_BYTES = 320 };
  * state version 7 on this byte also says whether there is an ACL list, and holds the enum node_flag. */
 enum record_more { RECORD_PLAIN = 0, RECORD_MORE = 1, RECORD_MORE_NAME = 2, RECORD_MORE_MASK = 3, RECORD_ACL = 4 };
 enum { RECORD_FLAGS_SHIFT = 4 };
+/* In the same byte, from state version 14 on: the znode's count of rewrites is not 0, and follows its attributes. */
+enum { RECORD_REWRITES = 8 };
 /* In a session's record, beside the length of its host: it is a client's, so its ids follow. */
 enum { RECORD_CLIENT = 0x80 };
 /* In a session's record, beside its timeout: it has another principal than PRINCIPAL_MOUNT, which follows. */

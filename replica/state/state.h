@@ -24,7 +24,7 @@
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
-    STATE_VERSION = 13,
+    STATE_VERSION = 14,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -53,6 +53,9 @@ enum {
     STATE_VERSION_INHERITED_TTL = 13,   /* an inherited TTL runs from the entry's stamp */
     STATE_VERSION_MULTI_LIMIT = 13,     /* only ZooKeeper's clients may exceed LIMIT_MULTI_OPS */
     STATE_VERSION_DRAFTS = 13,          /* files and requests that are larger than an entry */
+    STATE_VERSION_REWRITES = 14,        /* node_stat.rewrites */
+    STATE_VERSION_WRITE_TIMES = 14,     /* op_write.mtime_ns and .ctime_ns, and op_set_attr.ctime_ns */
+    STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
 };
 
 struct state;
@@ -190,6 +193,9 @@ struct node_stat {
     uint64_t czxid, mzxid, pzxid; /* created; data changed; children changed (of what has none: czxid) */
     uint64_t change_zxid;         /* last change of any kind, to the znode itself (data, attributes) */
     uint32_t version, cversion, aversion;
+    /* Counts the writes that truncated existing data to size 0 or dropped it. The count begins again at 0 after
+     * LIMIT_REWRITES, so compare two counts only for equality. It is 0 before STATE_VERSION_REWRITES. */
+    uint32_t rewrites;
     uint64_t ephemeral_owner; /* session, or 0 */
     uint64_t unborn_of;       /* session, or 0 */
     bool container;

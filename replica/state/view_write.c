@@ -22,7 +22,7 @@ void view_bytes_free(struct view_bytes *bytes)
     while (bytes->inserts != NULL)
         view_drop_insert(bytes);
     free(bytes->at);
-    *bytes = (struct view_bytes){.inserted = bytes->inserted};
+    *bytes = (struct view_bytes){.inserted = bytes->inserted, .omits_rewrites = bytes->omits_rewrites};
 }
 
 /* Makes room for `len` more bytes, and returns where they begin. */
@@ -154,6 +154,15 @@ bool view_patch_pays(const struct node *file, const struct data *before)
     return patch_bytes(before, file->attr.data) < data_size(file->attr.data);
 }
 
+static size_t record_known_node(const struct node *node, bool omits_rewrites, uint8_t *to)
+{
+    if (!omits_rewrites)
+        return record_node(node, to);
+    struct node shown = *node;
+    shown.attr.rewrites = 0;
+    return record_node(&shown, to);
+}
+
 /* `names` counts the hard links of a file that has several, and is 0 otherwise. */
 static void write_node_record(struct view_bytes *to, const struct node *node, enum view_content content,
                               const struct data *before, uint32_t names)
@@ -172,7 +181,7 @@ static void write_node_record(struct view_bytes *to, const struct node *node, en
     put_u32(&out, names);
     if (content == VIEW_PATCHED)
         put_patch(&out, before, data);
-    out.at += record_node(node, out.at);
+    out.at += record_known_node(node, to->omits_rewrites, out.at);
     put_bytes(&out, xattrs.at, xattrs.len);
     put_bytes(&out, acl.at, acl.len);
     if (defers) {

@@ -59,6 +59,7 @@ static const struct field node_fields[] = {
     FIELD(node_stat, unborn_children),
     FIELD(node_stat, any_kind),
     FIELD(node_stat, no_data),
+    FIELD(node_stat, rewrites),
 };
 
 static const struct field way_fields[] = {

@@ -45,10 +45,12 @@ static struct node *make_node(const struct query_item *item)
                                     .aversion = stat->aversion,
                                     .uid = stat->uid,
                                     .gid = stat->gid,
-                                    .mode = (uint16_t)stat->mode,
-                                    .kind = (uint8_t)stat->kind};
-    node->attr.flags = (uint8_t)((stat->any_kind ? NODE_ANY_KIND : 0) | (stat->no_data ? NODE_NO_DATA : 0) |
-                                 (closed && !directory ? NODE_WITHHELD : 0));
+                                    .mode = stat->mode & 07777,
+                                    .rewrites = stat->rewrites & LIMIT_REWRITES,
+                                    .kind = stat->kind & KIND_BITS};
+    node->attr.flags = ((stat->any_kind ? NODE_ANY_KIND : 0) | (stat->no_data ? NODE_NO_DATA : 0) |
+                        (closed && !directory ? NODE_WITHHELD : 0)) &
+                       NODE_FLAGS;
     if (item->node.data.len > 0)
         node->attr.data = data_new(item->node.data.at, item->node.data.len);
     set_more(node, item);

@@ -207,6 +207,21 @@ static struct op_create *add_create(struct plan *plan, struct where at, enum nod
     return create;
 }
 
+/* Returns 0, or a time that a mount could have shown for a buffered write. */
+static int64_t any_write_time(const struct plan *plan)
+{
+    const struct state *tree = mount_tree(plan->mount);
+    if (state_version(tree) < STATE_VERSION_WRITE_TIMES || chance(plan->cluster, 500))
+        return 0;
+    return state_date_ns(tree) - (int64_t)pick(plan->cluster, 3) * 1000000;
+}
+
+static void add_write(struct plan *plan, struct op_write write)
+{
+    write.mtime_ns = write.ctime_ns = any_write_time(plan);
+    add(plan, OP_WRITE)->write = write;
+}
+
 /* Replaces the content with a mark and zeros. The entry stays small whatever the size. */
 static void add_content(struct plan *plan, struct where at, uint64_t size)
 {
@@ -214,7 +229,7 @@ static void add_content(struct plan *plan, struct where at, uint64_t size)
     edits[0] = (struct edit){.kind = EDIT_TRUNCATE};
     edits[1] = (struct edit){.kind = EDIT_PUT, .data = new_mark(plan, (struct bytes){"", 0})};
     edits[2] = (struct edit){.kind = EDIT_TRUNCATE, .offset = size};
-    add(plan, OP_WRITE)->write = (struct op_write){.at = at, .version = NO_VERSION_CHECK, .edits = edits, .count = 3};
+    add_write(plan, (struct op_write){.at = at, .version = NO_VERSION_CHECK, .edits = edits, .count = 3});
 }
 
 static uint64_t any_size(struct plan *plan)
@@ -271,10 +286,10 @@ static void write_file(struct plan *plan)
     }
     *edit = (struct edit){.kind = chance(plan->cluster, 500) ? EDIT_APPEND : EDIT_PUT};
     edit->data = edit->kind == EDIT_PUT ? new_mark(plan, (struct bytes){"", 0}) : bytes_of_text("more");
-    add(plan, OP_WRITE)->write = (struct op_write){.at = chance(plan->cluster, 500) ? by_id(file) : by_name(file),
-                                                   .version = stat_of(file).version,
-                                                   .edits = edit,
-                                                   .count = 1};
+    add_write(plan, (struct op_write){.at = chance(plan->cluster, 500) ? by_id(file) : by_name(file),
+                                      .version = stat_of(file).version,
+                                      .edits = edit,
+                                      .count = 1});
 }
 
 static void remove_name(struct plan *plan)

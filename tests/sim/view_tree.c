@@ -40,7 +40,8 @@ static bool same_history(const struct node_stat *a, const struct node_stat *b)
            a->aversion == b->aversion && a->mzxid == b->mzxid && a->pzxid == b->pzxid &&
            a->change_zxid == b->change_zxid && a->mtime_ns == b->mtime_ns && a->ctime_ns == b->ctime_ns &&
            a->ephemeral_owner == b->ephemeral_owner && a->unborn_of == b->unborn_of && a->ttl_ms == b->ttl_ms &&
-           a->container == b->container && a->size == b->size && a->children == b->children;
+           a->container == b->container && a->size == b->size && a->children == b->children &&
+           a->rewrites == b->rewrites;
 }
 
 /* A view does not receive the times and counts of a partial directory, because those change with the names. */

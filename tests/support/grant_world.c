@@ -61,7 +61,7 @@ uint64_t story_session_of(struct story *story, uint64_t principal, uint8_t nonce
 
 int story_set_attr(struct story *story, const char *path, uint32_t mask, uint32_t mode, uint32_t owner)
 {
-    struct op_set_attr op = {story_at(path), NO_VERSION_CHECK, mask, mode, owner, owner, 0, 0};
+    struct op_set_attr op = {story_at(path), NO_VERSION_CHECK, mask, mode, owner, owner, 0, 0, 0};
     return story_apply(story, (struct request){.kind = OP_SET_ATTR, .set_attr = op});
 }
 

@@ -134,6 +134,8 @@ static void sample_write(struct sample *sample, struct op_write *to)
     to->edits = sample->edits + sample->used_edits;
     to->count = below(sample, 9);
     to->end = (enum write_end)below(sample, WRITE_CLOSES + 1);
+    to->mtime_ns = signed_number(sample);
+    to->ctime_ns = signed_number(sample);
     for (size_t i = 0; i < to->count; i++) {
         struct edit *edit = &sample->edits[sample->used_edits++];
         edit->kind = (enum edit_kind)(EDIT_PUT + below(sample, EDIT_DROP));
@@ -152,6 +154,7 @@ static void sample_set_attr(struct sample *sample, struct op_set_attr *to)
     to->gid = small(sample);
     to->atime_ns = signed_number(sample);
     to->mtime_ns = signed_number(sample);
+    to->ctime_ns = signed_number(sample);
 }
 
 static void sample_rename(struct sample *sample, struct op_rename *to)

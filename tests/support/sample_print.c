@@ -82,6 +82,7 @@ static void print_write(FILE *to, const struct op_write *write)
 {
     print_where(to, "at", &write->at);
     fprintf(to, " version=%" PRId64 " end=%d", write->version, (int)write->end);
+    fprintf(to, " mtime_ns=%" PRId64 " ctime_ns=%" PRId64, write->mtime_ns, write->ctime_ns);
     for (size_t i = 0; i < write->count; i++) {
         const struct edit *from = &write->edits[i];
         PRINT(kind);
@@ -100,6 +101,7 @@ static void print_set_attr(FILE *to, const struct op_set_attr *from)
     PRINT(gid);
     PRINT(atime_ns);
     PRINT(mtime_ns);
+    PRINT(ctime_ns);
 }
 
 static void print_rename(FILE *to, const struct op_rename *from)

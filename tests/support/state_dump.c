@@ -43,6 +43,8 @@ static void dump_node(struct text *text, const struct node *node)
         s.data_mtime_ns, s.ctime_ns);
     add(text, " zxids %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " versions %u %u %u", s.czxid, s.mzxid, s.pzxid,
         s.change_zxid, s.version, s.cversion, s.aversion);
+    if (s.rewrites != 0)
+        add(text, " rewrites %u", s.rewrites);
     add(text, " owner %" PRIu64 " unborn %" PRIu64 " container %d ttl %" PRIu64 " from %" PRId64, s.ephemeral_owner,
         s.unborn_of, s.container, s.ttl_ms, s.ttl_from_ns);
     add(text, " size %" PRIu64 " data %" PRIx64 " children %u %u sequence %" PRIu64, s.size, data_hash(node_data(node)),

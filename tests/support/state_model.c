@@ -79,6 +79,16 @@ static bool is_of_seven(const struct request *request)
     return request->kind >= OP_SET_ACL || (request->kind == OP_CREATE_SESSION && request->create_session.ids.len > 0);
 }
 
+static bool gives_times(const struct request *request)
+{
+    for (size_t i = 0; request->kind == OP_MULTI && i < request->multi.count; i++)
+        if (gives_times(&request->multi.ops[i]))
+            return true;
+    if (request->kind == OP_WRITE)
+        return request->write.mtime_ns != 0 || request->write.ctime_ns != 0;
+    return request->kind == OP_SET_ATTR && request->set_attr.ctime_ns != 0;
+}
+
 static int check_form(const struct model *model, const struct request *request)
 {
     uint32_t failed;
@@ -98,6 +108,8 @@ static int carry_out(struct model *model, const struct entry *entry, struct resu
     for (uint32_t i = 0; request->kind == OP_MULTI && i < multi->count; i++)
         links |= multi->ops[i].kind == OP_LINK;
     if ((links && model->version < 6) || (is_of_seven(request) && model->version < 7))
+        return ERR_INVALID;
+    if (gives_times(request) && model->version < 14)
         return ERR_INVALID;
     for (uint32_t i = 0; code != ERR_OK && request->kind == OP_MULTI && check_form(model, &multi->ops[i]) == ERR_OK;)
         result->failed = ++i;
@@ -217,6 +229,7 @@ static const char *stat_differs(const struct model_node *expected, const struct 
     DIFFERENT(pzxid);
     DIFFERENT(change_zxid);
     DIFFERENT(version);
+    DIFFERENT(rewrites);
     DIFFERENT(cversion);
     DIFFERENT(aversion);
     DIFFERENT(ephemeral_owner);

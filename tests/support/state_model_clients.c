@@ -170,6 +170,9 @@ static void change_kind(struct model *model, struct model_node *node)
     node->s.mode = directory ? (node->s.mode & 0666) | (node->s.mode & 0444) / 4 : node->s.mode & 0666;
     node->s.id = node->name_id = model->tree.next_id++;
     node->s.data_mtime_ns = node->s.mtime_ns;
+    struct model_node *parent = model_by_id(model, node->s.parent);
+    if (model->version >= 14)
+        model_modified(model, parent, parent->s.pzxid);
     node->arrival = ++model->tree.arrivals;
 }
 

@@ -102,6 +102,9 @@ struct model_node *model_find_znode(struct model *model, struct where at, int *c
 struct model_node *model_find_parent(struct model *model, struct where at, struct bytes *last, int *code);
 void model_changed(struct model *model, struct model_node *node);
 void model_children_changed(struct model *model, uint64_t id);
+void model_listing_changed(struct model *model, uint64_t id); /* the same, but cversion stays */
+/* Gives the znode the mtime and ctime of a change. `last_zxid` is the entry of the previous change of that kind. */
+void model_modified(struct model *model, struct model_node *node, uint64_t last_zxid);
 /* Quotas of `from` and all above it but those that are also above (or are) `except`. */
 bool model_over_quota(struct model *model, uint64_t from, uint64_t except, int64_t bytes, int64_t nodes);
 

@@ -190,6 +190,32 @@ static struct bytes edited(struct model *model, struct bytes from, const struct 
     return result;
 }
 
+/* A writer's time may be a day before the entry, or a minute after it. */
+static bool takes_time(const struct model *model, const struct model_node *node, int64_t time_ns)
+{
+    const int64_t second_ns = 1000000000;
+    return node->s.kind != KIND_DIRECTORY && time_ns != 0 && time_ns >= model->now_ns - 86400 * second_ns &&
+           time_ns <= model->now_ns + 60 * second_ns;
+}
+
+static void set_written_times(struct model *model, struct model_node *node, const struct op_write *op)
+{
+    if (takes_time(model, node, op->mtime_ns))
+        node->s.mtime_ns = op->count > 0 && op->mtime_ns == node->s.mtime_ns ? op->mtime_ns + 1 : op->mtime_ns;
+    else if (op->count > 0)
+        model_modified(model, node, node->s.mzxid);
+    if (takes_time(model, node, op->ctime_ns))
+        node->s.ctime_ns = op->ctime_ns;
+}
+
+static void count_rewrite(const struct model *model, struct model_node *node, const struct op_write *op)
+{
+    bool is_emptied = false;
+    for (size_t i = 0; i < op->count; i++)
+        is_emptied |= op->edits[i].kind == EDIT_TRUNCATE ? op->edits[i].offset == 0 : op->edits[i].kind == EDIT_DROP;
+    node->s.rewrites += model->version >= 14 && is_emptied && node->data.len > 0;
+}
+
 int model_write(struct model *model, const struct op_write *op, struct result *result)
 {
     int code;
@@ -208,16 +234,21 @@ int model_write(struct model *model, const struct op_write *op, struct result *r
         return ERR_QUOTA;
     model_suit_data(model, node, op->count > 0 ? data.len : 0);
     model_name_result(result, node, false);
-    if (node->s.unborn_of != 0 || op->count > 0)
-        model_changed(model, node);
+    if (node->s.unborn_of == 0 && op->count == 0)
+        return ERR_OK;
+    model_changed(model, node);
+    set_written_times(model, node, op);
+    if (node->s.unborn_of != 0 && model->version >= 14)
+        model_listing_changed(model, node->s.parent);
     node->s.unborn_of = 0;
     if (op->count == 0)
         return ERR_OK;
+    count_rewrite(model, node, op);
     node->data = data;
     node->s.no_data = op->edits[op->count - 1].kind == EDIT_DROP;
     node->s.version++;
     node->s.mzxid = model->zxid;
-    node->s.mtime_ns = node->s.data_mtime_ns = model->now_ns;
+    node->s.data_mtime_ns = model->now_ns;
     return ERR_OK;
 }
 
@@ -249,6 +280,8 @@ static int set_attr(struct model *model, const struct op_set_attr *op, struct re
         node->s.mtime_ns = op->mtime_ns;
     if (op->mask & ATTR_MTIME_NOW)
         node->s.mtime_ns = model->now_ns;
+    if (takes_time(model, node, op->ctime_ns))
+        node->s.ctime_ns = op->ctime_ns;
     node->atime_set = atime_ns != node->s.mtime_ns;
     node->atime_ns = atime_ns;
     return ERR_OK;

@@ -195,14 +195,29 @@ void model_changed(struct model *model, struct model_node *name)
         node->s.ttl_from_ns = model->now_ns;
 }
 
-void model_children_changed(struct model *model, uint64_t id)
+void model_modified(struct model *model, struct model_node *node, uint64_t last_zxid)
+{
+    const int64_t ahead_ns = node->s.mtime_ns - model->now_ns;
+    if (model->version < 14 || ahead_ns < 0 || ahead_ns > 1000000)
+        node->s.mtime_ns = model->now_ns;
+    else if (last_zxid != model->zxid)
+        node->s.mtime_ns++;
+    node->s.ctime_ns = node->s.mtime_ns;
+}
+
+void model_listing_changed(struct model *model, uint64_t id)
 {
     struct model_node *node = model_by_id(model, id);
-    node->s.cversion++;
+    model_modified(model, node, node->s.pzxid);
     node->s.pzxid = model->zxid;
-    node->s.mtime_ns = node->s.ctime_ns = model->now_ns;
     if (node->s.ttl_ms > 0)
         node->s.ttl_from_ns = model->now_ns;
+}
+
+void model_children_changed(struct model *model, uint64_t id)
+{
+    model_listing_changed(model, id);
+    model_by_id(model, id)->s.cversion++;
 }
 
 bool model_over_quota(struct model *model, uint64_t from, uint64_t except, int64_t bytes, int64_t nodes)

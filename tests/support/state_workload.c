@@ -146,20 +146,35 @@ static void make_create(struct workload *workload, const struct state *state, st
     op->data = op->kind == KIND_SYMLINK ? keep(work, "target", workload_random(workload, 7)) : workload_data(workload);
 }
 
-static void make_write(struct workload *workload, struct op_write *op, struct edit *edits)
+/* Returns a writer's time, which is mostly 0. Few are sent to a state that must refuse them. */
+static int64_t some_time(struct workload *workload, const struct state *state)
 {
+    const int64_t oldest_ns = LIMIT_TIME_AGE_MS * INT64_C(-1000000), newest_ns = LIMIT_TIME_AHEAD_MS * INT64_C(1000000);
+    const int64_t offsets_ns[] = {oldest_ns - 1, oldest_ns, -1000000, 0, 0, 1, 1000000, newest_ns, newest_ns + 1};
+    if (!chance(workload, state_version(state) >= STATE_VERSION_WRITE_TIMES ? 40 : 1))
+        return 0;
+    return workload->stamp_ns + offsets_ns[workload_random(workload, sizeof offsets_ns / sizeof *offsets_ns)];
+}
+
+static void make_write(struct workload *workload, const struct state *state, struct op_write *op, struct edit *edits)
+{
+    op->mtime_ns = some_time(workload, state);
+    op->ctime_ns = some_time(workload, state);
     op->version = workload_version(workload);
     op->edits = edits;
     op->count = workload_random(workload, 4);
     for (size_t i = 0; i < op->count; i++) {
         edits[i].kind = (enum edit_kind)(1 + workload_random(workload, 3));
         edits[i].offset = workload_random(workload, 100) == 0 ? LIMIT_DATA_BYTES : workload_random(workload, 20000);
+        if (chance(workload, 20))
+            edits[i].offset = 0;
         edits[i].data = workload_data(workload);
     }
 }
 
-static void make_set_attr(struct workload *workload, struct op_set_attr *op)
+static void make_set_attr(struct workload *workload, const struct state *state, struct op_set_attr *op)
 {
+    op->ctime_ns = some_time(workload, state);
     op->aversion = workload_version(workload);
     op->mask = (uint32_t)workload_random(workload, chance(workload, 90) ? 32 : 129);
     op->mode = (uint32_t)workload_random(workload, 07777 + 1);
@@ -261,11 +276,11 @@ void workload_simple(struct workload *workload, const struct state *state, struc
         break;
     case OP_WRITE:
         request->write.at = at;
-        make_write(workload, &request->write, edits);
+        make_write(workload, state, &request->write, edits);
         break;
     case OP_SET_ATTR:
         request->set_attr.at = at;
-        make_set_attr(workload, &request->set_attr);
+        make_set_attr(workload, state, &request->set_attr);
         break;
     case OP_RENAME:
         make_rename(workload, state, work, &request->rename);

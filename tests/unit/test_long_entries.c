@@ -460,7 +460,7 @@ static void the_last_entry_of_a_large_file_copies_nothing(void **arg)
     const double create_ms = apply_in_parts(story, create, &parts_ms);
     struct edit edit = {EDIT_PUT, 1, {bytes, LIMIT_FILE_BYTES - 1}};
     const struct request write = {.kind = OP_WRITE,
-                                  .write = {{story->result.id, {"", 0}}, NO_VERSION_CHECK, &edit, 1, WRITE_WHOLE}};
+                                  .write = {{story->result.id, {"", 0}}, NO_VERSION_CHECK, &edit, .count = 1}};
     const double shifted_ms = apply_in_parts(story, write, &other_ms);
     edit.data.len = 1;
     const double small_ms = repeat(story, story->session, write, LIMIT_MULTI_OPS, ERR_OK);

@@ -82,6 +82,7 @@ static void assert_same_stat(const struct node_stat *a, const struct node_stat *
     SAME(id), SAME(parent), SAME(names), SAME(kind), SAME(mode), SAME(uid), SAME(gid), SAME(btime_ns), SAME(atime_ns);
     SAME(mtime_ns), SAME(ctime_ns), SAME(data_mtime_ns), SAME(czxid), SAME(mzxid), SAME(pzxid), SAME(change_zxid);
     SAME(version), SAME(cversion), SAME(aversion), SAME(ephemeral_owner), SAME(unborn_of), SAME(container);
+    SAME(rewrites);
     SAME(ttl_ms), SAME(ttl_from_ns), SAME(size), SAME(children), SAME(subdirs), SAME(sequence), SAME(subtree_bytes);
     SAME(subtree_nodes), SAME(max_bytes), SAME(max_nodes), SAME(unborn_children), SAME(any_kind), SAME(no_data);
 }

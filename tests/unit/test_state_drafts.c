@@ -84,7 +84,7 @@ static struct request creation(const char *path, size_t len)
 
 static struct request writing(const char *path, const struct edit *edits, size_t count)
 {
-    return (struct request){.kind = OP_WRITE, .write = {story_at(path), NO_VERSION_CHECK, edits, count, WRITE_WHOLE}};
+    return (struct request){.kind = OP_WRITE, .write = {story_at(path), NO_VERSION_CHECK, edits, .count = count}};
 }
 
 static int replace(struct story *story, const char *path, size_t from, size_t len)

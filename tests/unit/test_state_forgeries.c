@@ -83,6 +83,26 @@ static int forge(uint64_t id, size_t at, size_t len, uint64_t value)
 /* The znodes of sample_rich. */
 enum { D = 2, F = 3, E = 4, LINK = 5, OWNED = 6, C = 7, LAST = 8 };
 
+/* Returns a story whose only file has the id 2 and one byte of data, and was rewritten once. */
+static struct story *with_rewrite(void)
+{
+    struct story *story = story_new();
+    story_version(story, STATE_VERSION_REWRITES);
+    story_make(story, "f", KIND_FILE);
+    story_write(story, "f", "a");
+    story_write(story, "f", "b");
+    return story;
+}
+
+static void test_forged_rewrites(void **unused)
+{
+    (void)unused;
+    const size_t count = AT_NAME + 1 + FROM_NAME_TO_MODE + 2 + 4 + 8; /* after the mode, and the data's size and hash */
+    assert_int_equal(forge_in(with_rewrite(), 2, 1, count, 4, LIMIT_REWRITES), ERR_OK);
+    assert_int_equal(forge_in(with_rewrite(), 2, 1, count, 4, LIMIT_REWRITES + 1), ERR_CORRUPT);
+    assert_int_equal(forge_in(with_rewrite(), 2, 1, count, 4, 0), ERR_CORRUPT);
+}
+
 static void test_forged_znodes(void **unused)
 {
     (void)unused;
@@ -223,6 +243,8 @@ static void test_clients_need_their_version(void **unused)
     story_version(story, STATE_VERSION_CLIENTS);
     client_session(story, 1, "ip:10.0.0.1");
     assert_int_equal(forge_version(story, STATE_VERSION_LINKS), ERR_CORRUPT);
+    assert_int_equal(forge_version(with_rewrite(), STATE_VERSION_REWRITES), ERR_OK);
+    assert_int_equal(forge_version(with_rewrite(), STATE_VERSION_REWRITES - 1), ERR_CORRUPT);
 }
 
 /* Like forge, for the MEMBER record of replica 1. `version` is the state version to put into GLOBALS. */
@@ -334,10 +356,15 @@ static void test_forged_locks(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forged_znodes),          cmocka_unit_test(test_forged_owners),
-        cmocka_unit_test(test_forged_directories),     cmocka_unit_test(test_forged_links),
-        cmocka_unit_test(test_forged_flags_and_lists), cmocka_unit_test(test_clients_need_their_version),
-        cmocka_unit_test(test_forged_members),         cmocka_unit_test(test_too_many_members),
+        cmocka_unit_test(test_forged_znodes),
+        cmocka_unit_test(test_forged_rewrites),
+        cmocka_unit_test(test_forged_owners),
+        cmocka_unit_test(test_forged_directories),
+        cmocka_unit_test(test_forged_links),
+        cmocka_unit_test(test_forged_flags_and_lists),
+        cmocka_unit_test(test_clients_need_their_version),
+        cmocka_unit_test(test_forged_members),
+        cmocka_unit_test(test_too_many_members),
         cmocka_unit_test(test_forged_locks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -155,7 +155,7 @@ static struct request random_op(struct twin *twin, int home, bool is_admin)
     if (kind < 7)
         return (struct request){
             .kind = OP_WRITE,
-            .write = {kind == 6 ? place_at(twin, other) : file, NO_VERSION_CHECK, &sizes[choice % 2], 1, WRITE_WHOLE}};
+            .write = {kind == 6 ? place_at(twin, other) : file, NO_VERSION_CHECK, &sizes[choice % 2], .count = 1}};
     if (kind == 7)
         return (struct request){.kind = OP_SET_QUOTA, .set_quota = {place_at(twin, other), choice * 50, 0}};
     if (kind == 8)

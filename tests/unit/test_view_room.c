@@ -1,5 +1,5 @@
-/* Tests what views learn about the limit of the tree: the remaining room, and an error code that their release
- * knows. */
+/* Tests what views learn in a form that their release knows: the room below the limit of the tree, the error of a full
+ * tree, and the count of rewrites. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -120,9 +120,47 @@ static void an_idle_mount_is_told_only_when_room_is_short(void **state)
     story_free(story);
 }
 
+static uint32_t rewrites_seen(struct subscriptions *subscriptions, struct viewer *viewer, uint64_t id)
+{
+    struct node_stat stat;
+    catch_up(subscriptions, viewer);
+    node_stat(state_node(viewer->view, id), &stat);
+    return stat.rewrites;
+}
+
+/* The views get the count in a listing, and then in a record that the replica encodes once for several of them. */
+static void only_a_view_that_knows_rewrites_gets_them(void **state)
+{
+    (void)state;
+    enum { VIEWERS = 4 };
+    struct story *story = story_new();
+    struct subscriptions *subscriptions = subscriptions_new();
+    struct viewer viewers[VIEWERS];
+    story_version(story, STATE_VERSION);
+    story_make(story, "f", KIND_FILE);
+    story_write(story, "f", "first");
+    story_write(story, "f", "second");
+    const uint64_t id = story_stat(story, "f").id;
+    for (uint32_t i = 0; i < VIEWERS; i++) {
+        viewers[i] = open_viewer(subscriptions, story, STATE_VERSION_REWRITES - i % 2);
+        subscriber_ask(viewers[i].subscriber, SUBSCRIBE_NAMES, ROOT_ID, 0);
+        assert_false(subscriber_work(subscriptions, viewers[i].subscriber, story->state));
+        assert_int_equal(rewrites_seen(subscriptions, &viewers[i], id), i % 2 ? 0 : 1);
+    }
+    const struct op_write empty = {story_at("f"), NO_VERSION_CHECK, &(struct edit){.kind = EDIT_TRUNCATE}, .count = 1};
+    apply_held(story, subscriptions, (struct request){.kind = OP_WRITE, .write = empty});
+    for (uint32_t i = 0; i < VIEWERS; i++) {
+        assert_int_equal(rewrites_seen(subscriptions, &viewers[i], id), i % 2 ? 0 : 2);
+        close_viewer(subscriptions, &viewers[i]);
+    }
+    subscriptions_free(subscriptions);
+    story_free(story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_release_gets_what_it_knows),
+                                       cmocka_unit_test(only_a_view_that_knows_rewrites_gets_them),
                                        cmocka_unit_test(an_idle_mount_is_told_only_when_room_is_short)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,7 +82,7 @@ static int copy_znode(struct import_copy *copy, struct where at, const struct no
     if (code != ERR_OK)
         return code;
     const struct op_write empty = {
-        {.id = here}, NO_VERSION_CHECK, &(struct edit){.kind = EDIT_TRUNCATE}, 1, WRITE_WHOLE};
+        .at = {.id = here}, .version = NO_VERSION_CHECK, .edits = &(struct edit){.kind = EDIT_TRUNCATE}, .count = 1};
     if (is_emptied)
         copy_apply(copy, &(struct request){.kind = OP_WRITE, .write = empty}, NULL);
     struct copied_id *copied = mem_new(sizeof *copied);

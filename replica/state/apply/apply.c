@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "replica/state/internal.h"
+#include "replica/state/apply/times.h"
 
 /* --- what the operations share --- */
 
@@ -21,15 +21,19 @@ void apply_changed(struct apply *apply, struct node *node)
         node->more->attr.ttl_from_ns = apply->state->stamp_ns;
 }
 
-void apply_children_changed(struct apply *apply, struct node *node)
+void apply_listing_changed(struct apply *apply, struct node *node)
 {
     journal_touch(apply->state, node);
-    struct directory_attr *directory = &node_directory(node)->attr;
-    directory->cversion++;
-    directory->pzxid = apply->state->zxid;
-    node->attr.mtime_ns = node->attr.ctime_ns = apply->now_ns;
+    times_set_listed(apply, node);
+    node_directory(node)->attr.pzxid = apply->state->zxid;
     if (node->more->attr.ttl_ms > 0)
         node->more->attr.ttl_from_ns = apply->state->stamp_ns;
+}
+
+void apply_children_changed(struct apply *apply, struct node *node)
+{
+    apply_listing_changed(apply, node);
+    node_directory(node)->attr.cversion++;
 }
 
 void apply_result_id(struct apply *apply, const struct node *node)

@@ -43,7 +43,7 @@ int apply_set_acl(struct apply *apply, const struct op_set_acl *op)
     access_set(node, op->acl, node->parent == NULL ? node : node->parent);
     if (apply->client != NULL && (node->attr.flags & NODE_ANY_KIND) != 0) {
         uint32_t others = node_is_directory(node) ? op->others : op->others & 06;
-        node->attr.mode = (uint16_t)((node->attr.mode & ~07u) | others);
+        node->attr.mode = ((node->attr.mode & ~07u) | others) & 07777;
     }
     changes_add(apply->changes, CHANGE_ATTR, node);
     apply_result_id(apply, node);

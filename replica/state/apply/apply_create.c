@@ -157,8 +157,8 @@ static struct node *make(struct apply *apply, const struct op_create *op, enum n
 {
     struct node *node = node_new(apply->state->next_id++, kind);
     struct node_attr *attr = &node->attr;
-    attr->mode = (uint16_t)(op->any_kind && kind == KIND_FILE ? op->mode & 0666 : op->mode);
-    attr->flags = (uint8_t)((op->any_kind ? NODE_ANY_KIND : 0) | (op->no_data ? NODE_NO_DATA : 0));
+    attr->mode = (op->any_kind && kind == KIND_FILE ? op->mode & 0666 : op->mode) & 07777;
+    attr->flags = ((op->any_kind ? NODE_ANY_KIND : 0) | (op->no_data ? NODE_NO_DATA : 0)) & NODE_FLAGS;
     attr->uid = op->uid;
     attr->gid = op->gid;
     attr->czxid = attr->mzxid = attr->change_zxid = apply->state->zxid;

@@ -2,7 +2,7 @@
  * apply_reshape.c - turns a znode with the any_kind flag from a file into a directory or back, as its use requires. The
  * kernel of a mount does not accept an inode that changes its type, so a new znode replaces the old one.
  */
-#include "replica/state/internal.h"
+#include "replica/state/apply/times.h"
 
 /* A directory stays a directory once it has had a child, or if it has an attribute that only directories can have. */
 static bool may_become_file(const struct node *node)
@@ -41,11 +41,12 @@ static uint16_t mode_of(const struct node *from)
 static struct node *copy(struct state *state, const struct node *from)
 {
     struct node *to = node_new(state->next_id++, node_is_directory(from) ? KIND_FILE : KIND_DIRECTORY);
-    uint8_t kind = to->attr.kind;
+    const unsigned kind = to->attr.kind;
     to->attr = from->attr;
-    to->attr.kind = kind;
-    to->attr.name_len = to->attr.touch = 0;
-    to->attr.mode = mode_of(from);
+    to->attr.kind = kind & KIND_BITS;
+    to->attr.name_len = 0;
+    to->attr.touch = 0;
+    to->attr.mode = mode_of(from) & 07777u;
     data_ref(to->attr.data);
     copy_more(to, from);
     if (!node_is_directory(to)) {
@@ -75,6 +76,8 @@ struct node *apply_reshape(struct apply *apply, struct node *node)
     note(apply, CHANGE_DELETE, node);
     journal_touch(state, node);
     journal_touch(state, parent);
+    if (state->version >= STATE_VERSION_DISTINCT_TIMES) /* Mounts list another inode, of another type. */
+        times_set_listed(apply, parent);
     struct node *other = copy(state, node);
     tree_add(state, other);
     tree_unlink(state, node);

@@ -1,5 +1,5 @@
 /* apply_set.c - what changes one znode in its place: data, attributes, xattrs, policy, quota; and OP_CHECK. */
-#include "replica/state/internal.h"
+#include "replica/state/apply/times.h"
 
 /* `perm`: what a client needs for it. */
 static int find_version(struct apply *apply, struct where at, int64_t version, enum acl_perm perm, struct node **node)
@@ -37,21 +37,35 @@ static void give_birth(struct apply *apply, struct node *node)
         change->birth = true;
     }
     apply_changed(apply, node);
+    if (apply->state->version >= STATE_VERSION_DISTINCT_TIMES)
+        apply_listing_changed(apply, node->parent);
     lifetime_unindex(apply->state, node);
     tree_uncount_unborn(node);
     node->more->attr.unborn_of = 0;
     lifetime_index(apply->state, node);
 }
 
-static void set_data(struct apply *apply, struct node *node, struct data *data, bool dropped)
+static bool discards_data(const struct op_write *op)
 {
+    for (const struct edit *edit = op->edits; edit < op->edits + op->count; edit++)
+        if (edit->kind == EDIT_DROP || (edit->kind == EDIT_TRUNCATE && edit->offset == 0))
+            return true;
+    return false;
+}
+
+static void set_data(struct apply *apply, struct node *node, struct data *data, const struct op_write *op)
+{
+    const bool dropped = op->edits[op->count - 1].kind == EDIT_DROP;
     int64_t growth = (int64_t)data_size(data) - (int64_t)data_size(node->attr.data);
     apply_changed(apply, node);
+    times_set_written(apply, node, op);
+    if (apply->state->version >= STATE_VERSION_REWRITES && data_size(node->attr.data) > 0 && discards_data(op))
+        node->attr.rewrites = (node->attr.rewrites + 1u) & LIMIT_REWRITES;
     node_set_data(node, data);
-    node->attr.flags = (uint8_t)((node->attr.flags & ~NODE_NO_DATA) | (dropped ? NODE_NO_DATA : 0));
+    node->attr.flags =
+        (dropped ? node->attr.flags | NODE_NO_DATA : node->attr.flags & (NODE_FLAGS - NODE_NO_DATA)) & NODE_FLAGS;
     node->attr.version++;
     node->attr.mzxid = apply->state->zxid;
-    node->attr.mtime_ns = apply->now_ns;
     bool directory = node_is_directory(node);
     if (directory)
         node_directory(node)->attr.data_mtime_ns = apply->now_ns;
@@ -67,7 +81,7 @@ static struct node *suit_data(struct apply *apply, struct node *node, const stru
 }
 
 /* Takes over the data. */
-static int replace_data(struct apply *apply, struct node *node, struct data *data, bool dropped)
+static int replace_data(struct apply *apply, struct node *node, struct data *data, const struct op_write *op)
 {
     int64_t growth = (int64_t)data_size(data) - (int64_t)data_size(node->attr.data);
     int code = quota_check(apply->state, node->parent, NULL, growth, 0);
@@ -80,20 +94,22 @@ static int replace_data(struct apply *apply, struct node *node, struct data *dat
         return code;
     }
     give_birth(apply, node);
-    set_data(apply, node, data, dropped);
+    set_data(apply, node, data, op);
     apply_result_id(apply, node);
     return ERR_OK;
 }
 
 static int write_data(struct apply *apply, struct node *node, const struct op_write *op)
 {
-    if (op->count == 0) {
+    if (op->count == 0 && node_is_unborn(node)) {
         give_birth(apply, node);
-        return ERR_OK;
+        times_set_written(apply, node, op);
     }
+    if (op->count == 0)
+        return ERR_OK;
     struct data *data;
     int code = apply_edits(apply, node->attr.data, op, &data);
-    return code == ERR_OK ? replace_data(apply, node, data, op->edits[op->count - 1].kind == EDIT_DROP) : code;
+    return code == ERR_OK ? replace_data(apply, node, data, op) : code;
 }
 
 /* Adds to the changes of a write, which begin at `first`, what its writer does with the file. */
@@ -159,12 +175,13 @@ int apply_set_attr(struct apply *apply, const struct op_set_attr *op)
     apply_changed(apply, node);
     node->attr.aversion++;
     if (op->mask & ATTR_MODE)
-        node->attr.mode = (uint16_t)op->mode;
+        node->attr.mode = op->mode & 07777;
     if (op->mask & ATTR_UID)
         node->attr.uid = op->uid;
     if (op->mask & ATTR_GID)
         node->attr.gid = op->gid;
     set_times(apply, node, op);
+    times_set_changed(apply, node, op);
     changes_add(apply->changes, CHANGE_ATTR, node);
     return ERR_OK;
 }

@@ -63,9 +63,16 @@ static uint32_t of_rename(const struct request *request)
 static uint32_t of_write(const struct request *request)
 {
     const struct op_write *op = &request->write;
+    if (op->mtime_ns != 0 || op->ctime_ns != 0)
+        return STATE_VERSION_WRITE_TIMES;
     if (op->end != WRITE_WHOLE)
         return STATE_VERSION_CLOSES;
     return op->count > 0 && op->edits[op->count - 1].kind == EDIT_DROP ? STATE_VERSION_CLIENTS : 0;
+}
+
+static uint32_t of_set_attr(const struct request *request)
+{
+    return request->set_attr.ctime_ns != 0 ? STATE_VERSION_WRITE_TIMES : 0;
 }
 
 static uint32_t of_check(const struct request *request)
@@ -276,7 +283,7 @@ static const struct request_type types[] = {
     [OP_CREATE] = {STATE_VERSION_MIN, ANYONE, IN_MULTI, on_create, of_create, NULL},
     [OP_DELETE] = {STATE_VERSION_MIN, ANYONE, IN_MULTI, on_delete, of_delete, NULL},
     [OP_WRITE] = {STATE_VERSION_MIN, ANYONE, IN_MULTI, on_write, of_write, NULL},
-    [OP_SET_ATTR] = {STATE_VERSION_MIN, NATIVE, IN_MULTI, on_set_attr, NULL, NULL},
+    [OP_SET_ATTR] = {STATE_VERSION_MIN, NATIVE, IN_MULTI, on_set_attr, of_set_attr, NULL},
     [OP_RENAME] = {STATE_VERSION_MIN, NATIVE, IN_MULTI, on_rename, of_rename, NULL},
     [OP_SET_XATTR] = {STATE_VERSION_MIN, NATIVE, IN_MULTI, on_set_xattr, NULL, NULL},
     [OP_REMOVE_XATTR] = {STATE_VERSION_MIN, NATIVE, IN_MULTI, on_remove_xattr, NULL, NULL},

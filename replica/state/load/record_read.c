@@ -32,9 +32,18 @@ static void get_attr(struct reader *in, struct node_attr *attr, struct tail *tai
     attr->aversion = get_u32(in);
     attr->uid = get_u32(in);
     attr->gid = get_u32(in);
-    attr->mode = get_u16(in);
+    const unsigned mode = get_u16(in);
+    in->bad |= mode > 07777;
+    attr->mode = mode & 07777;
     tail->data_len = get_u32(in);
     tail->data_hash = get_u64(in);
+}
+
+static void get_rewrites(struct reader *in, struct node_attr *attr)
+{
+    const uint32_t rewrites = get_u32(in);
+    in->bad |= rewrites == 0 || rewrites > LIMIT_REWRITES;
+    attr->rewrites = rewrites & LIMIT_REWRITES;
 }
 
 static bool get_bool(struct reader *in)
@@ -144,7 +153,7 @@ static bool sane(const struct node *node, bool more)
         return false;
     if ((attr->flags & NODE_OPEN) != 0 && more && node->more->attr.acl != NULL)
         return false;
-    if (attr->mode > 07777 || node->id == 0 || node->id > LIMIT_NODE_ID)
+    if (node->id == 0 || node->id > LIMIT_NODE_ID)
         return false;
     if (more && node->more->attr.name_id != 0 && (node_is_directory(node) || node->more->attr.name_id <= node->id))
         return false;
@@ -170,8 +179,10 @@ static bool read_node(struct reader *in, struct node *node, uint8_t parts, struc
     node->attr.name_len = (uint8_t)name.len;
     if (node_is_link(node))
         return parts == RECORD_PLAIN && read_link(in, node);
-    node->attr.flags = parts >> RECORD_FLAGS_SHIFT;
+    node->attr.flags = (unsigned)parts >> RECORD_FLAGS_SHIFT & NODE_FLAGS;
     get_attr(in, &node->attr, &tail);
+    if (parts & RECORD_REWRITES)
+        get_rewrites(in, &node->attr);
     if (more != RECORD_PLAIN)
         get_more(in, &node_need_more(node)->attr, &tail, parts);
     if (node_is_directory(node))
@@ -182,9 +193,8 @@ static bool read_node(struct reader *in, struct node *node, uint8_t parts, struc
 
 static bool parts_known(uint8_t parts)
 {
-    const unsigned known = RECORD_MORE_MASK | RECORD_ACL | (unsigned)NODE_FLAGS << RECORD_FLAGS_SHIFT;
     unsigned more = parts & RECORD_MORE_MASK;
-    return (parts & ~known) == 0 && more <= RECORD_MORE_NAME && (more != RECORD_PLAIN || (parts & RECORD_ACL) == 0);
+    return more <= RECORD_MORE_NAME && (more != RECORD_PLAIN || (parts & RECORD_ACL) == 0);
 }
 
 /* What the record of every node begins with. */

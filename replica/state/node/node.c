@@ -9,7 +9,7 @@ struct node *node_new(uint64_t id, unsigned kind)
 {
     struct node *node = mem_new(sizeof *node);
     node->id = id;
-    node->attr.kind = (uint8_t)kind;
+    node->attr.kind = kind & KIND_BITS;
     if (kind == KIND_DIRECTORY)
         node_need_more(node);
     return node;

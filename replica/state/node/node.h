@@ -21,6 +21,7 @@ union name {
 };
 
 enum { KIND_LINK = 4 }; /* beside those of enum node_kind */
+enum { KIND_BITS = 7 }; /* the mask of node_attr.kind */
 
 enum touch { TOUCHED = 1, ADDED = 2, REMOVED = 4 }; /* by the entry being applied */
 
@@ -38,10 +39,14 @@ struct node_attr {
     uint64_t czxid, mzxid, change_zxid;
     int64_t btime_ns, mtime_ns, ctime_ns;
     uint32_t version, aversion, uid, gid;
-    uint16_t mode;
-    uint8_t kind, name_len, touch;
-    uint8_t flags;  /* enum node_flag */
-    uint16_t links; /* hard links */
+    /* These fields share 8 bytes, because one more byte would make each node take 16 bytes more of the heap. */
+    unsigned mode : 12;
+    unsigned links : 14;    /* hard links */
+    unsigned kind : 3;      /* enum node_kind, or KIND_LINK */
+    unsigned touch : 3;     /* enum touch */
+    unsigned flags : 4;     /* enum node_flag */
+    unsigned rewrites : 20; /* as in struct node_stat */
+    uint8_t name_len;
 };
 
 struct node {

@@ -35,7 +35,7 @@ void access_share(struct node *node, const struct node *like)
 void access_set(struct node *node, struct bytes acl, const struct node *like)
 {
     bool open = access_is_open(acl);
-    node->attr.flags = (uint8_t)((node->attr.flags & ~NODE_OPEN) | (open ? NODE_OPEN : 0));
+    node->attr.flags = (open ? node->attr.flags | NODE_OPEN : node->attr.flags & (NODE_FLAGS - NODE_OPEN)) & NODE_FLAGS;
     if (node->more != NULL) {
         blob_unref(node->more->attr.acl);
         node->more->attr.acl = NULL;

@@ -117,7 +117,8 @@ bool convert_path_of(const struct state *state, const struct node *node, char ro
     return convert_path_fits(*path);
 }
 
-/* cversion counts creations and deletions in both systems. The root has one more child, which is /zookeeper. */
+/* cversion counts creations and deletions in both systems. Clients skip a listing while cversion is unchanged, so an
+ * uncommitted file counts only once it is listed. The root has one more child, which is /zookeeper. */
 void convert_stat(const struct node_stat *from, struct zk_stat *to)
 {
     *to = (struct zk_stat){
@@ -126,7 +127,7 @@ void convert_stat(const struct node_stat *from, struct zk_stat *to)
         .ctime_ms = from->btime_ns / NS_PER_MS,
         .mtime_ms = from->data_mtime_ns / NS_PER_MS,
         .version = (int32_t)from->version,
-        .cversion = (int32_t)from->cversion,
+        .cversion = (int32_t)(from->cversion - from->unborn_children),
         .aversion = (int32_t)from->aversion,
         .owner = (int64_t)from->ephemeral_owner,
         .data_bytes = (int32_t)from->size,
