@@ -26,6 +26,7 @@
 #include "replica/state/base/table.h"
 #include "replica/state/base/treap.h"
 #include "replica/state/node/node.h"
+#include "replica/state/node/times.h"
 #include "replica/state/principal.h"
 #include "replica/state/state.h"
 #include "replica/state/tree_limit.h"
@@ -470,6 +471,12 @@ int apply_drafted(struct apply *apply, const struct request *request, request_ha
  * limit of files. */
 struct data *apply_new_data(const struct apply *apply, struct bytes bytes);
 int apply_edits(const struct apply *apply, const struct data *from, const struct op_write *op, struct data **to);
+
+static inline struct entry_date apply_date(const struct apply *apply)
+{
+    const struct state *state = apply->state;
+    return (struct entry_date){state->zxid, apply->now_ns, state->version >= STATE_VERSION_DISTINCT_TIMES};
+}
 
 /* Touches a znode and notes that it itself was changed; or that its children were. */
 void apply_changed(struct apply *apply, struct node *node);

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "replica/state/apply/times.h"
+#include "replica/state/internal.h"
 
 /* --- what the operations share --- */
 
@@ -24,7 +24,7 @@ void apply_changed(struct apply *apply, struct node *node)
 void apply_listing_changed(struct apply *apply, struct node *node)
 {
     journal_touch(apply->state, node);
-    times_set_listed(apply, node);
+    times_set_listed(apply_date(apply), node);
     node_directory(node)->attr.pzxid = apply->state->zxid;
     if (node->more->attr.ttl_ms > 0)
         node->more->attr.ttl_from_ns = apply->state->stamp_ns;

@@ -2,7 +2,7 @@
  * apply_reshape.c - turns a znode with the any_kind flag from a file into a directory or back, as its use requires. The
  * kernel of a mount does not accept an inode that changes its type, so a new znode replaces the old one.
  */
-#include "replica/state/apply/times.h"
+#include "replica/state/internal.h"
 
 /* A directory stays a directory once it has had a child, or if it has an attribute that only directories can have. */
 static bool may_become_file(const struct node *node)
@@ -77,7 +77,7 @@ struct node *apply_reshape(struct apply *apply, struct node *node)
     journal_touch(state, node);
     journal_touch(state, parent);
     if (state->version >= STATE_VERSION_DISTINCT_TIMES) /* Mounts list another inode, of another type. */
-        times_set_listed(apply, parent);
+        times_set_listed(apply_date(apply), parent);
     struct node *other = copy(state, node);
     tree_add(state, other);
     tree_unlink(state, node);

@@ -1,5 +1,5 @@
 /* apply_set.c - what changes one znode in its place: data, attributes, xattrs, policy, quota; and OP_CHECK. */
-#include "replica/state/apply/times.h"
+#include "replica/state/internal.h"
 
 /* `perm`: what a client needs for it. */
 static int find_version(struct apply *apply, struct where at, int64_t version, enum acl_perm perm, struct node **node)
@@ -58,7 +58,7 @@ static void set_data(struct apply *apply, struct node *node, struct data *data, 
     const bool dropped = op->edits[op->count - 1].kind == EDIT_DROP;
     int64_t growth = (int64_t)data_size(data) - (int64_t)data_size(node->attr.data);
     apply_changed(apply, node);
-    times_set_written(apply, node, op);
+    times_set_written(apply_date(apply), node, op);
     if (apply->state->version >= STATE_VERSION_REWRITES && data_size(node->attr.data) > 0 && discards_data(op))
         node->attr.rewrites = (node->attr.rewrites + 1u) & LIMIT_REWRITES;
     node_set_data(node, data);
@@ -103,7 +103,7 @@ static int write_data(struct apply *apply, struct node *node, const struct op_wr
 {
     if (op->count == 0 && node_is_unborn(node)) {
         give_birth(apply, node);
-        times_set_written(apply, node, op);
+        times_set_written(apply_date(apply), node, op);
     }
     if (op->count == 0)
         return ERR_OK;
@@ -181,7 +181,7 @@ int apply_set_attr(struct apply *apply, const struct op_set_attr *op)
     if (op->mask & ATTR_GID)
         node->attr.gid = op->gid;
     set_times(apply, node, op);
-    times_set_changed(apply, node, op);
+    times_set_changed(apply_date(apply), node, op);
     changes_add(apply->changes, CHANGE_ATTR, node);
     return ERR_OK;
 }

@@ -112,6 +112,7 @@ if [[ ${FROM_REVISION:-} ]]; then
 else
     check "status says what keeps the ensemble at version $old" eventually held
 fi
+check "old and new mounts share a lock, and read what the others have replaced" count_together
 end_writing "$WORK/a" a
 stop_mount "$WORK/a"
 start_mount "$WORK/a"

@@ -12,13 +12,20 @@
 #ifndef PACT_TIMES_H
 #define PACT_TIMES_H
 
-#include "replica/state/internal.h"
+#include "replica/state/node/node.h"
+
+/* The entry that makes the change. */
+struct entry_date {
+    uint64_t zxid;
+    int64_t now_ns;   /* its date, since the epoch */
+    bool is_distinct; /* The state has STATE_VERSION_DISTINCT_TIMES. */
+};
 
 /* Sets the times for a change of a directory's listing. Call it before the directory's pzxid is set. */
-void times_set_listed(const struct apply *apply, struct node *directory);
+void times_set_listed(struct entry_date date, struct node *directory);
 /* Sets the times for a write that has edits or commits an uncommitted file. Call it before the mzxid is set. */
-void times_set_written(const struct apply *apply, struct node *node, const struct op_write *op);
+void times_set_written(struct entry_date date, struct node *node, const struct op_write *op);
 /* Sets the ctime for a change of attributes. */
-void times_set_changed(const struct apply *apply, struct node *node, const struct op_set_attr *op);
+void times_set_changed(struct entry_date date, struct node *node, const struct op_set_attr *op);
 
 #endif
