@@ -1,6 +1,6 @@
 # What ctest runs, by label:
 #   unit     tests/unit/test_*.c, each a cmocka program; tests/support has what they share
-#   threads  those of them with more than one thread: ThreadSanitizer runs these
+#   threads  those of them with more than one thread, and mount.threads: ThreadSanitizer runs these
 #   scenario tests/scenario/*.txt: traces of the Zab core, played by run_scenarios (--rewrite FILE… takes what it says now)
 #   rules    tests/unit/*.sh and *.py: the layers, what the pure libraries may touch, the documentation
 #   mount    tests/mount/*/*.sh (but support/): whole programs, as root. They find the programs in $PACT_BIN and the
@@ -195,6 +195,15 @@ foreach(script ${legacy_scripts})
     PROPERTIES LABELS legacy TIMEOUT 900 SKIP_RETURN_CODE 77
                ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment}")
 endforeach()
+
+# ThreadSanitizer also watches the real programs.
+set_property(TEST mount.threads APPEND PROPERTY LABELS threads)
+set_tests_properties(mount.threads PROPERTIES TIMEOUT 400)
+add_dependencies(threads pactd pactfs pactctl kernel_can racer contend)
+if(PACT_SANITIZE STREQUAL thread)
+  target_sources(pactd PRIVATE support/seen_close.c)
+  target_sources(pactfs PRIVATE support/seen_close.c mount/files/threads/own_numbers.c)
+endif()
 
 # A checkout may have further checks of the released data and commands beside it. mount.released and mount.released_cli
 # run in any case.

@@ -157,7 +157,7 @@ bool ghosts_separate(struct ghosts *ghosts)
     if ((place > 3 && close_range(3, place - 1, 0) < 0) || close_range(place + 1, ~0u, 0) < 0)
         return false;
     bool there = fchdir(ghosts->place) == 0;
-    close(ghosts->place);
+    close_range(place, place, 0); /* ThreadSanitizer would take close() for closing the shared table's descriptor. */
     try_opening(ghosts);
     return there && (!ghosts->mount->background || log_leave_standard());
 }
