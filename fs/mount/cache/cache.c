@@ -146,6 +146,16 @@ bool cache_forget_attr(const struct mount *mount, uint64_t id)
     return fuse_lowlevel_notify_inval_inode(mount->session, inode_of(mount, id), -1, 0) != -ENOENT;
 }
 
+void cache_show_links(struct cache *cache, fuse_ino_t ino, struct stat *attr)
+{
+    struct node_stat stat;
+    if (S_ISDIR(attr->st_mode) || attr->st_nlink < 2 || mount_stat(cache->mount, ino, &stat) != ERR_OK ||
+        attr->st_nlink == stat.names)
+        return;
+    attr->st_nlink = stat.names;
+    cache_forget_attr(cache->mount, ino); /* The kernel does not keep a reply whose request preceded this. */
+}
+
 void cache_opened(struct cache *cache, uint64_t id)
 {
     if (inodes_take_late(cache->mount->inodes, id))

@@ -37,6 +37,9 @@ double cache_name_s(struct cache *cache, uint64_t parent, const struct node_stat
 
 /* Invalidates the kernel's cached attributes. Returns false if the kernel does not have the inode. */
 bool cache_forget_attr(const struct mount *mount, uint64_t id);
+/* Call this inside the gate, before the reply to a GETATTR that may belong to a stat. It takes the leaving names
+ * (inode.h) out of the link count again. The kernel then shows the reply to the caller, but keeps its own count. */
+void cache_show_links(struct cache *cache, fuse_ino_t ino, struct stat *attr);
 /* Call this when a file is opened, outside the gate. If an earlier invalidation missed a reply in flight, it makes the
  * kernel ask for the attributes again. */
 void cache_opened(struct cache *cache, uint64_t id);

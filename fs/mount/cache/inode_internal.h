@@ -39,6 +39,7 @@ struct inode {
     mode_t mode; /* The mode, owner and group of the last reply. `mode` is 0 before the first. */
     uid_t uid;
     gid_t gid;
+    uint32_t leaving_names; /* How many names ghosts are removing just now, while the file keeps another. */
     struct last_state last;
     uint64_t found_in;      /* The directory of the last lookup that found it, or 0. */
     char *found_as;         /* The name of that lookup, which the inode owns. */

@@ -42,6 +42,12 @@ struct ghost_change {
     const char *name, *to_name;
 };
 
+/* Returns the znode that loses its name in a DELETE or a RENAME, or 0. */
+static inline uint64_t ghost_unlinked(const struct ghost_change *change)
+{
+    return change->kind == GHOST_DELETE ? change->id : change->other;
+}
+
 /* Returns the directory that the change removes or replaces, or 0. */
 static inline uint64_t ghost_removed_directory(const struct ghost_change *change)
 {

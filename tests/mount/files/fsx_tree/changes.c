@@ -14,7 +14,7 @@
 #include "tests/mount/files/fsx_tree/calls.h"
 #include "tests/mount/files/fsx_tree/hosts.h"
 
-enum { NEW_MODE = 0644, APPEND_BELOW_BYTES = 512 * 1024, FIXED_DIRECTORIES = 3, UNCOUNTED_MS = 500 };
+enum { NEW_MODE = 0644, APPEND_BELOW_BYTES = 512 * 1024, FIXED_DIRECTORIES = 3 };
 
 static struct owner {
     pid_t pid; /* 0: there is none */
@@ -152,17 +152,6 @@ void do_rename(int host)
     recent_name = chance(2) ? from : to;
 }
 
-/* While the removal of one name is announced, the kernel may count no links for a moment, and then refuses a link. */
-static int link_patiently(const char *from, const char *to)
-{
-    for (int waited_ms = 0; link(from, to) < 0; waited_ms++) {
-        if (errno != ENOENT || waited_ms == UNCOUNTED_MS)
-            return -1;
-        poll(NULL, 0, 1);
-    }
-    return 0;
-}
-
 void do_link(int host)
 {
     const int from = some_used_name(host), to = some_free_name(host);
@@ -170,7 +159,7 @@ void do_link(int host)
         return;
     host_sync(host);
     tell("%s: link f%d as f%d", host_name(host), from, to);
-    expect("link", 0, link_patiently(name_path(host, from, "").text, name_path(host, to, "").text));
+    expect("link", 0, link(name_path(host, from, "").text, name_path(host, to, "").text));
     struct state *state = model_change();
     state->at[to] = state->at[from];
     model_changed(host);
