@@ -9,15 +9,16 @@
 # The seeds of OPEN_SEEDS have consistency=open on both mounts. Their first mount also has cache=FILE: it starts from that file,
 # and at the end the file must equal the tree.
 #
-# With PACT_SOAK the seeds are random.
-# SEEDS="N …" plays those again, COUNT=N so many operations of each. WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
+# Each run has fresh seeds, and prints them first.
+# SEEDS="N …" and OPEN_SEEDS="N …" play those again, COUNT=N so many operations of each.
+# WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
-# The usual seeds link a file outside the grant, move a watched file's name out of it, and truncate by one of two names.
-seeds='46282 27855' open_seeds=52368 count=${COUNT:-$(repeated 15000)} first=$((RANDOM * 2))
-[[ ! ${PACT_SOAK:-} ]] || seeds=$(seq $first $((first + 9))) open_seeds=$(seq $((first + 10)) 3 $((first + 20)))
+count=${COUNT:-$(repeated 15000)} first=$((SRANDOM % 100000000))
+seeds=$(seq -s ' ' $first $((first + $(limit 9 1)))) open_seeds=$(seq -s ' ' $((first + 10)) $((first + $(limit 13 10))))
 [[ ! ${SEEDS:-}${OPEN_SEEDS:-} ]] || seeds=${SEEDS:-} open_seeds=${OPEN_SEEDS:-}
+echo "# SEEDS='$seeds' OPEN_SEEDS='$open_seeds'"
 full=$WORK/full home=$WORK/home team=$WORK/home/team KEYS=$WORK/keys
 patient=session_timeout=300s,op_timeout=${PATIENCE:-60}s,commit=1h # The models have no clock.
 nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups env "XDG_RUNTIME_DIR=$home")

@@ -22,6 +22,11 @@ struct content content_extend(struct content before, const uint8_t *at, size_t l
     return before;
 }
 
+bool content_equals(struct content a, struct content b)
+{
+    return a.len == b.len && a.hash == b.hash;
+}
+
 /* --- changes --- */
 
 void model_begin(int inside, bool team_has_versions)
@@ -153,6 +158,15 @@ bool model_always_there(int host, int name)
     return true;
 }
 
+bool model_may_be_outdated(int host, int name)
+{
+    const struct file *file = model_file(host, name);
+    for (size_t time = floors[host]; time < now; time++)
+        if (file_at(host, name, time) != file)
+            return true;
+    return file && file->versions[file->version_count - 1].since > floors[host];
+}
+
 static void raise_floor(int host, size_t shown_time)
 {
     if (shown_time > floors[host])
@@ -165,7 +179,7 @@ static bool show_version(int host, struct file *file, struct content seen, size_
     for (size_t i = file->shown[host]; i < file->visible[host]; i++) {
         const struct version *version = &file->versions[i];
         const bool replaced = i + 1 < file->version_count && version[1].since <= time;
-        if (replaced || version->content.len != seen.len || version->content.hash != seen.hash)
+        if (replaced || !content_equals(version->content, seen))
             continue;
         file->shown[host] = i;
         raise_floor(host, version->since > time ? version->since : time);

@@ -51,6 +51,7 @@ struct state {
 
 /* Returns `before` with more bytes at its end. An empty content is all zeros. */
 struct content content_extend(struct content before, const uint8_t *at, size_t len);
+bool content_equals(struct content a, struct content b);
 
 /* Begins with empty directories. The first `inside` of them are inside the grant. */
 void model_begin(int inside, bool team_has_versions);
@@ -77,6 +78,8 @@ void model_synced(int host);
 bool model_is_current(int host);
 /* Returns whether the name leads to some file in every state that the host may show. */
 bool model_always_there(int host, int name);
+/* Returns whether the name has had another file or another content in a state that the host may show. */
+bool model_may_be_outdated(int host, int name);
 /* Each returns whether the host may show this, and raises the floor if so. `seen` is NULL for ENOENT. */
 bool model_read_name(int host, int name, const struct content *seen);
 bool model_read_file(int host, struct file *file, struct content seen);

@@ -35,7 +35,8 @@ static int open_to_read(int host, const char *path)
     return open(path, O_RDONLY);
 }
 
-/* A mount with versions that lags may open a version whose content the replica no longer has. */
+/* The kernel does not tell a mount with versions of an open (unseen_opens.sh), so the content is fetched only at the
+ * first read. That read fails if the version has been replaced by then. */
 static void read_name(int host, int name)
 {
     const int fd = open_to_read(host, name_path(host, name, "").text);
@@ -43,7 +44,7 @@ static void read_name(int host, int name)
     struct content seen = {0};
     if (fd >= 0 && !try_read_and_close(fd, &seen)) {
         tell("%s: read f%d fails", host_name(host), name);
-        expect("errno of read", model_has_versions(host) && !model_is_current(host) ? ESTALE : 0, errno);
+        expect("errno of read", model_has_versions(host) && model_may_be_outdated(host, name) ? ESTALE : 0, errno);
         return;
     }
     const struct file *newest = model_file(host, name);
@@ -79,18 +80,20 @@ void do_hold(int host)
 }
 
 /* A mount with little memory drops the content of old versions, and then refuses to read them. */
-static void check_kept_version(const struct held *slot, int fd)
+static void check_kept_version(int host, const struct held *slot, int fd)
 {
+    const bool is_old = !content_equals(slot->content, model_content(slot->file)) || slot->file->left_grant ||
+                        !model_is_visible(host, slot->file);
     struct content seen;
     if (fd < 0 || !try_read_and_close(fd, &seen))
-        expect("errno for a dropped version", ESTALE, errno);
+        expect("errno for a dropped version", is_old ? ESTALE : 0, errno);
     else
-        expect("the descriptor has kept its version", 1,
-               seen.len == slot->content.len && seen.hash == slot->content.hash);
+        expect("the descriptor has kept its version", 1, content_equals(seen, slot->content));
 }
 
-/* A file that has left the grant may be closed to the team's host, even through a descriptor. O_PATH does not bring
- * a file's content to the host, so the host may lack the content of a file that is removed. */
+/* A file that has left the grant may be closed to the team's host, even through a descriptor. The kernel does not
+ * tell the mount of an open with O_PATH (unseen_opens.sh), so the host may lack the content of a file that is removed.
+ */
 void do_reopen(int host)
 {
     struct held *slot = &held[host][chance(HELD_EACH)];
@@ -102,7 +105,7 @@ void do_reopen(int host)
     snprintf(path, sizeof path, "/proc/self/fd/%d", slot->fd);
     const int fd = open_to_read(host, path);
     if (model_has_versions(host)) {
-        check_kept_version(slot, fd);
+        check_kept_version(host, slot, fd);
         return;
     }
     const bool lacks_content = fd < 0 && errno == ESTALE && slot->path_only && !model_links(slot->file);
