@@ -40,6 +40,15 @@ plant() {
     chown -R "$1" "$full"/{team,away}
 }
 
+# The replica does not listen at the address that it has as a member, so the team's mount finds no way around its relay.
+start_hidden_replica() {
+    local base
+    base=$(free_ports 2)
+    CLIENT_PORTS[1]=$((base + 1)) ENSEMBLE=1=127.0.0.2:$base:$((base + 1)) SERVERS=127.0.0.1:$((base + 1))
+    start_replica 1 --listen 127.0.0.1
+    eventually leader || fail "nobody leads"
+}
+
 # These two run as the user whom the command in $as makes.
 start_relay() {
     "${as[@]}" "$home/fsx_relay" "$port" "${CLIENT_PORTS[1]}" &
@@ -88,7 +97,7 @@ play() { # SEED [ro,versions | consistency=open]
     consistency=open) without+=(stale-reads) of_full=,$kind cache=,cache=$home/cache$(printf ',keep=/team/d%d' {0..5}) ;;
     esac
     who+=${kind:+ with -o $kind}
-    start_ensemble 1
+    start_hidden_replica
     start_mount "$full" -o "$patient$of_full"
     plant $owner
     ctl grant --key-out "$home/team.key" team /team rw >/dev/null || fail "no grant"
