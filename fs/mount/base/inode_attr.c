@@ -1,5 +1,11 @@
 #include "fs/mount/base/inode_attr.h"
 
+#include "fs/mount/base/control_ino.h"
+#include "replica/state/base/hash.h"
+
+/* The inode number of a version has this bit, then a hash of the version, then the lower half of the znode's id. */
+enum { VERSION_NUMBER_BIT = 60, ID_BITS = 32 };
+
 /* Under root=/sub, the kernel's inode 1 is sub. This is unambiguous, because the true root cannot be reached from
  * there. */
 fuse_ino_t inode_of(const struct mount *mount, uint64_t id)
@@ -10,6 +16,21 @@ fuse_ino_t inode_of(const struct mount *mount, uint64_t id)
 uint64_t znode_of(const struct mount *mount, fuse_ino_t ino)
 {
     return ino == FUSE_ROOT_ID ? mount->root : ino;
+}
+
+/* A descriptor keeps its version, so a program must see by the number that the path leads to another one. nginx and
+ * `tail -F` compare nothing else. */
+ino_t inode_number(const struct mount *mount, const struct node_stat *stat)
+{
+    if (!mount->versions || inode_type(stat) != S_IFREG || control_is(stat->id))
+        return inode_of(mount, stat->id);
+    const uint64_t hash = hash_mix(hash_mix(stat->mzxid) + stat->withheld) % (1ULL << (VERSION_NUMBER_BIT - ID_BITS));
+    return 1ULL << VERSION_NUMBER_BIT | hash << ID_BITS | (uint32_t)stat->id;
+}
+
+bool inode_number_is_of(uint64_t number, fuse_ino_t ino)
+{
+    return number >> VERSION_NUMBER_BIT == 1 ? (uint32_t)number == (uint32_t)ino : number == ino;
 }
 
 mode_t inode_without_set_id(mode_t mode)
@@ -59,7 +80,7 @@ void inode_attr(const struct mount *mount, const struct node_stat *stat, struct 
     /* The link count is unknown if the node has been removed meanwhile. */
     nlink_t names = stat->names ? stat->names : 1;
     *attr = (struct stat){
-        .st_ino = inode_of(mount, stat->id),
+        .st_ino = inode_number(mount, stat),
         .st_mode = inode_type(stat) | (stat->mode & 07777),
         .st_nlink = stat->kind == KIND_DIRECTORY ? 2 + stat->subdirs : names,
         .st_uid = stat->uid,

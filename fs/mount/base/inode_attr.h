@@ -9,6 +9,10 @@
 /* These convert a znode's id to the kernel's inode number and back. The two differ under root=/sub. */
 fuse_ino_t inode_of(const struct mount *mount, uint64_t id);
 uint64_t znode_of(const struct mount *mount, fuse_ino_t ino);
+/* Returns the st_ino that programs see. With -o versions it changes with a file's content. Otherwise it is inode_of. */
+ino_t inode_number(const struct mount *mount, const struct node_stat *stat);
+/* Returns whether such a number belongs to this inode, or to one of its versions. */
+bool inode_number_is_of(uint64_t number, fuse_ino_t ino);
 
 /* Returns the mode as a user's write leaves it: without set-user-ID, and without set-group-ID if the group may
  * execute. */

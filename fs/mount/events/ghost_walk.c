@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_dentry.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/events/ghost_thread.h"
@@ -111,7 +112,8 @@ static int open_step(int at, const struct ghost_step *step, int flags)
     const int fd = ghost_open_name(at, step->name, flags, 0);
     if (fd < 0)
         return fd == -ENOTDIR || fd == -EISDIR || fd == -ELOOP ? -ESTALE : fd;
-    if (!statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &stat) && stat.stx_ino == step->id)
+    if (!statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &stat) &&
+        inode_number_is_of(stat.stx_ino, step->id))
         return fd;
     close(fd);
     return -ESTALE;

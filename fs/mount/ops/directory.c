@@ -27,7 +27,7 @@ static void list_children(struct mount *mount, const struct node *directory, str
     for (; node; node = node_next_sibling(node)) {
         node_stat(node, &stat);
         if (mount_visible(mount, &stat))
-            listing_add(listing, node_name(node).at, inode_of(mount, stat.id), inode_type(&stat));
+            listing_add(listing, node_name(node).at, inode_number(mount, &stat), inode_type(&stat));
     }
 }
 

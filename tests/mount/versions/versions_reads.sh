@@ -25,7 +25,7 @@ costs_nothing() { # FILE...
     echo "$((third - second)) requests, of which $((second - first)) read the counts"
     ((third - second == second - first))
 }
-attributes() { find "$1" -printf '%P %i %y %m %n %s %T@\n' | sort; }
+attributes() { find "$1" -printf '%P %y %m %n %s %T@\n' | sort; }
 version_of() { getfattr --only-values -n user.pact.version "$1" 2>/dev/null; }
 
 start_pactd --history 1h
@@ -56,7 +56,8 @@ check "an open finds the new version" shows "$file" 'a longer text'
 check "a descriptor keeps its version, though it had not read yet" shows <(cat <&3) one
 check "it keeps its size and user.pact.version too" test "$(stat -Lc %s /dev/fd/4) $(version_of /dev/fd/4)" = "4 $version"
 check "the path has the next user.pact.version" test "$(version_of "$file")" -gt "$version"
-check "the inode number stays" test "$(stat -c %i "$file")" = "$inode"
+check "the descriptor keeps its inode number" test "$(stat -Lc %i /dev/fd/4)" = "$inode"
+check "the path has a new inode number" test "$(stat -c %i "$file")" != "$inode"
 exec 3<&- 4<&-
 
 mkdir "$A/next" && echo next >"$A/next/file" && ln -s next "$A/current.new" && mv -T "$A/current.new" "$A/current" && sync "$B"

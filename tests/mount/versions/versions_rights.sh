@@ -54,6 +54,20 @@ check "the user reads" shows <("${user[@]}" cat "$B/mine") mine
 echo changed >"$A/mine" && "${user[@]}" sync "$B"
 check "the user sees a change" shows <("${user[@]}" cat "$B/mine") changed
 check "a file of mode 600 is closed" fails_with 'Permission denied' "${user[@]}" cat "$B/team/file"
+held_allows() { # TEST COMMAND...: runs access(2) on a version that is open, after the command
+    "${user[@]}" bash -c 'exec 3<"$1" && echo >&4 && read -r && sync "${1%/*}" && test "$2" /proc/self/fd/3' _ "$B/held" "$1" \
+        <"$WORK/go" 4>"$WORK/opened" &
+    { read -r <"$WORK/opened" && "${@:2}" && echo; } >"$WORK/go"
+    wait $!
+}
+mkfifo -m 666 "$WORK"/{go,opened}
+hold() { replace_file "$A/held" held && "${user[@]}" sync "$B"; }
+hold && check "access allows a version whose file was replaced" held_allows -r replace_file "$A/held" next
+hold && check "access allows a version whose file was removed" held_allows -r rm "$A/held"
+hold && check "access goes by the version's own mode" held_allows -r chmod 600 "$A/held"
+check "access refuses the new version" not "${user[@]}" test -r "$B/held"
+hold && check "access refuses what the version's mode lacks" not held_allows -x chmod 755 "$A/held"
+check "access refuses writing" not "${user[@]}" test -w "$B/mine"
 for redirection in '>' '>>' '1<>'; do
     check "a write with $redirection fails" fails_with 'Read-only' "${user[@]}" bash -c "echo x $redirection $B/mine"
     check "the file is as it was" shows <("${user[@]}" cat "$B/mine") changed

@@ -273,9 +273,14 @@ static fuse_ino_t ordinary_ino(fuse_req_t req, fuse_ino_t ino)
     return versions_get(mount_of(req)->versions, ino, &version) ? version.stat.id : ino;
 }
 
+/* A version has rights of its own, and they outlive its znode. */
 static void check_any_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
-    ordinary->access(req, ordinary_ino(req, ino), mask);
+    struct version version;
+    if (versions_get(mount_of(req)->versions, ino, &version))
+        reply_code(req, mask & W_OK ? ERR_READ_ONLY : access_allowed(req, &version.stat, mask));
+    else
+        ordinary->access(req, ino, mask);
 }
 
 static void stat_any_space(fuse_req_t req, fuse_ino_t ino)
