@@ -170,7 +170,8 @@ pact_library(pact_replica replica/runtime pact_runtime_ensemble pact_runtime_htt
 pact_library(pact_learner fs/client/learner pact_view)
 pact_library(pact_client_text fs/client/text pact_load pact_os)
 pact_library(pact_diff fs/client/diff pact_view)
-pact_library(pact_client fs/client pact_learner pact_client_text pact_diff pact_net)
+pact_library(pact_probe fs/client/probe pact_net)
+pact_library(pact_client fs/client pact_learner pact_client_text pact_diff pact_probe)
 
 pact_library(pact_mount_base fs/mount/base pact_client PkgConfig::FUSE)
 pact_library(pact_mount_processes fs/mount/processes pact_mount_base)

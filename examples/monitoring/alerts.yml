@@ -163,6 +163,13 @@ groups:
           summary: "The mount on {{ $labels.instance }} has no connection to a replica."
           description: Programs on that host cannot write, and read old data. The mount's log gives the reason.
 
+      - alert: PactfsStaleReads
+        expr: increase(pactfs_mount_stale_reads_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The mount on {{ $labels.instance }} has answered fresh reads without a leader."
+          description: Programs on that host may have read old data. See FRESH READS in pactfs-semantics(7).
+
       # When a mount has failed, the node exporter keeps serving the last copy of the mount's metrics.
       - alert: PactfsMountSilent
         expr: time() - node_textfile_mtime_seconds{file=~"(.*/)?pactfs.*[.]prom"} > 300

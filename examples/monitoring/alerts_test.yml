@@ -296,6 +296,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="PactfsProcessesFenced",instance="a"}', value: 1}
 
+  - name: A mount answers opens during a short outage
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_mount_stale_reads_total{job="node",instance="a"}', values: 0x2 7x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="PactfsStaleReads",instance="a"}', value: 1}
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+
   - name: A mount's metrics stop being copied
     interval: 1m
     input_series:

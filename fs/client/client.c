@@ -37,6 +37,8 @@ static struct learner *make_learner(const struct client_options *options, struct
         .previous = options->previous,
         .handover = options->observer ? NULL : options->handover,
         .saved = options->saved,
+        .seen = options->seen,
+        .keeps_syncs = options->asks_members,
     };
     return learner_new(&learner_options, clock_boot_ms());
 }
@@ -97,6 +99,7 @@ int client_new(const struct client_options *options, struct client **client, cha
         opened->members_zxid = opened->will->members_zxid;
         opened->servers = opened->will->servers;
     }
+    client_members_open(opened, options);
     opened->wake_fd = wake_fd;
     opened->op_timeout_ms = options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS;
     client_view_open(opened, options);
@@ -166,10 +169,19 @@ bool client_refused_for_good(const struct client *client)
     return lasting && client->refusals >= client->servers.count;
 }
 
+/* Returns the refusal that makes waiting useless, or ERR_OK. */
+static int final_refusal(const struct client *client)
+{
+    if (client->members.guard_start)
+        return client->members.rejection;
+    return client_refused_for_good(client) ? client->refusal : ERR_OK;
+}
+
 int client_refusal(const struct client *client)
 {
-    bool known = client_refused_for_good(client) || client->refusal == ERR_NO_QUORUM || client->refusal == ERR_TOO_MANY;
-    return known ? client->refusal : ERR_UNREACHABLE;
+    if (final_refusal(client) != ERR_OK)
+        return final_refusal(client);
+    return client->refusal == ERR_NO_QUORUM || client->refusal == ERR_TOO_MANY ? client->refusal : ERR_UNREACHABLE;
 }
 
 static int wait_ready_once(struct client *client, uint32_t timeout_ms)
@@ -177,7 +189,7 @@ static int wait_ready_once(struct client *client, uint32_t timeout_ms)
     const struct timespec until = clock_at_ms(clock_ms() + timeout_ms);
     int waited = 0;
     pthread_mutex_lock(&client->mutex);
-    while (!client->ready && !client_refused_for_good(client) && waited == 0)
+    while (!client->ready && final_refusal(client) == ERR_OK && waited == 0)
         waited = pthread_cond_clockwait(&client->moved, &client->mutex, CLOCK_MONOTONIC, &until);
     int code = client->ready ? ERR_OK : client_refusal(client);
     pthread_mutex_unlock(&client->mutex);
@@ -327,11 +339,19 @@ int client_call(struct client *client, const struct request *request, struct res
 
 void client_sync(struct client *client, client_done done, void *arg)
 {
+    const struct client_members *members = &client->members;
     pthread_mutex_lock(&client->mutex);
-    int code = learner_sync(client->learner, clock_boot_ms(), done, arg, &client->output);
+    const bool has_no_leader = learner_no_leader(client->learner);
+    int code = members->rejection != ERR_OK           ? ERR_OUTCOME_UNKNOWN
+               : members->are_silent && has_no_leader ? ERR_NO_QUORUM
+                                                      : ERR_OK;
+    if (code == ERR_OK)
+        code = learner_sync(client->learner, clock_boot_ms(), done, arg, &client->output);
     client_carry_out(client);
     client_wake(client);
     pthread_mutex_unlock(&client->mutex);
+    if (code == ERR_OK && has_no_leader) /* The sync waits for a new question to the members. */
+        client_wake_idle(client);
     if (code != ERR_OK)
         refuse(code, done, arg);
 }

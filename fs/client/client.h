@@ -47,6 +47,11 @@ struct client_events {
     void (*state)(void *arg, enum client_state state, uint64_t session);
     /* All replicas refuse it for good (see client_wait_ready): told once, until one takes it again. As `state`. */
     void (*refused)(void *arg, int code);
+    /* With client_options.asks_members: the ensemble as a whole refuses the client, and not just one replica. The code
+     * is BAD_KEY, ACCESS or OTHER_CLUSTER. It is told once, until a replica takes the client again. As `state`. */
+    void (*rejected)(void *arg, int code);
+    /* With client_options.asks_members: a replica has listed the members (HOST:PORT,…; borrowed). As `state`. */
+    void (*listed)(void *arg, const char *members);
     /* The ensemble's members have changed, and the client now uses `servers` (HOST:PORT,…; borrowed). As `state`. */
     void (*members)(void *arg, const char *servers);
     /* Progress while a snapshot or a view is copied: znodes so far and in all. Of a view the total is 0: unknown. */
@@ -80,7 +85,14 @@ struct client_options {
     /* A view that was saved earlier, or NULL. It is the tree until a replica sends one, which then causes `resync`. The
      * client accepts only the same cluster, and no older tree. It takes the view over, also if it cannot be opened. */
     struct state *saved;
-    bool unknown_hosts; /* that the name server knows none of the hosts is no error: it may know them later */
+    /* A tree that this host has shown earlier, or NULL. The client accepts only the same cluster, and no older tree.
+     * With `asks_members`, client_wait_ready then reports a refusal only if it is a rejection. It is borrowed until
+     * client_open returns. */
+    const struct state *seen;
+    /* While it hears no leader, the client asks all members, also those that `servers` lacks: see client_members.c. */
+    bool asks_members;
+    const char *members; /* The members as client_events.listed has given them earlier, or NULL. */
+    bool unknown_hosts;  /* that the name server knows none of the hosts is no error: it may know them later */
     /* A session that a killed process left behind, or NULL: it is closed before one of our own begins. One that is gone
      * already, or another cluster's, is no matter. */
     const struct client_identity *previous;
@@ -128,7 +140,8 @@ int client_writable(const struct client *client);
 int client_call(struct client *client, const struct request *request, struct result *result);
 /* ZooKeeper's sync: done is called once the tree shows all that was committed anywhere before this call; or with
  * NO_QUORUM (at once, or when there has been no leader for NO_LEADER_GRACE_MS), TOO_MANY, or OUTCOME_UNKNOWN at
- * op_timeout. */
+ * op_timeout. With client_options.asks_members, NO_QUORUM means that no member has a leader, and a client that is
+ * rejected gets OUTCOME_UNKNOWN at once. */
 void client_sync(struct client *client, client_done done, void *arg);
 
 /* Has the client thread take a turn, so that client_events.idle is called soon. */

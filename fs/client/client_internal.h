@@ -14,6 +14,7 @@
 #include "fs/client/client_view.h"
 #include "fs/client/inbox.h"
 #include "fs/client/learner/learner.h"
+#include "fs/client/probe/probe.h"
 #include "fs/client/queries.h"
 #include "fs/client/servers.h"
 #include "fs/client/tree.h"
@@ -26,6 +27,26 @@ enum {
     CLIENT_WATCH_MS = 50,     /* with several servers: how often a link that is up is looked at, for its silence */
     CLIENT_SILENCE_MS = 1000, /* … and of own running time, until a silent one is left (LINK_PING_MS is half of it) */
     CLIENT_SLEEP_MS = 1000,   /* the longest sleep */
+};
+
+/* The state of client_members.c. */
+struct client_members {
+    bool are_asked;   /* This is client_options.asks_members. */
+    bool guard_start; /* Only a rejection ends client_wait_ready early. */
+
+    /* Only the client thread uses these fields. */
+    struct servers list; /* It is empty until the members are known. */
+    struct probe *probe; /* It is NULL while a leader is heard. */
+    uint64_t round_ms;   /* When the probe's round began. */
+    uint64_t round_sync; /* The newest sync at that time. */
+    uint64_t moved_ms;   /* When the client last moved to a member that has a leader. */
+    uint64_t led_ms;     /* When a member last said that it has a leader. */
+    int told;            /* The rejection that client_events.rejected has told, or ERR_OK. */
+
+    /* The client's mutex protects these fields. */
+    uint64_t led_link; /* The link whose replica is of this cluster and has a leader, or 0. */
+    int rejection;     /* See client_events.rejected. It is ERR_OK once a replica takes the client. */
+    bool are_silent;   /* No member that a sync could ask answers. */
 };
 
 struct client {
@@ -48,6 +69,7 @@ struct client {
     struct servers servers;
     uint64_t members_zxid;        /* of the list of members that they are; 0: they are as they were given */
     struct client_handover *will; /* what the next client finds: client_options.handover */
+    struct client_members members;
     uint64_t dialed_ms;
     bool up;                      /* the link, as last seen */
     uint64_t watched_ms;          /* when that was */
@@ -102,6 +124,25 @@ void client_wake(struct client *client);
 
 /* With the mutex held: every server in turn has said no, and will say it again. */
 bool client_refused_for_good(const struct client *client);
+
+/* --- client_members.c. All but the first function run in the client thread --- */
+
+void client_members_open(struct client *client, const struct client_options *options);
+/* Takes a status that has come by the client's own link. */
+void client_members_hear(struct client *client, const struct message_status *status);
+/* With the mutex held: the client's link is dropped with this error. */
+void client_members_refused(struct client *client, int code);
+/* Asks the members if no leader is heard. Returns the latest time for the next call. */
+uint64_t client_members_ask(struct client *client);
+/* Returns whether most members have refused the key. */
+bool client_members_refuse_key(const struct client *client);
+/* Acts on the answers. The syncs that it ends are completed by the next client_finish_call. */
+void client_members_conclude(struct client *client);
+void client_members_stop(struct client *client);
+/* Returns whether the current server is known to have a leader. It is then worth waiting for, however far it is. */
+bool client_members_vouch(struct client *client);
+/* Returns the address of a member to which the client should move now, or NULL. */
+const char *client_members_better(struct client *client, uint64_t now_ms);
 
 void *client_thread(void *arg);
 

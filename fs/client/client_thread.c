@@ -11,7 +11,6 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/client_turn.h"
-#include "fs/client/learner/learner_handover.h"
 #include "proto/base/number.h"
 #include "replica/os/clock.h"
 
@@ -33,6 +32,7 @@ static void drop_link(struct client *client, int code, uint32_t delay_ms)
     client->dropped = true;
     client->drop_ms = delay_ms;
     client->dropped_link = client->link++;
+    client_members_refused(client, code);
     if (code != ERR_SESSION_EXPIRED)
         note_refusal(client, code);
 }
@@ -77,7 +77,7 @@ static void put_off(struct client *client, const struct learner_action *action)
     struct learner_action *copy = learner_output_add(&client->deliveries, action->kind);
     *copy = *action;
     if (action->kind == LEARNER_STATE && action->state.state == CLIENT_CONNECTED) {
-        client->refusal = client->told = ERR_OK;
+        client->refusal = client->told = client->members.rejection = ERR_OK;
         client->refusals = 0;
     }
 }
@@ -175,6 +175,18 @@ static bool take_new_key(struct client *client)
     return true;
 }
 
+/* Does the same, and then drops the link. */
+static bool redial_with_new_key(struct client *client)
+{
+    if (!take_new_key(client))
+        return false;
+    pthread_mutex_lock(&client->mutex);
+    drop_link(client, ERR_UNREACHABLE, 0); /* The dial has the old key. */
+    learner_down(client->learner, clock_boot_ms(), &client->output);
+    client_finish_call(client);
+    return true;
+}
+
 /* --- the link --- */
 
 static void answer_asks(struct client *client, const struct message_status *status)
@@ -183,25 +195,6 @@ static void answer_asks(struct client *client, const struct message_status *stat
     struct ask *taken = ask_take(&client->asks, UINT64_MAX);
     pthread_mutex_unlock(&client->mutex);
     ask_tell(taken, status);
-}
-
-/* The servers are the members of the ensemble, from the first change on. A replica tells them when they change. */
-static void follow_members(struct client *client, const struct message_status *status)
-{
-    if (status->members_zxid <= client->members_zxid)
-        return;
-    client->members_zxid = status->members_zxid;
-    servers_follow(&client->servers, status->members, status->member_count);
-    if (client->events.members != NULL) {
-        char list[SERVERS_TEXT_BYTES];
-        servers_print(&client->servers, list);
-        client->events.members(client->events.arg, list);
-    }
-    if (client->will == NULL)
-        return;
-    client->will->members_zxid = 0; /* while it is written */
-    client->will->servers = client->servers;
-    client->will->members_zxid = client->members_zxid;
 }
 
 /* STATUS_REPLY also says which queries the replica answers. */
@@ -251,7 +244,7 @@ static void on_client_message(struct client *client, struct bytes bytes)
     if (message.kind == MESSAGE_REFUSED && message.refused.code == ERR_BAD_KEY && take_new_key(client))
         message.refused.code = ERR_UNREACHABLE; /* a refusal that passes */
     if (message.kind == MESSAGE_STATUS_REPLY) {
-        follow_members(client, &message.status);
+        client_members_hear(client, &message.status);
         hear_status(client, &message.status);
         return;
     }
@@ -291,7 +284,7 @@ static void on_client_up(struct client *client, uint64_t link)
     client->attached = link;
     client->view.attached = false;
     queries_link(&client->queries);
-    if (client->asks != NULL || client->queries.list != NULL || client->asks_only)
+    if (client->asks != NULL || client->queries.list != NULL || client->asks_only || client->members.are_asked)
         client_send_ask(client); /* before ATTACH: after a refusal nothing is answered */
     if (client->refusal == ERR_NO_QUORUM && client->refusals >= client->servers.count)
         learner_settle_for_reading(client->learner);
@@ -302,11 +295,10 @@ static void on_client_up(struct client *client, uint64_t link)
 
 static void on_client_down(struct client *client, int code)
 {
-    const bool rekeyed = code == ERR_BAD_KEY && take_new_key(client);
+    if (code == ERR_BAD_KEY && redial_with_new_key(client))
+        return;
     pthread_mutex_lock(&client->mutex);
-    if (rekeyed)
-        drop_link(client, ERR_UNREACHABLE, 0); /* the dial has the old one */
-    else if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)
+    if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)
         note_refusal(client, code);
     learner_down(client->learner, clock_boot_ms(), &client->output);
     client_finish_call(client);
@@ -379,7 +371,9 @@ static void hang_up(struct client *client, uint64_t delay_ms)
     client->up = false;
     uint64_t now_ms = clock_boot_ms();
     servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
+    pthread_mutex_lock(&client->mutex); /* Other threads read the number of servers. */
     servers_next(&client->servers, now_ms);
+    pthread_mutex_unlock(&client->mutex);
 }
 
 static void dial_server(struct client *client, uint64_t now_ms)
@@ -422,7 +416,7 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
     bool leave = client->up && !up;
     if (up)
         client->dialed_ms = now_ms;
-    else if (now_ms - client->dialed_ms >= CLIENT_PATIENCE_MS)
+    else if (now_ms - client->dialed_ms >= CLIENT_PATIENCE_MS && !client_members_vouch(client))
         leave = true;
     if (several && up && is_silent(client, now_ms)) {
         dial_down(client, ERR_UNREACHABLE);
@@ -433,10 +427,29 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
     return several && leave;
 }
 
+/* Leaves a server that has no leader for a member that has one. */
+static void seek_leader(struct client *client, uint64_t now_ms)
+{
+    const char *address = client_members_better(client, now_ms);
+    if (address == NULL)
+        return;
+    pthread_mutex_lock(&client->mutex);
+    if (client->up)
+        dial_down(client, ERR_UNREACHABLE);
+    pthread_mutex_unlock(&client->mutex);
+    hang_up(client, CLIENT_AVOID_MS);
+    pthread_mutex_lock(&client->mutex);
+    servers_visit(&client->servers, address);
+    pthread_mutex_unlock(&client->mutex);
+    servers_current(&client->servers)->not_before_ms = now_ms;
+}
+
 /* One turn of the link. Returns when it wants the next. */
 static uint64_t run_link(struct client *client)
 {
-    uint64_t now_ms = clock_boot_ms(), due_ms = servers_current(&client->servers)->not_before_ms;
+    const uint64_t now_ms = clock_boot_ms();
+    seek_leader(client, now_ms);
+    uint64_t due_ms = servers_current(&client->servers)->not_before_ms;
     pthread_mutex_lock(&client->mutex);
     learner_look(client->learner, now_ms);
     pthread_mutex_unlock(&client->mutex);
@@ -457,6 +470,15 @@ static uint64_t run_link(struct client *client)
 }
 
 /* --- the loop --- */
+
+static uint64_t ask_members(struct client *client)
+{
+    const uint64_t due_ms = client_members_ask(client);
+    if (client_members_refuse_key(client))
+        redial_with_new_key(client);
+    client_members_conclude(client);
+    return due_ms;
+}
 
 static bool tick(struct client *client)
 {
@@ -493,11 +515,15 @@ static uint32_t plan_sleep(struct client *client, uint64_t due_ms)
 
 static void sleep_for(struct client *client, uint32_t wait_ms)
 {
-    struct pollfd fds[2] = {{.fd = client->wake_fd, .events = POLLIN}};
+    struct pollfd fds[2 + PROBE_REPLICAS];
+    size_t used = 0;
     eventfd_t count;
+    fds[used++] = (struct pollfd){.fd = client->wake_fd, .events = POLLIN};
     if (client->dial != NULL)
-        fds[1] = (struct pollfd){.fd = dial_fd(client->dial), .events = POLLIN};
-    poll(fds, client->dial != NULL ? 2 : 1, (int)wait_ms);
+        fds[used++] = (struct pollfd){.fd = dial_fd(client->dial), .events = POLLIN};
+    if (client->members.probe != NULL)
+        used += probe_fds(client->members.probe, fds + used);
+    poll(fds, used, (int)wait_ms);
     if (fds[0].revents != 0)
         eventfd_read(client->wake_fd, &count);
 }
@@ -520,7 +546,9 @@ bool client_turn(struct client *client, uint32_t *wait_ms)
     begin_turn(client);
     uint64_t due_ms = run_link(client);
     take_inbox(client);
+    due_ms = number_min(due_ms, ask_members(client));
     if (!tick(client)) {
+        client_members_stop(client);
         dial_close(client->dial);
         client->dial = NULL;
         return false;

@@ -62,27 +62,62 @@ static void keep_server(struct servers *servers, const struct server_entry *serv
         servers->list[servers->count++] = *server;
 }
 
+static void keep_address(struct servers *servers, struct bytes address)
+{
+    struct server_entry server = {0};
+    if (address.len == 0 || address.len >= sizeof server.address)
+        return;
+    memcpy(server.address, address.at, address.len);
+    keep_server(servers, &server);
+}
+
+void servers_split(struct servers *servers, const char *text_list)
+{
+    *servers = (struct servers){0};
+    for (size_t len; *text_list != '\0'; text_list += len + (text_list[len] == ',')) {
+        len = strcspn(text_list, ",");
+        keep_address(servers, (struct bytes){text_list, len});
+    }
+}
+
+void servers_of_members(struct servers *servers, const struct message_member *members, size_t count)
+{
+    *servers = (struct servers){0};
+    for (size_t i = 0; i < count; i++)
+        keep_address(servers, members[i].address);
+}
+
+/* Makes a server the current one. If it is new and the list is full, it takes the last place. */
+static void make_current(struct servers *servers, struct server_entry server)
+{
+    server.gone = find_server(servers, server.address) == NULL;
+    if (servers->count == LIMIT_SERVERS && server.gone)
+        servers->count--;
+    keep_server(servers, &server);
+    servers->current = (size_t)(find_server(servers, server.address) - servers->list);
+}
+
+void servers_visit(struct servers *servers, const char *address)
+{
+    struct server_entry server = {0};
+    snprintf(server.address, sizeof server.address, "%s", address);
+    make_current(servers, server);
+}
+
 void servers_follow(struct servers *servers, const struct message_member *members, size_t count)
 {
-    struct servers next = {0};
-    struct server_entry current = *servers_current(servers);
+    struct servers next;
     bool matches = false;
-    for (size_t i = 0; i < count; i++) {
-        struct server_entry server = {0};
-        if (members[i].address.len == 0 || members[i].address.len >= sizeof server.address)
-            continue;
-        memcpy(server.address, members[i].address.at, members[i].address.len);
-        const struct server_entry *known = find_server(servers, server.address);
-        matches |= known != NULL;
-        keep_server(&next, known != NULL ? known : &server);
+    servers_of_members(&next, members, count);
+    for (size_t i = 0; i < next.count; i++) {
+        const struct server_entry *known = find_server(servers, next.list[i].address);
+        matches |= known != NULL && !known->gone;
+        if (known != NULL)
+            next.list[i].not_before_ms = known->not_before_ms;
     }
     for (size_t i = 0; i < servers->count && !matches; i++)
         keep_server(&next, &servers->list[i]);
-    current.gone = find_server(&next, current.address) == NULL;
-    if (next.count == LIMIT_SERVERS && current.gone)
-        next.count--;
-    keep_server(&next, &current);
-    next.current = (size_t)(find_server(&next, current.address) - next.list);
+    make_current(&next, *servers_current(servers));
     *servers = next;
 }
 

@@ -116,6 +116,14 @@ int address_resolve_all(const char *address, struct addresses *to)
     return err;
 }
 
+void address_expect(const char *address)
+{
+    char host[RESOLVER_HOST_BYTES], port[8];
+    if (strncmp(address, inproc_prefix, sizeof inproc_prefix - 1) != 0 &&
+        split_host_port(address, host, sizeof host, port, sizeof port))
+        resolver_expect(host);
+}
+
 int address_resolve(const char *address, struct address *to)
 {
     struct addresses all;

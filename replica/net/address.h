@@ -30,6 +30,8 @@ struct addresses {
 int address_resolve_all(const char *address, struct addresses *to);
 int address_resolve(const char *address, struct address *to);                             /* the first */
 int address_find(const char *address, struct addresses *to, char *text, size_t text_len); /* all, or what is wrong */
+/* Calls resolver_expect for the host. It ignores a malformed address. */
+void address_expect(const char *address);
 /* This address does not answer: the name's others come before it, for all of this process. */
 void address_put_last(const char *address, const struct address *at);
 bool address_is_bindable(const struct address *address); /* an interface of this host has it */

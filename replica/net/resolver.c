@@ -153,6 +153,21 @@ bool resolver_find(const char *name, struct places *places)
     return places->count > 0;
 }
 
+void resolver_expect(const char *name)
+{
+    struct places places;
+    if (look_up(name, AI_NUMERICHOST, &places))
+        return;
+    const time_t now_s = (time_t)(clock_ms() / 1000);
+    pthread_mutex_lock(&mutex);
+    if (known(name) == NULL) {
+        struct host *host = add(name, now_s - RESOLVER_AGAIN_S);
+        host->asking = false;
+        ask_again(host, now_s);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
 void resolver_put_last(const char *name, const struct sockaddr_storage *at)
 {
     pthread_mutex_lock(&mutex);

@@ -29,6 +29,8 @@ struct places {
 
 /* A name, IPv4 first, or a numeric address, for which nobody is asked. False: it has no address, as far as is known. */
 bool resolver_find(const char *host, struct places *places);
+/* Begins to look a name up in the background, so that resolver_find never waits for that name. */
+void resolver_expect(const char *host);
 /* This one does not answer: from now on all others of the name come before it. */
 void resolver_put_last(const char *host, const struct sockaddr_storage *at);
 

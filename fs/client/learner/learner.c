@@ -82,7 +82,7 @@ void learner_up(struct learner *learner, uint64_t now_ms, const uint8_t *nonce, 
     attach->reads = learner->settles;
     learner->settles = false;
     attach->applied = learner->whole ? 0 : learner->applied;
-    attach->seen = learner->whole && learner->applied > learner->floor ? learner->applied : learner->floor;
+    attach->seen = learner->whole ? learner_seen_zxid(learner) : learner->floor;
     attach->stamp_ns =
         attach->applied != 0 || attach->seen == learner->applied ? learner->applied_ns : learner->floor_ns;
     attach->observer = learner->observer;
@@ -369,4 +369,9 @@ void learner_broken(struct learner *learner, uint64_t now_ms, int code, struct l
 uint64_t learner_applied_zxid(const struct learner *learner)
 {
     return learner->applied;
+}
+
+uint64_t learner_seen_zxid(const struct learner *learner)
+{
+    return learner->applied > learner->floor ? learner->applied : learner->floor;
 }

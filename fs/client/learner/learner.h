@@ -33,6 +33,7 @@ struct learner_options {
     bool observer;
     bool view;          /* wants to be told only of what it holds */
     bool knows_content; /* as in message_attach */
+    bool keeps_syncs;   /* Without a leader, syncs wait until learner_give_up_syncs or their timeout. */
     uint32_t session_timeout_ms, op_timeout_ms;
     struct bytes host; /* ≤ LIMIT_HOST_BYTES; copied */
     uint32_t pid;
@@ -40,6 +41,7 @@ struct learner_options {
     const struct client_identity *previous; /* as in client_options; copied */
     struct client_handover *handover;       /* the same; borrowed */
     const struct state *saved;              /* The same. Only learner_new reads it. */
+    const struct state *seen;               /* The same. Only learner_new reads it. */
 };
 
 enum learner_action_kind {
@@ -108,6 +110,8 @@ void learner_loaded(struct learner *learner, uint64_t now_ms, const struct state
 /* What the replica sent can't be used: an entry or a snapshot that does not decode. */
 void learner_broken(struct learner *learner, uint64_t now_ms, int code, struct learner_output *output);
 uint64_t learner_applied_zxid(const struct learner *learner);
+/* Returns the zxid below which the learner accepts no tree. */
+uint64_t learner_seen_zxid(const struct learner *learner);
 
 /* --- time --- */
 
@@ -133,10 +137,16 @@ int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct 
 bool learner_withdraw(struct learner *learner, uint64_t now_ms, uint64_t ticket, struct learner_output *output);
 /* ERR_OK: a COMPLETE will follow, once all is applied that was committed before this call. Else as learner_submit. */
 int learner_sync(struct learner *learner, uint64_t now_ms, client_done done, void *arg, struct learner_output *output);
+/* Returns the id of the newest sync, or 0. The ids rise. */
+uint64_t learner_last_sync(const struct learner *learner);
+/* Completes the waiting syncs with ids up to `last` with this error. */
+void learner_give_up_syncs(struct learner *learner, uint64_t last, int code, struct learner_output *output);
 /* All replicas have said that there is no leader: the next is asked to be read from. */
 void learner_settle_for_reading(struct learner *learner);
 /* It is, or was until a moment ago: whoever wants to read waits. */
 bool learner_reads(const struct learner *learner);
+/* Returns for how long a sign of the leader has been due. */
+uint64_t learner_quiet_ms(const struct learner *learner);
 /* For so long that nothing new may wait for one. */
 bool learner_no_leader(const struct learner *learner);
 /* What learner_submit would say now, but for TOO_MANY. */

@@ -49,6 +49,8 @@ struct client_handover {
     uint8_t bytes[HANDOVER_BYTES];
     _Atomic uint64_t members_zxid; /* The zxid of the member list in `servers`, or 0 if the members have not changed. */
     struct servers servers;
+    _Atomic bool knows_members; /* `members` is valid. */
+    struct servers members;     /* All members, for a client with client_options.asks_members. */
 };
 
 /* Looks up the result of the last request with this tag. Returns false if no such request was sent. The result is

@@ -20,6 +20,7 @@ struct sync {
 struct learner {
     bool observer;
     bool knows_content;  /* as in learner_options */
+    bool keeps_syncs;    /* as in learner_options */
     bool view;           /* as in learner_options … */
     bool viewed;         /* … and the tree is one */
     bool settles, reads; /* for reading: learner_settle_for_reading, learner_reads */

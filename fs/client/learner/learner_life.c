@@ -51,14 +51,12 @@ void learner_set_state(struct learner *learner, enum client_state state, struct 
 
 /* --- beginning and end --- */
 
-/* A client that shows a saved view behaves as if it had lost its replica long ago: it refuses changes at once, and
- * accepts only a tree that continues the view. */
-static void continue_saved(struct learner *learner, const struct state *saved)
+/* The learner will accept only a tree that continues this one. */
+static void continue_tree(struct learner *learner, const struct state *tree)
 {
-    memcpy(learner->cluster, state_cluster(saved), sizeof learner->cluster);
-    learner->floor = state_zxid(saved);
-    learner->floor_ns = state_stamp_ns(saved);
-    learner->quiet_ms = NO_LEADER_GRACE_MS;
+    memcpy(learner->cluster, state_cluster(tree), sizeof learner->cluster);
+    learner->floor = state_zxid(tree);
+    learner->floor_ns = state_stamp_ns(tree);
 }
 
 struct learner *learner_new(const struct learner_options *options, uint64_t now_ms)
@@ -68,6 +66,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     learner->observer = options->observer;
     learner->view = options->view;
     learner->knows_content = options->knows_content;
+    learner->keeps_syncs = options->keeps_syncs;
     learner->wanted_timeout_ms = options->session_timeout_ms;
     learner->op_timeout_ms = options->op_timeout_ms;
     learner->pid = options->pid;
@@ -79,8 +78,10 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
         learner->previous = *options->previous;
     learner->handover = options->handover;
     handover_inherit(learner);
-    if (options->saved != NULL)
-        continue_saved(learner, options->saved);
+    if (options->saved != NULL || options->seen != NULL)
+        continue_tree(learner, options->saved != NULL ? options->saved : options->seen);
+    /* A client that shows a saved view refuses changes at once, as if it had lost its replica long ago. */
+    learner->quiet_ms = options->saved != NULL ? NO_LEADER_GRACE_MS : 0;
     learner->syncs_end = &learner->syncs;
     learner->state = CLIENT_CONNECTING;
     learner->now_ms = now_ms;
@@ -126,6 +127,7 @@ void learner_info(const struct learner *learner, uint64_t now_ms, struct client_
     info->replica = learner->phase == ATTACHED ? learner->replica : 0;
     info->leader = learner->phase == ATTACHED ? learner->leader : 0;
     info->judged = learner->judged;
+    info->is_stale = learner->reads || learner_no_leader(learner);
     info->in_flight = learner->requests.sent_count + learner->requests.unsent_count;
     memcpy(info->cluster, learner->cluster, CLUSTER_ID_BYTES);
 }

@@ -89,6 +89,11 @@ bool learner_reads(const struct learner *learner)
     return learner->read_ms != 0 && learner->now_ms - learner->read_ms < NO_LEADER_GRACE_MS;
 }
 
+uint64_t learner_quiet_ms(const struct learner *learner)
+{
+    return learner->quiet_ms;
+}
+
 bool learner_no_leader(const struct learner *learner)
 {
     return learner->quiet_ms >= NO_LEADER_GRACE_MS;
@@ -128,7 +133,8 @@ static void give_up(struct learner *learner, struct learner_output *output)
     if (learner->state == CLIENT_CONNECTED)
         learner_set_state(learner, CLIENT_SUSPENDED, output);
     learner_fail_unsent(learner, ERR_NO_QUORUM, output);
-    learner_fail_syncs(learner, UINT64_MAX, ERR_NO_QUORUM, output);
+    if (!learner->keeps_syncs)
+        learner_give_up_syncs(learner, UINT64_MAX, ERR_NO_QUORUM, output);
 }
 
 /* A replica that cannot reach the others may say nothing; one that is to send its tree may have many to serve first. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/view/subscriptions.h"
 
 /* --- requests --- */
@@ -188,12 +189,27 @@ void learner_complete_syncs(struct learner *learner, struct learner_output *outp
     }
 }
 
+static void fail_first_sync(struct learner *learner, int code, struct learner_output *output)
+{
+    learner_add_complete(output, learner->syncs->done, learner->syncs->arg, &(struct result){.code = code});
+    remove_sync(learner, &learner->syncs);
+}
+
 void learner_fail_syncs(struct learner *learner, uint64_t due_ms, int code, struct learner_output *output)
 {
-    while (learner->syncs != NULL && learner->syncs->deadline_ms <= due_ms) {
-        learner_add_complete(output, learner->syncs->done, learner->syncs->arg, &(struct result){.code = code});
-        remove_sync(learner, &learner->syncs);
-    }
+    while (learner->syncs != NULL && learner->syncs->deadline_ms <= due_ms)
+        fail_first_sync(learner, code, output);
+}
+
+uint64_t learner_last_sync(const struct learner *learner)
+{
+    return learner->last_sync;
+}
+
+void learner_give_up_syncs(struct learner *learner, uint64_t last, int code, struct learner_output *output)
+{
+    while (learner->syncs != NULL && learner->syncs->id <= last)
+        fail_first_sync(learner, code, output);
 }
 
 void learner_synced(struct learner *learner, const struct message_sync *synced, struct learner_output *output)
@@ -272,14 +288,16 @@ int learner_sync(struct learner *learner, uint64_t now_ms, client_done done, voi
 {
     if (learner->closing || learner->phase == CLOSED)
         return ERR_SESSION_EXPIRED;
-    if (learner_no_leader(learner))
+    if (learner_no_leader(learner) && !learner->keeps_syncs)
         return ERR_NO_QUORUM;
     if (learner->sync_count >= LIMIT_SYNCS)
         return ERR_TOO_MANY;
     learner_pass_time(learner, now_ms);
     struct sync *sync = mem_new(sizeof *sync);
     sync->id = ++learner->last_sync;
-    sync->deadline_ms = learner->now_ms + learner->op_timeout_ms;
+    /* A short op_timeout must leave the time to find out that there is no leader. */
+    sync->deadline_ms =
+        learner->now_ms + number_max(learner->op_timeout_ms, learner->keeps_syncs ? 2 * NO_LEADER_GRACE_MS : 0);
     sync->done = done;
     sync->arg = arg;
     *learner->syncs_end = sync;

@@ -135,6 +135,7 @@ static void say_session(struct mount *mount, struct text *text)
     say(text, "remaining_ms %" PRId64 "\nop_timeout_ms %" PRIu32 "\nin_flight %" PRIu64 "\n", info.remaining_ms,
         info.op_timeout_ms, info.in_flight);
     say(text, "names %" PRIu64 "\nbytes %" PRIu64 "\n", info.names, info.bytes);
+    say(text, "stale %d\nstale_reads %" PRIu64 "\n", info.is_stale, atomic_load(&mount->stale_reads.total));
     const int64_t age_ms = control_cache_age_ms(mount);
     if (age_ms >= 0)
         say(text, "cache_age_ms %" PRId64 "\n", age_ms);

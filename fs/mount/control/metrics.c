@@ -50,6 +50,14 @@ static void print_session(FILE *to, const struct client_info *info, const struct
                   (double)info->in_flight);
 }
 
+static void print_staleness(FILE *to, struct mount *mount, const struct client_info *info)
+{
+    figures_gauge(to, "mount_stale", "Whether the mount hears no leader, so that reads may return older data.",
+                  info->is_stale);
+    figures_counter(to, "mount_stale_reads_total", "Calls that consistency=open has answered without a leader.",
+                    atomic_load(&mount->stale_reads.total));
+}
+
 static void print_memory(FILE *to, struct mount *mount, const struct client_info *info)
 {
     struct pasts_info pasts;
@@ -92,6 +100,7 @@ struct data *metrics_text(struct mount *mount, const struct message_status *stat
     FILE *to = mem_check(open_memstream(&text, &len));
     mount_info(mount, &info);
     print_session(to, &info, status);
+    print_staleness(to, mount, &info);
     print_calls(to, mount->calls);
     print_memory(to, mount, &info);
     print_events(to, mount);

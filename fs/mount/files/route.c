@@ -159,6 +159,15 @@ bool routes_have_moved(struct mount *mount, const struct trail *trail)
     return moved;
 }
 
+/* The kernel may have checked a path against the old mode and owner. Every path passes through the root. */
+static void doubt_rights(struct mount *mount, uint64_t id)
+{
+    if (id == mount->root)
+        mount->routes->replaced_ms = clock_ms();
+    else
+        mount->routes->moves[id % MOVES] = (struct move){id, clock_ms()};
+}
+
 void routes_changed(struct mount *mount, const struct changes *changes)
 {
     struct routes *routes = mount->routes;
@@ -170,6 +179,8 @@ void routes_changed(struct mount *mount, const struct changes *changes)
     const bool own = changes->session && changes->session == atomic_load(&mount->own_session);
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
+        if (change->kind == CHANGE_ATTR && mount->close_to_open && !own)
+            doubt_rights(mount, change->id);
         if (change->kind != CHANGE_RENAME && change->kind != CHANGE_DELETE)
             continue;
         if (!own && (change->kind == CHANGE_RENAME || change->linked))

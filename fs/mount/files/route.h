@@ -47,8 +47,8 @@ void routes_note_link(struct routes *routes, pid_t tid, uint64_t id);
  * on the call's way costs a round trip at worst. */
 void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail);
 /* Returns whether the kernel may have followed a path that the view no longer has. That is so if a znode of the trail
- * is gone. It is also so if another host has recently moved such a znode or one of its ancestors. Call this inside the
- * gate of cache.h, or in the client thread. */
+ * is gone. It is also so if another host has recently moved such a znode or one of its ancestors, or with
+ * consistency=open has changed their attributes. Call this inside the gate of cache.h, or in the client thread. */
 bool routes_have_moved(struct mount *mount, const struct trail *trail);
 
 /* Follows the changes of an entry, or a new tree if `changes` is NULL. The client thread calls it inside the gate. */

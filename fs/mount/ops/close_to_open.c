@@ -2,9 +2,11 @@
 
 #include <errno.h>
 
+#include "fs/mount/base/control_ino.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_path.h"
+#include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/process.h"
@@ -23,10 +25,16 @@ struct lost_names {
 };
 
 /* A change has the replicas check its path. A read relies on the recent moves alone, so a read looks further back. */
+static uint64_t trail_start_ms(void)
+{
+    const uint64_t now_ms = clock_ms();
+    return now_ms - number_min(now_ms, PATH_STALL_MS);
+}
+
 static void begin_trail(fuse_req_t req, struct trail *trail)
 {
     routes_take_links(mount_of(req)->routes, fuse_req_ctx(req)->pid, trail);
-    trail->began_ms -= number_min(trail->began_ms, PATH_STALL_MS);
+    trail->began_ms = trail_start_ms();
 }
 
 /* Ends the trail at the znode. Nothing moves the mount's root. */
@@ -38,20 +46,40 @@ static void end_trail(const struct mount *mount, struct trail *trail, uint64_t i
 
 /* --- opens --- */
 
-bool close_to_open_gives_up(const struct result *result)
+bool close_to_open_gives_up(struct mount *mount, const struct result *result)
 {
-    return result->code == ERR_OUTCOME_UNKNOWN;
+    const bool gives_up = mount->close_to_open && result->code == ERR_NO_QUORUM;
+    if (gives_up)
+        stale_reads_count(&mount->stale_reads);
+    return gives_up;
+}
+
+bool close_to_open_checks_writer(fuse_req_t req)
+{
+    const struct mount *mount = mount_of(req);
+    return mount->linearizable || (mount->close_to_open && fuse_req_ctx(req)->uid != 0);
+}
+
+/* Returns whether the sync has brought a mode or an owner that forbids the open. The kernel cannot have seen them. */
+static bool has_lost_rights(const struct call *call, const struct opening *opening)
+{
+    const struct node_stat *before = &call->stat;
+    struct node_stat now;
+    return before->id && mount_stat(call->mount, before->id, &now) == ERR_OK &&
+           (now.mode != before->mode || now.uid != before->uid || now.gid != before->gid) &&
+           access_allowed(call->req, &now, access_of_flags(opening->fi.flags)) != ERR_OK;
 }
 
 static void finish_open_sync(struct call *call, const struct result *result)
 {
     const struct opening *opening = call->copy;
-    if (result->code != ERR_OK && !close_to_open_gives_up(result)) {
+    if (result->code != ERR_OK && !close_to_open_gives_up(call->mount, result)) {
         reply_code(call->req, result->code);
-    } else if (result->code == ERR_OK && !opening->current && opening->trail.count &&
-               routes_have_moved(call->mount, &opening->trail)) {
+    } else if (result->code == ERR_OK && !opening->current && routes_have_moved(call->mount, &opening->trail)) {
         retry_expect(call->req, call->awaited);
         fuse_reply_err(call->req, ESTALE);
+    } else if (has_lost_rights(call, opening)) {
+        reply_code(call->req, ERR_ACCESS);
     } else {
         call->again(call);
     }
@@ -69,7 +97,52 @@ void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, vo
     call->copy = mem_copy(opening, sizeof *opening);
     call->awaited = id;
     call->again = again;
-    call_sync(call);
+    if (!control_is(opening->ino))
+        mount_stat(call->mount, id, &call->stat);
+    call_sync_or_give_up(call);
+}
+
+/* --- refusals --- */
+
+/* After any other error of the sync, the kernel decides by the view's attributes, which is at worst a refusal. */
+static void finish_refusal_sync(struct call *call, const struct result *result)
+{
+    const struct trail *trail = call->copy;
+    close_to_open_gives_up(call->mount, result);
+    if (result->code == ERR_OK && !trail->repeated && routes_have_moved(call->mount, trail)) {
+        retry_expect(call->req, call->awaited);
+        fuse_reply_err(call->req, ESTALE);
+    } else {
+        call->again(call);
+    }
+}
+
+/* Returns whether the view's attributes refuse a call with these rights (caller_open_rights). A directory may also be
+ * one that the path passes through. */
+static bool would_refuse(fuse_req_t req, const struct node_stat *stat, int rights)
+{
+    const int needed = (rights < 0 ? R_OK : rights) | (stat->kind == KIND_DIRECTORY ? X_OK : 0);
+    return access_allowed(req, stat, needed) != ERR_OK;
+}
+
+bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call))
+{
+    struct mount *mount = mount_of(req);
+    struct node_stat stat;
+    if (!mount->close_to_open || mount_stat(mount, id, &stat) != ERR_OK ||
+        !would_refuse(req, &stat, R_OK | W_OK | X_OK))
+        return false;
+    const int rights = caller_open_rights(fuse_req_ctx(req)->pid);
+    if (!would_refuse(req, &stat, rights))
+        return false;
+    struct trail trail = {.began_ms = trail_start_ms(), .repeated = rights <= 0 || retry_peek(req, id) != RETRY_NONE};
+    end_trail(mount, &trail, id);
+    struct call *call = call_new(req, finish_refusal_sync);
+    call->copy = mem_copy(&trail, sizeof trail);
+    call->awaited = id;
+    call->again = again;
+    call_sync_or_give_up(call);
+    return true;
 }
 
 /* --- lost names --- */

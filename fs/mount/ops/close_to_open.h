@@ -4,7 +4,11 @@
  * syncs: an OPEN, an OPENDIR, or a LOOKUP that would fail. If the synced view shows that something on the path has just
  * moved or is gone (files/route.h), the answer is ESTALE, and the kernel follows the path anew (common/retry.h).
  * A directory that the kernel has seen removed ends a walk without any request, so ghosts remove it late (ghost.c).
- * Without a leader the request is answered from the view. */
+ *
+ * The kernel also checks rights against attributes that may lag. A change of attributes therefore counts as a move. A
+ * refusal never reaches OPEN, but the kernel sends GETATTR before it refuses, so that request syncs too.
+ *
+ * If no member of the ensemble has a leader, the request is answered from the view (base/stale_reads.h). */
 #ifndef PACT_CLOSE_TO_OPEN_H
 #define PACT_CLOSE_TO_OPEN_H
 
@@ -14,8 +18,14 @@
 /* Syncs for an open that only reads. It then answers the request itself, or calls `again` in the client thread with a
  * copy of `opening` in call->copy. `id` is the znode that the path has led to. */
 void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, void (*again)(struct call *call));
-/* Returns whether a sync with this result has failed for want of a leader. The call then reads the view. */
-bool close_to_open_gives_up(const struct result *result);
+/* Returns whether an open for writing needs a round trip in any case. The first commit could check the open's path, but
+ * not the rights of its caller. */
+bool close_to_open_checks_writer(fuse_req_t req);
+/* Call this for a GETATTR of the znode `id`. Returns false if the kernel will refuse no open because of the view's
+ * attributes. Otherwise it syncs, and then answers the request itself or calls `again` with `id` in call->awaited. */
+bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call));
+/* Takes the result of call_sync_or_give_up. Returns whether there is no leader, and then counts a stale read. */
+bool close_to_open_gives_up(struct mount *mount, const struct result *result);
 
 /* Call this when a lookup has found a znode in the directory `parent`. */
 void close_to_open_found(fuse_req_t req, uint64_t parent, const struct node_stat *stat);

@@ -126,10 +126,11 @@ static uint64_t *find_open(struct handover *handover, size_t *count)
     return open;
 }
 
-/* Takes over `saved`, which may be NULL. */
-static int open_client(struct serving *serving, struct state *saved, char *text, size_t text_len)
+/* The client continues the view of `file`, which may be empty. With `shows` it takes that view over, and shows it. */
+static int open_client(struct serving *serving, struct saved *file, bool shows, char *text, size_t text_len)
 {
     const struct mount_options *options = serving->options;
+    struct state *saved = shows ? file->view : NULL;
     size_t known_count, open_count;
     uint64_t *known = find_known(&serving->mount, &known_count);
     uint64_t *open = find_open(options->handover, &open_count);
@@ -149,12 +150,17 @@ static int open_client(struct serving *serving, struct state *saved, char *text,
         .open_count = open_count,
         .missed_since = backlog_open(&serving->backlog, &serving->mount, saved),
         .saved = saved,
+        .seen = file->view,
+        .asks_members = !options->embedded && (options->close_to_open || options->linearizable || options->cache_file),
+        .members = file->members,
         .content_at_open = true,
         .unknown_hosts = true,
         .handover = &options->handover->client,
         .events = told_events(serving),
     };
     int code = client_open(&client, &serving->mount.client, text, text_len);
+    if (shows)
+        file->view = NULL;
     free(known);
     free(open);
     return code;
@@ -181,17 +187,8 @@ static int look_up_root(const struct state *state, const char *path, uint64_t *i
 
 static const char *check_saved(const struct serving *serving, const struct saved *saved)
 {
-    static const uint8_t unknown[CLUSTER_ID_BYTES];
     const struct mount *mount = &serving->mount;
-    struct client_info info = {0};
     uint64_t root;
-    if (mount->client)
-        client_info(mount->client, &info);
-    if (memcmp(info.cluster, unknown, sizeof unknown) != 0 &&
-        memcmp(info.cluster, state_cluster(saved->view), sizeof info.cluster) != 0)
-        return "the file was saved from another cluster";
-    if (info.refusal == ERR_BAD_KEY || info.refusal == ERR_ACCESS)
-        return "a replica refuses the key";
     if (look_up_root(saved->view, serving->options->root, &root) != ERR_OK || root != saved->root)
         return "the file was saved with another root";
     if (handover_left(mount->handover) && state_zxid(saved->view) != atomic_load(&mount->handover->announced))
@@ -199,33 +196,28 @@ static const char *check_saved(const struct serving *serving, const struct saved
     return NULL;
 }
 
-/* Reads the file of cache=FILE. Logs the reason and returns false if the file cannot be served. */
-static bool read_saved(const struct serving *serving, struct saved *saved)
+static void log_unused(const struct serving *serving, const char *reason)
 {
-    const struct mount_options *options = serving->options;
-    const struct saved_owner owner = {&options->keys, options->servers};
-    const char *wrong = saved_file_read(serving->saved_file, &owner, saved);
-    if (!wrong)
-        wrong = check_saved(serving, saved);
-    if (!wrong)
-        return true;
-    log_line("cache=%s is not used: %s", options->cache_file, wrong);
-    state_free(saved->view);
-    return false;
+    log_line("cache=%s is not used: %s", serving->options->cache_file, reason);
 }
 
-/* The client that has waited in vain makes way for one that continues the saved view. */
-static int serve_saved(struct serving *serving, const struct saved *saved, char *text, size_t text_len)
+/* A client that has waited in vain makes way for another. */
+static void close_client(struct mount *mount)
 {
-    struct mount *mount = &serving->mount;
     if (mount->client)
         client_close(mount->client);
     mount->client = NULL;
     atomic_store(&mount->own_session, 0);
+}
+
+static int serve_saved(struct serving *serving, struct saved *saved, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    close_client(mount);
     atomic_store(&mount->cached_ns, saved->date_ns);
     log_line("no replica answers: the mount serves the copy in %s, which is %lld s old", serving->options->cache_file,
              (long long)(control_cache_age_ms(mount) / 1000));
-    return open_client(serving, saved->view, text, text_len);
+    return open_client(serving, saved, true, text, text_len);
 }
 
 static bool any_server_listens(const struct mount_options *options)
@@ -236,24 +228,50 @@ static bool any_server_listens(const struct mount_options *options)
            servers_any_listens(&servers, LISTEN_MS);
 }
 
-/* A saved view is served at once if no server listens, and after NO_LEADER_GRACE_MS if one listens but sends no tree. A
- * worker that takes over serves it only if the previous worker did, because a mount never goes back to an older tree.
- */
-int first_tree_get(struct serving *serving, char *text, size_t text_len)
+static int start_without_saved(struct serving *serving, char *text, size_t text_len)
+{
+    close_client(&serving->mount);
+    const int code = open_client(serving, &(struct saved){0}, false, text, text_len);
+    return code == ERR_OK ? wait_for_tree(serving, text, text_len) : code;
+}
+
+/* A saved view is served at once if no server listens, and after NO_LEADER_GRACE_MS if one listens but sends no tree
+ * that continues the view. `wrong` is the reason why the view must not be served, or NULL. */
+static int start_with_saved(struct serving *serving, struct saved *saved, const char *wrong, char *text,
+                            size_t text_len)
 {
     struct mount *mount = &serving->mount;
-    const bool may_serve = serving->saved_file && !atomic_load(&mount->handover->client.shown_count);
-    const bool at_once = may_serve && (handover_left(mount->handover) || !any_server_listens(serving->options));
-    struct saved saved;
-    if (at_once && read_saved(serving, &saved))
-        return serve_saved(serving, &saved, text, text_len);
-    int code = open_client(serving, NULL, text, text_len);
+    const bool at_once = handover_left(mount->handover) || !any_server_listens(serving->options);
+    if (at_once && !wrong)
+        return serve_saved(serving, saved, text, text_len);
+    int code = open_client(serving, saved, false, text, text_len);
     if (code != ERR_OK)
         return code;
-    code = may_serve && !at_once ? client_wait_ready(mount->client, NO_LEADER_GRACE_MS) : ERR_OK;
-    if ((code == ERR_UNREACHABLE || code == ERR_NO_QUORUM || code == ERR_TOO_MANY) && read_saved(serving, &saved))
-        return serve_saved(serving, &saved, text, text_len);
+    code = at_once ? ERR_UNREACHABLE : client_wait_ready(mount->client, NO_LEADER_GRACE_MS);
+    if (code == ERR_OTHER_CLUSTER && saved->view) {
+        log_unused(serving, "the cluster was restored or replaced");
+        return start_without_saved(serving, text, text_len);
+    }
+    const bool is_outage = code == ERR_UNREACHABLE || code == ERR_NO_QUORUM || code == ERR_TOO_MANY;
+    if (is_outage && !wrong)
+        return serve_saved(serving, saved, text, text_len);
+    if (is_outage)
+        log_unused(serving, wrong);
     return wait_for_tree(serving, text, text_len);
+}
+
+/* A worker that takes over needs the saved view only if the previous worker has served it. Otherwise the handover says
+ * what the mount has shown. */
+int first_tree_get(struct serving *serving, char *text, size_t text_len)
+{
+    const struct saved_owner owner = {.keys = &serving->options->keys, .servers = serving->options->servers};
+    struct saved saved;
+    if (!serving->saved_file || atomic_load(&serving->mount.handover->client.shown_count))
+        return start_without_saved(serving, text, text_len);
+    const char *wrong = saved_file_read(serving->saved_file, &owner, &saved);
+    const int code = start_with_saved(serving, &saved, wrong ? wrong : check_saved(serving, &saved), text, text_len);
+    saved_clear(&saved);
+    return code;
 }
 
 /* --- the root --- */

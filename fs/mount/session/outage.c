@@ -24,11 +24,12 @@ static void on_status(void *arg, const struct message_status *status)
     outage->explained = true;
 }
 
-void outage_look(struct outage *outage, struct client *client, bool has_tree)
+void outage_look(struct outage *outage, const struct mount *mount, bool has_tree)
 {
+    struct client *client = mount->client;
     if (outage->connected && outage->since_ms) {
-        log_at(LOG_INFO, "a leader answers again after %.1f s: writes are accepted",
-               (double)(clock_ms() - outage->since_ms) / 1000);
+        log_at(LOG_INFO, "a leader answers again after %.1f s: %s", (double)(clock_ms() - outage->since_ms) / 1000,
+               mount->read_only ? "reads are current" : "writes are accepted");
         *outage = (struct outage){.connected = true};
     }
     if (outage->connected || outage->explained || client_writable(client) != ERR_NO_QUORUM)
@@ -37,7 +38,8 @@ void outage_look(struct outage *outage, struct client *client, bool has_tree)
     if (!outage->since_ms) {
         outage->since_ms = now_ms;
         if (has_tree) /* Until then writes wait. */
-            log_line("writes fail with \"Read-only file system\": no replica that has a leader and a majority answers");
+            log_line("%sno replica that has a leader and a majority answers, so reads may be stale",
+                     mount->read_only ? "" : "writes fail with \"Read-only file system\": ");
     }
     if (now_ms - outage->asked_ms >= ASK_EVERY_MS) {
         outage->asked_ms = now_ms;

@@ -1,9 +1,9 @@
-/* outage.h - logs when a mount begins to refuse writes for want of a leader, why, and when that ends. All of it runs in
- * the client thread. */
+/* outage.h - logs when a mount begins to refuse writes and to read stale data for want of a leader, why, and when that
+ * ends. All of it runs in the client thread. */
 #ifndef PACT_OUTAGE_H
 #define PACT_OUTAGE_H
 
-#include "fs/client/client.h"
+#include "fs/mount/base/mount.h"
 
 /* Begins as {0}. */
 struct outage {
@@ -15,6 +15,6 @@ struct outage {
 };
 
 /* Call it at each turn of the client. It logs at most four lines for one outage. `outage` must outlive the client. */
-void outage_look(struct outage *outage, struct client *client, bool has_tree);
+void outage_look(struct outage *outage, const struct mount *mount, bool has_tree);
 
 #endif

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fs/client/servers.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/session/saved_view.h"
 #include "proto/base/memory.h"
@@ -13,6 +14,7 @@
 #include "replica/state/base/wire.h"
 
 static const char magic[] = "pactfs-cache 1\n";
+static const char before_members[] = ",,"; /* To an earlier release, the members are just more servers. */
 enum { MAGIC_BYTES = sizeof magic - 1, SUM_BYTES = crypto_generichash_BYTES };
 
 struct saved_file {
@@ -111,6 +113,15 @@ static bool share_a_server(struct bytes saved, const char *servers)
     return found;
 }
 
+static char *find_members(struct bytes servers)
+{
+    char *list = mem_format("%.*s", (int)servers.len, (const char *)servers.at);
+    const char *mark = strstr(list, before_members);
+    char *members = mark ? mem_text(mark + strlen(before_members)) : NULL;
+    free(list);
+    return members;
+}
+
 static const char *parse_content(struct bytes content, const struct saved_owner *owner, struct saved *saved)
 {
     static const char damaged[] = "the file is damaged";
@@ -127,8 +138,10 @@ static const char *parse_content(struct bytes content, const struct saved_owner 
     if (!bytes_equal(get_bytes(&in, SUM_BYTES), (struct bytes){sum, SUM_BYTES}))
         return "the file was saved with another key";
     saved->root = get_u64(&in);
-    if (!share_a_server(get_bytes(&in, get_u32(&in)), owner->servers))
+    const struct bytes servers = get_bytes(&in, get_u32(&in));
+    if (!share_a_server(servers, owner->servers))
         return "the file was saved from other servers";
+    saved->members = find_members(servers);
     saved->view = saved_view_read((struct bytes){in.at, in.left});
     return saved->view ? NULL : damaged;
 }
@@ -168,6 +181,13 @@ const char *saved_file_read(const struct saved_file *file, const struct saved_ow
     return wrong;
 }
 
+void saved_clear(struct saved *saved)
+{
+    state_free(saved->view);
+    free(saved->members);
+    *saved = (struct saved){0};
+}
+
 /* --- writing --- */
 
 static bool write_fully(int fd, struct bytes bytes)
@@ -204,7 +224,10 @@ static int replace_content(const struct saved_file *file, struct bytes head, str
 int saved_file_write(const struct saved_file *file, const struct saved_owner *owner, uint64_t root,
                      struct bytes records)
 {
-    const size_t servers_len = strlen(owner->servers);
+    char servers[2 * SERVERS_TEXT_BYTES + sizeof before_members];
+    snprintf(servers, sizeof servers, "%s%s%s", owner->servers, owner->members ? before_members : "",
+             owner->members ? owner->members : "");
+    const size_t servers_len = strlen(servers);
     const size_t head_len = MAGIC_BYTES + SUM_BYTES + sizeof root + sizeof(uint32_t) + servers_len;
     if (head_len + records.len + SUM_BYTES > LIMIT_CACHE_FILE_BYTES)
         return EFBIG;
@@ -215,7 +238,7 @@ int saved_file_write(const struct saved_file *file, const struct saved_owner *ow
     put_bytes(&out, key_sum, SUM_BYTES);
     put_u64(&out, root);
     put_u32(&out, (uint32_t)servers_len);
-    put_bytes(&out, owner->servers, servers_len);
+    put_bytes(&out, servers, servers_len);
     const int error = replace_content(file, (struct bytes){head, head_len}, records);
     free(head);
     return error;

@@ -3,7 +3,7 @@
  *   15 bytes   "pactfs-cache 1\n"
  *   32 bytes   a hash of the mount's key
  *   u64        the id of the directory that was mounted
- *   u32, text  the servers that the mount knew, as HOST:PORT,…
+ *   u32, text  the servers that the mount was given, as HOST:PORT,…; then two commas and the members, if it knew them
  *   …          the records of the view
  *   32 bytes   a hash of everything before it
  *
@@ -21,10 +21,12 @@ struct saved_file;
 struct saved_owner {
     const struct link_keys *keys;
     const char *servers; /* HOST:PORT,… */
+    const char *members; /* The ensemble's members in the same form, or NULL. They are only written. */
 };
 
 struct saved {
-    struct state *view; /* The caller frees it with state_free. */
+    struct state *view;
+    char *members; /* HOST:PORT,…, or NULL if the file lacks them. */
     uint64_t root;
     int64_t date_ns; /* It is above 0. */
 };
@@ -37,6 +39,8 @@ void saved_file_close(struct saved_file *file); /* NULL is allowed. */
 /* Reads the file. Returns NULL, or in a static string the reason why the file must not be served. The file is this
  * owner's if the keys are equal and the two lists of servers have an address in common. */
 const char *saved_file_read(const struct saved_file *file, const struct saved_owner *owner, struct saved *saved);
+/* Frees what saved_file_read has filled in, also after it has failed. */
+void saved_clear(struct saved *saved);
 
 /* These three return 0 or an errno. saved_file_write replaces the file atomically, with mode 0600, and waits for the
  * disk. It fails with EFBIG beyond LIMIT_CACHE_FILE_BYTES. saved_file_confirm records that the view is still current.

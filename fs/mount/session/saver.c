@@ -30,7 +30,7 @@ struct saver {
     pthread_mutex_t lock;  /* Protects the rest. */
     pthread_cond_t wake;   /* It uses CLOCK_MONOTONIC. */
     struct link_keys keys; /* The keys with which the view was loaded. */
-    char *servers;         /* The servers that were given, and the members since their last change. */
+    char *members;         /* HOST:PORT,…, or NULL while they are not known. */
     bool is_dirty, is_refused, stopping;
     /* A replica without a leader may show a tree that is older than the file, so nothing is saved before a leader has
      * answered. */
@@ -40,8 +40,7 @@ struct saver {
 struct saver *saver_new(struct mount *mount, const struct mount_options *options, const struct saved_file *file)
 {
     struct saver *saver = mem_alloc(sizeof *saver);
-    *saver = (struct saver){
-        .mount = mount, .options = options, .file = file, .keys = options->keys, .servers = mem_text(options->servers)};
+    *saver = (struct saver){.mount = mount, .options = options, .file = file, .keys = options->keys};
     pthread_mutex_init(&saver->lock, NULL);
     condition_init(&saver->wake);
     return saver;
@@ -77,7 +76,8 @@ static void save(struct saver *saver)
 {
     struct view_bytes records = {0};
     struct link_keys keys = saver->keys;
-    char *servers = mem_text(saver->servers);
+    char *members = saver->members ? mem_text(saver->members) : NULL;
+    const struct saved_owner owner = {&keys, saver->options->servers, members};
     const bool has_leader = saver->has_leader;
     saver->is_dirty = false;
     pthread_mutex_unlock(&saver->lock);
@@ -85,13 +85,13 @@ static void save(struct saver *saver)
     const bool is_whole = !gaps || (gaps == saver->gaps && has_leader);
     saver->gaps = gaps;
     if (is_whole)
-        report_write(saver, saved_file_write(saver->file, &(struct saved_owner){&keys, servers}, saver->mount->root,
-                                             (struct bytes){records.at, records.len}));
+        report_write(
+            saver, saved_file_write(saver->file, &owner, saver->mount->root, (struct bytes){records.at, records.len}));
     saver->has_saved = is_whole && !saver->error;
     saver->confirm_ms = clock_ms() + CONFIRM_EVERY_MS;
     view_bytes_free(&records);
     explicit_bzero(&keys, sizeof keys);
-    free(servers);
+    free(members);
     pthread_mutex_lock(&saver->lock);
     saver->is_dirty |= !saver->has_saved && has_leader;
 }
@@ -115,12 +115,13 @@ static void remove_refused(struct saver *saver)
     struct saved saved;
     saver->is_refused = saver->has_saved = false;
     pthread_mutex_unlock(&saver->lock);
-    if (!saved_file_read(saver->file, &(struct saved_owner){&keys, saver->options->servers}, &saved)) {
+    if (!saved_file_read(saver->file, &(struct saved_owner){.keys = &keys, .servers = saver->options->servers},
+                         &saved)) {
         const int error = saved_file_remove(saver->file);
         log_line("cache=%s: the replicas refuse this mount, so the file %s%s", saver->options->cache_file,
                  error ? "must be removed: " : "was removed", error ? strerror(error) : "");
     }
-    state_free(saved.view);
+    saved_clear(&saved);
     explicit_bzero(&keys, sizeof keys);
     pthread_mutex_lock(&saver->lock);
 }
@@ -190,7 +191,7 @@ void saver_free(struct saver *saver)
     pthread_cond_destroy(&saver->wake);
     pthread_mutex_destroy(&saver->lock);
     explicit_bzero(&saver->keys, sizeof saver->keys);
-    free(saver->servers);
+    free(saver->members);
     free(saver);
 }
 
@@ -225,20 +226,20 @@ void saver_state(struct saver *saver, enum client_state state)
     unlock_and_wake(saver);
 }
 
-void saver_members(struct saver *saver, const char *servers)
+void saver_listed(struct saver *saver, const char *members)
 {
     if (!saver)
         return;
     pthread_mutex_lock(&saver->lock);
-    free(saver->servers);
-    saver->servers = mem_format("%s,%s", saver->options->servers, servers);
-    saver->is_dirty = true;
+    saver->is_dirty |= !saver->members || strcmp(saver->members, members) != 0;
+    free(saver->members);
+    saver->members = mem_text(members);
     unlock_and_wake(saver);
 }
 
-void saver_refused(struct saver *saver, int code)
+void saver_rejected(struct saver *saver)
 {
-    if (!saver || code == ERR_BAD_FORMAT)
+    if (!saver)
         return;
     pthread_mutex_lock(&saver->lock);
     saver->is_refused = true;

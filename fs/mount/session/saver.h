@@ -24,8 +24,8 @@ void saver_free(struct saver *saver); /* Call it after the client is closed. */
 void saver_changes(struct saver *saver, const struct changes *changes);
 void saver_replaced(struct saver *saver);
 void saver_state(struct saver *saver, enum client_state state);
-void saver_members(struct saver *saver, const char *servers);
-/* Removes the file if the refusal says that the key is revoked, or that the servers are another cluster. */
-void saver_refused(struct saver *saver, int code);
+void saver_listed(struct saver *saver, const char *members);
+/* Removes the file, because its key is revoked or its cluster is replaced. */
+void saver_rejected(struct saver *saver);
 
 #endif

@@ -135,8 +135,8 @@ static void on_idle(void *arg)
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     versions_settle(mount->versions);
     backlog_idle(backlog_of(arg));
-    if (serving->in_use && !mount->read_only)
-        outage_look(&serving->outage, mount->client, ghosts);
+    if (serving->in_use)
+        outage_look(&serving->outage, mount, ghosts);
     if (ghosts)
         wake_path_units(serving, ghosts);
     if (!ghosts || !ghosts_caught_up(ghosts))
@@ -210,6 +210,7 @@ static void on_session_state(void *arg, enum client_state state, uint64_t sessio
     if (state == CLIENT_CONNECTED) {
         told_session(mount, session);
         drop_past(mount);
+        stale_reads_end(&mount->stale_reads);
     } else if (state == CLIENT_EXPIRED)
         lose_session(mount);
     if (ghosts) {
@@ -232,7 +233,6 @@ static void on_refused_mount(void *arg, int code)
 {
     const struct serving *serving = arg;
     char wrong[512];
-    saver_refused(serving->saver, code);
     if (!serving->in_use)
         return;
     if (code == ERR_BAD_KEY && is_unreadable(serving->options->key_file, wrong, sizeof wrong))
@@ -242,11 +242,23 @@ static void on_refused_mount(void *arg, int code)
                code == ERR_OTHER_CLUSTER ? " (unmounted and mounted again it shows what they have)" : "");
 }
 
+static void on_rejected(void *arg, int code)
+{
+    const struct serving *serving = arg;
+    (void)code;
+    saver_rejected(serving->saver);
+}
+
+static void on_listed(void *arg, const char *members)
+{
+    const struct serving *serving = arg;
+    saver_listed(serving->saver, members);
+}
+
 static void on_members(void *arg, const char *servers)
 {
     const struct serving *serving = arg;
     const struct mount_options *options = serving->options;
-    saver_members(serving->saver, servers);
     if (options->members)
         options->members(options->arg, servers);
 }
@@ -280,6 +292,8 @@ struct client_events told_events(struct serving *serving)
                                   .resync = on_resync,
                                   .state = on_session_state,
                                   .refused = on_refused_mount,
+                                  .rejected = on_rejected,
+                                  .listed = on_listed,
                                   .members = on_members,
                                   .progress = on_progress};
 }

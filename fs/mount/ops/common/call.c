@@ -170,6 +170,12 @@ void call_sync(struct call *call)
     client_sync(call->mount->client, synced, call);
 }
 
+void call_sync_or_give_up(struct call *call)
+{
+    call->interruptible = false;
+    client_sync(call->mount->client, done, call);
+}
+
 void call_reply_code(struct call *call, const struct result *result)
 {
     reply_code(call->req, result->code);

@@ -76,6 +76,8 @@ void call_submit(struct call *call, const struct request *request);
 void call_subscribe(struct call *call, enum subscription_kind kind,
                     uint64_t id);  /* finish runs once client_subscribe is done */
 void call_sync(struct call *call); /* Runs `finish` once this mount shows all that was committed before. */
+/* Works like call_sync, but `finish` gets ERR_NO_QUORUM if there is no leader, even for a call that only reads. */
+void call_sync_or_give_up(struct call *call);
 
 /* Serves as a `finish` that replies with the result code only. */
 void call_reply_code(struct call *call, const struct result *result);

@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 #include <time.h>
 
+#include "fs/mount/ops/common/access.h"
 #include "fs/mount/processes/process.h"
 
 enum {
@@ -119,6 +120,30 @@ enum caller_retry caller_retry(pid_t tid)
     if (!read_native_call(tid, &call))
         return CALLER_UNKNOWN;
     return makes_name(&call) ? CALLER_FAILS : CALLER_RETRIES;
+}
+
+int caller_open_rights(pid_t tid)
+{
+    struct system_call call;
+    if (!read_native_call(tid, &call))
+        return -1;
+    switch (call.number) {
+#ifdef SYS_open
+    case SYS_open:
+        return access_of_flags((int)call.arguments[1]);
+    case SYS_creat:
+        return W_OK;
+#endif
+    case SYS_openat:
+        return access_of_flags((int)call.arguments[2]);
+    case SYS_openat2: /* The flags are in the caller's memory. */
+        return R_OK | W_OK;
+    case SYS_execve:
+    case SYS_execveat:
+        return X_OK;
+    default:
+        return 0;
+    }
 }
 
 bool caller_follows_path(pid_t tid)

@@ -10,6 +10,10 @@
  * If the scheduler has not yet put the thread to sleep, this waits some milliseconds for that. */
 bool caller_follows_path(pid_t tid);
 
+/* Returns the rights that the thread's system call needs on the file that it opens or executes (R_OK, W_OK, X_OK).
+ * Returns 0 for any other call, and -1 if the call cannot be seen. It waits as caller_follows_path does. */
+int caller_open_rights(pid_t tid);
+
 /* What the kernel does if a LOOKUP of the thread's system call is answered with ESTALE. */
 enum caller_retry {
     CALLER_UNKNOWN, /* The system call cannot be seen. */

@@ -1,0 +1,294 @@
+/* What the client knows of the ensemble's members, and how it asks all of them when it hears no leader.
+ *
+ * One replica's silence or refusal says nothing about the ensemble: that replica may hang, be cut off, or have the
+ * wrong data directory. A client with client_options.asks_members therefore decides only from the answers of all:
+ *
+ *   answers                                       the client
+ *   a member has a leader                         moves to that member, and its syncs go on waiting
+ *   most refuse the key or are another cluster    is rejected, and its syncs fail with OUTCOME_UNKNOWN
+ *   none has a leader, and one was restored       the same
+ *   none has a leader                             fails the syncs that are older than the question with NO_QUORUM
+ *
+ * All of this runs in the client thread. */
+#include <string.h>
+
+#include "fs/client/client_internal.h"
+#include "fs/client/learner/learner_handover.h"
+#include "proto/base/number.h"
+#include "replica/net/address.h"
+#include "replica/os/clock.h"
+
+enum {
+    /* The first round is over when the leader has been silent for NO_LEADER_GRACE_MS. An election is over sooner than
+     * the round begins. */
+    ASK_AFTER_MS = NO_LEADER_GRACE_MS - PROBE_SILENCE_MS,
+    ASK_EVERY_MS = 500,     /* This is the time between two rounds that no sync waits for, and between two moves. */
+    ELECTION_MS = 1000,     /* Members that have just lost their leader get this time to elect the next. */
+    RESTORED_ZXID_BIT = 53, /* A restore takes its first epoch from the clock, which gives zxids above this bit. */
+};
+
+/* --- the list --- */
+
+/* The client thread must not wait for a name server while it has a session to keep. */
+static void expect_hosts(const struct servers *servers)
+{
+    for (size_t i = 0; i < servers->count; i++)
+        address_expect(servers->list[i].address);
+}
+
+void client_members_open(struct client *client, const struct client_options *options)
+{
+    struct client_members *members = &client->members;
+    members->are_asked = options->asks_members;
+    members->guard_start = options->asks_members && options->seen != NULL;
+    if (client->will != NULL && client->will->knows_members)
+        members->list = client->will->members;
+    else if (options->members != NULL)
+        servers_split(&members->list, options->members);
+    expect_hosts(&members->list);
+}
+
+static void learn_members(struct client *client, const struct message_status *status)
+{
+    struct client_members *members = &client->members;
+    servers_of_members(&members->list, status->members, status->member_count);
+    expect_hosts(&members->list);
+    if (client->events.listed != NULL) {
+        char list[SERVERS_TEXT_BYTES];
+        servers_print(&members->list, list);
+        client->events.listed(client->events.arg, list);
+    }
+    if (client->will == NULL)
+        return;
+    client->will->knows_members = false; /* The process may die during the copy. */
+    client->will->members = members->list;
+    client->will->knows_members = true;
+}
+
+/* The servers are the members of the ensemble, from the first change on. A replica tells them when they change. */
+static void follow_members(struct client *client, const struct message_status *status)
+{
+    if (status->members_zxid <= client->members_zxid)
+        return;
+    client->members_zxid = status->members_zxid;
+    pthread_mutex_lock(&client->mutex);
+    servers_follow(&client->servers, status->members, status->member_count);
+    pthread_mutex_unlock(&client->mutex);
+    if (client->events.members != NULL) {
+        char list[SERVERS_TEXT_BYTES];
+        servers_print(&client->servers, list);
+        client->events.members(client->events.arg, list);
+    }
+    if (client->will == NULL)
+        return;
+    client->will->members_zxid = 0; /* while it is written */
+    client->will->servers = client->servers;
+    client->will->members_zxid = client->members_zxid;
+}
+
+/* A replica with an empty directory belongs to no cluster yet. */
+static bool is_a_cluster(const uint8_t cluster[CLUSTER_ID_BYTES])
+{
+    static const uint8_t none[CLUSTER_ID_BYTES];
+    return memcmp(cluster, none, sizeof none) != 0;
+}
+
+/* Takes the members that a status lists, unless they are another cluster's. Returns what the status means. */
+static enum probe_answer judge_status(void *arg, const struct message_status *status)
+{
+    struct client *client = arg;
+    struct client_info info = {0};
+    pthread_mutex_lock(&client->mutex);
+    learner_info(client->learner, clock_boot_ms(), &info);
+    const uint64_t seen = learner_seen_zxid(client->learner);
+    pthread_mutex_unlock(&client->mutex);
+    if (!is_a_cluster(status->cluster))
+        return PROBE_NO_LEADER;
+    if (is_a_cluster(info.cluster) && memcmp(info.cluster, status->cluster, sizeof info.cluster) != 0) {
+        const bool is_restored = status->leader != 0 && status->zxid >> RESTORED_ZXID_BIT && status->zxid > seen;
+        return is_restored ? PROBE_RESTORED : PROBE_OTHER_CLUSTER;
+    }
+    if (client->members.are_asked && status->members_zxid >= client->members_zxid)
+        learn_members(client, status);
+    if (is_a_cluster(info.cluster) || !client->members.are_asked)
+        follow_members(client, status);
+    return status->leader != 0 ? PROBE_LEADER : PROBE_NO_LEADER;
+}
+
+void client_members_hear(struct client *client, const struct message_status *status)
+{
+    const enum probe_answer answer = judge_status(client, status);
+    pthread_mutex_lock(&client->mutex);
+    client->members.led_link = answer == PROBE_LEADER ? client->attached : 0;
+    pthread_mutex_unlock(&client->mutex);
+}
+
+/* --- rejection --- */
+
+static void reject_client(struct client *client, int code)
+{
+    client->members.rejection = code;
+    pthread_cond_broadcast(&client->moved);
+}
+
+/* A replica that has accepted the key for a link speaks for the ensemble when it withdraws that key. So does a replica
+ * of this cluster that has a leader, but not the client's history. */
+void client_members_refused(struct client *client, int code)
+{
+    const bool is_other_history = code == ERR_OTHER_CLUSTER && client->members.led_link == client->attached;
+    if (client->members.are_asked && (code == ERR_BAD_KEY || code == ERR_ACCESS || is_other_history))
+        reject_client(client, code);
+}
+
+/* Returns whether so many of these servers give the answer that they would be a majority of the members. */
+static bool is_said_by_most(const struct client *client, const struct servers *servers, enum probe_answer answer)
+{
+    const struct client_members *members = &client->members;
+    size_t count = 0;
+    for (size_t i = 0; i < servers->count; i++)
+        count += probe_answer_of(members->probe, servers->list[i].address) == answer;
+    return count > (members->list.count > 0 ? members->list.count : servers->count) / 2;
+}
+
+/* The two lists are counted apart, because they may have different addresses for one replica. */
+static bool most_answer(const struct client *client, enum probe_answer answer)
+{
+    return is_said_by_most(client, &client->members.list, answer) || is_said_by_most(client, &client->servers, answer);
+}
+
+static bool none_has_leader(const struct probe *probe)
+{
+    return probe_round_is_over(probe) && probe_count(probe, PROBE_LEADER) == 0;
+}
+
+bool client_members_refuse_key(const struct client *client)
+{
+    return client->members.probe != NULL && most_answer(client, PROBE_BAD_KEY);
+}
+
+static int find_rejection(const struct client *client)
+{
+    const struct probe *probe = client->members.probe;
+    if (most_answer(client, PROBE_OTHER_CLUSTER) || most_answer(client, PROBE_RESTORED) ||
+        (none_has_leader(probe) && probe_count(probe, PROBE_RESTORED) > 0))
+        return ERR_OTHER_CLUSTER;
+    return client_members_refuse_key(client) ? ERR_BAD_KEY : ERR_OK;
+}
+
+static void tell_rejection(struct client *client)
+{
+    pthread_mutex_lock(&client->mutex);
+    const int code = client->members.rejection;
+    if (code != ERR_OK)
+        learner_give_up_syncs(client->learner, UINT64_MAX, ERR_OUTCOME_UNKNOWN, &client->output);
+    pthread_mutex_unlock(&client->mutex);
+    if (code != ERR_OK && code != client->members.told && client->events.rejected != NULL)
+        client->events.rejected(client->events.arg, code);
+    client->members.told = code;
+}
+
+/* --- asking --- */
+
+void client_members_stop(struct client *client)
+{
+    probe_free(client->members.probe);
+    client->members.probe = NULL;
+    pthread_mutex_lock(&client->mutex);
+    client->members.are_silent = false;
+    pthread_mutex_unlock(&client->mutex);
+}
+
+static void add_servers(struct probe *probe, const struct servers *servers)
+{
+    for (size_t i = 0; i < servers->count; i++)
+        probe_add(probe, servers->list[i].address);
+}
+
+/* A sync may give up only after a round that began later than the sync. */
+static uint64_t run_round(struct client *client, uint64_t last_sync, uint64_t now_ms)
+{
+    struct client_members *members = &client->members;
+    const bool is_due = last_sync > members->round_sync || now_ms >= members->round_ms + ASK_EVERY_MS;
+    if (members->probe == NULL || (is_due && probe_round_is_over(members->probe))) {
+        if (members->probe == NULL)
+            members->probe = probe_new(&client->keys, judge_status, client, now_ms);
+        probe_begin_round(members->probe);
+        members->round_ms = now_ms;
+        members->round_sync = last_sync;
+    }
+    add_servers(members->probe, &client->servers);
+    add_servers(members->probe, &members->list);
+    const uint64_t due_ms = probe_run(members->probe, now_ms);
+    if (!probe_round_is_over(members->probe))
+        return due_ms;
+    return number_min(due_ms, last_sync > members->round_sync ? now_ms : members->round_ms + ASK_EVERY_MS);
+}
+
+static void conclude_round(struct client *client, uint64_t now_ms)
+{
+    struct client_members *members = &client->members;
+    const struct probe *probe = members->probe;
+    const int rejection = find_rejection(client);
+    if (probe_count(probe, PROBE_LEADER) > 0)
+        members->led_ms = now_ms;
+    const bool is_leaderless = none_has_leader(probe) && now_ms >= members->led_ms + ELECTION_MS;
+    pthread_mutex_lock(&client->mutex);
+    if (rejection != ERR_OK)
+        reject_client(client, rejection);
+    const bool gives_up = members->rejection == ERR_OK && learner_no_leader(client->learner) && is_leaderless;
+    if (gives_up)
+        learner_give_up_syncs(client->learner, members->round_sync, ERR_NO_QUORUM, &client->output);
+    members->are_silent = gives_up && probe_count(probe, PROBE_NO_LEADER) == 0;
+    pthread_mutex_unlock(&client->mutex);
+}
+
+static enum probe_answer answer_of_current(struct client *client)
+{
+    const struct probe *probe = client->members.probe;
+    return probe != NULL ? probe_answer_of(probe, servers_current(&client->servers)->address) : PROBE_AWAITED;
+}
+
+bool client_members_vouch(struct client *client)
+{
+    return answer_of_current(client) == PROBE_LEADER;
+}
+
+const char *client_members_better(struct client *client, uint64_t now_ms)
+{
+    struct client_members *members = &client->members;
+    const enum probe_answer current = answer_of_current(client);
+    if (members->probe == NULL || current == PROBE_LEADER || (current == PROBE_AWAITED && client->up) ||
+        now_ms < members->moved_ms + ASK_EVERY_MS)
+        return NULL;
+    const char *address = probe_next_with_leader(members->probe);
+    if (address != NULL)
+        members->moved_ms = now_ms;
+    return address;
+}
+
+uint64_t client_members_ask(struct client *client)
+{
+    if (!client->members.are_asked)
+        return UINT64_MAX;
+    pthread_mutex_lock(&client->mutex);
+    const bool is_refused = client->refusal == ERR_BAD_KEY || client->refusal == ERR_OTHER_CLUSTER;
+    const bool asks = is_refused || learner_quiet_ms(client->learner) >= ASK_AFTER_MS;
+    const uint64_t last_sync = learner_last_sync(client->learner);
+    pthread_mutex_unlock(&client->mutex);
+    if (asks)
+        return run_round(client, last_sync, clock_boot_ms());
+    if (client->members.probe != NULL)
+        client_members_stop(client);
+    return UINT64_MAX;
+}
+
+void client_members_conclude(struct client *client)
+{
+    const struct client_members *members = &client->members;
+    if (members->probe != NULL && !probe_has_keys(members->probe, &client->keys))
+        client_members_stop(client);
+    if (members->probe != NULL)
+        conclude_round(client, clock_boot_ms());
+    if (members->are_asked)
+        tell_rejection(client);
+}
