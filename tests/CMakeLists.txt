@@ -73,7 +73,6 @@ endif()
 target_link_options(test_slow_entries PRIVATE LINKER:--wrap=state_apply)
 target_link_options(test_zk_turns PRIVATE LINKER:--wrap=port_run)
 target_link_options(test_readers PRIVATE LINKER:--wrap=clock_ns,--wrap=poll)
-target_link_options(test_commit PRIVATE LINKER:--wrap=call_submit,--wrap=client_lock,--wrap=client_unlock,--wrap=client_writable)
 target_link_options(test_lock_release PRIVATE LINKER:--wrap=client_submit_on,--wrap=client_writable)
 
 add_executable(run_scenarios scenario/run_scenarios.c)

@@ -209,8 +209,10 @@
 #define LIMIT_INHERITED_S   2u           /* the time to find the processes that inherited a lost lock */
 #define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
-#define LIMIT_LOOKED_FILES  16u /* descriptors of a process that are looked at to find its last close of a file */
-#define LIMIT_PASTS         64u /* past directories that .pact/at shows at once */
+#define LIMIT_LOOKED_FILES  16u  /* descriptors of a process that are looked at to find its last close of a file */
+#define LIMIT_RANKED_FILES  256u /* and to tell which of its descriptors an fstat(2) is about */
+#define LIMIT_FAMILY        16u  /* a process and the ancestors whose buffered writes it sees */
+#define LIMIT_PASTS         64u  /* past directories that .pact/at shows at once */
 #define LIMIT_PAST_BYTES    (64u * MIB) /* their content; a larger directory is refused */
 #define LIMIT_PAST_USERS    16u         /* processes for which a relative time such as -10m is kept fixed */
 #define PAST_KEPT_MS        60000u      /* an earlier state that is unused for this long is dropped */
@@ -219,8 +221,7 @@
 #define DEFAULT_COMMIT_MS   1000u
 #define LIMIT_COMMIT_MIN_MS 100u
 #define LIMIT_COMMIT_MAX_MS 3600000u
-#define UNBORN_WAIT_MS      100u /* OPEN and GETATTR wait this long for a RELEASE under way */
-#define TURN_WAIT_MS        100u /* a RELEASE waits this long for the RELEASEs of files closed earlier */
+#define UNBORN_WAIT_MS      100u /* calls that depend on a closed file wait this long for its RELEASE */
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
 #define BUSY_POLL_POLL_US   50u /* how long that thread polls after each reply */
 #define BUSY_POLL_WATCH_MS  4u  /* the other threads look this often whether it makes progress */

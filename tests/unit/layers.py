@@ -19,7 +19,7 @@ EMBEDDED = 'replica/runtime/embedded.h'
 # pactctl converts names and ACL lists as the ZooKeeper port does.
 CONVERSIONS = 'replica/zk/convert/'
 # Pure folders include only system headers for types and memory.
-PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/learner')
+PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/learner', 'fs/mount/written')
 PURE_HEADERS = set('assert.h endian.h errno.h inttypes.h limits.h stdarg.h stdatomic.h stdbool.h stddef.h stdint.h stdio.h '
                    'stdlib.h string.h uthash.h utlist.h xxhash.h'.split())
 USABLE = usable_folders()

@@ -7,7 +7,7 @@
 /* cmocka needs the four above */
 #include <cmocka.h>
 
-#include "fs/mount/files/stage.h"
+#include "fs/mount/written/stage.h"
 
 /* The stage committed on `current`: a new version. */
 static struct data *commit(const struct stage *stage, struct data *current)
@@ -203,25 +203,21 @@ static void random_writers_agree_with_plain_bytes(void **unused)
     free(model);
 }
 
-/* A commit that was not done is staged again below what was staged since: together they are what one writer did. */
-static void what_was_not_committed_is_staged_again(void **unused)
+/* The same changes on another version of the file give what a writer of that version would see. */
+static void changes_move_to_another_base(void **unused)
 {
-    struct model *model = calloc(1, sizeof *model);
+    struct stage stage = {0};
+    struct data *before = data_new("0123456789", 10), *after = data_new("abcdefghijkl", 12);
+    char seen[16] = "";
     (void)unused;
-    srand(2);
-    for (int round = 0; round < 1000; round++) {
-        struct stage older = {0}, stage = {0};
-        struct data *base = random_base(model, round);
-        for (int step = rand() % 10 + 1; step; step--)
-            random_step(&older, base, model);
-        for (int step = rand() % 10; step; step--)
-            random_step(&stage, older.view, model);
-        stage_resume(&stage, &older);
-        check_invariants(&stage);
-        assert_false(older.open);
-        assert_agrees(&stage, base, model);
-    }
-    free(model);
+    assert_int_equal(stage_write(&stage, before, 2, "XY", 2), ERR_OK);
+    stage_rebase(&stage, after);
+    check_invariants(&stage);
+    data_read(stage.view, 0, seen, sizeof seen);
+    assert_string_equal(seen, "abXYefghijkl");
+    stage_clear(&stage);
+    data_unref(before);
+    data_unref(after);
 }
 
 int main(void)
@@ -233,7 +229,7 @@ int main(void)
         cmocka_unit_test(too_big_changes_nothing),
         cmocka_unit_test(many_holes_are_bounded),
         cmocka_unit_test(random_writers_agree_with_plain_bytes),
-        cmocka_unit_test(what_was_not_committed_is_staged_again),
+        cmocka_unit_test(changes_move_to_another_base),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

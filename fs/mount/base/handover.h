@@ -23,6 +23,7 @@
 #include <sys/types.h>
 
 #include "fs/client/learner/learner_handover.h"
+#include "fs/mount/written/bookmark.h"
 
 enum {
     HANDOVER_INIT_BYTES = 256,
@@ -37,14 +38,11 @@ enum {
 
 enum handover_handle_bit {
     HANDOVER_DIRECTORY = 1,
-    HANDOVER_WRITABLE = 2,
-    HANDOVER_UNBORN = 4,
-    HANDOVER_BY_USER = 8,
-    HANDOVER_STAGED = 16,    /* It has uncommitted writes, which are lost if the worker dies. */
-    HANDOVER_LOCKED = 32,    /* it holds a lock, as long as the session lives */
-    HANDOVER_LOCK_LOST = 64, /* It held a lock under a session that was lost. */
-    HANDOVER_SHARED = 128,   /* Its staged writes include writes through other handles. */
-    HANDOVER_UNCLOSED = 256, /* It has made a commit, and its close has not been reported to other hosts. */
+    HANDOVER_READS = 2,
+    HANDOVER_WRITES = 4,
+    HANDOVER_SYNCS = 8,      /* It was opened with O_SYNC or O_DSYNC. */
+    HANDOVER_LOCKED = 16,    /* it holds a lock, as long as the session lives */
+    HANDOVER_LOCK_LOST = 32, /* It held a lock under a session that was lost. */
 };
 
 struct handover_handle {
@@ -57,6 +55,7 @@ struct handover_handle {
     pid_t asker;       /* The process that asked for the last granted lock, or 0. */
     uint64_t asker_identity;
     _Atomic uint32_t bits;
+    struct bookmark bookmark; /* The lock of files/file.h protects it. */
 };
 
 struct handover_owned {

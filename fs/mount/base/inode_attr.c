@@ -33,12 +33,6 @@ bool inode_number_is_of(uint64_t number, fuse_ino_t ino)
     return number >> VERSION_NUMBER_BIT == 1 ? (uint32_t)number == (uint32_t)ino : number == ino;
 }
 
-mode_t inode_without_set_id(mode_t mode)
-{
-    mode &= ~(mode_t)S_ISUID;
-    return mode & S_IXGRP ? mode & ~(mode_t)S_ISGID : mode;
-}
-
 struct timespec inode_time(int64_t ns)
 {
     int64_t second = 1000000000, rest = ns % second;

@@ -14,10 +14,6 @@ ino_t inode_number(const struct mount *mount, const struct node_stat *stat);
 /* Returns whether such a number belongs to this inode, or to one of its versions. */
 bool inode_number_is_of(uint64_t number, fuse_ino_t ino);
 
-/* Returns the mode as a user's write leaves it: without set-user-ID, and without set-group-ID if the group may
- * execute. */
-mode_t inode_without_set_id(mode_t mode);
-
 struct timespec inode_time(int64_t ns);
 int64_t inode_ns(struct timespec time);
 mode_t inode_type(const struct node_stat *stat); /* S_IFREG … */

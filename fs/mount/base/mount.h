@@ -50,8 +50,8 @@ struct mount {
     struct fence *fence;            /* processes that lost something: fence.h */
     struct record *record;          /* session and holders, for the next pactfs: record.h */
     struct ghosts *_Atomic ghosts;  /* NULL until the mount answers */
-    struct writeback *writeback;    /* handles that owe a commit: writeback.h */
-    _Atomic uint64_t staged_bytes;  /* of all handles together; at most LIMIT_STAGED_BYTES */
+    struct writeback *writeback;    /* the thread of timed commits: writeback.h */
+    _Atomic uint64_t staged_bytes;  /* a copy of written.bytes (written/written.h) */
     struct fdtables *fdtables;      /* descriptor tables of callers: fdtable.h */
     struct authors *authors;        /* command names of callers: author.h */
     struct pasts *pasts;            /* directories as they were: past.h */

@@ -5,6 +5,7 @@
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_internal.h"
+#include "fs/mount/written/written.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
@@ -235,7 +236,7 @@ void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int6
         struct node_stat *stat = &inode->last.stat;
         stat->mtime_ns = mtime_ns ? *mtime_ns : now_ns;
         stat->ctime_ns = now_ns;
-        stat->mode = by_user ? inode_without_set_id(stat->mode) : stat->mode;
+        stat->mode = by_user ? written_without_set_id(stat->mode) : stat->mode;
     }
     pthread_mutex_unlock(&inodes->lock);
 }

@@ -380,11 +380,11 @@ static int check_quota(struct mount *mount, uint64_t id, const struct op_set_quo
     return below ? ERR_QUOTA : ERR_OK;
 }
 
-int control_check(const struct handle *handle)
+int control_check(const struct handle *handle, const struct data *text)
 {
     char room[CONTROL_TEXT_BYTES];
     struct request request;
-    int code = control_request(handle->control, handle->id, handle->stage.view, room, &request);
+    int code = control_request(handle->control, handle->id, text, room, &request);
     return code != ERR_OK || handle->control != CONTROL_QUOTA
                ? code
                : check_quota(handle->mount, handle->id, &request.set_quota);
@@ -397,7 +397,5 @@ bool control_reopen(struct handle *handle, struct data **text)
         *text = control_asked(handle->mount, handle->control, NULL);
         return true;
     }
-    if (handle->control != CONTROL_DATA)
-        handle->check = control_check;
     return control_text(handle->mount, handle->ino, text) == ERR_OK;
 }

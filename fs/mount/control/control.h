@@ -34,9 +34,9 @@ bool control_asks(enum control kind);
 /* `status` is NULL if no replica answers. The caller owns a reference to the result. */
 struct data *control_asked(struct mount *mount, enum control kind, const struct message_status *status);
 
-/* These serve the handles of control files: the first is handle.check of a writable one, the second gives
- * handles_restore a handle's text. */
-int control_check(const struct handle *handle);
+/* These serve the handles of control files. The first returns why a written text would be refused, or ERR_OK. The
+ * second gives handles_restore a handle's text. */
+int control_check(const struct handle *handle, const struct data *text);
 bool control_reopen(struct handle *handle, struct data **text);
 /* Builds the request that writes `text` to a control file. The request borrows from `room`. */
 int control_request(enum control kind, uint64_t id, const struct data *text, char room[CONTROL_TEXT_BYTES],

@@ -1,324 +1,366 @@
+#include "fs/mount/files/file.h"
+
+#include <pthread.h>
 #include <stdlib.h>
-#include <time.h>
 #include <utlist.h>
 
+#include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
-#include "fs/mount/files/file_internal.h"
-#include "fs/mount/files/handle.h"
+#include "fs/mount/files/writeback.h"
+#include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
-struct files *files_new(void)
+struct files {
+    pthread_mutex_t lock;
+    pthread_cond_t released; /* A file is no longer closing. */
+    struct written written;
+    struct file *table, *closing;
+    uint64_t wakes_ms; /* When the thread of writeback.h calls files_tick next. */
+};
+
+struct files *files_new(uint32_t commit_ms)
 {
     struct files *files = mem_new(sizeof *files);
     pthread_mutex_init(&files->lock, NULL);
     condition_init(&files->released);
+    files->written.interval_ms = commit_ms ? commit_ms : DEFAULT_COMMIT_MS;
+    files->wakes_ms = UINT64_MAX;
     return files;
-}
-
-static void file_drop(struct files *files, struct file *file)
-{
-    file_set_closing(files, file, false);
-    HASH_DEL(files->table, file);
-    data_unref(file->last);
-    free(file);
 }
 
 void files_free(struct files *files)
 {
-    struct file *file, *next;
-    HASH_ITER(hh, files->table, file, next)
-    {
-        file_drop(files, file);
-    }
     pthread_cond_destroy(&files->released);
     pthread_mutex_destroy(&files->lock);
     free(files);
 }
 
-struct file *file_find(struct files *files, fuse_ino_t ino)
+/* --- the lock --- */
+
+struct written *files_lock(struct mount *mount)
+{
+    pthread_mutex_lock(&mount->files->lock);
+    return &mount->files->written;
+}
+
+void files_unlock(struct mount *mount)
+{
+    struct files *files = mount->files;
+#ifdef PACT_CHECKS
+    written_check(&files->written);
+#endif
+    atomic_store_explicit(&mount->staged_bytes, files->written.bytes, memory_order_relaxed);
+    if (written_due_ms(&files->written) < files->wakes_ms) {
+        files->wakes_ms = written_due_ms(&files->written);
+        writeback_schedule(mount->writeback, files->wakes_ms);
+    }
+    pthread_mutex_unlock(&files->lock);
+}
+
+struct written *files_machine(struct mount *mount)
+{
+    return &mount->files->written;
+}
+
+bool files_have_outputs(const struct mount *mount)
+{
+    return mount->files->written.to_send || mount->files->written.to_answer;
+}
+
+void files_tick(struct mount *mount)
+{
+    const bool reachable = mount_writable(mount) == ERR_OK;
+    written_tick(files_lock(mount), clock_ms(), reachable);
+    mount->files->wakes_ms = UINT64_MAX;
+    files_unlock(mount);
+}
+
+/* --- callers --- */
+
+struct family family_of_thread(pid_t tid)
+{
+    return (struct family){tid > 0, {tid}};
+}
+
+struct family family_read(pid_t tid)
+{
+    struct family family = {0};
+    struct process process;
+    for (pid_t next = tid; family.count < LIMIT_FAMILY && process_read(next, &process); next = process.parent)
+        family.pids[family.count++] = process.pid;
+    return family.count ? family : family_of_thread(tid);
+}
+
+struct actor actor_now(struct author author)
+{
+    return (struct actor){.author = author, .now_ms = clock_ms(), .wall_ns = clock_wall_ns()};
+}
+
+static bool is_in_doubt_about(struct mount *mount, const struct file *file, enum kinship kinship,
+                              const struct family *family)
+{
+    return family->count &&
+           written_has_foreign(&mount->files->written, file ? &file->written : NULL, family, kinship == KINSHIP_WHOLE);
+}
+
+/* Most callers are threads of the writer itself, so the process alone is tried first. */
+void files_trace(struct mount *mount, const struct file *file, enum kinship kinship, struct family *family)
+{
+    if (!is_in_doubt_about(mount, file, kinship, family))
+        return;
+    const pid_t tid = family->pids[0];
+    files_unlock(mount);
+    const pid_t pid = process_of(tid);
+    files_lock(mount);
+    *family = family_of_thread(pid ? pid : tid);
+    if (!is_in_doubt_about(mount, file, kinship, family))
+        return;
+    files_unlock(mount);
+    *family = family_read(tid);
+    files_lock(mount);
+}
+
+/* --- the table --- */
+
+static struct file *find_file(struct files *files, fuse_ino_t ino)
 {
     struct file *file;
     HASH_FIND(hh, files->table, &ino, sizeof ino, file);
     return file;
 }
 
-struct file *files_open(struct files *files, fuse_ino_t ino, uint64_t id, struct data *last)
+struct file *files_find(struct mount *mount, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&files->lock);
-    struct file *file = file_find(files, ino);
+    return find_file(mount->files, ino);
+}
+
+void files_put(struct mount *mount, struct file *file)
+{
+    struct files *files = mount->files;
+    const struct committed *committed = &file->written.committed;
+    if (--file->handles)
+        return;
+    if (committed->state == FILE_REMOVED) /* An O_PATH descriptor may open it again. */
+        inodes_set_data(mount->inodes, file->ino, committed->data);
+    files_set_closing(mount, file, false);
+    if (committed->state != FILE_TEXT)
+        HASH_DEL(files->table, file);
+    written_free_file(&files->written, &file->written);
+    free(file);
+}
+
+struct file *files_enter(struct mount *mount, fuse_ino_t ino, pid_t tid, enum kinship kinship, struct family *family)
+{
+    files_lock(mount);
+    struct file *file = files_find(mount, ino);
+    *family = family_of_thread(tid);
+    if (!file) {
+        files_unlock(mount);
+        return NULL;
+    }
+    file->handles++;
+    files_trace(mount, file, kinship, family);
+    return file;
+}
+
+void files_leave(struct mount *mount, struct file *file)
+{
+    files_put(mount, file);
+    files_unlock(mount);
+}
+
+/* Returns the znode as the tree has it. If the tree lacks the znode, the result is `missing`. */
+static struct committed committed_of(const struct state *state, uint64_t id, struct committed missing)
+{
+    const struct node *node = state_node(state, id);
+    struct node_stat stat;
+    if (!node)
+        return missing;
+    node_stat(node, &stat);
+    return (struct committed){stat.unborn_of ? FILE_UNBORN : FILE_NAMED, node_data(node), stat.mtime_ns, stat.rewrites,
+                              state_version(state) >= STATE_VERSION_REWRITES};
+}
+
+/* A file that is open already follows the tree here too. No change reports that its content has been fetched, or that
+ * its directory has come back into the key's grant. */
+struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data *data)
+{
+    const bool is_text = control_is(ino) && control_kind(ino) != CONTROL_DATA;
+    const struct committed given = {.state = is_text ? FILE_TEXT : FILE_REMOVED, .data = data};
+    const struct state *state = client_lock(mount->client);
+    struct written *written = files_lock(mount);
+    struct file *file = is_text ? NULL : files_find(mount, ino);
     if (!file) {
         file = mem_new(sizeof *file);
         file->ino = ino;
         file->id = id;
-        file->last = data_ref(last);
-        HASH_ADD(hh, files->table, ino, sizeof file->ino, file);
+        if (!is_text)
+            HASH_ADD(hh, mount->files->table, ino, sizeof file->ino, file);
     }
     file->handles++;
-    pthread_mutex_unlock(&files->lock);
+    written_changed(written, &file->written, is_text ? given : committed_of(state, id, given));
+    files_unlock(mount);
+    client_unlock(mount->client);
     return file;
 }
 
-bool files_add_writer(struct files *files, struct handle *handle)
+static void follow_file(struct mount *mount, const struct state *state, struct file *file, bool lost)
 {
-    pthread_mutex_lock(&files->lock);
-    bool may = !handle->file->deleting;
-    if (may)
-        DL_APPEND2(handle->file->writers, handle, staged.writer_prev, staged.writer_next);
-    handle->staged.writes = may;
-    pthread_mutex_unlock(&files->lock);
-    return may;
-}
-
-/* Returns the writer other than `than` with the lowest fh above `fh`, or NULL. The caller holds the lock. */
-static struct handle *lowest_writer(const struct file *file, const struct handle *than, uint64_t fh)
-{
-    struct handle *writer, *lowest = NULL;
-    DL_FOREACH2(file->writers, writer, staged.writer_next)
-    {
-        if (writer != than && writer->fh > fh && (!lowest || writer->fh < lowest->fh))
-            lowest = writer;
-    }
-    return lowest;
-}
-
-/* Does the same and takes a reference. It skips writers without references, which are about to be freed. */
-static struct handle *next_writer(const struct file *file, const struct handle *than, uint64_t fh)
-{
-    struct handle *writer = lowest_writer(file, than, fh);
-    while (writer && !handle_try_ref(writer))
-        writer = lowest_writer(file, than, writer->fh);
-    return writer;
-}
-
-struct handle *files_next_writer(struct files *files, fuse_ino_t ino, uint64_t fh)
-{
-    pthread_mutex_lock(&files->lock);
-    const struct file *file = file_find(files, ino);
-    struct handle *writer = file ? next_writer(file, NULL, fh) : NULL;
-    pthread_mutex_unlock(&files->lock);
-    return writer;
-}
-
-struct handle *files_next_of_writers(struct files *files, const struct handle *handle, uint64_t fh)
-{
-    struct file *file = handle->file;
-    pthread_mutex_lock(&files->lock);
-    struct handle *other = next_writer(file, handle, fh);
-    if (!other) {
-        file_set_closing(files, file, true);
-        file_set_queued(files, file, false);
-        file->deleting = true;
-    }
-    pthread_mutex_unlock(&files->lock);
-    return other;
-}
-
-bool files_is_deleting(struct files *files, fuse_ino_t ino)
-{
-    pthread_mutex_lock(&files->lock);
-    const struct file *file = file_find(files, ino);
-    bool deleting = file && file->deleting;
-    pthread_mutex_unlock(&files->lock);
-    return deleting;
-}
-
-void files_end_deleting(struct files *files, struct file *file)
-{
-    pthread_mutex_lock(&files->lock);
-    file->deleting = false;
-    file_set_closing(files, file, false);
-    pthread_mutex_unlock(&files->lock);
-}
-
-unsigned files_other_writers(struct files *files, const struct handle *handle)
-{
-    const struct handle *other;
-    unsigned count = 0;
-    pthread_mutex_lock(&files->lock);
-    DL_FOREACH2(handle->file->writers, other, staged.writer_next)
-    {
-        count += other != handle && other->staged.tgid == handle->staged.tgid && !other->staged.left;
-    }
-    pthread_mutex_unlock(&files->lock);
-    return count;
-}
-
-void files_set_left(struct files *files, struct handle *handle)
-{
-    pthread_mutex_lock(&files->lock);
-    handle->staged.left = true;
-    pthread_mutex_unlock(&files->lock);
-}
-
-void files_close(struct files *files, struct handle *handle)
-{
-    struct file *file = handle->file;
-    pthread_mutex_lock(&files->lock);
-    if (handle->staged.writes)
-        DL_DELETE2(file->writers, handle, staged.writer_prev, staged.writer_next);
-    if (!file->writers) /* No commit is left to carry them. */
-        file->attr.mask = 0;
-    if (file->handles == 1 && file->removed && !handle->orphaned) /* an O_PATH descriptor may open it again */
-        inodes_set_data(handle->mount->inodes, file->ino, file->last);
-    if (!--file->handles)
-        file_drop(files, file);
-    if (handle->opened && !--handle->opened->handles)
-        file_drop(files, handle->opened);
-    pthread_mutex_unlock(&files->lock);
-}
-
-bool files_move_writer(struct files *files, struct handle *handle, struct file *to)
-{
-    struct staged *staged = &handle->staged;
-    pthread_mutex_lock(&files->lock);
-    const bool may = !to->deleting, listed = staged->listed;
-    if (may) {
-        staged_set_listed(handle, false);
-        staged->carried = false;
-        DL_DELETE2(handle->file->writers, handle, staged.writer_prev, staged.writer_next);
-        file_set_closing(files, handle->file, false);
-        handle->opened = handle->file;
-        handle->file = to;
-        handle->left->ino = handle->ino = to->ino;
-        handle->id = to->id;
-        DL_APPEND2(to->writers, handle, staged.writer_prev, staged.writer_next);
-        staged_set_listed(handle, listed);
-    } else if (!--to->handles) {
-        file_drop(files, to);
-    }
-    if (may && staged->emptied) {
-        data_unref(staged->over);
-        staged->over = data_ref(to->last);
-    }
-    pthread_mutex_unlock(&files->lock);
-    return may;
-}
-
-bool files_is_open(struct files *files, fuse_ino_t ino)
-{
-    pthread_mutex_lock(&files->lock);
-    bool open = file_find(files, ino);
-    pthread_mutex_unlock(&files->lock);
-    return open;
-}
-
-/* --- following the tree --- */
-
-/* Stores a newer version of an open file, or marks the file as removed if `there` is false. A file that had only left
- * the key's grant may come back. */
-static void follow(struct files *files, fuse_ino_t ino, bool there, struct data *data, bool lost)
-{
-    pthread_mutex_lock(&files->lock);
-    struct file *file = file_find(files, ino);
+    const struct committed missing = {.state = lost ? FILE_LOST : FILE_REMOVED};
     if (file)
-        file->removed = !there;
-    if (file && !there)
-        file->lost |= lost;
-    if (file && there) {
-        data_unref(file->last);
-        file->last = data_ref(data);
-    }
-    pthread_mutex_unlock(&files->lock);
-}
-
-static void fetch(struct mount *mount, fuse_ino_t ino, bool lost)
-{
-    if (!files_is_open(mount->files, ino))
-        return;
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, znode_of(mount, ino));
-    follow(mount->files, ino, node, node ? node_data(node) : NULL, lost);
-    client_unlock(mount->client);
-}
-
-void files_refresh(struct mount *mount, const struct file *file)
-{
-    if (files_removed(mount->files, file, NULL))
-        fetch(mount, file->ino, false);
-}
-
-/* Returns the open inodes in an array that the caller frees. */
-static fuse_ino_t *open_inodes(struct files *files, size_t *count)
-{
-    pthread_mutex_lock(&files->lock);
-    fuse_ino_t *inodes = mem_array(HASH_COUNT(files->table) + 1, sizeof *inodes);
-    struct file *file, *next;
-    *count = 0;
-    HASH_ITER(hh, files->table, file, next)
-    {
-        inodes[(*count)++] = file->ino;
-    }
-    pthread_mutex_unlock(&files->lock);
-    return inodes;
+        written_changed(&mount->files->written, &file->written, committed_of(state, file->id, missing));
 }
 
 void files_changed(struct mount *mount, const struct changes *changes)
 {
-    size_t count;
-    fuse_ino_t *inodes;
-    for (size_t i = 0; changes && i < changes->count; i++) {
+    const struct state *state = client_lock(mount->client);
+    files_lock(mount);
+    for (size_t i = 0; changes && mount->files->table && i < changes->count; i++) {
         const struct change *change = &changes->list[i];
-        bool lost = change->kind == CHANGE_DELETE && change->unborn && changes_have(changes, CHANGE_SESSION_CLOSE);
-        if (change->kind == CHANGE_DATA || change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE)
-            fetch(mount, inode_of(mount, change->id), lost);
+        if (change->kind != CHANGE_DATA && change->kind != CHANGE_CREATE && change->kind != CHANGE_DELETE)
+            continue;
+        const bool lost =
+            change->kind == CHANGE_DELETE && change->unborn && changes_have(changes, CHANGE_SESSION_CLOSE);
+        follow_file(mount, state, files_find(mount, inode_of(mount, change->id)), lost);
+        follow_file(mount, state, files_find(mount, control_ino(CONTROL_DATA, change->id)), false);
     }
-    if (changes)
+    for (struct file *file = changes ? NULL : mount->files->table; file; file = file->hh.next)
+        follow_file(mount, state, file, false);
+    files_unlock(mount);
+    client_unlock(mount->client);
+}
+
+static bool is_unnamed(const struct file *file)
+{
+    return file && (file->written.committed.state == FILE_REMOVED || file->written.committed.state == FILE_LOST);
+}
+
+bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last)
+{
+    struct files *files = mount->files;
+    const struct state *state = client_lock(mount->client);
+    files_lock(mount);
+    struct file *file = files_find(mount, ino);
+    const bool open = is_unnamed(file);
+    if (open) {
+        *last = data_ref(file->written.committed.data);
+        HASH_DEL(files->table, file);
+        file->ino = file->id = id;
+        HASH_ADD(hh, files->table, ino, sizeof file->ino, file);
+        follow_file(mount, state, file, false);
+    }
+    files_unlock(mount);
+    client_unlock(mount->client);
+    return open;
+}
+
+/* --- questions --- */
+
+/* Returns a copy of the file's state, whose pointers must not be followed. Its generation is 0 if it is not open. */
+static struct written_file glance(struct files *files, fuse_ino_t ino)
+{
+    pthread_mutex_lock(&files->lock);
+    const struct file *file = find_file(files, ino);
+    const struct written_file copy = file ? file->written : (struct written_file){0};
+    pthread_mutex_unlock(&files->lock);
+    return copy;
+}
+
+bool files_is_open(struct files *files, fuse_ino_t ino)
+{
+    return glance(files, ino).generation;
+}
+
+bool files_is_deleting(struct files *files, fuse_ino_t ino)
+{
+    return glance(files, ino).committed.state == FILE_DELETING;
+}
+
+bool files_has_writers(struct files *files, fuse_ino_t ino)
+{
+    return glance(files, ino).writers;
+}
+
+bool files_in_flux(struct files *files, fuse_ino_t ino)
+{
+    const struct written_file file = glance(files, ino);
+    return file.writers || file.behind || file.versions;
+}
+
+bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
+{
+    pthread_mutex_lock(&files->lock);
+    const struct file *file = find_file(files, ino);
+    const bool unnamed = is_unnamed(file);
+    if (unnamed)
+        *last = data_ref(file->written.committed.data);
+    pthread_mutex_unlock(&files->lock);
+    return unnamed;
+}
+
+uint64_t files_paged_size(struct mount *mount, fuse_ino_t ino)
+{
+    files_lock(mount);
+    struct file *file = files_find(mount, ino);
+    const uint64_t size = file ? written_paged_size(&file->written) : 0;
+    files_unlock(mount);
+    return size;
+}
+
+bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat)
+{
+    struct family family;
+    struct file *file = files_enter(mount, ino, tid, KINSHIP_WHOLE, &family);
+    if (!file)
+        return false;
+    const bool differs = written_stat(&file->written, &family, stat);
+    files_leave(mount, file);
+    return differs;
+}
+
+void files_locked(struct mount *mount, pid_t tid, bool certain)
+{
+    const bool matters = files_lock(mount)->behind;
+    files_unlock(mount);
+    if (!matters)
         return;
-    inodes = open_inodes(mount->files, &count);
-    for (size_t i = 0; i < count; i++)
-        fetch(mount, inodes[i], false);
-    free(inodes);
+    const struct family family = family_read(tid);
+    written_locked(files_lock(mount), &family, certain);
+    files_unlock(mount);
 }
 
-bool files_removed(struct files *files, const struct file *file, struct data **last)
-{
-    pthread_mutex_lock(&files->lock);
-    bool removed = file->removed;
-    if (removed && last)
-        *last = data_ref(file->last);
-    pthread_mutex_unlock(&files->lock);
-    return removed;
-}
+/* --- commits that wait for a RELEASE --- */
 
-bool files_lost(struct files *files, const struct file *file)
+void files_set_closing(struct mount *mount, struct file *file, bool closing)
 {
-    pthread_mutex_lock(&files->lock);
-    bool lost = file->lost;
-    pthread_mutex_unlock(&files->lock);
-    return lost;
-}
-
-void files_set_removed(struct files *files, struct file *file)
-{
-    pthread_mutex_lock(&files->lock);
-    file->removed = true;
-    pthread_mutex_unlock(&files->lock);
-}
-
-int files_resize_removed(struct files *files, fuse_ino_t ino, uint64_t size)
-{
-    const struct edit cut = {.kind = EDIT_TRUNCATE, .offset = size};
-    struct data *data;
-    int code = ERR_OK;
-    pthread_mutex_lock(&files->lock);
-    struct file *file = file_find(files, ino);
-    if (file && file->removed) {
-        code = data_edit(file->last, &cut, 1, &data);
-        if (code == ERR_OK) {
-            data_unref(file->last);
-            file->last = data;
-        }
+    struct files *files = mount->files;
+    if (file->closing_ms) {
+        DL_DELETE2(files->closing, file, closing_prev, closing_next);
+        pthread_cond_broadcast(&files->released);
     }
-    pthread_mutex_unlock(&files->lock);
-    return code;
+    file->closing_ms = closing ? clock_ms() + UNBORN_WAIT_MS : 0;
+    if (closing)
+        DL_APPEND2(files->closing, file, closing_prev, closing_next);
 }
 
-void files_set_last(struct files *files, struct file *file, struct data *last)
+/* Returns the closing file with this inode, or else the one that was closed last, but not after `until_ms`. */
+static const struct file *find_closing(struct files *files, fuse_ino_t ino, uint64_t until_ms)
+{
+    const struct file *file = ino ? find_file(files, ino) : files->closing ? files->closing->closing_prev : NULL;
+    while (!ino && file && file->closing_ms > until_ms)
+        file = file == files->closing ? NULL : file->closing_prev;
+    return file && file->closing_ms <= until_ms && file->closing_ms > clock_ms() ? file : NULL;
+}
+
+void files_wait_closing(struct files *files, fuse_ino_t ino)
 {
     pthread_mutex_lock(&files->lock);
-    data_unref(file->last);
-    file->last = data_ref(last);
+    const uint64_t until_ms = files->closing ? clock_ms() + UNBORN_WAIT_MS : 0;
+    for (const struct file *file; until_ms && (file = find_closing(files, ino, until_ms));) {
+        const struct timespec until = clock_at_ms(file->closing_ms);
+        pthread_cond_timedwait(&files->released, &files->lock, &until);
+    }
     pthread_mutex_unlock(&files->lock);
 }

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <uthash.h>
+#include <utlist.h>
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
@@ -9,7 +10,6 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/listing.h"
 #include "fs/mount/files/origin.h"
-#include "fs/mount/files/writeback.h"
 #include "proto/base/memory.h"
 
 struct slot {
@@ -18,13 +18,8 @@ struct slot {
     UT_hash_handle hh;
 };
 
-/* A slot of `grants` holds a process ID in its upper half and the count of that process's lock grants in its lower
- * half. If another process takes the slot over, the first keeps reading its version as if it had locked nothing. */
-enum { GRANTS = 4096 };
-
 struct handles {
     pthread_mutex_t lock;
-    _Atomic uint64_t grants[GRANTS];
     struct handover *handover;
     struct slot *table;
     size_t free_count;
@@ -55,19 +50,19 @@ static void give_back(struct handles *handles, struct handover_handle *left)
 static void destroy(struct handle *handle)
 {
     struct mount *mount = handle->mount;
-    atomic_fetch_sub(&mount->staged_bytes, handle->stage.bytes + handle->sent_bytes);
-    stage_clear(&handle->stage);
-    stage_clear(&handle->sent);
-    writeback_remove(mount->writeback, handle);
     if (handle->file) {
-        files_stage(mount->files, handle);
-        files_close(mount->files, handle);
-        writeback_wake(mount->writeback, handle->ino);
+        struct written *written = files_lock(mount);
+        written_close(written, &handle->descriptor);
+        if (handle->orphaned && handle->file->handles == 1) /* Nobody must open its empty content again. */
+            written_changed(written, &handle->file->written, (struct committed){.state = FILE_LOST});
+        files_put(mount, handle->file);
+        if (handle->opened)
+            files_put(mount, handle->opened);
+        files_unlock(mount);
     }
     if (handle->opened)
         inodes_count(mount->inodes, handle->id, -1);
     origin_free(mount, handle->origin);
-    data_unref(handle->version);
     listing_free(handle->listing);
     pthread_mutex_destroy(&handle->lock);
     give_back(mount->handles, handle->left);
@@ -96,12 +91,13 @@ static struct handle *handle_add(struct mount *mount, struct handover_handle *le
     *slot = (struct slot){.fh = handle->fh, .handle = handle};
     HASH_ADD(hh, mount->handles->table, fh, sizeof slot->fh, slot);
     pthread_mutex_init(&handle->lock, NULL);
+    handle->descriptor.bookmark = &left->bookmark;
     handle->control = control_is(handle->ino) ? control_kind(handle->ino) : CONTROL_NONE;
     handle->id = control_is(handle->ino) ? control_id(handle->ino) : znode_of(mount, handle->ino);
     return handle;
 }
 
-struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory, struct data *version)
+struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory)
 {
     struct handles *handles = mount->handles;
     struct handover *handover = handles->handover;
@@ -115,18 +111,32 @@ struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory, s
         left->opener = request_unique();
         left->tgid = 0;
         left->identity = 0;
+        left->bookmark = (struct bookmark){0};
         atomic_store(&left->bits, directory ? HANDOVER_DIRECTORY : 0);
         atomic_store(&left->fh, (atomic_fetch_add(&handover->last_handle, 1) + 1) * LIMIT_HANDLES + place);
         handle = handle_add(mount, left);
     }
     pthread_mutex_unlock(&handles->lock);
-    if (!handle)
-        return NULL;
-    /* Nobody else knows the fh yet. */
-    handle->version = data_ref(version);
-    if (!directory)
-        handle->file = files_open(mount->files, ino, handle->id, version);
     return handle;
+}
+
+/* Nobody else knows the fh yet, so the handle needs no lock. */
+bool handle_open(struct handle *handle, struct data *data, pid_t tid, bool creates)
+{
+    struct mount *mount = handle->mount;
+    struct descriptor *descriptor = &handle->descriptor;
+    struct actor actor = descriptor->writes || creates ? actor_now(handle->author) : (struct actor){0};
+    handle->left->tgid = descriptor->opener;
+    handle->left->identity = handle->opener;
+    handle_mark(handle, HANDOVER_READS, descriptor->reads);
+    handle_mark(handle, HANDOVER_WRITES, descriptor->writes);
+    handle->file = files_open(mount, handle->ino, handle->id, data);
+    struct written *written = handle_enter(handle, descriptor->reads ? tid : 0, KINSHIP_WHOLE, &actor.family);
+    const bool may = !descriptor->writes || handle->file->written.committed.state != FILE_DELETING;
+    descriptor->writes &= may;
+    written_open(written, &handle->file->written, descriptor, &actor, creates && may);
+    files_unlock(mount);
+    return may;
 }
 
 void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set)
@@ -190,18 +200,9 @@ void handle_unlock(struct handle *handle)
     handle_unref(handle);
 }
 
-/* Also discards the stage if another handle's commit has taken it over. */
 void handle_relock(struct handle *handle)
 {
     pthread_mutex_lock(&handle->lock);
-    int lent_error = atomic_load(&handle->lent_error);
-    if (lent_error && !handle->error)
-        handle->error = lent_error;
-    if (!handle->stage.open || !files_taken(handle->mount->files, handle))
-        return;
-    handle_discard(handle);
-    handle_mark(handle, HANDOVER_STAGED, false);
-    handle->cut_taken = handle->staged.taken_by_other;
 }
 
 void handle_drop(struct handle *handle)
@@ -214,7 +215,6 @@ void handle_drop(struct handle *handle)
         HASH_DEL(handles->table, slot);
         handle->refs--; /* This was the table's reference. The caller has its own. */
     }
-    handle->dropped = true;
     pthread_mutex_unlock(&handles->lock);
     free(slot);
 }
@@ -225,21 +225,37 @@ void handle_drop(struct handle *handle)
 bool handle_move(struct handle *handle, uint64_t id)
 {
     struct mount *mount = handle->mount;
+    struct node_stat stat;
     if (id == handle->id)
         return true;
-    const struct node *node = state_node(client_lock(mount->client), id);
-    struct file *file = node ? files_open(mount->files, inode_of(mount, id), id, node_data(node)) : NULL;
-    client_unlock(mount->client);
-    if (!file || !files_move_writer(mount->files, handle, file))
+    if (mount_stat(mount, id, &stat) != ERR_OK)
         return false;
-    inodes_count(mount->inodes, id, 1);
-    return true;
+    struct file *to = files_open(mount, inode_of(mount, id), id, NULL);
+    struct written *written = files_lock(mount);
+    const enum file_state state = to->written.committed.state;
+    const bool may = !handle->opened && (state == FILE_NAMED || state == FILE_UNBORN);
+    if (may) {
+        written_move(written, &handle->descriptor, &to->written);
+        files_set_closing(mount, handle->file, false);
+        handle->opened = handle->file;
+        handle->file = to;
+        handle->left->ino = handle->ino = to->ino;
+        handle->id = id;
+    } else {
+        files_put(mount, to);
+    }
+    files_unlock(mount);
+    if (may)
+        inodes_count(mount->inodes, id, 1);
+    return may;
 }
 
 void handle_end_origin(struct handle *handle)
 {
     origin_free(handle->mount, handle->origin);
     handle->origin = NULL;
+    written_confirmed(files_lock(handle->mount), &handle->descriptor);
+    files_unlock(handle->mount);
 }
 
 fuse_ino_t handle_kernel_ino(const struct handle *handle)
@@ -277,49 +293,27 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     if (left->unnamed)
         inodes_set_named(mount->inodes, left->unnamed, left->ino);
     bool there = handle->control == CONTROL_NONE ? find_data(mount, handle, &data) : reopen(handle, &data);
-    handle->version = data;
-    handle->file = files_open(mount->files, handle->ino, handle->id, data);
-    if (!there)
-        files_set_removed(mount->files, handle->file);
+    handle->file = files_open(mount, handle->ino, handle->id, data);
+    data_unref(data);
     handle->orphaned = !there;
-    handle->writable = bits & HANDOVER_WRITABLE;
-    handle->by_user = bits & HANDOVER_BY_USER;
-    handle->unborn = bits & HANDOVER_UNBORN;
-    handle->has_committed = bits & HANDOVER_UNCLOSED;
-    handle->tgid = left->tgid;
     handle->opener = left->identity;
-    handle->staged.tgid = handle->writable ? left->tgid : 0;
-    if (handle->writable)
-        (void)files_add_writer(mount->files, handle); /* It cannot fail, because nothing is being deleted yet. */
-    handle->session = handle->unborn ? atomic_load(&mount->own_session) : 0;
-    if (handle->unborn)
-        writeback_add(mount->writeback, handle);
-    bool lost = bits & HANDOVER_STAGED || (handle->unborn && !session_lives);
-    handle->error = lost ? ERR_SESSION_EXPIRED : ERR_OK;
+    handle->descriptor.opener = left->tgid;
+    handle->descriptor.reads = bits & HANDOVER_READS;
+    handle->descriptor.writes = bits & HANDOVER_WRITES;
+    /* A new file ends with the session in which it was created. */
+    left->bookmark.dirty |= left->bookmark.creates && !left->bookmark.unclosed && !session_lives;
+    const struct actor actor = actor_now(handle->author);
+    written_restore(files_lock(mount), &handle->file->written, &handle->descriptor, &actor);
+    files_unlock(mount);
     if (bits & HANDOVER_LOCK_LOST || ((bits & HANDOVER_LOCKED) && !session_lives))
         handle_lose_lock(handle);
 }
 
-/* Fails all writers of a shared file: any of them may have written into the stage that was lost. */
-static void restore_sharing(struct mount *mount, const struct handover_handle *left)
-{
-    struct handle *writer;
-    for (uint64_t fh = 0; (writer = files_next_writer(mount->files, left->ino, fh)); handle_unref(writer)) {
-        fh = writer->fh;
-        writer->error = ERR_SESSION_EXPIRED;
-    }
-}
-
 void handles_restore(struct mount *mount, bool session_lives, bool (*reopen)(struct handle *handle, struct data **text))
 {
-    const uint32_t lost = HANDOVER_STAGED | HANDOVER_SHARED;
-    const struct handover_handle *left = mount->handover->handles, *end = left + LIMIT_HANDLES;
     for (size_t i = 0; i < LIMIT_HANDLES; i++)
         if (atomic_load(&mount->handover->handles[i].fh))
             restore_handle(mount, &mount->handover->handles[i], session_lives, reopen);
-    for (; left < end; left++)
-        if (atomic_load(&left->fh) && (atomic_load(&left->bits) & lost) == lost)
-            restore_sharing(mount, left);
 }
 
 void handles_forget(struct mount *mount, uint64_t opener)
@@ -339,36 +333,30 @@ void handles_forget(struct mount *mount, uint64_t opener)
     handle_unlock(handle);
 }
 
-void handle_set_named(struct handle *handle, uint64_t id)
+/* --- a file that gets a name --- */
+
+/* Returns a handle of the inode with a reference, or NULL. */
+static struct handle *find_by_inode(struct mount *mount, fuse_ino_t ino, fuse_ino_t named)
 {
-    handle->left->unnamed = handle->ino;
-    handle->ino = handle->id = handle->left->ino = id;
+    struct descriptor *descriptor;
+    files_lock(mount);
+    const struct file *file = files_find(mount, named);
+    DL_FOREACH((file ? file->written.descriptors : NULL), descriptor)
+    {
+        if (((struct handle *)descriptor)->ino == ino && handle_try_ref((struct handle *)descriptor))
+            break;
+    }
+    files_unlock(mount);
+    return (struct handle *)descriptor;
 }
 
-void handles_set_named(struct handles *handles, fuse_ino_t ino, uint64_t id)
+bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last)
 {
-    const struct slot *slot;
-    pthread_mutex_lock(&handles->lock);
-    for (slot = handles->table; slot; slot = slot->hh.next)
-        if (slot->handle->ino == ino)
-            handle_set_named(slot->handle, id);
-    pthread_mutex_unlock(&handles->lock);
-}
-
-/* --- processes that were granted locks --- */
-
-void handles_locked(struct handles *handles, pid_t tgid)
-{
-    _Atomic uint64_t *grants = &handles->grants[(uint32_t)tgid % GRANTS];
-    uint64_t before = atomic_load(grants);
-    uint32_t count = before >> 32 == (uint32_t)tgid ? (uint32_t)before : 0;
-    atomic_store(grants, (uint64_t)(uint32_t)tgid << 32 | (count + 1));
-}
-
-bool handle_locked_since(struct handle *handle)
-{
-    uint64_t when = atomic_load(&handle->mount->handles->grants[(uint32_t)handle->tgid % GRANTS]);
-    bool since = handle->tgid && when >> 32 == (uint32_t)handle->tgid && when != handle->locked_when;
-    handle->locked_when = when;
-    return since;
+    const bool open = files_name(mount, ino, id, last);
+    for (struct handle *handle; open && (handle = find_by_inode(mount, ino, id)); handle_unlock(handle)) {
+        handle_relock(handle);
+        handle->left->unnamed = ino;
+        handle->ino = handle->id = handle->left->ino = id;
+    }
+    return open;
 }

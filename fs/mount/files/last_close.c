@@ -22,20 +22,28 @@ static int64_t field(const char *text, const char *name, int base)
     return at ? strtoll(at + strlen(name), NULL, base) : -1;
 }
 
-/* Returns whether a descriptor writes to the inode. It avoids stat of /proc/PID/fd/N, which would wait for us while the
- * process closes descriptors in execve. */
-static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
+/* Returns the flags of a descriptor that is open on the inode, and otherwise -1. It avoids stat of /proc/PID/fd/N,
+ * which would wait for us while the process closes descriptors in execve. `position` may be NULL. */
+static int64_t flags_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, uint64_t *position)
 {
     char text[1024];
     if (!fdtable_info(table, fd, text, sizeof text))
-        return false;
+        return -1;
     const char *at = strstr(text, "ino:");
     if (!at || strtoull(at + 4, NULL, 10) != ino)
-        return false;
+        return -1;
     const int64_t flags = field(text, "flags:", 8);
-    if (flags < 0 || (flags & O_PATH) || (flags & O_ACCMODE) == O_RDONLY)
-        return false;
-    return process_mount_is_on(fdtable_pid(table), field(text, "mnt_id:", 10), device);
+    if (flags < 0 || (flags & O_PATH) || !process_mount_is_on(fdtable_pid(table), field(text, "mnt_id:", 10), device))
+        return -1;
+    if (position)
+        *position = (uint64_t)field(text, "pos:", 10);
+    return flags;
+}
+
+static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
+{
+    const int64_t flags = flags_on(table, fd, ino, device, NULL);
+    return flags >= 0 && (flags & O_ACCMODE) != O_RDONLY;
 }
 
 bool writes_as_stderr(struct fdtable *table, uint64_t ino, dev_t device)
@@ -72,6 +80,23 @@ static void count_file(struct open_files *files, int fd)
     if (files->count < FILES_MAX)
         files->list[files->count] = fd;
     files->count++;
+}
+
+bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct numbered *numbered)
+{
+    struct fdtable *table = fdtable_open(pid);
+    struct open_files files = {.pid = pid};
+    unsigned looked = 0;
+    fdtable_rewind(table);
+    const bool is_open = flags_on(table, fd, ino, device, &numbered->position) >= 0;
+    for (int each; is_open && looked < LIMIT_RANKED_FILES && (each = fdtable_next(table)) >= 0; looked++) {
+        if (flags_on(table, each, ino, device, NULL) >= 0)
+            count_file(&files, each);
+        numbered->rank = each == fd && files.count ? files.count - 1 : numbered->rank;
+    }
+    numbered->count = looked < LIMIT_RANKED_FILES ? files.count : 0;
+    fdtable_close(table);
+    return is_open;
 }
 
 enum table { TABLE_EMPTY, TABLE_HARMLESS, TABLE_WRITES };
@@ -209,6 +234,11 @@ static bool is_being_killed(pid_t pid)
     return number && number != SIGPIPE;
 }
 
+bool closing_is_killed(pid_t flusher)
+{
+    return flusher > 0 && look_once(flusher, 0, 0) == TABLE_EMPTY && is_being_killed(flusher);
+}
+
 enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device, unsigned others)
 {
     enum table table = look_at_table(opener, ino, device, others);
@@ -216,7 +246,5 @@ enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, 
         return CLOSING_NOT;
     if (flusher <= 0 || (flusher == fdtable_pid(opener) && table != TABLE_EMPTY))
         return CLOSING_COMMIT;
-    if (look_once(flusher, 0, 0) == TABLE_EMPTY && is_being_killed(flusher))
-        return CLOSING_DISCARD;
-    return CLOSING_COMMIT;
+    return closing_is_killed(flusher) ? CLOSING_DISCARD : CLOSING_COMMIT;
 }

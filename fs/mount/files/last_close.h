@@ -35,6 +35,17 @@ struct pid_range {
  * It is cheap enough for every close, because it looks at no other thread and at no older child. */
 bool closing_leaves_heir(pid_t opener, pid_t flusher, struct pid_range started, uint64_t ino, dev_t device);
 
+/* Returns whether a signal other than SIGPIPE is ending the thread's process. */
+bool closing_is_killed(pid_t flusher);
+
+/* One of the descriptors that a process has of an inode. */
+struct numbered {
+    unsigned rank, count; /* How many open files of the inode have a lower number, and how many there are. */
+    uint64_t position;    /* Its offset in the file. */
+};
+/* Describes the descriptor `fd` of a process. Returns false if it is not one of the inode. */
+bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct numbered *numbered);
+
 /* Returns whether the standard error of the table's process writes to the inode. */
 bool writes_as_stderr(struct fdtable *table, uint64_t ino, dev_t device);
 

@@ -5,29 +5,29 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#include "fs/mount/files/handle.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/os/clock.h"
 #include "replica/os/signals.h"
 
 struct writeback {
-    void (*commit)(struct handle *handle);
-    uint32_t after_ms;
+    void (*commit)(struct mount *mount);
+    struct mount *mount;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct handle *owing;     /* The handles that await a commit, earliest first. */
+    uint64_t due_ms;          /* When to call `commit`, or UINT64_MAX. */
     struct alarm *alarms;     /* Unordered. Each waiting open has one, as has each close that waits for a majority. */
     uint64_t sleeps_until_ms; /* 0 while the thread is awake. */
     bool started, stopping;
     pthread_t thread;
 };
 
-struct writeback *writeback_new(void (*commit)(struct handle *handle), uint32_t after_ms)
+struct writeback *writeback_new(void (*commit)(struct mount *mount), struct mount *mount)
 {
     struct writeback *writeback = mem_new(sizeof *writeback);
     writeback->commit = commit;
-    writeback->after_ms = after_ms ? after_ms : DEFAULT_COMMIT_MS;
+    writeback->mount = mount;
+    writeback->due_ms = UINT64_MAX;
     pthread_mutex_init(&writeback->lock, NULL);
     condition_init(&writeback->changed);
     return writeback;
@@ -40,47 +40,13 @@ void writeback_free(struct writeback *writeback)
     free(writeback);
 }
 
-/* Schedules a handle after all others. The caller holds the lock. */
-static void queue_handle(struct writeback *writeback, struct handle *handle)
-{
-    handle->owing.due_ms = clock_ms() + writeback->after_ms;
-    DL_APPEND2(writeback->owing, handle, owing.prev, owing.next);
-}
-
-void writeback_add(struct writeback *writeback, struct handle *handle)
+void writeback_schedule(struct writeback *writeback, uint64_t due_ms)
 {
     pthread_mutex_lock(&writeback->lock);
-    if (!handle->owing.due_ms)
-        queue_handle(writeback, handle);
-    if (handle->owing.due_ms < writeback->sleeps_until_ms)
+    writeback->due_ms = due_ms;
+    if (due_ms < writeback->sleeps_until_ms)
         pthread_cond_signal(&writeback->changed);
     pthread_mutex_unlock(&writeback->lock);
-}
-
-void writeback_remove(struct writeback *writeback, struct handle *handle)
-{
-    pthread_mutex_lock(&writeback->lock);
-    if (handle->owing.due_ms)
-        DL_DELETE2(writeback->owing, handle, owing.prev, owing.next);
-    handle->owing.due_ms = 0;
-    pthread_mutex_unlock(&writeback->lock);
-}
-
-/* Returns a due handle with a reference, or NULL. The handle is queued again, so it is retried if it cannot be
- * committed now. The caller holds the lock. */
-static struct handle *take_due(struct writeback *writeback)
-{
-    struct handle *handle = writeback->owing;
-    if (!handle || handle->owing.due_ms > clock_ms())
-        return NULL;
-    DL_DELETE2(writeback->owing, handle, owing.prev, owing.next);
-    queue_handle(writeback, handle);
-    return handle_try_ref(handle) ? handle : NULL;
-}
-
-uint32_t writeback_interval_ms(const struct writeback *writeback)
-{
-    return writeback->after_ms;
 }
 
 void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm)
@@ -140,13 +106,12 @@ static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
     pthread_mutex_lock(&writeback->lock);
 }
 
-/* Sleeps until the first handle or `alarm` is due, or an earlier one is added. The caller holds the lock. */
+/* Sleeps until a commit or `alarm` is due, or an earlier one is added. The caller holds the lock. */
 static void wait_due(struct writeback *writeback, const struct alarm *alarm)
 {
-    const struct handle *first = writeback->owing;
-    const uint64_t until_ms = number_min(first ? first->owing.due_ms : UINT64_MAX, alarm ? alarm->due_ms : UINT64_MAX);
+    const uint64_t until_ms = number_min(writeback->due_ms, alarm ? alarm->due_ms : UINT64_MAX);
     writeback->sleeps_until_ms = until_ms;
-    if (first || alarm) {
+    if (until_ms != UINT64_MAX) {
         struct timespec until = clock_at_ms(until_ms);
         pthread_cond_timedwait(&writeback->changed, &writeback->lock, &until);
     } else {
@@ -160,11 +125,11 @@ static void *run_writeback(void *arg)
     struct writeback *writeback = arg;
     pthread_mutex_lock(&writeback->lock);
     while (!writeback->stopping) {
-        struct handle *handle = take_due(writeback);
-        struct alarm *alarm = handle ? NULL : first_alarm(writeback);
-        if (handle) {
+        struct alarm *alarm = first_alarm(writeback);
+        if (writeback->due_ms <= clock_ms()) {
+            writeback->due_ms = UINT64_MAX;
             pthread_mutex_unlock(&writeback->lock);
-            writeback->commit(handle);
+            writeback->commit(writeback->mount);
             pthread_mutex_lock(&writeback->lock);
         } else if (alarm && alarm->due_ms <= clock_ms()) {
             serve_alarm(writeback, alarm);

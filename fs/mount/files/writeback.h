@@ -1,30 +1,25 @@
-/* writeback.h - commits the staged writes of files that stay open, by default a second after the write.
+/* writeback.h - the thread that commits the writes of files that stay open, by default a second after the write.
  *
  * Other hosts therefore see a log, a lock file or a swap file while its program runs, and a mount that is killed loses
- * at most the last second's writes. One thread sleeps until the first handle or alarm is due. The functions are
- * thread-safe, and no other lock is taken under theirs. */
+ * at most the last second's writes. The thread sleeps until a commit or an alarm is due. The functions are thread-safe,
+ * and no other lock is taken under theirs. */
 #ifndef PACT_WRITEBACK_H
 #define PACT_WRITEBACK_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct handle;
+struct mount;
 struct writeback;
 
-/* The thread calls `commit` for a handle whose writes have been staged for `after_ms` (0 means DEFAULT_COMMIT_MS).
- * `commit` gets a reference to the handle. */
-struct writeback *writeback_new(void (*commit)(struct handle *handle), uint32_t after_ms);
+/* The thread calls `commit` at the time that writeback_schedule has set. */
+struct writeback *writeback_new(void (*commit)(struct mount *mount), struct mount *mount);
 void writeback_free(struct writeback *writeback);  /* The thread must be stopped. */
 bool writeback_start(struct writeback *writeback); /* Returns false if the thread cannot start. */
 void writeback_stop(struct writeback *writeback);
 
-/* Schedules a commit of the handle, unless one is scheduled already. */
-void writeback_add(struct writeback *writeback, struct handle *handle);
-/* Cancels the handle's scheduled commit, if any. */
-void writeback_remove(struct writeback *writeback, struct handle *handle);
-/* Returns the commit interval. */
-uint32_t writeback_interval_ms(const struct writeback *writeback);
+/* Sets that time (CLOCK_MONOTONIC), in place of any earlier setting. */
+void writeback_schedule(struct writeback *writeback, uint64_t due_ms);
 
 /* Other work that waits for a time or for a commit. The thread calls both functions without a lock. */
 struct alarm {

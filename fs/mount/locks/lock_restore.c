@@ -58,7 +58,7 @@ static struct lock_holders find_holders(struct locks *locks, const struct handle
     else if (left->asker && left->asker == (pid_t)info->pid)
         holders_note(locks->mount, left->asker, left->asker_identity, ASKS, &holders.asker);
     if (!info->waiting && handle->opener)
-        holders_note(locks->mount, handle->tgid, handle->opener, ASKS, &holders.opener);
+        holders_note(locks->mount, handle->descriptor.opener, handle->opener, ASKS, &holders.opener);
     return holders;
 }
 

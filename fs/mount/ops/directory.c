@@ -93,7 +93,7 @@ static void open_listed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
         code = access_check(req, &stat, R_OK);
     else if (!control_is(ino) && inode_remains(mount, ino, &remains))
         code = ERR_OK;
-    struct handle *handle = code != ERR_OK ? NULL : handle_new(mount, ino, true, NULL);
+    struct handle *handle = code != ERR_OK ? NULL : handle_new(mount, ino, true);
     if (!handle) {
         reply_code(req, code != ERR_OK ? code : ERR_TOO_MANY);
         return;

@@ -6,9 +6,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
-#include "fs/mount/ops/commit/close_report.h"
 #include "fs/mount/ops/commit/commit.h"
-#include "fs/mount/ops/commit/new_attr.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
@@ -43,45 +41,27 @@ static struct handle *handle_of(fuse_req_t req, const struct fuse_file_info *fi)
     return handle;
 }
 
-static void ignore(void *arg, const struct result *result)
-{
-    (void)arg;
-    (void)result;
-}
-
 /* Publishes an unborn file, so that everyone locks the same file. Otherwise it would vanish with the session of its
  * last opener, and the next file of that name would be a different one. */
-static void give_birth(fuse_req_t req, uint64_t id)
+static void give_birth(fuse_req_t req, struct handle *handle)
 {
     struct mount *mount = mount_of(req);
-    struct node_stat stat;
-    struct request request = {.kind = OP_WRITE, .write = {.at = {.id = id}, .version = NO_VERSION_CHECK}};
-    if (mount_stat(mount, id, &stat) != ERR_OK || !stat.unborn_of)
+    struct written *written = files_lock(mount);
+    struct written_file *file = handle->descriptor.file;
+    const bool unborn = file->committed.state == FILE_UNBORN;
+    files_unlock(mount);
+    if (!unborn)
         return;
-    new_attr_send(req, id, NULL, NULL);
-    request.write.end = close_report_end(mount, WRITE_STAYS_OPEN);
-    client_submit_on(mount->client, &request, &(struct client_terms){.author = author_of(req)}, ignore, NULL);
-}
-
-static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked);
-
-/* The handle may have moved to another file. */
-static void ask_confirmed(struct call *call)
-{
-    struct handle *handle = handle_of(call->req, &(struct fuse_file_info){.fh = call->lock.handle});
-    if (!handle)
-        return;
-    call->lock.id = handle->id;
-    ask_lock(handle, call->req, &call->lock);
+    const struct actor actor = actor_now(author_of(req));
+    files_lock(mount);
+    written_settle(written, file, &actor, NULL);
+    files_unlock(mount);
+    commits_run(mount);
 }
 
 /* Takes over the handle's lock and reference. */
-static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked)
+static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked)
 {
-    if (handle->origin) {
-        commit_confirm(handle, req, asked, ask_confirmed);
-        return;
-    }
     struct mount *mount = handle->mount;
     char command[LIMIT_COMMAND_BYTES];
     struct op_lock named = *asked, *op = &named;
@@ -101,7 +81,7 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
         reply_code(req, code);
     } else {
         fence_sees(mount, fuse_req_ctx(req)->pid);
-        give_birth(req, op->id);
+        give_birth(req, handle);
         if (!op->wait)
             locks_wait_for_release(mount->locks, handle);
         lock_ask(handle, req, op, session);
@@ -109,7 +89,60 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     handle_unref(handle);
 }
 
-/* Commits what was written under the lock before releasing the lock, because the next holder must see it. */
+/* The handle may have moved to another file. */
+static void ask_committed(struct call *call)
+{
+    handle_relock(handle_ref(call->handle));
+    call->lock.id = call->handle->id;
+    submit_lock(call->handle, call->req, &call->lock);
+}
+
+/* Lets the call wait for the writes that the next holder must see. The caller holds the lock of the files. */
+static void await_writes(struct written *written, struct call *call)
+{
+    struct actor actor = {.family = family_of_thread(fuse_req_ctx(call->req)->pid)};
+    files_trace(call->mount, NULL, KINSHIP_ANY, &actor.family);
+    written_announce(written, &(struct announcement){.releases = true}, &actor, &call->waiter);
+}
+
+/* The path of the open is checked before a lock is taken, because the handle may move to another file. A shared lock
+ * in place of an exclusive one lets readers in, as an unlock does. Takes over the handle's lock and reference. */
+static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *op)
+{
+    struct mount *mount = handle->mount;
+    const struct op_unlock held = lock_unlock_of(op);
+    const bool releases = !op->exclusive && locks_hold(mount->locks, &held);
+    if (!handle->origin && !releases) {
+        submit_lock(handle, req, op);
+        return;
+    }
+    struct call *call = call_new(req, commits_go_on);
+    call->handle = handle;
+    call->lock = *op;
+    call->again = ask_committed;
+    struct written *written = files_lock(mount);
+    if (releases)
+        await_writes(written, call);
+    if (handle->origin && handle->descriptor.error)
+        call->waiter.code = written_report(written, &handle->descriptor);
+    written_confirm(written, &handle->descriptor, &call->waiter);
+    if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
+        pthread_mutex_unlock(&handle->lock);
+        commits_await(call);
+        return;
+    }
+    files_unlock(mount);
+    call_free(call);
+    submit_lock(handle, req, op);
+}
+
+static void finish_unlock(struct call *call, const struct result *result)
+{
+    locks_unlock(call->mount->locks, &call->unlock, call->req, result->code);
+}
+
+/* Commits what was written under the lock before releasing the lock. If that fails, the caller gets the error, and the
+ * lock is released all the same. */
 static void unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op)
 {
     bool lost = atomic_load(&handle->lock_lost);
@@ -120,14 +153,13 @@ static void unlock(struct handle *handle, fuse_req_t req, const struct op_unlock
         reply_code(req, lost ? ERR_SESSION_EXPIRED : ERR_OK);
         return;
     }
-    handle = handle_committing(handle);
-    if (handle->written || handle->in_flight) {
-        commit_then_unlock(handle, req, op);
-        return;
-    }
+    struct call *call = call_new(req, finish_unlock);
+    call->handle = handle;
+    call->unlock = *op;
+    call->waiter.final = true;
     pthread_mutex_unlock(&handle->lock);
-    locks_unlock(handle->mount->locks, op, req, ERR_OK);
-    handle_unref(handle);
+    await_writes(files_lock(call->mount), call);
+    commits_await(call);
 }
 
 void op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int operation)

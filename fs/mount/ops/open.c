@@ -7,7 +7,6 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
-#include "fs/mount/files/writeback.h"
 #include "fs/mount/ops/commit/release.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/retry.h"
@@ -57,88 +56,39 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
     return code;
 }
 
-/* Discards what the process that reopens a file had staged for it before. Takes over the handle's lock and reference.
- */
-static void drop_written(struct handle *handle)
-{
-    uint64_t fh = handle->fh;
-    handle = handle_committing(handle);
-    if (handle->fh != fh && handle->stage.open)
-        handle_discard(handle);
-    handle_unlock(handle);
-}
-
-/* Handles O_TRUNC. The content that replaces an existing file is a separate version, unless all handles share one view
- * of the file. */
-static int open_anew(struct mount *mount, uint64_t fh, pid_t tid)
-{
-    struct handle *handle = handle_lock(mount, fh);
-    bool shared = atomic_load(&handle->file->shared);
-    int code = handle_may_stage(handle, NULL, 0, 0);
-    if (code == ERR_OK && !shared) {
-        drop_written(handle);
-        handle = handle_lock(mount, fh);
-        handle->anew = !handle->unborn;
-    }
-    if (code == ERR_OK && shared)
-        handle = handle_sharing(handle);
-    if (code == ERR_OK)
-        code = handle_truncate(handle, 0);
-    handle->voider = tid;
-    handle_unlock(handle);
-    return code;
-}
-
-/* Makes a handle for the file that was found. `removed` says that the file has no name. */
-static int make_handle(fuse_req_t req, struct opening *opening, struct data *data, bool removed)
+/* Makes a handle for the file that was found. */
+static int make_handle(fuse_req_t req, struct opening *opening, struct data *data)
 {
     struct mount *mount = mount_of(req);
     struct fuse_file_info *fi = &opening->fi;
-    const bool writes = open_writes(fi->flags), unborn = opening->made;
-    int code = ERR_OK;
-    struct handle *handle = handle_new(mount, opening->ino, false, data);
+    const pid_t tid = fuse_req_ctx(req)->pid;
+    const bool writes = open_writes(fi->flags);
+    struct handle *handle = handle_new(mount, opening->ino, false);
     if (!handle)
         return ERR_TOO_MANY;
-    if (removed)
-        files_set_removed(mount->files, handle->file);
-    else if (handle->control == CONTROL_NONE)
-        files_refresh(mount, handle->file);
-    handle->writable = writes;
-    handle->write_only = (fi->flags & O_ACCMODE) == O_WRONLY;
-    handle->by_user = writes && fuse_req_ctx(req)->uid != 0;
-    handle->unborn = unborn;
-    if (writes || unborn)
+    if (writes || opening->made)
         handle->author = author_of(req);
     handle->origin = opening->origin;
     opening->origin = NULL;
-    if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
-        handle->check = control_check;
-    struct fdtable *opener = fdtables_take_of_thread(mount->fdtables, fuse_req_ctx(req)->pid);
-    handle->tgid = fdtable_pid(opener);
+    struct fdtable *opener = fdtables_take_of_thread(mount->fdtables, tid);
+    handle->descriptor.opener = fdtable_pid(opener);
     handle->opener = fdtable_identity(opener);
     fdtables_put(mount->fdtables, opener);
-    handle->staged.tgid = writes ? handle->tgid : 0;
-    handle->staged.rewrites = fi->flags & O_TRUNC;
+    handle->descriptor.reads = (fi->flags & O_ACCMODE) != O_WRONLY;
+    handle->descriptor.writes = writes;
+    handle->descriptor.unconfirmed = handle->origin;
     handle->newest_pid = writes ? fdtables_newest_pid(mount->fdtables) : 0;
-    if (writes && !files_add_writer(mount->files, handle)) {
-        io_close(mount, handle->fh);
-        return ERR_NO_NODE;
-    }
-    cache_opened(mount->cache, handle->id);
-    handle->session = unborn ? atomic_load(&mount->own_session) : 0;
-    handle->left->tgid = handle->tgid;
-    handle->left->identity = handle->opener;
-    handle_mark(handle, HANDOVER_WRITABLE, writes);
-    handle_mark(handle, HANDOVER_BY_USER, handle->by_user);
-    handle_mark(handle, HANDOVER_UNBORN, unborn);
-    if (unborn || handle->origin)
-        writeback_add(mount->writeback, handle);
-    if (fi->flags & O_TRUNC)
-        code = open_anew(mount, handle->fh, fuse_req_ctx(req)->pid);
-    if (unborn) /* the empty file exists: an error would imply that it was not created */
-        code = ERR_OK;
+    handle_mark(handle, HANDOVER_SYNCS, fi->flags & O_DSYNC);
     fi->fh = handle->fh;
     fi->direct_io = 1;
+    int code = handle_open(handle, data, tid, opening->made) ? ERR_OK : ERR_NO_NODE;
+    cache_opened(mount->cache, handle->id);
+    if (code == ERR_OK && (fi->flags & O_TRUNC)) {
+        handle->voider = tid;
+        const int emptied = handle_empty(handle, req);
+        code = opening->made ? ERR_OK : emptied; /* An error would imply that the file was not created. */
+        commits_run(mount);
+    }
     if (code != ERR_OK)
         io_close(mount, fi->fh);
     return code;
@@ -156,7 +106,7 @@ int open_handle(fuse_req_t req, struct opening *opening)
     if (code == ERR_OK)
         code = data_to_open(req, opening, &data, &removed);
     if (code == ERR_OK)
-        code = make_handle(req, opening, data, removed);
+        code = make_handle(req, opening, data);
     content_unpin(mount, opening->ino);
     if (code == ERR_NO_NODE && (writes || mount->close_to_open) && !opening->current)
         retry_expect(req, znode_of(mount, opening->ino));
@@ -168,7 +118,7 @@ int open_handle(fuse_req_t req, struct opening *opening)
 int io_open_unnamed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct opening opening = {.ino = ino, .fi = *fi};
-    const int code = make_handle(req, &opening, NULL, true);
+    const int code = make_handle(req, &opening, NULL);
     *fi = opening.fi;
     return code;
 }

@@ -6,6 +6,7 @@
  *  3. The view gets what it lacks: the sums for a quota, and the file's content (content.h).
  *  4. The handle is made. With commit=0 its truncation is committed. */
 #include <errno.h>
+#include <utlist.h>
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/unnamed.h"
@@ -43,9 +44,9 @@ static uint64_t znode_to_open(const struct mount *mount, fuse_ino_t ino)
 
 /* --- making the handle --- */
 
-static void reply_opened(struct call *call)
+static void reply_opened(struct call *call, const struct result *result)
 {
-    const int code = call->finish_value;
+    const int code = result->code;
     if (code != ERR_OK) {
         io_close(call->mount, call->fi.fh);
         reply_code(call->req, code);
@@ -62,7 +63,7 @@ static void open_now(fuse_req_t req, struct opening *opening)
     if (code != ERR_OK)
         reply_inode_code(req, code);
     else if (mount->writes_through && (fi->flags & O_TRUNC))
-        commit_through(call_opening(call_new(req, NULL), fi->fh, fi), fi->fh, reply_opened);
+        commit_through(call_opening(call_new(req, reply_opened), fi->fh, fi), fi->fh);
     else if (fuse_reply_open(req, fi))
         io_close(mount, fi->fh);
 }
@@ -177,18 +178,33 @@ static void open_judged(fuse_req_t req, const struct opening *opening)
                 &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
 }
 
+/* Returns whether the commit of a new writer might have other descriptors' writes in it. An append joins only a version
+ * that is there, but any writer may join the version that O_TRUNC begins. */
+static bool may_be_joined(struct mount *mount, fuse_ino_t ino, bool empties)
+{
+    const struct descriptor *descriptor;
+    bool joined = false;
+    files_lock(mount);
+    const struct file *file = files_find(mount, ino);
+    DL_FOREACH((file && file->written.writers ? file->written.descriptors : NULL), descriptor)
+    {
+        const bool may_write = !atomic_load(&((const struct handle *)descriptor)->opener_left);
+        joined |= descriptor->writes && ((empties && may_write) || written_state(descriptor) != PENDING_SENT);
+    }
+    files_unlock(mount);
+    return joined;
+}
+
 /* Returns whether the first commit can check the path in place of a round trip now. That takes a handle that can move
- * to another file: it never reads the old content, and no other handle commits its writes or its truncation. It also
- * takes a path that is known: without symlinks, and to the file's only name. */
+ * to another file: it never reads the old content, and is alone in its commit. It also takes a path that is known:
+ * without symlinks, and to the file's only name. */
 static bool is_ordinary(fuse_req_t req, const struct opening *opening, const struct node_stat *file)
 {
     struct mount *mount = mount_of(req);
     const int flags = opening->fi.flags;
-    const bool movable = flags & O_TRUNC ? !files_would_carry(mount->files, opening->ino)
-                                         : (flags & O_APPEND) && (flags & O_ACCMODE) == O_WRONLY;
+    const bool movable = (flags & O_TRUNC) || ((flags & O_APPEND) && (flags & O_ACCMODE) == O_WRONLY);
     return movable && !control_is(opening->ino) && opening->trail.count == 1 && file->names == 1 &&
-           !mount->writes_through && route_can_check(mount) &&
-           !files_would_lend(mount->files, opening->ino, fuse_req_ctx(req)->pid);
+           !mount->writes_through && route_can_check(mount) && !may_be_joined(mount, opening->ino, flags & O_TRUNC);
 }
 
 /* A caller whose working directory lies on the way is taken to have come from there. */
@@ -243,7 +259,11 @@ static void finish_ask(void *arg, const struct message_status *status)
 {
     struct call *call = arg;
     struct data *text = control_asked(call->mount, control_kind(call->fi.fh), status);
-    struct handle *handle = handle_new(call->mount, call->fi.fh, false, text);
+    struct handle *handle = handle_new(call->mount, call->fi.fh, false);
+    if (handle) {
+        handle->descriptor.reads = true;
+        (void)handle_open(handle, text, 0, false);
+    }
     data_unref(text);
     if (!handle) {
         reply_code(call->req, ERR_TOO_MANY);

@@ -43,6 +43,8 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 /* read_write.c */
 void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi);
 void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset, struct fuse_file_info *fi);
+void op_copy_file_range(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset, struct fuse_file_info *from_fi,
+                        fuse_ino_t to_ino, off_t to_offset, struct fuse_file_info *to_fi, size_t len, int flags);
 void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi);
 
 /* open.c */

@@ -121,10 +121,10 @@ static void ignore_result(void *arg, const struct result *result)
 /* A handle of our own removes the file as a killed writer's handle would. That keeps new writers out meanwhile. */
 static void remove_orphan(struct mount *mount, uint64_t id)
 {
-    struct handle *handle = handle_new(mount, inode_of(mount, id), false, NULL);
+    struct handle *handle = handle_new(mount, inode_of(mount, id), false);
     if (!handle)
         return;
-    handle->unborn = true;
+    (void)handle_open(handle, NULL, 0, true);
     io_close(mount, handle->fh);
 }
 

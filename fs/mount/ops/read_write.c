@@ -1,161 +1,240 @@
 /* Reading and writing through a handle. Handles are FOPEN_DIRECT_IO: the page cache would mix versions. */
 #include <fcntl.h>
-#include <linux/falloc.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
-#include "fs/mount/files/handle.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/release.h"
-#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
+
+/* Returns the request's handle, locked, or NULL after replying with an error. */
+static struct handle *handle_at(fuse_req_t req, const struct fuse_file_info *fi, off_t offset)
+{
+    struct handle *handle = offset < 0 ? NULL : handle_lock(mount_of(req), fi->fh);
+    if (!handle)
+        reply_code(req, ERR_INVALID);
+    return handle;
+}
 
 /* --- reading --- */
 
-/* Returns the data that fills the page cache, for a mapping or an in-kernel copy: the newest version, with staged data
- * if the caller sees it. */
-static struct data *page_version(struct handle *handle, pid_t tid)
+static int fill_pages(struct handle *handle, pid_t tid, bool moves_on, struct data **data)
+{
+    struct family family;
+    struct written *written = handle_enter(handle, tid, KINSHIP_WHOLE, &family);
+    handle->file->paged = true;
+    descriptor_follow_child(written, &handle->descriptor, &family);
+    if (moves_on)
+        written_move_on(written, &handle->descriptor, &family);
+    const int code = written_fill(written, &handle->descriptor, &family, data);
+    files_unlock(handle->mount);
+    return code;
+}
+
+/* Gets the data that fills the page cache. A copy through a descriptor that is behind fails, but a mapping shows the
+ * newest content, as on any filesystem. The kernel reads ahead while the caller runs, and asks again for a single page
+ * if that fails. So only the request for a single page tells what the caller is doing. */
+static int page_version(struct handle *handle, size_t len, pid_t tid, struct data **data)
 {
     if (!control_is(handle->ino))
         inodes_set_paged(handle->mount->inodes, handle->id);
-    if (handle->file)
-        atomic_store(&handle->file->paged, true);
-    if (handle->file && files_begins_sharing(handle->mount, handle, tid)) {
-        pthread_mutex_unlock(&handle->lock);
-        handles_share(handle->mount, handle->file);
-        handle_relock(handle);
-    }
-    return handle->stage.open ? data_ref(handle->stage.view) : handle_base(handle);
+    const int code = fill_pages(handle, tid, false, data);
+    const bool maps = code != ERR_OK && len <= (size_t)sysconf(_SC_PAGESIZE) && !caller_copies_pages(tid);
+    return maps ? fill_pages(handle, tid, true, data) : code;
 }
 
-/* Returns a reference to the version that answers a read(2). */
-static struct data *read_version(struct handle *handle, uint64_t offset, size_t len, pid_t tid)
+/* Gets the data that answers a read(2). */
+static int read_version(struct handle *handle, uint64_t offset, size_t len, pid_t tid, struct data **data)
 {
-    struct cache *cache = handle->mount->cache;
-    cache_begin_read(cache);
-    struct data *data = data_ref(handle_read_from(handle, offset, len, tid));
-    cache_end_read(cache);
-    return data;
+    struct mount *mount = handle->mount;
+    struct family family;
+    cache_begin_read(mount->cache);
+    struct written *written = handle_enter(handle, tid, KINSHIP_WHOLE, &family);
+    descriptor_follow_child(written, &handle->descriptor, &family);
+    const int code = written_read(written, &handle->descriptor, &family, offset, len, data);
+    files_unlock(mount);
+    cache_end_read(mount->cache);
+    return code;
+}
+
+/* Reads at most `len` bytes into *bytes, which the caller frees. With `pages` the bytes go into the page cache. */
+static int read_bytes(struct handle *handle, fuse_req_t req, uint64_t offset, size_t len, bool pages,
+                      struct bytes *bytes)
+{
+    const pid_t tid = fuse_req_ctx(req)->pid;
+    struct data *data = NULL;
+    *bytes = (struct bytes){0};
+    int code = handle->orphaned ? ERR_SESSION_EXPIRED
+               : pages          ? page_version(handle, len, tid, &data)
+                                : read_version(handle, offset, len, tid, &data);
+    if (data_is_absent(data)) /* A handle that has moved to another file may find it without its content. */
+        code = ERR_IO;
+    if (code == ERR_OK) {
+        len = data_size(data) > offset ? (size_t)number_min(len, data_size(data) - offset) : 0;
+        char *at = mem_alloc(len + 1);
+        *bytes = (struct bytes){at, data_read(data, offset, at, len)};
+    }
+    data_unref(data);
+    return code;
 }
 
 void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
 {
-    struct mount *mount = mount_of(req);
+    struct bytes bytes;
     (void)ino;
     if (fi->fh & GHOST_FH) {
         fuse_reply_buf(req, NULL, 0);
         return;
     }
-    struct handle *handle = offset < 0 ? NULL : handle_lock(mount, fi->fh);
-    if (!handle) {
-        reply_code(req, ERR_INVALID);
+    struct handle *handle = handle_at(req, fi, offset);
+    if (!handle)
         return;
-    }
-    if (handle->orphaned) {
-        handle_unlock(handle);
-        reply_code(req, ERR_SESSION_EXPIRED);
-        return;
-    }
     /* Only read(2) carries a lock owner; reads that fill the page cache have none. */
-    bool pages = !fi->lock_owner;
-    struct data *data = pages ? page_version(handle, fuse_req_ctx(req)->pid)
-                              : read_version(handle, (uint64_t)offset, size, fuse_req_ctx(req)->pid);
-    if (data_is_absent(data)) { /* A handle that has moved to another file may find it without its content. */
-        data_unref(data);
-        handle_unlock(handle);
-        reply_code(req, ERR_IO);
-        return;
-    }
-    size_t left = data_size(data) > (uint64_t)offset ? data_size(data) - (size_t)offset : 0;
-    size_t len = left < size ? left : size;
-    char *at = mem_alloc(len + 1);
-    len = data_read(data, (uint64_t)offset, at, len);
-    if (!pages)
-        handle_has_read(handle, (uint64_t)offset, len);
-    data_unref(data);
+    const int code = read_bytes(handle, req, (uint64_t)offset, size, !fi->lock_owner, &bytes);
     handle_unlock(handle);
-    fuse_reply_buf(req, at, len);
-    free(at);
+    if (code != ERR_OK)
+        reply_code(req, code);
+    else
+        fuse_reply_buf(req, bytes.at, bytes.len);
+    free((void *)bytes.at);
 }
 
 /* --- writing --- */
 
+/* Refuses an invalid text at the write, because shells do not see close() fail. */
+static int check_text(struct handle *handle)
+{
+    struct family family;
+    struct data *text = NULL;
+    int code = written_fill(handle_enter(handle, 0, KINSHIP_WHOLE, &family), &handle->descriptor, &family, &text);
+    files_unlock(handle->mount);
+    if (code == ERR_OK)
+        code = control_check(handle, text);
+    data_unref(text);
+    if (code != ERR_OK) {
+        written_refused(files_lock(handle->mount), &handle->descriptor, code);
+        files_unlock(handle->mount);
+    }
+    return code;
+}
+
+static int write_bytes(struct handle *handle, fuse_req_t req, bool is_page, uint64_t offset, struct bytes bytes)
+{
+    int code = fence_check(req);
+    if (code == ERR_OK)
+        code = handle_write(handle, is_page ? NULL : req, offset, bytes);
+    return code == ERR_OK && !handle_has_data(handle) ? check_text(handle) : code;
+}
+
+static void finish_synced(struct call *call, const struct result *result)
+{
+    reply_written(call->req, result->code, (size_t)call->finish_value);
+}
+
+/* Writes and replies. Takes over the handle's lock and reference. */
+static void write_in_place(struct handle *handle, fuse_req_t req, const struct fuse_file_info *fi, uint64_t offset,
+                           struct bytes bytes)
+{
+    /* O_SYNC has the bit of O_DSYNC, too. */
+    const bool synced =
+        !fi->writepage && ((fi->flags & O_DSYNC) || (handle->mount->writes_through && handle_has_data(handle)));
+    if (!fi->writepage && !synced)
+        release_note_writer(handle, fuse_req_ctx(req)->pid);
+    const int code = write_bytes(handle, req, fi->writepage, offset, bytes);
+    if (code == ERR_OK && synced) {
+        struct call *call = call_new(req, finish_synced);
+        call->finish_value = (int)bytes.len;
+        commit_handle(handle, call);
+        return;
+    }
+    handle_unlock(handle);
+    reply_written(req, code, bytes.len);
+}
+
+/* A mapped page is written where it belongs, whatever the descriptor's flags. */
 void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset, struct fuse_file_info *fi)
 {
+    const bool appends = (fi->flags & O_APPEND) && !fi->writepage;
+    uint64_t start = (uint64_t)offset;
     (void)ino;
     if (fi->fh & GHOST_FH) {
         fuse_reply_write(req, len);
         return;
     }
-    struct handle *handle = offset < 0 ? NULL : handle_lock(mount_of(req), fi->fh);
-    if (!handle) {
-        reply_code(req, ERR_INVALID);
+    struct handle *handle = handle_at(req, fi, offset);
+    if (!handle)
+        return;
+    handle->voider = fi->writepage ? 0 : fuse_req_ctx(req)->pid;
+    if (commit_resumed(handle)) {
+        handle_unlock(handle);
+        fuse_reply_write(req, len);
         return;
     }
-    handle = handle_sharing(handle);
-    if (handle->fh != fi->fh && atomic_load(&handle->file->shared))
-        handle_mark(handle, HANDOVER_SHARED, true);
-    /* O_SYNC has the bit of O_DSYNC, too. */
-    const bool synced = (fi->flags & O_DSYNC) || (handle->mount->writes_through && handle_has_data(handle));
-    if (!fi->writepage && !(fi->flags & O_APPEND) && !synced)
-        release_note_writer(handle, fuse_req_ctx(req)->pid);
-    handle->by_user |= fuse_req_ctx(req)->uid != 0;
-    handle_set_writer(handle, req);
-    handle->voider = fi->writepage ? 0 : handle->writer;
-    /* A mapped page is written where it belongs, whatever the descriptor's flags. */
-    if ((fi->flags & O_APPEND) && !fi->writepage) {
-        commit_append(handle, req, at, len);
+    if (appends && handle_has_data(handle)) {
+        commit_append(handle, req, (struct bytes){at, len});
         return;
     }
-    int code = fence_check(req);
-    if (code == ERR_OK && synced && !fi->writepage) {
-        commit_synced(handle, req, at, len, (uint64_t)offset);
+    if (appends)
+        (void)handle_actor(handle, req, false, &start);
+    write_in_place(handle, req, fi, start, (struct bytes){at, len});
+}
+
+/* Without this handler the kernel would copy through its pages, which cannot show a reader's own version. */
+void op_copy_file_range(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset, struct fuse_file_info *from_fi,
+                        fuse_ino_t to_ino, off_t to_offset, struct fuse_file_info *to_fi, size_t len, int flags)
+{
+    struct bytes bytes;
+    (void)from_ino;
+    (void)to_ino;
+    (void)flags;
+    struct handle *from = handle_lock(mount_of(req), from_fi->fh);
+    if (!from) { /* The kernel then copies by itself. That serves the files of .pact/at, which have no handle. */
+        reply_code(req, ERR_NOT_SUPPORTED);
         return;
     }
-    if (code == ERR_OK)
-        code = handle_write(handle, (uint64_t)offset, at, len);
-    handle_unlock(handle);
-    reply_written(req, code, len);
+    const int code = read_bytes(from, req, (uint64_t)from_offset, number_min(len, LIMIT_DATA_BYTES), false, &bytes);
+    handle_unlock(from);
+    struct handle *to = code == ERR_OK && bytes.len ? handle_at(req, to_fi, to_offset) : NULL;
+    if (code != ERR_OK || !bytes.len) {
+        reply_written(req, code, 0);
+    } else if (to) {
+        to->voider = 0;
+        to_fi->flags = handle_is_marked(to, HANDOVER_SYNCS) ? O_DSYNC : 0;
+        write_in_place(to, req, to_fi, (uint64_t)to_offset, bytes);
+    }
+    free((void *)bytes.at);
 }
 
 /* Writes zeros within the file, since there are no blocks to free. */
-static int punch_hole(struct handle *handle, uint64_t size, uint64_t offset, uint64_t end)
+static int punch_hole(struct handle *handle, fuse_req_t req, uint64_t offset, uint64_t end)
 {
-    if (end > size)
-        end = size;
     if (offset >= end)
         return ERR_OK;
     const size_t len = (size_t)(end - offset);
     void *zeros = mem_new(len);
-    int code = handle_write(handle, offset, zeros, len);
+    const int code = handle_write(handle, req, offset, (struct bytes){zeros, len});
     free(zeros);
     return code;
 }
 
 /* There are no blocks to reserve, so fallocate only grows the file or punches holes. */
-static int allocate_range(struct handle *handle, int mode, uint64_t offset, uint64_t end)
+static int allocate_range(struct handle *handle, fuse_req_t req, int mode, uint64_t offset, uint64_t end)
 {
-    struct data *base = handle_base(handle);
-    uint64_t size = handle->stage.open ? data_size(handle->stage.view) : data_size(base);
-    int code = ERR_OK;
-    data_unref(base);
+    uint64_t size;
+    (void)handle_actor(handle, req, false, &size);
     if (mode & FALLOC_FL_PUNCH_HOLE)
-        return punch_hole(handle, size, offset, end);
+        return punch_hole(handle, req, offset, number_min(end, size));
     if (!file_size_fits(handle->mount, size, end))
         return ERR_TOO_BIG;
-    if (!(mode & FALLOC_FL_KEEP_SIZE) && end > size)
-        code = handle_resize(handle, end);
-    handle->written |= handle->stage.open;
-    return code;
-}
-
-static void reply_allocated(struct call *call)
-{
-    reply_code(call->req, call->finish_value);
+    return !(mode & FALLOC_FL_KEEP_SIZE) && end > size ? handle_resize(handle, req, end) : ERR_OK;
 }
 
 void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi)
@@ -165,17 +244,13 @@ void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t 
         reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_NOT_SUPPORTED);
         return;
     }
-    struct handle *handle = handle_lock(mount_of(req), fi->fh);
-    if (!handle) {
-        reply_code(req, ERR_INVALID);
+    struct handle *handle = handle_at(req, fi, offset);
+    if (!handle)
         return;
-    }
-    handle = handle_sharing(handle);
-    handle_set_writer(handle, req);
-    int code = allocate_range(handle, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
+    const int code = allocate_range(handle, req, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
     handle_unlock(handle);
     if (code != ERR_OK)
         reply_code(req, code);
     else
-        commit_through(call_new(req, NULL), fi->fh, reply_allocated);
+        commit_through(call_new(req, call_reply_code), fi->fh);
 }

@@ -1,19 +1,18 @@
 /* Handles chmod, chown, utimes and truncate. All changes of one request form one transaction. A size that is set
- * through a handle is staged in that handle instead, and so are most attributes of a new file (new_attr.h). */
+ * through a handle is buffered instead, and so are most attributes of a file that is being written (buffered_attr.h).
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
 #include "fs/mount/base/inode_attr.h"
-#include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/ops/commit/buffered_attr.h"
 #include "fs/mount/ops/commit/commit.h"
-#include "fs/mount/ops/commit/new_attr.h"
-#include "fs/mount/ops/commit/size_mtime.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/by_path.h"
@@ -102,14 +101,40 @@ static void resize_removed(struct mount *mount, uint64_t id, const struct op_wri
     struct node_stat stat;
     struct data *before, *after;
     bool removed;
-    /* The size was checked against the limit before. */
-    files_resize_removed(mount->files, id, op->edits[op->count - 1].offset);
+    struct written *written = files_lock(mount);
+    struct file *file = files_find(mount, id);
+    if (file && file->written.committed.state == FILE_REMOVED) /* The size was checked against the limit before. */
+        (void)written_resize_removed(written, &file->written, op->edits->offset);
+    files_unlock(mount);
     if (inode_data(mount, id, &stat, &before, &removed) == ERR_OK &&
         data_edit(before, op->edits, op->count, &after) == ERR_OK) {
         inodes_set_data(mount->inodes, id, after);
         data_unref(after);
     }
     data_unref(before);
+}
+
+/* The caller's own descriptors go on with the file that it has truncated. */
+static void note_truncation(fuse_req_t req, fuse_ino_t ino)
+{
+    struct mount *mount = mount_of(req);
+    if (!files_in_flux(mount->files, ino))
+        return;
+    const struct family family = family_read(fuse_req_ctx(req)->pid);
+    struct written *written = files_lock(mount);
+    struct file *file = files_find(mount, ino);
+    if (file)
+        written_truncated(written, &file->written, &family);
+    files_unlock(mount);
+}
+
+/* Adds an operation that gives the znode's data a size of `size` bytes. */
+static void add_size(struct node_change *change, uint64_t size)
+{
+    change->edit = (struct edit){.kind = EDIT_TRUNCATE, .offset = size};
+    change->ops[change->count++] = (struct request){
+        .kind = OP_WRITE,
+        .write = {.at = {.id = change->id}, .version = NO_VERSION_CHECK, .edits = &change->edit, .count = 1}};
 }
 
 /* A removed file is changed on this mount only: nobody else can reach it by a name. */
@@ -123,6 +148,8 @@ static void finish_setattr(fuse_req_t req, const struct node_change *change, int
         else if (change->gone)
             inodes_set_attr(mount->inodes, change->id, &op->set_attr);
     }
+    if ((code == ERR_OK || change->gone) && change->ops->kind == OP_WRITE)
+        note_truncation(req, ino);
     if (code == ERR_OK || change->gone)
         reply_attr(req, ino);
     else
@@ -134,13 +161,11 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
     struct handle *handle = handle_lock(mount_of(req), fh);
     if (!handle)
         return ERR_INVALID;
-    handle = handle_sharing(handle);
     int code = fence_check(req);
-    handle_set_writer(handle, req);
     if (code == ERR_OK)
-        code = handle_resize(handle, size);
-    handle->written |= code == ERR_OK;
+        code = handle_resize(handle, req, size);
     handle_unlock(handle);
+    commits_run(mount_of(req));
     return code;
 }
 
@@ -151,45 +176,20 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     struct node_change *change = by_path_new(req, znode_of(mount, ino), retry, 0);
     const struct op_set_attr set = attributes(change->id, attr, to_set);
     if (to_set & FUSE_SET_ATTR_SIZE)
-        size_mtime_add_size(change, (uint64_t)attr->st_size);
+        add_size(change, (uint64_t)attr->st_size);
     if (set.mask)
         change->ops[change->count++] = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
     change->finish = finish_setattr;
-    size_mtime_submit(req, ino, change);
-}
-
-/* A change that waits until the file's staged attributes are committed, because they would undo it otherwise. */
-struct waiting_change {
-    fuse_req_t req;
-    uint64_t unique;
-    fuse_ino_t ino;
-    struct stat attr;
-    int to_set;
-    enum retry retry;
-};
-
-/* Another request may still carry the staged attributes. They are then sent again, which waits for that request. */
-static void submit_after_staged(void *arg, int code)
-{
-    struct waiting_change *change = arg;
-    if (code == ERR_OK && new_attr_send(change->req, change->ino, submit_after_staged, change))
-        return;
-    request_set_unique(change->unique);
-    if (code == ERR_OK)
-        submit_attr(change->req, change->ino, &change->attr, change->to_set, change->retry);
-    else
-        reply_code(change->req, code);
-    free(change);
+    buffered_attr_submit(req, ino, change);
 }
 
 static void change_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
     const struct op_set_attr set = attributes(znode_of(mount_of(req), ino), attr, to_set);
-    const struct waiting_change change = {req, request_unique(), ino, *attr, to_set, retry};
-    if (!(to_set & FUSE_SET_ATTR_SIZE) && new_attr_stage(req, ino, &set))
+    if (!(to_set & FUSE_SET_ATTR_SIZE) && buffered_attr_add(req, ino, &set))
         reply_attr_unchanged(req, ino);
     else
-        submit_after_staged(mem_copy(&change, sizeof change), ERR_OK);
+        submit_attr(req, ino, attr, to_set, retry);
 }
 
 static void finish_control(struct call *call, const struct result *result)
@@ -202,10 +202,13 @@ static void finish_control(struct call *call, const struct result *result)
 
 static void finish_own_data(fuse_req_t req, const struct node_change *change, int code)
 {
-    if (code != ERR_OK)
+    const fuse_ino_t ino = control_ino(CONTROL_DATA, change->id);
+    if (code != ERR_OK) {
         reply_inode_code(req, code);
-    else
-        reply_attr(req, control_ino(CONTROL_DATA, change->id));
+        return;
+    }
+    note_truncation(req, ino);
+    reply_attr(req, ino);
 }
 
 /* Builds the request that cuts a policy's or quota's text to `size`. The call gets EINVAL if the remaining text does
@@ -245,9 +248,9 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
     }
     if (kind == CONTROL_DATA) {
         struct node_change *change = by_path_new(req, id, RETRY_CURRENT, 0);
-        size_mtime_add_size(change, size);
+        add_size(change, size);
         change->finish = finish_own_data;
-        size_mtime_submit(req, ino, change);
+        buffered_attr_submit(req, ino, change);
         return;
     }
     struct call *call = call_new(req, finish_control);
@@ -255,10 +258,10 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
     call_submit(call, &request);
 }
 
-static void reply_resized(struct call *call)
+static void reply_resized(struct call *call, const struct result *result)
 {
-    if (call->finish_value != ERR_OK)
-        reply_code(call->req, call->finish_value);
+    if (result->code != ERR_OK)
+        reply_code(call->req, result->code);
     else
         reply_attr(call->req, call->fi.fh);
 }
@@ -290,7 +293,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     else if (submits)
         change_attr(req, ino, attr, to_set, fi ? RETRY_CURRENT : retry);
     else if (through_handle && mount->writes_through)
-        commit_through(call_opening(call_new(req, NULL), ino, fi), fi->fh, reply_resized);
+        commit_through(call_opening(call_new(req, reply_resized), ino, fi), fi->fh);
     else
         reply_attr_unchanged(req, ino);
 }

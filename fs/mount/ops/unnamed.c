@@ -12,7 +12,6 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/locks/lock_unnamed.h"
-#include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/create.h"
@@ -167,7 +166,6 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
     struct stat attr;
     if (!path_check_begin(req, parent, &making.trail))
         return;
-    commit_unnamed(mount, ino);
     if (!inode_remains(mount, ino, &attr) || !files_is_unnamed(mount->files, ino, &data)) {
         if (!is_named_already(req, ino))
             reply_code(req, ERR_SESSION_EXPIRED);

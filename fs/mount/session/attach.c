@@ -20,6 +20,7 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mountinfo.h"
 #include "fs/mount/events/path_units.h"
+#include "fs/mount/ops/commit/announce.h"
 #include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
@@ -108,6 +109,7 @@ static const struct fuse_lowlevel_ops operations = {
     .access = op_access,
     .create = op_create,
     .fallocate = op_fallocate,
+    .copy_file_range = op_copy_file_range,
     .getlk = op_getlk,
     .setlk = op_setlk,
     .flock = op_flock,
@@ -136,8 +138,9 @@ struct fuse_session *attach_session(const struct mount_options *options, struct 
 {
     char *list = join_options(options), *argv[] = {"pactfs", "-o", list, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(3, argv);
-    static struct fuse_lowlevel_ops living, ordinary;
-    living = ghost_route(&operations);
+    static struct fuse_lowlevel_ops announcing, living, ordinary;
+    announcing = announce_route(&operations);
+    living = ghost_route(&announcing);
     ordinary = past_route(&living);
     const struct fuse_lowlevel_ops routed = options->versioned ? version_route(&ordinary) : ordinary;
     struct fuse_session *session = fuse_session_new(&args, &routed, sizeof routed, mount);

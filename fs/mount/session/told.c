@@ -15,6 +15,7 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/close_to_open.h"
+#include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
@@ -71,6 +72,7 @@ static void on_changed(void *arg, const struct changes *changes)
     struct mount *mount = arg;
     if (changes) {
         inodes_follow_changes(mount, changes);
+        files_changed(mount, changes);
         routes_changed(mount, changes);
         lost_names_changed(mount, changes);
         versions_changed(mount->versions, changes);
@@ -87,6 +89,7 @@ static void on_replaced(void *arg)
         log_at(LOG_INFO, "a replica answers: its tree replaces the saved copy");
     saver_replaced(serving->saver);
     inodes_follow_all(mount);
+    files_changed(mount, NULL);
     routes_changed(mount, NULL);
     versions_changed(mount->versions, NULL);
     cache_replaced(mount->cache);
@@ -100,7 +103,6 @@ static void on_tree_changes(void *arg, const struct changes *changes)
     struct mount *mount = arg;
     if (changes_have(changes, CHANGE_SESSION_CLOSE))
         fence_if_lost(arg);
-    files_changed(mount, changes);
     drop_changed_pages(mount, changes);
     owners_changed(mount, changes);
     locks_changed(mount->locks, changes);
@@ -158,7 +160,6 @@ static void on_resync(void *arg, const struct state *before)
     struct mount *mount = arg;
     struct changes changes = {0};
     fence_if_lost(arg);
-    files_changed(mount, NULL);
     state_diff(before, client_lock(mount->client), &changes);
     client_unlock(mount->client);
     cache_resynced(mount->cache, &changes);
@@ -177,6 +178,7 @@ static void lose_session(struct mount *mount)
     holders_lose(mount);
     owners_lose(mount);
     locks_expired(mount->locks);
+    commits_session(mount, 0);
     log_line("the session was lost; a new one is being made");
 }
 
@@ -187,6 +189,7 @@ void told_session(struct mount *mount, uint64_t session)
     if (identity.session == session)
         record_begin(mount->record, &identity);
     atomic_store(&mount->own_session, session);
+    commits_session(mount, session);
 }
 
 /* Drops the cached past after a connect, because a mount whose rights have changed is disconnected and reconnects. */

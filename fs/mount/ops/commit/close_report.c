@@ -12,11 +12,11 @@ struct report {
     uint64_t id;
 };
 
-enum write_end close_report_end(struct mount *mount, enum write_end end)
+static bool knows_closes(struct mount *mount)
 {
     const bool known = state_version(client_lock(mount->client)) >= STATE_VERSION_CLOSES;
     client_unlock(mount->client);
-    return known ? end : WRITE_WHOLE;
+    return known;
 }
 
 static void submit_report(struct report *report);
@@ -52,12 +52,15 @@ void close_report(struct handle *handle)
 {
     struct mount *mount = handle->mount;
     struct node_stat stat;
-    if (!handle_is_marked(handle, HANDOVER_UNCLOSED))
+    files_lock(mount);
+    const bool unclosed = handle->descriptor.bookmark->unclosed;
+    handle->descriptor.bookmark->unclosed = false;
+    files_unlock(mount);
+    if (!unclosed)
         return;
-    handle_mark(handle, HANDOVER_UNCLOSED, false);
     /* The request would publish an unborn file, which only its creator may do. */
-    if (handle->control != CONTROL_NONE || close_report_end(mount, WRITE_CLOSES) != WRITE_CLOSES ||
-        mount_stat(mount, handle->id, &stat) != ERR_OK || stat.unborn_of)
+    if (handle->control != CONTROL_NONE || !knows_closes(mount) || mount_stat(mount, handle->id, &stat) != ERR_OK ||
+        stat.unborn_of)
         return;
     struct report *report = mem_new(sizeof *report);
     report->mount = mount;

@@ -7,9 +7,6 @@
 
 #include "fs/mount/files/handle.h"
 
-/* Returns `end` if the replicas know it, and WRITE_WHOLE during an upgrade. */
-enum write_end close_report_end(struct mount *mount, enum write_end end);
-
 /* Submits the close of a locked handle, if one of its commits has left the file open. Nobody waits for the result. The
  * request is repeated for as long as there is no majority. */
 void close_report(struct handle *handle);

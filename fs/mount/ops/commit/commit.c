@@ -1,42 +1,32 @@
 #include "fs/mount/ops/commit/commit.h"
 
-#include <errno.h>
+#include <stddef.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <utlist.h>
 
-#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/cache.h"
-#include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
-#include "fs/mount/files/file_attr.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
-#include "fs/mount/locks/lock.h"
-#include "fs/mount/ops/commit/close_report.h"
 #include "fs/mount/ops/commit/origin_commit.h"
-#include "fs/mount/ops/commit/release.h"
-#include "fs/mount/ops/common/call.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
-static void commit_owed(struct handle *handle, struct call *call);
-
-/* --- the end of a commit: in the client thread --- */
-
-/* Records that nothing would be lost if this process were killed now. */
-static void settle_left(struct handle *handle)
+static struct call *call_of(struct waiter *waiter)
 {
-    handle_mark(handle, HANDOVER_STAGED, false);
-    handle_mark(handle, HANDOVER_SHARED, false);
-    handle_mark(handle, HANDOVER_UNBORN, false);
-    files_settle_lent(handle->mount->files, handle);
+    return (struct call *)(void *)((char *)waiter - offsetof(struct call, waiter));
 }
+
+static bool has_content(const struct written_commit *commit)
+{
+    return commit->stage.open || commit->attr.mask || (commit->sponsor && commit->sponsor->append.len);
+}
+
+/* --- the end of a commit --- */
 
 /* If the check of an open's path has failed, the writes are lost. Only the previous worker knew how to redirect
  * them. */
@@ -45,450 +35,319 @@ static int resumed_code(int code)
     return code == ERR_BAD_VERSION ? ERR_SESSION_EXPIRED : code;
 }
 
-/* If the previous worker was killed during this same call, its commit may have succeeded, and then the staged data is
- * not lost. Returns true in that case. */
-bool commit_resumed(struct handle *handle)
+/* A check of a path has no data to lose, so the next session can repeat it. */
+static int code_of(struct mount *mount, const struct written_commit *commit, int code)
 {
-    struct result result;
-    if (!handle->error || !request_resumed(handle->mount, request_unique(), &result))
-        return false;
-    handle->error = result.code == ERR_NO_NODE ? ERR_OK : resumed_code(result.code);
-    if (handle->error)
-        return false;
-    handle->unborn = false;
-    settle_left(handle);
-    return true;
+    const bool is_between_sessions =
+        commit->session != atomic_load(&mount->own_session) || client_writable(mount->client) == ERR_SESSION_EXPIRED;
+    const bool only_checks = !has_content(commit) && commit->file_state != FILE_UNBORN;
+    return code == ERR_SESSION_EXPIRED && only_checks && is_between_sessions ? ERR_NO_QUORUM : resumed_code(code);
 }
 
-/* Starts a call that has waited for another transaction. It may have to wait again. */
-static void begin_again(void *arg)
+/* The inode keeps the attributes of a file without a name. */
+static void commit_to_inode(struct mount *mount, const struct file *file, const struct written_commit *commit)
 {
-    struct call *call = arg;
-    handle_relock(call->handle);
-    commit_owed(call->handle, call);
+    if (commit->mtime_ns)
+        inodes_written(mount->inodes, file->id, false, &commit->mtime_ns);
+    if (commit->attr.mask)
+        inodes_set_attr(mount->inodes, file->id, &commit->attr);
+    if (commit->clears_set_id)
+        inodes_written(mount->inodes, file->id, true,
+                       commit->attr.mask & ATTR_MTIME ? &commit->attr.mtime_ns : &commit->mtime_ns);
 }
 
-/* Returns whether a failed commit should be retried. Only staged writes are sent again, never an append, so the
- * repetition is harmless even if the commit did succeed. This lets a log file that stays open survive an outage. A
- * probe has no data, so it can be repeated even after the session has ended. */
-static bool is_put_off(const struct call *call, int code)
+/* The call's `arg` is the file at the time of the submission, of which it has a count. */
+static void end_submitted(struct call *call, int code)
 {
     struct mount *mount = call->mount;
-    if (call->probes && code == ERR_SESSION_EXPIRED)
-        return !atomic_load(&mount->own_session) || client_writable(mount->client) == ERR_SESSION_EXPIRED;
-    return (call->stage || call->probes) &&
-           (code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN);
-}
-
-/* Runs under the handle's lock. A failed commit breaks the handle: if a later fsync succeeded, its caller would believe
- * that the data dropped here was written. An append on its own drops nothing that an earlier call has confirmed. */
-static int settle_commit(struct call *call, int code)
-{
-    struct handle *handle = call->handle;
-    struct mount *mount = call->mount;
-    if (call->sets_attr)
-        files_end_attr(mount, handle->file, code);
-    if (code == ERR_NO_NODE && files_lost(mount->files, handle->file))
-        code = ERR_SESSION_EXPIRED;
-    if (code == ERR_NO_NODE) { /* The file was just removed, but it lives on while it is open. */
-        files_set_last(mount->files, handle->file, handle->version);
-        code = ERR_OK;
-    }
-    const bool again = is_put_off(call, code), drops = code != ERR_OK && !again && (!call->appends || call->stage);
-    if (drops) {
-        handle->error = code;
-        files_fail_lent(mount->files, handle, code);
-    }
-    if (code != ERR_OK && call->was_unborn) {
-        handle->unborn = true;
-        handle->discarded = drops;
-    }
-    if (code != ERR_OK && call->closes && handle->has_committed)
-        handle_mark(call->closed, HANDOVER_UNCLOSED, true);
-    if (again && call->stage)
-        handle_restage(handle, call->stage);
-    if (code != ERR_OK && !drops)
-        writeback_add(mount->writeback, handle);
-    if (code == ERR_OK && !handle->stage.open)
-        settle_left(handle);
-    handle->has_committed |= code == ERR_OK && (handle->sent_ns || call->appends);
-    handle_settle(handle);
-    if (handle->error && handle->kept) /* The handle is closed, so nothing else would discard its stage. */
-        handle_discard(handle);
-    return again && !call->appends && (call->stage || call->closes) ? ERR_OK : code;
-}
-
-int commit_end(struct call *call, const struct result *result)
-{
-    struct handle *handle = call->handle;
-    handle_relock(handle);
-    int code = settle_commit(call, resumed_code(result->code));
-    if (call->stage && !call->appends)
-        handle->writing_back = false;
-    struct call *waiting = handle->waiting, *each, *next;
-    handle->waiting = NULL;
-    pthread_mutex_unlock(&handle->lock);
-    files_end_admission(call->mount, &call->admission, result->code == ERR_OK || result->code == ERR_NO_NODE);
-    LL_FOREACH_SAFE(waiting, each, next)
-    {
-        begin_again(each);
-    }
-    return code;
+    struct written_commit *commit = call->copy;
+    struct written *written = files_lock(mount);
+    const struct file *file = (const struct file *)commit->version->file;
+    const fuse_ino_t ino = file->ino;
+    const bool is_unheard = commit->version->writer_count && !commit->version->waiter_count;
+    if (code == ERR_NO_NODE && !control_is(ino))
+        commit_to_inode(mount, file, commit);
+    written_answered(written, commit->version, code, clock_ms());
+    const bool is_lost = code != ERR_OK && call->handle && call->handle->descriptor.error;
+    files_leave(mount, call->arg);
+    if (is_lost && is_unheard)
+        log_at(LOG_ERR, "the data written to inode %llu, which is still open, is lost: %s", (unsigned long long)ino,
+               error_text(code));
+    writeback_wake(mount->writeback, ino);
+    stage_clear(&commit->stage);
+    if (call->handle)
+        handle_unref(call->handle);
 }
 
 static void finish_commit(struct call *call, const struct result *result)
 {
-    int code = commit_end(call, result);
-    handle_unref(call->handle);
-    if (code == ERR_OK && call->finish_value >= 0)
-        fuse_reply_write(call->req, (size_t)call->finish_value);
-    else
-        reply_code(call->req, code);
-}
-
-static void finish_unlock(struct call *call, const struct result *result)
-{
-    int code = commit_end(call, result);
-    handle_unref(call->handle);
-    locks_unlock(call->mount->locks, &call->unlock, call->req, code);
+    end_submitted(call, code_of(call->mount, call->copy, result->code));
+    commits_run(call->mount);
 }
 
 /* --- the start of a commit --- */
 
-/* Returns a new reference to the file as its writer sees it after an append. `base` is the content before. */
-static struct data *appended(const struct handle *handle, struct data *base, const struct edit *append)
-{
-    struct data *data = handle->stage.open ? handle->stage.view : base, *longer;
-    return append && data_edit(data, append, 1, &longer) == ERR_OK ? longer : data_ref(data);
-}
-
-/* Commits to a removed file: the staged data becomes its content. */
-static void commit_removed(struct handle *handle, struct data *last, const struct edit *append)
-{
-    struct mount *mount = handle->mount;
-    struct data *data = appended(handle, last, append);
-    int64_t mtime_ns;
-    if (files_send_attr(mount->files, handle->file, &(struct op_set_attr){0}))
-        files_end_attr(mount, handle->file, ERR_NO_NODE);
-    bool given = files_staged_mtime(mount->files, handle, &mtime_ns);
-    if (append || handle->written)
-        inodes_written(mount->inodes, handle->id, handle->by_user, given ? &mtime_ns : NULL);
-    files_set_last(mount->files, handle->file, data);
-    data_unref(data);
-    handle_discard(handle);
-    handle->unborn = false;
-    handle_settle(handle);
-}
-
-/* Returns the error that rules out even trying a commit, or ERR_OK. */
-static int refusal(const struct handle *handle)
-{
-    if (handle->error)
-        return handle->error;
-    bool fenced = fence_holds(handle->mount, handle->staged.tgid);
-    bool lost = handle_lost(handle) || files_lost(handle->mount->files, handle->file);
-    return fenced || lost ? ERR_SESSION_EXPIRED : ERR_OK;
-}
-
-/* Fills in the attribute changes that go with the data: times set while it was staged, and the set-ID bits that a write
- * clears. `changes` says that the data differs from what the file was created with. */
-static void attributes(const struct handle *handle, bool changes, bool appends, struct op_set_attr *set)
-{
-    struct node_stat stat;
-    *set = (struct op_set_attr){.at = {.id = handle->id}, .aversion = NO_VERSION_CHECK};
-    if (mount_stat(handle->mount, handle->id, &stat) != ERR_OK)
-        return;
-    files_show_attr(handle->mount->files, handle->ino, &stat);
-    if (!appends && files_staged_mtime(handle->mount->files, handle, &set->mtime_ns)) {
-        set->mask |= ATTR_MTIME | ATTR_ATIME;
-        set->atime_ns = stat.atime_ns;
-    }
-    set->mode = inode_without_set_id(stat.mode);
-    if (changes && handle->by_user && stat.kind == KIND_FILE && set->mode != stat.mode)
-        set->mask |= ATTR_MODE;
-}
-
-/* Works like handle_take, but also makes an append visible, and keeps it if the file is removed just before the
- * commit. */
-static void take_staged(struct handle *handle, const struct edit *append, struct stage *stage)
-{
-    struct data *base = append ? handle_base(handle) : NULL, *shown = appended(handle, base, append);
-    handle_take(handle, stage);
-    if (append) {
-        const struct stage *sent = &handle->sent;
-        size_t size = data_size(sent->open ? sent->view : base);
-        (void)stage_write(&handle->sent, base, size, append->data.at, append->data.len);
-        data_unref(handle->version);
-        handle->version = data_ref(shown);
-        files_commit(handle->mount->files, handle);
-    }
-    data_unref(shown);
-    data_unref(base);
-}
-
-/* The data that a commit sends after the handle is unlocked. */
-struct commit {
-    struct request request;
-    struct request ops[3]; /* the staged attributes, the write, and the attributes that follow from the write */
-    struct edit *edits;
-    void *bytes;                   /* The data that `edits` point to. */
-    char room[CONTROL_TEXT_BYTES]; /* Storage for a control file's request. */
-    bool checks;                   /* the handle has an origin, so `ops` go to origin_commit */
-    bool sends;                    /* False if there is nothing to do, or if the commit is refused with `code`. */
-    int code;
+/* What a commit needs to know of its handle. */
+struct committer {
+    bool checks; /* The open's path is not confirmed, so the commit goes to origin_commit. */
+    bool lost;
+    pid_t voider;
 };
 
-/* Returns whether the commit reports the file as closed or still open, and notes whether a close is still to be
- * reported. `changes` says that the commit has edits. */
-static enum write_end note_end(struct handle *handle, const struct call *call, bool changes)
+static struct committer look_at_handle(struct handle *handle)
 {
-    if (handle->control != CONTROL_NONE)
-        return WRITE_WHOLE;
-    handle_mark(call->closes ? call->closed : handle, HANDOVER_UNCLOSED, !call->closes);
-    if (call->closes && changes)
-        return WRITE_WHOLE;
-    return close_report_end(handle->mount, call->closes ? WRITE_CLOSES : WRITE_STAYS_OPEN);
-}
-
-/* The next four functions run under the handle's lock. */
-static void prepare_data(struct handle *handle, struct call *call, const struct edit *append, struct commit *commit)
-{
-    /* Besides the ranges there may be three truncations and an append. */
-    struct edit *edits = mem_alloc((handle->stage.count + 4) * sizeof *edits);
-    struct request *ops = commit->ops + 1;
-    size_t count = 0;
-    bool made_empty = handle->unborn && !handle->written; /* A new file is empty already, with or without O_TRUNC. */
-    /* A write-only creator started from an empty file, so its commit replaces what others have written since. A creator
-     * that also reads, such as a database, shares the file with those others. */
-    bool anew = handle->unborn && handle->write_only && handle->written && !files_joined(handle->mount->files, handle);
-    const bool stage_empties = handle->stage.truncated && !handle->stage.low && !made_empty;
-    if ((call->admission.carries || anew) && !stage_empties)
-        edits[count++] = (struct edit){.kind = EDIT_TRUNCATE};
-    if (handle->stage.open && !made_empty)
-        count += stage_edits(&handle->stage, edits + count, &commit->bytes);
-    if (append)
-        edits[count++] = *append;
-    ops[0] = (struct request){
-        .kind = OP_WRITE,
-        .write = {.at = {.id = handle->id}, .version = NO_VERSION_CHECK, .edits = edits, .count = count}};
-    ops[0].write.end = note_end(handle, call, count);
-    ops[1] = (struct request){.kind = OP_SET_ATTR};
-    attributes(handle, count, append, &ops[1].set_attr);
-    bool is_file = handle->control == CONTROL_NONE; /* To the kernel, a directory's own data is a separate file. */
-    if (is_file && call->req && call->finish_value < 0 && handle->voider &&
-        handle->voider == fuse_req_ctx(call->req)->pid)
-        cache_written(handle->mount->cache, handle->id);
-    /* Staged attributes come first. The file is still unborn then, so other hosts get no event for them. */
-    commit->ops[0] = (struct request){.kind = OP_SET_ATTR};
-    call->sets_attr = !commit->checks && files_send_attr(handle->mount->files, handle->file, &commit->ops[0].set_attr);
-    const struct op_multi all = {ops - call->sets_attr, 1u + call->sets_attr + (ops[1].set_attr.mask != 0)};
-    commit->request = all.count > 1 ? (struct request){.kind = OP_MULTI, .multi = all} : ops[0];
-    commit->edits = edits;
-    commit->sends = true;
-    if (append && handle->stage.open)
-        call->stage = mem_new(sizeof *call->stage);
-    take_staged(handle, append, call->stage);
-}
-
-/* Checks the path of the handle's open, and leaves what is staged where it is. */
-static void prepare_probe(struct handle *handle, struct call *call, struct commit *commit)
-{
-    const enum write_end end = call->closes ? WRITE_CLOSES : WRITE_STAYS_OPEN;
-    commit->ops[1] = (struct request){.kind = OP_WRITE, .write = {.version = NO_VERSION_CHECK, .end = end}};
-    commit->ops[2] = (struct request){.kind = OP_SET_ATTR};
-    commit->sends = call->probes = handle->in_flight = true;
-}
-
-static void prepare_control(struct handle *handle, struct commit *commit)
-{
-    commit->code = control_request(handle->control, handle->id, handle->stage.view, commit->room, &commit->request);
-    commit->sends = commit->code == ERR_OK;
-    handle_take(handle, NULL);
-}
-
-/* Returns false if the file makes the commit wait (file_admission.h). */
-static bool prepare_commit(struct handle *handle, struct call *call, struct commit *commit)
-{
-    struct edit edit = {EDIT_APPEND, 0, call->append};
-    const struct edit *append = call->appends ? &edit : NULL;
-    struct data *last = NULL;
-    commit->code = refusal(handle);
+    if (!handle)
+        return (struct committer){0};
+    pthread_mutex_lock(&handle->lock);
     if (handle->origin && origin_is_moot(handle->mount, handle->origin))
         handle_end_origin(handle);
-    commit->checks = commit->code == ERR_OK && handle->origin;
-    const bool carries = !call->probes && (append || handle_owes(handle));
-    bool removed =
-        commit->code == ERR_OK && !commit->checks && files_removed(handle->mount->files, handle->file, &last);
-    if (removed)
-        commit_removed(handle, last, append);
-    data_unref(last);
-    call->was_unborn = handle->unborn;
-    call->author = handle->author;
-    call->interruptible = append && !handle->stage.open; /* A signal must not drop staged writes. */
-    if (commit->code != ERR_OK)
-        handle_discard(handle);
-    call->admission = (struct admission){.handle = handle, .writes = true, .again = begin_again, .arg = call};
-    if (commit->checks && !carries)
-        prepare_probe(handle, call, commit);
-    else if (commit->code != ERR_OK || removed || !carries)
-        handle->in_flight = true; /* `finish` follows at once and clears this. */
-    else if (!handle_has_data(handle))
-        prepare_control(handle, commit);
-    else if (files_admit(handle->mount, handle->ino, &call->admission))
-        prepare_data(handle, call, append, commit);
-    else
+    const struct committer committer = {handle->origin != NULL,
+                                        handle_lost(handle) || fence_holds(handle->mount, handle->descriptor.opener),
+                                        handle->control == CONTROL_NONE ? handle->voider : 0};
+    pthread_mutex_unlock(&handle->lock);
+    return committer;
+}
+
+static void submit_data(struct call *call, uint64_t id, const struct committer *committer)
+{
+    struct mount *mount = call->mount;
+    const struct written_commit *commit = call->copy;
+    struct node_stat stat;
+    struct commit_ops ops;
+    const uint32_t version = state_version(client_lock(mount->client));
+    client_unlock(mount->client);
+    const bool has_mode = commit->clears_set_id && mount_stat(mount, id, &stat) == ERR_OK && stat.kind == KIND_FILE;
+    commit_ops_build(&ops, commit, id, has_mode ? stat.mode : 0, version);
+    if (call->req && !call->finish_value && committer->voider && committer->voider == fuse_req_ctx(call->req)->pid)
+        cache_written(mount->cache, id);
+    if (committer->checks) {
+        origin_commit(call, &ops, !has_content(commit), commit->alone);
+        return;
+    }
+    const struct request request = commit_ops_request(&ops);
+    call_submit(call, &request);
+    commit_ops_free(&ops);
+}
+
+/* Returns false, with the result in *code, if the commit needs no replica or is refused. */
+static bool submit_version(struct call *call, uint64_t id, int *code)
+{
+    const struct written_commit *commit = call->copy;
+    const enum file_state state = commit->file_state;
+    const struct committer committer = look_at_handle(call->handle);
+    char room[CONTROL_TEXT_BYTES];
+    struct request request;
+    *code = committer.lost ? ERR_SESSION_EXPIRED : state == FILE_REMOVED || state == FILE_LOST ? ERR_NO_NODE : ERR_OK;
+    if (committer.lost || (!committer.checks && (*code != ERR_OK || (state == FILE_NAMED && !has_content(commit)))))
         return false;
+    if (state != FILE_TEXT) {
+        submit_data(call, id, &committer);
+        return true;
+    }
+    *code = call->handle ? control_request(call->handle->control, id, commit->stage.view, room, &request) : ERR_INVALID;
+    if (*code == ERR_OK)
+        call_submit(call, &request);
+    return *code == ERR_OK;
+}
+
+/* The commit goes in the name of its sponsor, so that the next worker finds its result under the kernel's number. A
+ * signal must not drop buffered writes, so only an append on its own can be interrupted. Unlocks the files. */
+static void submit_commit(struct mount *mount, const struct written_commit *commit)
+{
+    struct call *call = call_new_own(mount, finish_commit);
+    struct file *file = (struct file *)commit->version->file;
+    struct handle *handle = (struct handle *)commit->descriptor;
+    const uint64_t id = file->id;
+    int code;
+    file->handles++;
+    call->arg = file;
+    call->copy = mem_copy(commit, sizeof *commit);
+    call->handle = handle && handle_try_ref(handle) ? handle : NULL;
+    call->author = commit->author;
+    call->session = commit->session;
+    if (commit->sponsor) {
+        const struct call *sponsor = call_of(commit->sponsor);
+        call->req = sponsor->req;
+        call->unique = sponsor->unique;
+        call->finish_value = sponsor->finish_value;
+        call->interruptible = sponsor->waiter.append.len && !commit->version->writer_count;
+    }
+    files_unlock(mount);
+    if (submit_version(call, id, &code))
+        return;
+    end_submitted(call, code);
+    call_free(call);
+}
+
+/* --- calls that wait --- */
+
+static void answer_call(struct call *call)
+{
+    struct handle *handle = call->handle;
+    const bool goes_on = call->finish == commits_go_on;
+    request_set_unique(call->unique);
+    call->finish(call, &(struct result){.code = call->waiter.code});
+    if (goes_on)
+        return;
+    call_free(call);
+    if (handle)
+        handle_unref(handle);
+}
+
+void commits_run(struct mount *mount)
+{
+    const uint64_t unique = request_unique();
+    struct written_commit commit;
+    for (;;) {
+        struct written *written = files_lock(mount);
+        if (written_next_commit(written, &commit)) {
+            submit_commit(mount, &commit);
+            continue;
+        }
+        struct waiter *waiter = written_next_answer(written);
+        files_unlock(mount);
+        if (!waiter)
+            break;
+        answer_call(call_of(waiter));
+    }
+    request_set_unique(unique);
+}
+
+void commits_await(struct call *call)
+{
+    struct mount *mount = call->mount;
+    const bool waits = written_wait(&call->waiter), has_outputs = files_have_outputs(mount);
+    files_unlock(mount);
+    if (has_outputs)
+        commits_run(mount);
+    if (!waits)
+        answer_call(call);
+}
+
+static void go_on_now(struct alarm *alarm, bool stopping)
+{
+    struct call *call = (struct call *)(void *)((char *)alarm - offsetof(struct call, alarm));
+    struct handle *handle = call->handle;
+    request_set_unique(call->unique);
+    if (stopping || call->waiter.code != ERR_OK)
+        reply_code(call->req, stopping ? ERR_SESSION_EXPIRED : call->waiter.code);
+    else
+        call->again(call);
+    request_set_unique(0);
+    call_free(call);
+    if (handle)
+        handle_unref(handle);
+}
+
+void commits_go_on(struct call *call, const struct result *result)
+{
+    call->waiter.code = call->handle ? result->code : commits_code_for_path(result->code);
+    call->alarm = (struct alarm){.ring = go_on_now};
+    writeback_set_alarm(call->mount->writeback, &call->alarm);
+}
+
+int commits_code_for_path(int code)
+{
+    return code == ERR_SESSION_EXPIRED ? ERR_IO : code;
+}
+
+void commits_due(struct mount *mount)
+{
+    files_tick(mount);
+    commits_run(mount);
+}
+
+void commits_session(struct mount *mount, uint64_t session)
+{
+    written_session(files_lock(mount), session);
+    files_unlock(mount);
+    commits_run(mount);
+}
+
+/* --- commits through a handle --- */
+
+bool commit_resumed(struct handle *handle)
+{
+    struct result result;
+    if (!request_resumed(handle->mount, request_unique(), &result) ||
+        (result.code != ERR_OK && result.code != ERR_NO_NODE))
+        return false;
+    written_recovered(files_lock(handle->mount), &handle->descriptor);
+    files_unlock(handle->mount);
     return true;
 }
 
-/* Copies an append that may be needed after the kernel's request is gone. */
-static void keep_append(struct call *call)
+static void await_through(struct handle *handle, struct call *call)
 {
-    if (call->appends && !call->copy) {
-        call->copy = mem_copy(call->append.at, call->append.len);
-        call->append.at = call->copy;
-    }
-}
-
-/* Commits what a handle owes, and takes over its lock and reference. The caller has set call->append and finish_value.
- * A handle has one commit in flight at a time, so that an earlier write never lands after a later one, even if it has
- * to be resent. A call with nothing to commit also waits for the commit in flight, which may carry its caller's writes.
- */
-static void commit_owed(struct handle *handle, struct call *call)
-{
-    struct commit commit = {0};
     call->handle = handle;
-    if (handle->origin)
-        keep_append(call);
-    if (handle->in_flight)
-        LL_APPEND(handle->waiting, call);
-    const bool waits = handle->in_flight || !prepare_commit(handle, call, &commit);
-    if (waits)
-        keep_append(call);
-    pthread_mutex_unlock(&handle->lock); /* `finish` locks it, perhaps before the submission returns */
-    if (waits)
+    pthread_mutex_unlock(&handle->lock);
+    commits_await(call);
+}
+
+void commit_handle(struct handle *handle, struct call *call)
+{
+    struct written *written = files_lock(handle->mount);
+    call->waiter = (struct waiter){.final = true, .code = written_report(written, &handle->descriptor)};
+    written_sync(written, &handle->descriptor, NULL, &call->waiter);
+    await_through(handle, call);
+}
+
+void commit_through(struct call *call, uint64_t fh)
+{
+    struct handle *handle = call->mount->writes_through ? handle_lock(call->mount, fh) : NULL;
+    if (handle && handle_has_data(handle)) {
+        commit_handle(handle, call);
         return;
-    if (commit.checks) {
-        origin_commit(call, commit.ops + 1, commit.edits, commit.bytes);
-        return;
     }
-    if (commit.sends) {
-        call_submit(call, &commit.request);
-    } else {
-        call->finish(call, &(struct result){.code = commit.code});
-        call_free(call);
-    }
-    free(commit.bytes);
-    free(commit.edits);
-}
-
-void commit_unnamed(struct mount *mount, fuse_ino_t ino)
-{
-    struct handle *writer;
-    for (uint64_t fh = 0; (writer = files_next_writer(mount->files, ino, fh)); handle_unlock(writer)) {
-        struct data *last = NULL;
-        fh = writer->fh;
-        handle_relock(writer);
-        if (writer->stage.open && refusal(writer) == ERR_OK && files_removed(mount->files, writer->file, &last)) {
-            commit_removed(writer, last, NULL);
-            settle_left(writer);
-        }
-        data_unref(last);
-    }
-}
-
-void commit_begin(struct handle *handle, struct call *call)
-{
-    call->finish_value = -1;
-    commit_owed(handle, call);
-}
-
-static void begin_commit(struct handle *handle, fuse_req_t req, int written,
-                         void (*finish)(struct call *call, const struct result *result))
-{
-    struct call *call = call_new(req, finish);
-    call->finish_value = written;
-    commit_owed(handle, call);
-}
-
-void commit_then_unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op)
-{
-    struct call *call = call_new(req, finish_unlock);
-    call->unlock = *op;
-    commit_begin(handle, call);
-}
-
-/* On ESTALE the kernel assumes that its cached names are stale, and sends the call again. */
-static void finish_publish(struct call *call, const struct result *result)
-{
-    int code = commit_end(call, result);
-    handle_unref(call->handle);
-    if (code != ERR_OK)
-        reply_code(call->req, code);
-    else
-        fuse_reply_err(call->req, ESTALE);
-}
-
-void commit_publish(struct handle *handle, fuse_req_t req)
-{
-    begin_commit(handle_committing(handle), req, -1, finish_publish);
-}
-
-void commit_append(struct handle *handle, fuse_req_t req, const void *at, size_t len)
-{
-    struct data *base = handle_base(handle);
-    uint64_t size = handle->stage.open ? data_size(handle->stage.view) : data_size(base);
-    int code = handle->writable ? handle_may_stage(handle, base, size + len, len) : ERR_INVALID;
-    data_unref(base);
-    if (code == ERR_OK && control_is(handle->ino) && handle->control != CONTROL_DATA) {
-        code = handle_write(handle, size, at, len);
+    if (handle)
         handle_unlock(handle);
-        reply_written(req, code, len);
-        return;
-    }
-    if (code != ERR_OK) {
-        handle_unlock(handle);
-        reply_code(req, code);
-        return;
-    }
-    struct call *call = call_new(req, finish_commit);
-    call->finish_value = (int)len;
-    call->appends = true;
-    call->append = (struct bytes){at, len};
-    commit_owed(handle, call);
+    answer_call(call);
 }
 
-void commit_synced(struct handle *handle, fuse_req_t req, const void *at, size_t len, uint64_t offset)
+static void finish_append(struct call *call, const struct result *result)
 {
-    bool done = commit_resumed(handle);
-    int code = done ? ERR_OK : handle_write(handle, offset, at, len);
-    if (!done && code == ERR_OK) {
-        begin_commit(handle, req, (int)len, finish_commit);
-        return;
-    }
-    handle_unlock(handle);
-    reply_written(req, code, len);
+    reply_written(call->req, result->code, call->waiter.append.len);
 }
 
+void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes)
+{
+    uint64_t size;
+    const struct actor actor = handle_actor(handle, req, false, &size);
+    struct call *call = call_new(req, finish_append);
+    call->copy = mem_copy(bytes.at, bytes.len);
+    call->finish_value = (int)bytes.len;
+    call->waiter = (struct waiter){.append = {call->copy, bytes.len},
+                                   .code = handle_may_write(handle, size, size + bytes.len, bytes.len)};
+    struct written *written = files_lock(handle->mount);
+    if (call->waiter.code == ERR_OK)
+        call->waiter.code = written_report(written, &handle->descriptor);
+    if (call->waiter.code == ERR_OK && bytes.len)
+        written_append(written, &handle->descriptor, &actor, &call->waiter);
+    await_through(handle, call);
+}
+
+/* An fsync that has nothing to commit brings the mount up to date instead. */
 void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
 {
     struct handle *handle = fi->fh & GHOST_FH ? NULL : handle_lock(mount_of(req), fi->fh);
+    struct family family;
     if (!handle) {
         reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_INVALID);
         return;
     }
     commit_resumed(handle);
-    handle = handle_committing(handle);
-    if (handle_owes(handle) || handle->in_flight || handle->origin) {
-        begin_commit(handle, req, -1, finish_commit);
+    struct call *call = call_new(req, call_reply_code);
+    struct written *written = handle_enter(handle, fuse_req_ctx(req)->pid, KINSHIP_WHOLE, &family);
+    call->waiter = (struct waiter){.final = true, .code = written_report(written, &handle->descriptor)};
+    written_sync(written, &handle->descriptor, &family, &call->waiter);
+    if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
+        await_through(handle, call);
         return;
     }
-    int code = handle->error;
+    files_unlock(handle->mount);
     handle_unlock(handle);
-    if (code != ERR_OK)
-        reply_code(req, code);
-    else
-        op_fsyncdir(req, ino, datasync, fi);
+    call_free(call);
+    op_fsyncdir(req, ino, datasync, fi);
 }
 
 void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
@@ -497,67 +356,4 @@ void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_
     (void)datasync;
     (void)fi;
     call_sync(call_new(req, call_reply_code));
-}
-
-/* --- files that stay open --- */
-
-static void finish_due(struct call *call, const struct result *result)
-{
-    int code = commit_end(call, result);
-    if (code != ERR_OK)
-        log_at(LOG_ERR, "the data written to inode %llu, which is still open, is lost: %s",
-               (unsigned long long)call->handle->ino, error_text(code));
-    handle_unref(call->handle);
-}
-
-static bool can_begin_commit(const struct handle *handle)
-{
-    return !handle->discarded && !handle->error && !handle->in_flight && !handle->writing_back;
-}
-
-/* A control file waits until its text is complete. */
-bool commit_is_possible(const struct handle *handle)
-{
-    return handle_has_data(handle) && handle_owes(handle) && can_begin_commit(handle);
-}
-
-static void begin_timed(struct handle *handle, bool probes)
-{
-    struct call *call = call_new_own(handle->mount, finish_due);
-    call->stage = mem_new(sizeof *call->stage);
-    call->probes = probes;
-    handle->writing_back = true;
-    commit_begin(handle, call);
-}
-
-void commit_timed(struct handle *handle)
-{
-    begin_timed(handle, false);
-}
-
-/* A file that was only truncated to zero waits for its new content. A first write that came after the handle was found
- * due has begun a new interval. */
-static bool is_due(const struct handle *handle)
-{
-    const uint64_t due_ms = handle->written_ns / 1000000 + writeback_interval_ms(handle->mount->writeback);
-    const bool has_content = handle->written || handle->unborn || handle->mount->writes_through;
-    return commit_is_possible(handle) && has_content && (!handle->written_ns || due_ms <= clock_ms());
-}
-
-void commit_due(struct handle *handle)
-{
-    bool reachable = mount_writable(handle->mount) == ERR_OK;
-    handle_relock(handle);
-    if (reachable && handle->ended && handle->unborn) { /* This drops the reference that was kept for this retry. */
-        handle_unref(handle);
-        release_again(handle);
-    } else if (reachable && is_due(handle)) {
-        commit_timed(handle);
-    } else if (reachable && handle->origin && can_begin_commit(handle)) {
-        begin_timed(handle, true);
-    } else {
-        if (!handle->origin && !handle_owes(handle))
-            writeback_remove(handle->mount->writeback, handle);
-        handle_unlock(handle);
-    }
 }

@@ -1,73 +1,40 @@
-/* commit.h - from staged writes to transactions.
- *
- * A writer's handle, from open to release:
- *
- *   state     entered by                          shown to the writer   FLUSH, last close   RELEASE
- *   clean     open                                the tree              -                   -
- *   owing     CREATE, O_TRUNC                     own (empty) view      closing             commit
- *   staged    write(2), ftruncate                 own view              commit, reply after commit
- *             after a second committed, too (writeback.h)
- *   in flight fsync, FLUSH: until it is answered  what is committed     -                   -
- *   closing   the opener's last close             own view              -                   commit: others wait ≤ 5 ms
- *   discarded the opener dies by a signal         the tree              -                   nothing; unborn: removed
- *
- * A killed writer's handle is not discarded if that would protect no whole version: see release.c.
- *
- * A removed file has no transactions: its staged writes become the local content that its handles share. */
+/* commit.h - carries out the outputs of the state machine of open files (written/written.h): it submits the commits,
+ * and lets the calls go on that have waited for them. */
 #ifndef PACT_COMMIT_H
 #define PACT_COMMIT_H
 
 #include "fs/mount/files/handle.h"
+#include "fs/mount/ops/common/call.h"
 
-/* Commits one write(2) on an O_APPEND handle, with what was staged before it, as one transaction, and then replies.
- * Takes over the handle's lock and reference. */
-void commit_append(struct handle *handle, fuse_req_t req, const void *at, size_t len);
+/* Takes all outputs. The caller holds no lock of a handle or of the files. */
+void commits_run(struct mount *mount);
+/* Serves the timers, in the thread of writeback.h. */
+void commits_due(struct mount *mount);
+/* Tells the mount's session, or 0 when it is lost. */
+void commits_session(struct mount *mount, uint64_t session);
 
-/* Commits one write(2) on an O_SYNC or O_DSYNC handle, with what was staged before it, and then replies. Takes over the
- * handle's lock and reference. */
-void commit_synced(struct handle *handle, fuse_req_t req, const void *at, size_t len, uint64_t offset);
+/* Ends the inputs that were given call->waiter, and unlocks the files. The call's `finish` runs with the waiter's code,
+ * now or in the thread that ends the last commit. Takes over the call, and the reference to call->handle if there is
+ * one. */
+void commits_await(struct call *call);
+/* Serves as the `finish` of a call that may wait for the client thread. It runs call->again in the thread of
+ * writeback.h. If the commits have failed, it replies with their error instead. */
+void commits_go_on(struct call *call, const struct result *result);
+/* Returns the code with which a call by path fails if its commits have. The kernel would repeat the call after ESTALE,
+ * and the repetition would find nothing to wait for. */
+int commits_code_for_path(int code);
 
-/* Publishes an unborn file with what has been written so far. Then replies ESTALE, so that the kernel sends the call
- * again. Takes over the handle's lock and reference. */
-void commit_publish(struct handle *handle, fuse_req_t req);
-
-/* Makes everything staged for an open, unnamed file its current content. */
-void commit_unnamed(struct mount *mount, fuse_ino_t ino);
-
-/* Commits what was written, then unlocks, then replies, so that others see the data before the unlock. Takes over the
- * handle's lock and reference. */
-void commit_then_unlock(struct handle *handle, fuse_req_t req, const struct op_unlock *op);
-
-/* Checks the path of a handle that has an origin (origin.h) before a lock is taken through it, because the handle may
- * move to another file. Then it calls `again` with a call that has `req` and `lock`, or replies with the error. Takes
- * over the handle's lock and reference. */
-void commit_confirm(struct handle *handle, fuse_req_t req, const struct op_lock *lock,
-                    void (*again)(struct call *call));
-
-/* With commit=0, commits what is staged through `fh`; otherwise it commits nothing. Then it calls `then`, which finds
- * the result's code in call->finish_value. Takes over the call. */
-void commit_through(struct call *call, uint64_t fh, void (*then)(struct call *call));
-
-/* --- for release.c --- */
-
-/* Commits what a handle owes, if anything, then runs the call's `finish`, which must begin with commit_end. Takes over
- * the handle's lock and reference, and the call. */
-void commit_begin(struct handle *handle, struct call *call);
-/* Brings the handle up to date; returns the result's code, or ERR_OK where nothing is lost. */
-int commit_end(struct call *call, const struct result *result);
-/* Recovers the commit that the current call had in flight when the previous worker was killed, so the staged data may
- * not be lost. Returns true if it was committed. The caller holds the handle's lock. */
+/* Commits what was written through the locked handle, and gives the call its lock and reference. */
+void commit_handle(struct handle *handle, struct call *call);
+/* With commit=0, commits what was written through `fh`; otherwise it commits nothing. Then it runs the call's `finish`.
+ * Takes over the call. */
+void commit_through(struct call *call, uint64_t fh);
+/* Commits one write(2) on an O_APPEND handle as one transaction, and then replies. Takes over the handle's lock and
+ * reference. */
+void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes);
+/* Recovers the commit that the current call had in flight when the previous worker was killed, so that the buffered
+ * data may not be lost. Returns true if it was committed. The caller holds the handle's lock. */
 bool commit_resumed(struct handle *handle);
-
-/* --- for files that stay open --- */
-
-/* Returns whether commit_timed may be called for the locked handle. */
-bool commit_is_possible(const struct handle *handle);
-/* Commits the handle's staged writes without a call from the writer. Without a majority the data stays staged. Takes
- * over the handle's lock and reference. */
-void commit_timed(struct handle *handle);
-/* Commits the handle's writes if they are due and can be sent now. Takes over a reference to the handle. */
-void commit_due(struct handle *handle);
 
 /* The handlers of the kernel's requests, as ops.h describes them. */
 void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);

@@ -20,8 +20,8 @@ struct first_commit {
     struct call *call;
     const struct origin *origin; /* It belongs to the handle, and lives as long as the commit is in flight. */
     struct request ops[3];       /* the check, the write, the attributes */
-    struct edit *edits;
-    void *bytes;
+    struct commit_ops owner;     /* It owns what `ops` point to. */
+    bool probes, alone;
     uint64_t sent_ns;
     /* These fields are used if the open is done again. */
     uint64_t directory; /* how far the path has been followed */
@@ -34,6 +34,7 @@ static struct call *new_step(struct first_commit *first, void (*finish)(struct c
     struct call *step = call_new_own(first->call->mount, finish);
     step->arg = first;
     step->author = first->call->author;
+    step->session = first->call->session;
     return step;
 }
 
@@ -80,8 +81,7 @@ static void end_commit(struct first_commit *first, int code, bool settled)
         handle_end_origin(call->handle);
         pthread_mutex_unlock(&call->handle->lock);
     }
-    free(first->edits);
-    free(first->bytes);
+    commit_ops_free(&first->owner);
     free(first);
     call->finish(call, &(struct result){.code = code});
     call_free(call);
@@ -95,7 +95,7 @@ static void finish_write(struct call *step, const struct result *result)
 /* Submits the commit without the check, now that the handle's file is certain. */
 static void write_settled(struct first_commit *first)
 {
-    if (first->call->probes && !first->created)
+    if (first->probes && !first->created)
         end_commit(first, ERR_OK, true);
     else
         submit_ops(first, 1, end_of_ops(first), finish_write);
@@ -120,7 +120,7 @@ static void fail_reopen(struct first_commit *first, int code)
 static bool is_portable(const struct first_commit *first)
 {
     const struct op_write *write = &first->ops[1].write;
-    if (atomic_load(&first->call->handle->file->paged))
+    if (!first->alone || handle_file_is_paged(first->call->handle))
         return false;
     return (first->origin->flags & O_TRUNC) || !write->count || write->edits[0].kind == EDIT_APPEND;
 }
@@ -132,21 +132,19 @@ static void take_file(struct first_commit *first, const struct node_stat *file, 
     struct handle *handle = first->call->handle;
     const struct fuse_ctx *opener = &first->origin->opener;
     int code = made ? ERR_OK : access_allowed_for(opener, file, access_of_flags(first->origin->flags));
-    if (code == ERR_OK && opener->uid != 0 && inode_without_set_id(file->mode) != file->mode)
+    if (code == ERR_OK && opener->uid != 0 && written_without_set_id(file->mode) != file->mode)
         code = ERR_NOT_PERMITTED;
     pthread_mutex_lock(&handle->lock);
     if (code == ERR_OK && !handle_move(handle, file->id))
         code = ERR_BUSY;
-    if (code == ERR_OK && first->created)
-        handle_mark(handle, HANDOVER_UNBORN, true);
     pthread_mutex_unlock(&handle->lock);
     if (code != ERR_OK) {
         fail_reopen(first, code);
         return;
     }
-    first->call->was_unborn = first->created;
     first->ops[1].write.at.id = first->ops[2].set_attr.at.id = file->id;
-    first->ops[2].set_attr.mask &= ~(uint32_t)ATTR_MODE;
+    if (!(((const struct written_commit *)first->call->copy)->attr.mask & ATTR_MODE)) /* It was the old file's mode. */
+        first->ops[2].set_attr.mask &= ~(uint32_t)ATTR_MODE;
     write_settled(first);
 }
 
@@ -257,15 +255,16 @@ static void finish_check(struct call *step, const struct result *result)
         fail_reopen(first, ERR_NOT_SUPPORTED);
 }
 
-void origin_commit(struct call *call, const struct request ops[2], struct edit *edits, void *bytes)
+void origin_commit(struct call *call, const struct commit_ops *ops, bool probes, bool alone)
 {
     const struct origin *origin = call->handle->origin;
     struct first_commit *first = mem_alloc(sizeof *first);
     *first = (struct first_commit){.call = call,
                                    .origin = origin,
-                                   .ops = {route_check(&origin->route), ops[0], ops[1]},
-                                   .edits = edits,
-                                   .bytes = bytes,
+                                   .ops = {route_check(&origin->route), ops->write, ops->after},
+                                   .owner = *ops,
+                                   .probes = probes,
+                                   .alone = alone,
                                    .sent_ns = clock_ns()};
-    submit_ops(first, 0, call->probes ? 1 : end_of_ops(first), finish_check);
+    submit_ops(first, 0, probes ? 1 : end_of_ops(first), finish_check);
 }

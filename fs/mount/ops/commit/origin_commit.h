@@ -7,10 +7,11 @@
 #define PACT_ORIGIN_COMMIT_H
 
 #include "fs/mount/ops/common/call.h"
+#include "fs/mount/written/request.h"
 
-/* Works like call_submit for the commit of call->handle, which has an origin. `ops` are an OP_WRITE and an OP_SET_ATTR,
- * whose mask may be 0. The function takes over the write's edits and `bytes`, which they point to. If the call only
- * probes, the write has no edits, and is sent only to publish a file that had to be created. */
-void origin_commit(struct call *call, const struct request ops[2], struct edit *edits, void *bytes);
+/* Works like call_submit for the commit of call->handle, which has an origin, and takes over what *ops owns. call->copy
+ * is the written_commit. If the commit only `probes`, its write is sent only to publish a file that had to be created.
+ * A commit cannot move unless the handle is `alone` in it. */
+void origin_commit(struct call *call, const struct commit_ops *ops, bool probes, bool alone);
 
 #endif

@@ -1,6 +1,8 @@
 /* Handles the close of descriptors (FLUSH, RELEASE), and removes new files that end without a commit. */
-#include <errno.h>
+#include "fs/mount/ops/commit/release.h"
+
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "fs/mount/base/log.h"
 #include "fs/mount/events/ghost.h"
@@ -9,164 +11,94 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/commit/close_report.h"
 #include "fs/mount/ops/commit/commit.h"
-#include "fs/mount/ops/commit/release.h"
-#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/rules.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/process.h"
-#include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 /* --- removing an unborn file that is never committed --- */
 
-/* Leaves the publishing of this unborn file to another handle that is writing it. Returns false if there is none. No
- * writer can then be added until the file's removal has ended. */
-static bool pass_on(const struct handle *handle)
+/* Another host may have published the file just before. If the request has failed, orphans.h repeats it. */
+static void finish_abandon(struct call *call, const struct result *result)
 {
-    struct files *files = handle->mount->files;
-    struct handle *other = NULL;
-    bool takes = false;
-    for (uint64_t fh = 0; !takes && (other = files_next_of_writers(files, handle, fh)); handle_unlock(other)) {
-        fh = other->fh;
-        handle_relock(other);
-        takes = !other->ended && !other->discarded && !other->error;
-        if (!takes)
-            continue;
-        other->unborn = true;
-        if (!other->session)
-            other->session = atomic_load(&other->mount->own_session);
-        handle_mark(other, HANDOVER_UNBORN, true);
-        writeback_add(other->mount->writeback, other);
-    }
-    return takes;
+    (void)result;
+    files_lock(call->mount);
+    written_removal_ended(call->handle->descriptor.file);
+    files_set_closing(call->mount, call->handle->file, false);
+    files_unlock(call->mount);
+    handle_unref(call->handle);
+    if (call->arg)
+        reply_code(call->arg, ERR_OK);
 }
 
-struct abandoned {
-    struct handle *handle;
-    fuse_req_t req; /* NULL if no request waits. */
-};
-
-static void reply_released(struct handle *handle, fuse_req_t req)
-{
-    handle_unref(handle);
-    if (req)
-        reply_code(req, ERR_OK);
-}
-
-/* Replies to the waiting request, if any. The name stays taken while the file exists, so the handle lives on without an
- * fh and commit_due retries the removal. */
-static void abandon_later(const struct abandoned *abandoned)
-{
-    struct handle *handle = abandoned->handle;
-    pthread_mutex_lock(&handle->lock);
-    handle->unborn = true;
-    pthread_mutex_unlock(&handle->lock);
-    writeback_add(handle->mount->writeback, handle);
-    if (abandoned->req)
-        reply_code(abandoned->req, ERR_OK);
-}
-
-/* Another host may have published the file just before. This mount is then done with it, too. */
-static void finish_abandon(void *arg, const struct result *result)
-{
-    struct abandoned abandoned = *(struct abandoned *)arg;
-    bool there = result->code == ERR_NO_QUORUM || result->code == ERR_OUTCOME_UNKNOWN || result->code == ERR_TOO_MANY;
-    free(arg);
-    files_end_deleting(abandoned.handle->mount->files, abandoned.handle->file);
-    if (there && abandoned.handle->ended)
-        abandon_later(&abandoned);
-    else
-        reply_released(abandoned.handle, abandoned.req);
-}
-
-/* Removes an unborn file that nobody else on this mount is writing. If another host is writing it, the file belongs to
- * that host by now and stays. Takes over the handle's lock and reference, and replies if there is a request. */
-static void abandon(struct handle *handle, fuse_req_t req)
+/* Ends a handle's writing, and removes an unborn file that nobody else on this mount is writing. If another host is
+ * writing it, the file belongs to that host by now and stays. Takes over the handle's lock and reference, and replies
+ * if there is a request. */
+static void end_writing(struct handle *handle, fuse_req_t req)
 {
     struct mount *mount = handle->mount;
+    const struct actor actor = actor_now(handle->author);
     struct node_stat stat;
-    bool unborn = handle->unborn && mount_stat(mount, handle->id, &stat) == ERR_OK &&
-                  stat.unborn_of == atomic_load(&mount->own_session) && stat.unborn_of;
-    const struct client_terms terms = {.author = handle->author};
-    handle->unborn = false;
-    pthread_mutex_unlock(&handle->lock);
-    if (!unborn || pass_on(handle)) {
-        files_set_closing(mount->files, handle->file, false);
-        reply_released(handle, req);
+    const bool deletes = written_release(files_lock(mount), &handle->descriptor, &actor);
+    files_set_closing(mount, handle->file, deletes);
+    files_unlock(mount);
+    if (!deletes) {
+        handle_unlock(handle);
+        if (req)
+            reply_code(req, ERR_OK);
         return;
     }
-    struct abandoned *abandoned = mem_alloc(sizeof *abandoned);
-    *abandoned = (struct abandoned){handle, req};
-    struct request request = {
-        .kind = OP_DELETE,
-        .delete = {.at = {.id = handle->id},
-                   .type = DELETE_NOT_DIRECTORY,
-                   .version = NO_VERSION_CHECK,
-                   .expect_id = handle->id,
-                   .expect_zxid = stat.change_zxid},
-    };
-    client_submit_on(mount->client, &request, &terms, finish_abandon, abandoned);
+    struct call *call = call_new_own(mount, finish_abandon);
+    call->handle = handle;
+    call->author = handle->author;
+    call->arg = req;
+    pthread_mutex_unlock(&handle->lock);
+    if (mount_stat(mount, handle->id, &stat) != ERR_OK || !stat.unborn_of ||
+        stat.unborn_of != atomic_load(&mount->own_session)) {
+        finish_abandon(call, NULL);
+        call_free(call);
+        return;
+    }
+    const struct op_delete delete = {.at = {.id = handle->id},
+                                     .type = DELETE_NOT_DIRECTORY,
+                                     .version = NO_VERSION_CHECK,
+                                     .expect_id = handle->id,
+                                     .expect_zxid = stat.change_zxid};
+    call_submit(call, &(struct request){.kind = OP_DELETE, .delete = delete});
 }
 
 void release_unseen(struct handle *handle)
 {
-    handle->ended = true;
-    abandon(handle, NULL);
+    end_writing(handle, NULL);
 }
 
-void release_again(struct handle *handle)
-{
-    writeback_remove(handle->mount->writeback, handle);
-    abandon(handle, NULL);
-}
-
-/* Releases the locks of a released handle and ends it. No other thread has its fh any more. */
-static void end_release(struct handle *handle, fuse_req_t req)
-{
-    struct mount *mount = handle->mount;
-    locks_release(mount->locks, handle);
-    handle_relock(handle);
-    handle->ended = true;
-    close_report(handle);
-    struct ghosts *ghosts = atomic_load(&mount->ghosts);
-    if (ghosts && handle->opened) /* The kernel has raised the close on the file that the handle had opened. */
-        ghosts_announce_close(ghosts, handle->id);
-    abandon(handle, req);
-}
-
-static void finish_release(struct call *call, const struct result *result)
-{
-    int code = commit_end(call, result);
-    if (code != ERR_OK)
-        log_at(LOG_ERR, "the data written to inode %llu is lost, because its commit at the last close failed: %s",
-               (unsigned long long)call->handle->ino, error_text(code));
-    handle_unref(call->handle);
-    end_release(call->closed, call->req);
-}
-
-/* --- closing --- */
-
-/* Finishes a writer's last close, then releases its process's POSIX locks. */
-static void finish_flush(struct call *call, const struct result *result)
-{
-    int code = commit_end(call, result);
-    if (call->closes) { /* If the call only waited for another commit, that one has left the file open. */
-        handle_relock(handle_ref(call->closed));
-        close_report(call->closed);
-        handle_unlock(call->closed);
-    }
-    locks_flush(call->closed, call->fi.lock_owner, call->req, code);
-    handle_unref(call->closed);
-    handle_unref(call->handle);
-}
+/* --- who closes --- */
 
 /* Returns whether the closing process is the one that opened the file. If the kernel cannot name processes to us (those
  * in another pid namespace all have pid 0), the first descriptor table to close the file counts as the opener's. */
 static bool opener_closes(struct handle *handle, pid_t flusher, uint64_t table)
 {
-    if (handle->staged.tgid)
-        return flusher == handle->staged.tgid || process_of(flusher) == handle->staged.tgid;
+    const pid_t opener = handle->descriptor.opener;
+    if (opener)
+        return flusher == opener || process_of(flusher) == opener;
     if (!handle->opener_table)
         handle->opener_table = table;
     return handle->opener_table == table;
+}
+
+/* Counts the opener's other handles that write to the file. */
+static unsigned other_writers(const struct handle *handle)
+{
+    const struct descriptor *own = &handle->descriptor, *other;
+    unsigned count = 0;
+    files_lock(handle->mount);
+    DL_FOREACH((own->file->writers > 1 ? own->file->descriptors : NULL), other)
+    {
+        count += other != own && other->writes && other->opener == own->opener &&
+                 !atomic_load(&((const struct handle *)other)->opener_left);
+    }
+    files_unlock(handle->mount);
+    return count;
 }
 
 /* Decides what a FLUSH of a writer's handle by this thread and descriptor table means. While the opener has the file
@@ -174,26 +106,17 @@ static bool opener_closes(struct handle *handle, pid_t flusher, uint64_t table)
 static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t table)
 {
     struct mount *mount = handle->mount;
-    if (!handle->staged.left && !opener_closes(handle, flusher, table))
+    enum closing closing = CLOSING_COMMIT;
+    if (!atomic_load(&handle->opener_left) && !opener_closes(handle, flusher, table))
         return CLOSING_NOT;
-    if (!handle->staged.tgid) {
-        files_set_left(mount->files, handle);
-        return CLOSING_COMMIT;
+    if (handle->descriptor.opener) {
+        struct fdtable *opener = fdtables_take(mount->fdtables, handle->descriptor.opener);
+        closing = closing_judge(opener, flusher, handle_kernel_ino(handle), mount->device, other_writers(handle));
+        fdtables_put(mount->fdtables, opener);
     }
-    struct fdtable *opener = fdtables_take(mount->fdtables, handle->staged.tgid);
-    enum closing closing = closing_judge(opener, flusher, handle_kernel_ino(handle), mount->device,
-                                         files_other_writers(mount->files, handle));
-    fdtables_put(mount->fdtables, opener);
     if (closing != CLOSING_NOT)
-        files_set_left(mount->files, handle);
+        atomic_store(&handle->opener_left, true);
     return closing;
-}
-
-/* Returns whether the content is complete. If nothing is written yet, processes that got the descriptor from the opener
- * may still write; RELEASE then ends the file. */
-static bool is_all(const struct handle *handle)
-{
-    return handle->written || closing_alone(handle->staged.tgid, handle_kernel_ino(handle), handle->mount->device);
 }
 
 /* Returns whether the opener's last close is the file's last close, which can then be reported to other hosts now. In
@@ -201,8 +124,8 @@ static bool is_all(const struct handle *handle)
 static bool is_last_close(const struct handle *handle, pid_t flusher)
 {
     const struct mount *mount = handle->mount;
-    const pid_t opener = handle->staged.tgid;
-    if (!opener || (flusher != opener && process_of(flusher) != opener) || atomic_load(&handle->file->paged))
+    const pid_t opener = handle->descriptor.opener;
+    if (!opener || (flusher != opener && process_of(flusher) != opener) || handle_file_is_paged(handle))
         return false;
     const struct pid_range started = {handle->newest_pid, fdtables_newest_pid(mount->fdtables)};
     return !closing_leaves_heir(opener, flusher, started, handle_kernel_ino(handle), mount->device);
@@ -210,51 +133,34 @@ static bool is_last_close(const struct handle *handle, pid_t flusher)
 
 /* --- a writer that is killed --- */
 
-/* Returns whether the staged data of a killed writer is committed. Dropping it is meant to protect a whole version.
- * There is none once a part has been committed, and a log of errors is needed most after a crash. */
-static bool outlives_writer(const struct handle *handle)
+static void set_log(struct handle *handle)
 {
-    return handle->has_committed || handle->sent_ns || handle->is_stderr;
+    written_is_log(files_lock(handle->mount), &handle->descriptor, clock_ms());
+    files_unlock(handle->mount);
 }
 
+/* A log of errors is needed most after a crash. */
 void release_note_writer(struct handle *handle, pid_t tid)
 {
     enum { CHECKED_CALLS = 16 }; /* A shell may redirect standard error after its first writes. */
     struct mount *mount = handle->mount;
-    if (outlives_writer(handle) || (handle->stderr_checks >= CHECKED_CALLS && tid == handle->writer))
+    files_lock(mount);
+    const bool is_decided = handle->descriptor.bookmark->keeps_writes;
+    files_unlock(mount);
+    if (is_decided || (handle->stderr_checks >= CHECKED_CALLS && tid == handle->writer))
         return;
     handle->stderr_checks++;
     struct fdtable *table = fdtables_take_of_thread(mount->fdtables, tid);
-    handle->is_stderr = writes_as_stderr(table, handle_kernel_ino(handle), mount->device);
+    const bool is_stderr = writes_as_stderr(table, handle_kernel_ino(handle), mount->device);
     fdtables_put(mount->fdtables, table);
+    if (is_stderr)
+        set_log(handle);
 }
 
-/* Discards the staged data of a closing process that was killed, if no other process has contributed to it. */
-static void discard_killed(struct handle *handle, const struct handle *closed, pid_t flusher)
-{
-    if (!handle_owes(handle) || handle->discarded || handle->mixed || handle->tgid != closed->tgid ||
-        outlives_writer(handle))
-        return;
-    handle->killed = handle->written ? 0 : flusher;
-    handle->cut_dropped = handle->stage.open;
-    handle_discard(handle);
-    handle->discarded = true;
-}
-
-/* Recognises the log of `job >log 2>&1` after the job was killed before its first write. The only sign of the second
- * redirection is then a second FLUSH at the job's death. The log is truncated after all, so that it does not show the
- * previous run's output. */
-static void revive_log(struct handle *handle, pid_t flusher)
-{
-    if (!handle->discarded || !handle->killed || handle->killed != flusher)
-        return;
-    handle->is_stderr = true;
-    handle->discarded = false;
-    if (handle->cut_dropped)
-        (void)handle_truncate(handle, 0); /* If it fails, the old content stays. */
-}
-
-/* Works like judge_flush, but also decides whether a killed writer's data is kept. */
+/* Works like judge_flush, but also decides whether a killed writer's data is kept.
+ *
+ * If the job of `job >log 2>&1` is killed before its first write, the only sign of the second redirection is a second
+ * FLUSH. The log is then truncated after all, so that it does not show the previous run's output. */
 static enum closing judge_writer(struct handle *handle, pid_t flusher, uint64_t table)
 {
     const enum closing closing = judge_flush(handle, flusher, table);
@@ -262,11 +168,82 @@ static enum closing judge_writer(struct handle *handle, pid_t flusher, uint64_t 
         release_note_writer(handle, flusher);
     if (closing != CLOSING_DISCARD)
         return closing;
-    revive_log(handle, flusher);
-    return outlives_writer(handle) ? CLOSING_COMMIT : CLOSING_DISCARD;
+    if (handle->killed == flusher)
+        set_log(handle);
+    struct written *written = files_lock(handle->mount);
+    if (written_state(&handle->descriptor) == PENDING_EMPTY)
+        handle->killed = flusher;
+    const bool is_dropped = written_killed(written, &handle->descriptor);
+    files_unlock(handle->mount);
+    writeback_wake(handle->mount->writeback, handle->ino);
+    return is_dropped ? CLOSING_DISCARD : CLOSING_COMMIT;
 }
 
-/* --- FLUSH and RELEASE --- */
+/* --- FLUSH --- */
+
+/* Returns whether a last close commits. If nothing is written yet, processes that got the descriptor from the opener
+ * may still write, and the commit is left to the RELEASE. Other calls wait for that, unless an heir is known. */
+static bool is_complete(struct handle *handle, pid_t flusher, bool closes)
+{
+    struct mount *mount = handle->mount;
+    const pid_t opener = handle->descriptor.opener;
+    files_lock(mount);
+    const bool is_empty = written_state(&handle->descriptor) == PENDING_EMPTY;
+    files_unlock(mount);
+    if (!is_empty || closing_alone(opener, handle_kernel_ino(handle), mount->device))
+        return true;
+    const bool has_heir = !closes && opener && process_of(flusher) == opener;
+    files_lock(mount);
+    files_set_closing(mount, handle->file, !has_heir);
+    files_unlock(mount);
+    return false;
+}
+
+/* The RELEASE that gives up a flock names no process, and the last one to close may have ended by then. */
+static void note_closer(struct handle *handle, pid_t flusher)
+{
+    const bool matters = files_lock(handle->mount)->versions;
+    files_unlock(handle->mount);
+    handle->closer = matters ? family_read(flusher) : (struct family){0};
+}
+
+static bool releases_posix_locks(const struct handle *handle, uint64_t owner)
+{
+    return locks_hold(handle->mount->locks, &(struct op_unlock){.id = handle->id, .space = LOCK_POSIX, .owner = owner});
+}
+
+/* A check of the path that gets no answer loses nothing, so only an unlock fails with the waiter's error. */
+static void finish_flush(struct call *call, const struct result *result)
+{
+    struct handle *handle = call->handle;
+    handle_relock(handle);
+    if (call->waiter.closes) /* This precedes the reply, and so the writer's next change. */
+        close_report(handle);
+    struct written *written = files_lock(call->mount);
+    const int code =
+        atomic_load(&handle->opener_left) ? written_report(written, &handle->descriptor) : handle->descriptor.error;
+    files_unlock(call->mount);
+    pthread_mutex_unlock(&handle->lock);
+    locks_flush(handle, call->fi.lock_owner, call->req, code || !call->unlock.id ? code : result->code);
+}
+
+/* Returns whether the closer has filled the kernel's pages while other descriptors keep an older version. Those
+ * descriptors would copy the pages without a request. */
+static bool leaves_newer_pages(struct handle *handle)
+{
+    struct descriptor *descriptor = &handle->descriptor;
+    files_lock(handle->mount);
+    const bool leaves = descriptor->paged && !descriptor->behind_prev && descriptor->file->behind;
+    descriptor->paged &= !leaves;
+    files_unlock(handle->mount);
+    return leaves;
+}
+
+static void drop_newer_pages(struct call *call)
+{
+    mount_drop_pages(call->mount, call->handle->id);
+    finish_flush(call, &(struct result){0});
+}
 
 void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
@@ -279,61 +256,49 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         return;
     }
     commit_resumed(handle);
-    enum closing closing = handle->writable ? judge_writer(handle, flusher, fi->lock_owner) : CLOSING_NOT;
+    const bool writes = handle_is_marked(handle, HANDOVER_WRITES),
+               unlocks = releases_posix_locks(handle, fi->lock_owner);
+    const enum closing closing = writes ? judge_writer(handle, flusher, fi->lock_owner) : CLOSING_NOT;
     const bool closes = closing == CLOSING_COMMIT && is_last_close(handle, flusher);
-    struct handle *closed = handle_ref(handle);
-    if (closing == CLOSING_DISCARD)
-        discard_killed(handle, closed, flusher);
-    if (closing != CLOSING_NOT && files_has_lent(mount->files, handle))
-        handle = handle_committing(handle);
-    const bool owes = handle_owes(handle), probes = closes && handle->origin && !handle->error;
-    if (closing == CLOSING_COMMIT && (owes ? handle != closed || is_all(handle) : handle->in_flight || probes)) {
-        struct call *call = call_new(req, finish_flush);
-        call->fi = *fi;
-        call->closed = closed;
-        call->closes = closes;
-        commit_begin(handle, call);
-        return;
-    }
-    if (owes && closing == CLOSING_COMMIT)
-        files_set_closing(mount->files, handle->file, true);
-    if (!owes && closes && handle == closed) /* This precedes the reply, and so the writer's next change. */
-        close_report(handle);
-    if (closing == CLOSING_DISCARD)
-        discard_killed(handle, closed, flusher);
-    int code = handle->error;
-    handle_unlock(handle);
-    locks_flush(closed, fi->lock_owner, req, code);
-    handle_unref(closed);
+    const bool commits = closing == CLOSING_COMMIT && is_complete(handle, flusher, closes);
+    const bool killed = unlocks && closing_is_killed(flusher);
+    if (handle_is_marked(handle, HANDOVER_LOCKED))
+        note_closer(handle, flusher);
+    const bool drops = !writes && !unlocks && leaves_newer_pages(handle);
+    struct call *call = call_new(req, drops ? commits_go_on : finish_flush);
+    call->again = drop_newer_pages;
+    call->handle = handle;
+    call->fi = *fi;
+    call->unlock.id = unlocks ? handle->id : 0;
+    call->waiter = (struct waiter){.final = true, .closes = closes && commits};
+    struct written *written = files_lock(mount);
+    struct actor actor = {.family = family_of_thread(unlocks ? flusher : 0)};
+    files_trace(mount, NULL, KINSHIP_ANY, &actor.family);
+    if (commits)
+        written_sync(written, &handle->descriptor, NULL, &call->waiter);
+    if (unlocks)
+        written_announce(written, &(struct announcement){.releases = true, .killed = killed}, &actor, &call->waiter);
+    pthread_mutex_unlock(&handle->lock);
+    commits_await(call);
 }
 
-/* Returns whether a commit must precede the handle's end: it owes data, its open is not confirmed, or a commit is in
- * flight and may fail. */
-static bool has_to_commit(const struct handle *handle)
-{
-    return (handle_owes(handle) || handle->origin || handle->writing_back) && !handle->discarded && !handle->error;
-}
+/* --- RELEASE --- */
 
-/* Another handle's commit may already have included this handle's writes. A mapping's last stores may also be staged on
- * a handle that was released earlier, and only this call commits them promptly. */
-static void release_now(void *arg)
+/* No other thread has the handle's fh any more. */
+static void finish_release(struct call *call, const struct result *result)
 {
-    struct call *call = arg;
-    struct handle *closed = call->closed, *counted = handle_ref(closed), *handle = handle_ref(closed);
-    struct file *file = call->turn.file;
+    struct mount *mount = call->mount;
+    struct handle *handle = handle_ref(call->handle);
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    if (result->code != ERR_OK)
+        log_at(LOG_ERR, "data that was to be committed at the last close of inode %llu is lost: %s",
+               (unsigned long long)handle->ino, error_text(result->code));
+    locks_release(mount->locks, handle);
     handle_relock(handle);
-    if (!has_to_commit(handle))
-        handle = handle_committing(handle);
-    if (has_to_commit(handle) && (handle == closed || handle->kept)) {
-        commit_begin(handle, call);
-    } else {
-        fuse_req_t req = call->req;
-        handle_unlock(handle);
-        call_free(call);
-        end_release(closed, req);
-    }
-    files_end_turn(counted->mount->files, file);
-    handle_unref(counted);
+    close_report(handle);
+    if (ghosts && handle->opened) /* The kernel has raised the close on the file that the handle had opened. */
+        ghosts_announce_close(ghosts, handle->id);
+    end_writing(handle, call->req);
 }
 
 void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -346,16 +311,16 @@ void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     }
     handle_drop(handle);
     commit_resumed(handle);
-    bool commits = has_to_commit(handle) || (handle->writable && files_has_lent(handle->mount->files, handle));
-    struct file *file = handle->file;
-    pthread_mutex_unlock(&handle->lock);
-    if (!commits) {
-        end_release(handle, req);
-        return;
-    }
+    const bool unlocks =
+        handle_is_marked(handle, HANDOVER_LOCKED) && (handle->closer.count || !handle->descriptor.opener);
     struct call *call = call_new(req, finish_release);
-    call->closed = handle;
-    call->closes = true;
-    call->turn = (struct turn){.file = file, .arg = call};
-    files_take_turns(handle->mount->files, &call->turn, release_now);
+    call->handle = handle;
+    call->waiter = (struct waiter){.final = true, .closes = true};
+    struct written *written = files_lock(call->mount);
+    written_sync(written, &handle->descriptor, NULL, &call->waiter);
+    if (unlocks)
+        written_announce(written, &(struct announcement){.releases = true, .unheard = true},
+                         &(struct actor){.family = handle->closer}, &call->waiter);
+    pthread_mutex_unlock(&handle->lock);
+    commits_await(call);
 }

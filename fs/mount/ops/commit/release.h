@@ -8,13 +8,9 @@
  * the writer is killed, because a dying process has no descriptors to look at. */
 void release_note_writer(struct handle *handle, pid_t tid);
 
-/* The next two functions take over a handle's lock and reference. */
-
 /* Ends a handle that the kernel never saw, or that was lost with its worker. Commits nothing, and removes an unborn
- * file that nobody else is writing. */
+ * file that nobody else is writing. Takes over the handle's lock and reference. */
 void release_unseen(struct handle *handle);
-/* Retries removing a handle's unborn file after an attempt that reached no replica. */
-void release_again(struct handle *handle);
 
 /* The handlers of the kernel's requests, as ops.h describes them. */
 void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);

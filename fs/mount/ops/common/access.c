@@ -5,7 +5,7 @@
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/files/file_attr.h"
+#include "fs/mount/files/file.h"
 #include "fs/mount/processes/process.h"
 
 /* Avoids fuse_req_getgroups, which in libfuse 3.14 searches uninitialized memory. */
@@ -26,12 +26,12 @@ int access_allowed_for(const struct fuse_ctx *ctx, const struct node_stat *stat,
     return ((unsigned)mask & ~bits & 7) ? ERR_ACCESS : ERR_OK;
 }
 
-/* Returns the stat with the attributes that a new file has staged. */
+/* Returns the stat with the buffered attributes that the caller sees. */
 static struct node_stat as_staged(fuse_req_t req, const struct node_stat *stat)
 {
     struct node_stat staged = *stat;
-    if (stat->unborn_of)
-        files_show_attr(mount_of(req)->files, stat->id, &staged);
+    if (stat->kind == KIND_FILE)
+        files_show(mount_of(req), stat->id, fuse_req_ctx(req)->pid, &staged);
     return staged;
 }
 
@@ -74,8 +74,8 @@ static bool clears_set_id(fuse_req_t req, const struct node_stat *stat, const st
 {
     struct mount *mount = mount_of(req);
     const mode_t mode = attr->st_mode & 07777;
-    return mode != stat->mode && mode == inode_without_set_id(stat->mode) &&
-           ((to_set & FUSE_SET_ATTR_SIZE) || files_in_flux(mount->files, inode_of(mount, stat->id)));
+    return mode != stat->mode && mode == written_without_set_id(stat->mode) &&
+           ((to_set & FUSE_SET_ATTR_SIZE) || files_has_writers(mount->files, inode_of(mount, stat->id)));
 }
 
 /* Anybody who may write may set both times to now. Any other change of times is the owner's. */

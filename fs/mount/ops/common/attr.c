@@ -1,73 +1,243 @@
 #include "fs/mount/ops/common/attr.h"
 
+#include <utlist.h>
+
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
-#include "fs/mount/files/file_attr.h"
+#include "fs/mount/files/handle.h"
+#include "fs/mount/files/last_close.h"
+#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/rules.h"
+#include "proto/base/number.h"
 
-void attr_set_size(struct stat *attr, struct data *view)
+static struct node_stat stat_of_attr(const struct stat *attr)
 {
-    attr->st_size = (off_t)data_size(view);
-    attr->st_blocks = (attr->st_size + 511) / 512;
-    data_unref(view);
+    return (struct node_stat){.mode = attr->st_mode & 07777,
+                              .uid = attr->st_uid,
+                              .gid = attr->st_gid,
+                              .size = (uint64_t)attr->st_size,
+                              .atime_ns = inode_ns(attr->st_atim),
+                              .mtime_ns = inode_ns(attr->st_mtim),
+                              .ctime_ns = inode_ns(attr->st_ctim)};
 }
 
-/* All processes of this host see the staged attributes. */
-static bool add_staged_attr(struct mount *mount, fuse_ino_t ino, struct stat *attr)
+static void set_attr(struct stat *attr, const struct node_stat *stat)
 {
-    struct node_stat stat = {.mode = attr->st_mode & 07777,
-                             .uid = attr->st_uid,
-                             .gid = attr->st_gid,
-                             .atime_ns = inode_ns(attr->st_atim),
-                             .mtime_ns = inode_ns(attr->st_mtim)};
-    if (!files_show_attr(mount->files, ino, &stat))
-        return false;
-    attr->st_mode = (attr->st_mode & S_IFMT) | stat.mode;
-    attr->st_uid = stat.uid;
-    attr->st_gid = stat.gid;
-    attr->st_atim = inode_time(stat.atime_ns);
-    attr->st_mtim = inode_time(stat.mtime_ns);
-    if (stat.ctime_ns > inode_ns(attr->st_ctim))
-        attr->st_ctim = inode_time(stat.ctime_ns);
-    return true;
+    attr->st_mode = (attr->st_mode & S_IFMT) | stat->mode;
+    attr->st_uid = stat->uid;
+    attr->st_gid = stat->gid;
+    attr->st_size = (off_t)stat->size;
+    attr->st_blocks = (attr->st_size + 511) / 512;
+    attr->st_atim = inode_time(stat->atime_ns);
+    attr->st_mtim = inode_time(stat->mtime_ns);
+    attr->st_ctim = inode_time(stat->ctime_ns);
+}
+
+/* A ghost is never a writer's descendant. Checking that in /proc would cost more than the rest of its request. */
+static pid_t thread_of(struct mount *mount, fuse_req_t req)
+{
+    return mount_ghost(mount, req) ? 0 : fuse_req_ctx(req)->pid;
+}
+
+static int committed_attr(struct mount *mount, fuse_ino_t ino, struct stat *attr, double *keep_s)
+{
+    struct node_stat stat;
+    if (keep_s)
+        *keep_s = 0;
+    if (control_is(ino))
+        return control_attr(mount, ino, attr);
+    if (mount_stat(mount, znode_of(mount, ino), &stat) != ERR_OK)
+        return inode_remains(mount, ino, attr) ? ERR_OK : ERR_NO_NODE;
+    inode_attr(mount, &stat, attr);
+    if (keep_s)
+        *keep_s = cache_attr_s(mount->cache, &stat, files_in_flux(mount->files, ino));
+    return ERR_OK;
+}
+
+static void note_told(struct mount *mount, fuse_ino_t ino, const struct stat *attr)
+{
+    if (!control_is(ino))
+        inodes_told(mount->inodes, znode_of(mount, ino), attr);
 }
 
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr)
 {
-    struct looked looked;
-    const bool differs = add_staged_attr(mount, ino, attr);
-    /* A ghost is never a writer's descendant. Checking that in /proc would cost more than the rest of its request. */
-    if (!files_look(mount, ino, mount_ghost(mount, req) ? -1 : fuse_req_ctx(req)->pid, &looked))
-        return differs;
-    attr_set_size(attr, looked.view);
-    if (looked.clears_set_id)
-        attr->st_mode = inode_without_set_id(attr->st_mode);
-    return true;
+    struct node_stat stat = stat_of_attr(attr);
+    struct family family;
+    struct file *file = files_enter(mount, ino, thread_of(mount, req), KINSHIP_WHOLE, &family);
+    if (!file)
+        return false;
+    file->looked_up_by = fuse_req_ctx(req)->pid;
+    const uint64_t paged_size = written_paged_size(&file->written);
+    const bool differs = written_stat(&file->written, &family, &stat) || stat.size < paged_size;
+    files_leave(mount, file);
+    stat.size = number_max(stat.size, paged_size);
+    if (differs) {
+        set_attr(attr, &stat);
+        note_told(mount, ino, attr);
+    }
+    return differs;
 }
 
 int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr, double *keep_s)
 {
-    struct node_stat stat;
-    double s = 0;
-    if (control_is(ino)) {
-        int code = control_attr(mount, ino, attr);
-        if (code != ERR_OK)
-            return code;
-    } else if (mount_stat(mount, znode_of(mount, ino), &stat) == ERR_OK) {
-        inode_attr(mount, &stat, attr);
-        inodes_told(mount->inodes, stat.id, attr);
-        s = keep_s ? cache_attr_s(mount->cache, &stat, files_in_flux(mount->files, ino)) : 0;
-    } else if (!inode_remains(mount, ino, attr)) {
-        return ERR_NO_NODE;
-    } else {
-        inodes_told(mount->inodes, ino, attr);
+    const int code = committed_attr(mount, ino, attr, keep_s);
+    if (code != ERR_OK)
+        return code;
+    if (!attr_add_staged(mount, req, ino, attr))
+        note_told(mount, ino, attr);
+    else if (keep_s)
+        *keep_s = 0;
+    return ERR_OK;
+}
+
+/* --- GETATTR. For fstat(2) the kernel sends no fh, so the descriptor has to be found through /proc. --- */
+
+static bool may_be_older(const struct file *file, const struct family *family)
+{
+    const struct descriptor *descriptor;
+    const struct pending_version *version;
+    DL_FOREACH(file->written.versions, version)
+    {
+        DL_FOREACH((pending_is_whole(version) ? file->written.descriptors : NULL), descriptor)
+        {
+            if (descriptor->reads && descriptor->generation != version->generation && family->count)
+                return true;
+        }
     }
-    if (attr_add_staged(mount, req, ino, attr))
-        s = 0;
-    if (keep_s)
-        *keep_s = s;
+    return file->written.behind && family->count;
+}
+
+/* Counts the descriptors that a process has opened, and sets *chosen to the one of this rank, or else to the newest. */
+static unsigned descriptors_of(const struct file *file, pid_t opener, unsigned rank, struct descriptor **chosen)
+{
+    struct descriptor *descriptor;
+    unsigned count = 0;
+    DL_FOREACH(file->written.descriptors, descriptor)
+    {
+        if (descriptor->opener == opener && count++ <= rank)
+            *chosen = descriptor;
+    }
+    return count;
+}
+
+/* /proc does not show which open file description a number stands for. The kernel gives out the lowest free number, so
+ * a process's numbers are taken to be in the order of its opens. An inherited descriptor is an ancestor's. */
+static struct descriptor *find_descriptor(const struct file *file, const struct family *family,
+                                          const struct numbered *numbered)
+{
+    struct descriptor *chosen = NULL;
+    for (unsigned i = 0; i < family->count && !chosen; i++) {
+        const unsigned count = descriptors_of(file, family->pids[i], UINT32_MAX, &chosen);
+        if (count && numbered->count >= count)
+            descriptors_of(file, family->pids[i],
+                           numbered->rank - (unsigned)number_min(numbered->rank, numbered->count - count), &chosen);
+    }
+    return chosen;
+}
+
+static bool has_older(struct written *written, const struct file *file, const struct family *family)
+{
+    struct descriptor *descriptor;
+    bool any = false;
+    DL_FOREACH(file->written.descriptors, descriptor)
+    {
+        if (!family_has(family, descriptor->opener))
+            continue;
+        descriptor_follow_child(written, descriptor, family);
+        any |= written_is_older(descriptor, family);
+    }
+    return any;
+}
+
+/* Returns whether the thread asks about a descriptor, and if so describes it. Where /proc does not show the call, names
+ * are mostly not cached either, so a call by path has just looked the file up. */
+static bool asks_by_descriptor(struct mount *mount, const struct file *file, pid_t tid, pid_t pid, bool looked_up,
+                               struct numbered *numbered)
+{
+    int fd = -1;
+    const enum caller_stat asked = caller_stats(tid, &fd);
+    *numbered = (struct numbered){0};
+    if (asked == CALLER_STATS_DESCRIPTOR)
+        return descriptor_describe(pid, fd, file->ino, mount->device, numbered);
+    return asked == CALLER_STATS_UNKNOWN && !looked_up;
+}
+
+/* Returns the descriptor of the caller's fstat(2) if that descriptor may keep an old version. The caller holds the lock
+ * of the files, which is released meanwhile. */
+static struct descriptor *find_fstat(struct mount *mount, struct file *file, pid_t tid, struct family *family,
+                                     uint64_t *position)
+{
+    struct numbered numbered;
+    const bool looked_up = file->looked_up_by == tid;
+    file->looked_up_by = looked_up ? 0 : file->looked_up_by;
+    if (!may_be_older(file, family))
+        return NULL;
+    files_unlock(mount);
+    *family = family_read(tid);
+    if (!has_older(files_lock(mount), file, family))
+        return NULL;
+    files_unlock(mount);
+    const bool by_descriptor = asks_by_descriptor(mount, file, tid, family->pids[0], looked_up, &numbered);
+    files_lock(mount);
+    *position = numbered.position;
+    return by_descriptor ? find_descriptor(file, family, &numbered) : NULL;
+}
+
+/* lseek(2) uses the kernel's size, so the kernel must keep this reply. */
+static void attr_for_seek(struct handle *handle, pid_t tid, struct stat *attr)
+{
+    struct node_stat stat = stat_of_attr(attr);
+    struct descriptor *descriptor = &handle->descriptor;
+    struct family family;
+    struct written *written = handle_enter(handle, tid, KINSHIP_WHOLE, &family);
+    descriptor_follow_child(written, descriptor, &family);
+    stat.size = written_end(descriptor, &family);
+    files_unlock(handle->mount);
+    set_attr(attr, &stat);
+}
+
+/* Returns whether the size that the caller gets is too small for the kernel to keep. */
+static bool attr_for_stat(struct mount *mount, fuse_ino_t ino, pid_t tid, struct stat *attr)
+{
+    struct node_stat stat = stat_of_attr(attr);
+    struct family family;
+    uint64_t position = 0;
+    struct file *file = files_enter(mount, ino, tid, KINSHIP_WHOLE, &family);
+    if (!file)
+        return false;
+    struct descriptor *descriptor = find_fstat(mount, file, tid, &family, &position);
+    const bool differs = written_stat(&file->written, &family, &stat);
+    const uint64_t needed = number_max(stat.size, written_paged_size(&file->written));
+    const bool is_older = descriptor && written_is_older(descriptor, &family);
+    if (is_older)
+        written_fstat(descriptor, position, &stat);
+    files_leave(mount, file);
+    if (differs || is_older)
+        set_attr(attr, &stat);
+    return stat.size < needed;
+}
+
+/* The kernel passes a reply to the caller, but does not keep it, if the inode was invalidated after the request. A new
+ * mode or owner must be kept all the same, because the kernel checks permissions with them. */
+int attr_for_caller(fuse_req_t req, fuse_ino_t ino, struct handle *seeks, struct stat *attr, double *keep_s)
+{
+    struct mount *mount = mount_of(req);
+    const pid_t tid = thread_of(mount, req);
+    const int code = committed_attr(mount, ino, attr, keep_s);
+    if (code != ERR_OK)
+        return code;
+    if (seeks && seeks->file && handle_has_data(seeks)) {
+        attr_for_seek(seeks, tid, attr);
+    } else if (attr_for_stat(mount, ino, tid, attr)) {
+        struct node_stat told = stat_of_attr(attr);
+        told.id = znode_of(mount, ino);
+        if (inodes_told_access(mount->inodes, &told))
+            cache_forget_attr(mount, told.id);
+    }
+    note_told(mount, ino, attr);
     return ERR_OK;
 }

@@ -1,4 +1,8 @@
-/* attr.h - attributes as the caller sees them: a process that writes a file sees what it has staged. */
+/* attr.h - attributes as the caller sees them: with the buffered writes that it sees, or as the version that its
+ * descriptor keeps.
+ *
+ * The kernel has one size for an inode. It takes that size from each reply, and cuts its pages and all copies from them
+ * to that size. So a reply whose size no program sees has the size that the pages need (written_paged_size). */
 #ifndef PACT_ATTR_H
 #define PACT_ATTR_H
 
@@ -6,14 +10,16 @@
 
 #include "fs/mount/base/mount.h"
 
-/* Gets an inode's attributes for the caller: a writer sees the staged size, and a removed file keeps its last
- * attributes. The kernel may cache them for *keep_s seconds if it gets the reply before the tree changes (cache.h).
- * Pass NULL for keep_s if it must not cache them. */
-int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr, double *keep_s);
+struct handle;
 
-/* Adds what is staged, as the caller sees it. Returns true if the result is not the committed state. */
+/* Gets an inode's attributes for a reply whose size no program sees. A removed file keeps its last attributes. The
+ * kernel may cache them for *keep_s seconds if it gets the reply before the tree changes (cache.h). Pass NULL for
+ * keep_s if it must not cache them. */
+int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr, double *keep_s);
+/* Adds to such attributes what open files change. Returns true if the result is not the committed state. */
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr);
-/* Sets the size from `view` and takes over the reference to it. */
-void attr_set_size(struct stat *attr, struct data *view);
+/* Works like lookup_attr for a GETATTR, whose caller gets the size. `seeks` is the locked handle of an lseek(2), or
+ * NULL. */
+int attr_for_caller(fuse_req_t req, fuse_ino_t ino, struct handle *seeks, struct stat *attr, double *keep_s);
 
 #endif

@@ -22,11 +22,10 @@ struct node_change {
     char name[LIMIT_NAME_BYTES + 1];
     struct request ops[2]; /* They form one transaction. */
     size_t count;
-    struct edit edits[2]; /* for an OP_WRITE */
+    struct edit edit; /* for an OP_WRITE */
     /* Replies, and must not wait. If the znode is `gone`, the code is ERR_NO_NODE and the change applies to the last
      * state (inode_last.h). With ERR_NO_NODE and without `certain`, nothing was done and the reply must be ESTALE. */
     void (*finish)(fuse_req_t req, const struct node_change *change, int code);
-    void *arg;   /* Borrowed, for `finish`. */
     char room[]; /* Storage for names and values. */
 };
 

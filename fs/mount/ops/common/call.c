@@ -43,9 +43,6 @@ void call_set_name(struct call *call, const char *name)
 
 void call_free(struct call *call)
 {
-    if (call->stage)
-        stage_clear(call->stage);
-    free(call->stage);
     data_unref(call->linked);
     free(call->copy);
     free(call->name);
@@ -105,7 +102,7 @@ static void done(void *arg, const struct result *result)
 static int look_at_session(const struct call *call, const struct request *request, uint64_t *session)
 {
     *session = atomic_load(&call->mount->own_session);
-    if (!*session)
+    if (!*session || (call->session && call->session != *session))
         return ERR_SESSION_EXPIRED;
     return request->kind == OP_UNLOCK || !call->req ? ERR_OK : fence_check(call->req);
 }

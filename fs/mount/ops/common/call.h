@@ -5,8 +5,7 @@
 
 #include "fs/mount/base/mount.h"
 #include "fs/mount/files/file.h"
-#include "fs/mount/files/file_admission.h"
-#include "fs/mount/files/stage.h"
+#include "fs/mount/files/writeback.h"
 #include "fs/mount/processes/owner.h"
 
 struct handle;
@@ -24,34 +23,25 @@ struct call {
     uint64_t awaited;                 /* The znode that it waits for, or 0. */
     bool interruptible;               /* a signal withdraws the request as long as it is unsent */
 
-    /* The fields below are for `finish`. `name`, `copy` and `stage` are freed with the call. */
+    /* The fields below are for `finish`. `name` and `copy` are freed with the call. */
     struct handle *handle;
-    /* The handle that a FLUSH closes, with a reference. Another handle may have the data to commit. */
-    struct handle *closed;
     struct fuse_file_info fi;
     struct node_stat stat; /* The stat of the affected znode, as far as it is known beforehand. */
     uint64_t parent;
     char *name;
     int finish_value;
-    bool retried;             /* the kernel repeats the call (retry.h) */
-    struct owning owning;     /* For a create, the process that owns the new znode. */
-    bool was_unborn, appends; /* These describe a commit. */
-    bool closes;              /* The commit is for the writer's close of the file. */
-    bool sets_attr;           /* The commit carries the staged attributes (file_attr.h). */
-    bool probes;              /* The commit sends no staged data, and only checks the path of the open. */
-    void *arg;                /* Borrowed, for `finish`. */
-    /* The staged writes of a periodic commit, or those that go with an append. An outage stages them again. */
-    struct stage *stage;
-    struct admission admission; /* A commit's place among the file's transactions. */
-    struct data *linked;        /* An unnamed file's data when the link was requested. The reference is owned. */
-    struct bytes append;        /* If `appends`, the data. It points into the kernel's request or to `copy`. */
+    bool retried;         /* the kernel repeats the call (retry.h) */
+    struct owning owning; /* For a create, the process that owns the new znode. */
+    void *arg;            /* Borrowed, for `finish`. */
+    struct data *linked;  /* An unnamed file's data when the link was requested. The reference is owned. */
     void *copy;
-    struct call *next;       /* Links the calls that wait for a handle's commit. */
-    struct turn turn;        /* Used by a RELEASE. */
     bool answered;           /* finish has been called */
-    struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commit_confirm. */
-    struct op_unlock unlock; /* The unlock that follows a commit. */
+    struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commits. */
+    struct op_unlock unlock; /* The unlock that follows the commits. */
+    struct waiter waiter;    /* The commits that the call waits for (ops/commit/commit.h). */
+    struct alarm alarm;      /* Lets it go on in the thread of writeback.h. */
 
+    uint64_t session;      /* Unless this is 0, the request is refused under any other session. */
     struct author author;  /* The author of a commit. For other calls, call_submit names the caller of `req`. */
     uint64_t submitted_ns; /* When a change was submitted (clock.h), or 0 if the call changes nothing. */
 

@@ -151,3 +151,41 @@ bool caller_follows_path(pid_t tid)
     struct system_call call;
     return read_native_call(tid, &call) && has_path(&call);
 }
+
+enum caller_stat caller_stats(pid_t tid, int *fd)
+{
+    struct system_call call;
+    if (!read_native_call(tid, &call))
+        return CALLER_STATS_UNKNOWN;
+    *fd = (int)call.arguments[0];
+    switch (call.number) {
+#ifdef SYS_fstat64 /* 32-bit architectures */
+    case SYS_fstat64:
+#endif
+    case SYS_fstat:
+        return CALLER_STATS_DESCRIPTOR;
+#ifdef SYS_newfstatat
+    case SYS_newfstatat:
+#else
+    case SYS_fstatat64:
+#endif
+        return call.arguments[3] & AT_EMPTY_PATH ? CALLER_STATS_DESCRIPTOR : CALLER_STATS_PATH;
+    case SYS_statx:
+        return call.arguments[2] & AT_EMPTY_PATH ? CALLER_STATS_DESCRIPTOR : CALLER_STATS_PATH;
+    default:
+        return CALLER_STATS_PATH;
+    }
+}
+
+bool caller_copies_pages(pid_t tid)
+{
+    struct system_call call;
+    char text[2];
+    if (!read_call(tid, &call))
+        return process_file(tid, "syscall", text, sizeof text);
+#ifdef SYS_sendfile64 /* 32-bit architectures */
+    if (call.number == SYS_sendfile64)
+        return true;
+#endif
+    return call.number == SYS_sendfile || call.number == SYS_splice || call.number == SYS_copy_file_range;
+}

@@ -22,4 +22,16 @@ enum caller_retry {
 };
 enum caller_retry caller_retry(pid_t tid);
 
+/* What the thread wants attributes for. */
+enum caller_stat {
+    CALLER_STATS_UNKNOWN,    /* The system call cannot be seen. */
+    CALLER_STATS_DESCRIPTOR, /* The call is like fstat(2), and *fd is its descriptor. */
+    CALLER_STATS_PATH,       /* Any other call. */
+};
+enum caller_stat caller_stats(pid_t tid, int *fd);
+
+/* Returns whether the thread waits in sendfile(2) or splice(2), or does not wait at all. Returns false for a page
+ * fault, and if /proc does not say. */
+bool caller_copies_pages(pid_t tid);
+
 #endif

@@ -26,15 +26,22 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat)
 }
 
 /* Past the end of file that the kernel knows, a mapping raises SIGBUS without asking us. Storing the last byte moves
- * that end, but would undo a writer's store to that byte, so files that are open for writing are skipped. */
+ * that end, but would undo a writer's store to that byte, so files that are open for writing are skipped.
+ *
+ * A reader of a longer, older version needs the end further out (attr.h). That byte must not begin a page, or the
+ * kernel would take the page for complete. */
 static struct last_byte last_byte_of(struct mount *mount, uint64_t id)
 {
     struct node_stat stat;
     struct data *data;
     struct last_byte last = {0};
     bool removed;
-    if (inode_data(mount, id, &stat, &data, &removed) == ERR_OK && data_size(data) && !data_is_absent(data) &&
-        !files_in_flux(mount->files, inode_of(mount, id))) {
+    const uint64_t paged_size = files_paged_size(mount, inode_of(mount, id));
+    const bool found = inode_data(mount, id, &stat, &data, &removed) == ERR_OK;
+    if (paged_size > data_size(data)) {
+        last.size = paged_size + (paged_size % LIMIT_BLOCK_BYTES == 1);
+    } else if (found && data_size(data) && !data_is_absent(data) &&
+               !files_has_writers(mount->files, inode_of(mount, id))) {
         last.size = data_size(data);
         data_read(data, last.size - 1, &last.value, sizeof last.value);
     }
@@ -45,7 +52,7 @@ static struct last_byte last_byte_of(struct mount *mount, uint64_t id)
 void mount_drop_pages(struct mount *mount, uint64_t id)
 {
     const fuse_ino_t ino = inode_of(mount, id);
-    if (!mount->session || !inodes_take_paged(mount->inodes, id))
+    if (!mount->session || (!inodes_take_paged(mount->inodes, id) && !files_paged_size(mount, ino)))
         return;
     const bool open = files_is_open(mount->files, ino);
     if (open) /* An open file may still be mapped. */
@@ -57,6 +64,7 @@ void reply_entry(fuse_req_t req, const struct node_stat *stat)
 {
     struct mount *mount = mount_of(req); /* the reply frees req */
     struct fuse_entry_param entry;
+    files_locked(mount, fuse_req_ctx(req)->pid, false);
     inode_entry(mount, stat, &entry);
     if (fuse_reply_entry(req, &entry))
         inodes_count(mount->inodes, stat->id, -1);

@@ -20,7 +20,7 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat);
  * of pages_drop apply. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
 
-/* Replies with an entry that the kernel must not cache, and counts the lookup. */
+/* Replies with the entry of a new name, which the kernel must not cache, and counts the lookup. */
 void reply_entry(fuse_req_t req, const struct node_stat *stat);
 
 #endif

@@ -1,4 +1,4 @@
-#include "fs/mount/files/stage.h"
+#include "fs/mount/written/stage.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -146,22 +146,12 @@ void stage_apply(const struct stage *stage, struct data **data)
     free(edits);
 }
 
-void stage_resume(struct stage *stage, struct stage *older)
+void stage_rebase(struct stage *stage, struct data *base)
 {
-    struct edit *edits = mem_alloc(STAGE_EDITS * sizeof *edits);
-    void *bytes = NULL;
-    size_t count = stage->open ? stage_edits(stage, edits, &bytes) : 0;
-    for (size_t i = 0; i < count; i++) {
-        int code = edits[i].kind == EDIT_TRUNCATE
-                       ? stage_truncate(older, NULL, edits[i].offset)
-                       : stage_write(older, NULL, edits[i].offset, edits[i].data.at, edits[i].data.len);
-        assert(code == ERR_OK); /* the view was as long before */
-    }
-    free(bytes);
-    free(edits);
-    stage_clear(stage);
-    *stage = *older;
-    *older = (struct stage){0};
+    struct data *view = data_ref(base);
+    stage_apply(stage, &view);
+    data_unref(stage->view);
+    stage->view = view;
 }
 
 void stage_clear(struct stage *stage)

@@ -1,4 +1,4 @@
-/* stage.h - what has been written through one open and not yet committed.
+/* stage.h - the bytes of one pending version (written.h).
  *
  * Pure. A stage is the file as its writer sees it (`view`: what was there at the first write, with the writer's own
  * changes) and a note of which parts are the writer's. A commit carries only those, and apply puts them on what is
@@ -16,9 +16,9 @@
 #include "proto/base/limits.h"
 #include "replica/state/base/data.h"
 
-/* The edits of a commit leave room for an append and for another handle's earlier truncation to zero. Beyond
- * STAGE_RANGES ranges, the nearest two are merged, including the view's bytes between them. */
-enum { STAGE_EDITS = LIMIT_EDITS - 2, STAGE_RANGES = STAGE_EDITS - 2 };
+/* The edits of a commit leave room for an append. Beyond STAGE_RANGES ranges, the nearest two are merged, including
+ * the view's bytes between them. */
+enum { STAGE_EDITS = LIMIT_EDITS - 1, STAGE_RANGES = STAGE_EDITS - 2 };
 
 struct range {
     uint64_t offset, end; /* bytes */
@@ -50,8 +50,8 @@ void stage_copy(const struct stage *stage, struct stage *to);
 /* Replaces *data by the file as a commit of the stage would leave it, and releases the old reference. */
 void stage_apply(const struct stage *stage, struct data **data);
 
-/* Stages `older` again, below what was staged since, after its commit was not done. Takes `older` over. */
-void stage_resume(struct stage *stage, struct stage *older);
+/* Makes the view that of the same changes on another version of the file. */
+void stage_rebase(struct stage *stage, struct data *base);
 
 /* Forgets everything and frees it; the stage can be used again. */
 void stage_clear(struct stage *stage);

@@ -1,0 +1,231 @@
+#include "fs/mount/ops/commit/announce.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/base/unnamed.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/processes/author.h"
+#include "proto/base/memory.h"
+
+enum name_call { CALL_MKDIR, CALL_MKNOD, CALL_SYMLINK, CALL_CREATE, CALL_LINK, CALL_UNLINK, CALL_RMDIR, CALL_RENAME };
+
+/* The arguments of such a call. */
+struct name_change {
+    enum name_call kind;
+    fuse_ino_t parent;
+    const char *name;
+    fuse_ino_t other;       /* The file that is linked, or the directory of a rename's target. */
+    const char *other_name; /* The name of a rename's target, or the content of a symlink. */
+    mode_t mode;
+    dev_t device;
+    unsigned flags;
+    struct fuse_file_info fi;
+};
+
+static const struct fuse_lowlevel_ops *handlers;
+
+static void handle_change(fuse_req_t req, struct name_change *change)
+{
+    switch (change->kind) {
+    case CALL_MKDIR:
+        handlers->mkdir(req, change->parent, change->name, change->mode);
+        break;
+    case CALL_MKNOD:
+        handlers->mknod(req, change->parent, change->name, change->mode, change->device);
+        break;
+    case CALL_SYMLINK:
+        handlers->symlink(req, change->other_name, change->parent, change->name);
+        break;
+    case CALL_CREATE:
+        handlers->create(req, change->parent, change->name, change->mode, &change->fi);
+        break;
+    case CALL_LINK:
+        handlers->link(req, change->other, change->parent, change->name);
+        break;
+    case CALL_UNLINK:
+        handlers->unlink(req, change->parent, change->name);
+        break;
+    case CALL_RMDIR:
+        handlers->rmdir(req, change->parent, change->name);
+        break;
+    case CALL_RENAME:
+        handlers->rename(req, change->parent, change->name, change->other, change->other_name, change->flags);
+        break;
+    }
+}
+
+static void handle_announced(struct call *call)
+{
+    handle_change(call->req, call->copy);
+}
+
+/* The kernel's request only lends the names. */
+static struct name_change *copy_change(const struct name_change *change)
+{
+    const char *other_name = change->other_name ? change->other_name : "";
+    const size_t len = strlen(change->name) + 1, other_len = strlen(other_name) + 1;
+    struct name_change *copy = mem_alloc(sizeof *copy + len + other_len);
+    char *names = (char *)(copy + 1);
+    *copy = *change;
+    copy->name = memcpy(names, change->name, len);
+    copy->other_name = memcpy(names + len, other_name, other_len);
+    return copy;
+}
+
+/* The inodes of an announcement's files, or 0. */
+struct concerned {
+    fuse_ino_t named[2], doomed;
+    bool publishes;
+};
+
+static struct node_stat stat_named(struct mount *mount, fuse_ino_t parent, const char *name)
+{
+    struct node_stat stat;
+    return !control_is(parent) && mount_child(mount, znode_of(mount, parent), name, &stat) ? stat
+                                                                                           : (struct node_stat){0};
+}
+
+/* An unborn file that takes the place of another is published, because the name would vanish for everyone else. */
+static struct concerned find_concerned(struct mount *mount, const struct name_change *change)
+{
+    if (change->kind == CALL_LINK)
+        return (struct concerned){.named = {change->other}, .publishes = true};
+    if (change->kind != CALL_UNLINK && change->kind != CALL_RENAME)
+        return (struct concerned){0};
+    const struct node_stat from = stat_named(mount, change->parent, change->name);
+    if (change->kind == CALL_UNLINK)
+        return (struct concerned){.doomed = from.names == 1 ? from.id : 0};
+    const struct node_stat to = stat_named(mount, change->other, change->other_name);
+    if (change->flags & RENAME_EXCHANGE)
+        return (struct concerned){.named = {from.id, to.id}, .publishes = true};
+    return (struct concerned){.named = {from.id}, .doomed = to.names == 1 ? to.id : 0, .publishes = to.id != 0};
+}
+
+static struct written_file *find_written(struct mount *mount, fuse_ino_t ino)
+{
+    struct file *file = ino ? files_find(mount, ino) : NULL;
+    return file ? &file->written : NULL;
+}
+
+/* Returns whether the call certainly has nothing to wait for. */
+static bool is_clear(struct mount *mount, const struct concerned *concerned)
+{
+    struct result result;
+    const struct written *written = files_lock(mount);
+    const bool clear = !written->versions && !written->unreported && !find_written(mount, concerned->named[0]) &&
+                       !find_written(mount, concerned->named[1]);
+    files_unlock(mount);
+    return clear || request_resumed(mount, request_unique(), &result);
+}
+
+static void announce_change(fuse_req_t req, struct name_change change)
+{
+    struct mount *mount = mount_of(req);
+    files_wait_closing(mount->files, 0);
+    const struct concerned concerned = find_concerned(mount, &change);
+    if (is_clear(mount, &concerned)) {
+        handle_change(req, &change);
+        return;
+    }
+    const int code = mount_may_change(req);
+    if (code != ERR_OK) {
+        reply_code(req, code);
+        return;
+    }
+    struct call *call = call_new(req, commits_go_on);
+    struct actor actor = actor_now(author_of(req));
+    call->again = handle_announced;
+    call->copy = copy_change(&change);
+    actor.family = family_of_thread(fuse_req_ctx(req)->pid);
+    if (concerned.named[0])
+        actor.family = family_read(fuse_req_ctx(req)->pid);
+    struct written *written = files_lock(mount);
+    if (!concerned.named[0])
+        files_trace(mount, NULL, KINSHIP_ANY, &actor.family);
+    const struct announcement announcement = {
+        .named = {find_written(mount, concerned.named[0]), find_written(mount, concerned.named[1])},
+        .publishes = concerned.publishes,
+        .doomed = find_written(mount, concerned.doomed),
+        .releases = change.kind == CALL_UNLINK || change.kind == CALL_RMDIR};
+    written_announce(written, &announcement, &actor, &call->waiter);
+    if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
+        commits_await(call);
+        return;
+    }
+    files_unlock(mount);
+    call_free(call);
+    handle_change(req, &change);
+}
+
+/* --- the handlers --- */
+
+static void announce_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
+{
+    announce_change(req, (struct name_change){.kind = CALL_MKDIR, .parent = parent, .name = name, .mode = mode});
+}
+
+static void announce_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t device)
+{
+    announce_change(
+        req, (struct name_change){.kind = CALL_MKNOD, .parent = parent, .name = name, .mode = mode, .device = device});
+}
+
+static void announce_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
+{
+    announce_change(req,
+                    (struct name_change){.kind = CALL_SYMLINK, .parent = parent, .name = name, .other_name = target});
+}
+
+static void announce_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi)
+{
+    if (!strcmp(name, UNNAMED_NAME))
+        handlers->create(req, parent, name, mode, fi);
+    else
+        announce_change(
+            req, (struct name_change){.kind = CALL_CREATE, .parent = parent, .name = name, .mode = mode, .fi = *fi});
+}
+
+static void announce_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name)
+{
+    announce_change(req, (struct name_change){.kind = CALL_LINK, .parent = parent, .name = name, .other = ino});
+}
+
+static void announce_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+    announce_change(req, (struct name_change){.kind = CALL_UNLINK, .parent = parent, .name = name});
+}
+
+static void announce_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+    announce_change(req, (struct name_change){.kind = CALL_RMDIR, .parent = parent, .name = name});
+}
+
+static void announce_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent,
+                            const char *to_name, unsigned flags)
+{
+    announce_change(req, (struct name_change){.kind = CALL_RENAME,
+                                              .parent = parent,
+                                              .name = name,
+                                              .other = to_parent,
+                                              .other_name = to_name,
+                                              .flags = flags});
+}
+
+struct fuse_lowlevel_ops announce_route(const struct fuse_lowlevel_ops *operations)
+{
+    struct fuse_lowlevel_ops routed = *operations;
+    handlers = operations;
+    routed.mkdir = announce_mkdir;
+    routed.mknod = announce_mknod;
+    routed.symlink = announce_symlink;
+    routed.create = announce_create;
+    routed.link = announce_link;
+    routed.unlink = announce_unlink;
+    routed.rmdir = announce_rmdir;
+    routed.rename = announce_rename;
+    return routed;
+}

@@ -1,0 +1,11 @@
+/* announce.h - makes each call by which a name appears, moves or goes wait for its caller's buffered writes. Other
+ * hosts take such a change for a sign that the data is there: it may release a lock, or publish a file. */
+#ifndef PACT_ANNOUNCE_H
+#define PACT_ANNOUNCE_H
+
+#include "fs/mount/ops/common/call.h"
+
+/* Returns `operations` with those handlers wrapped. `operations` outlives the mount. */
+struct fuse_lowlevel_ops announce_route(const struct fuse_lowlevel_ops *operations);
+
+#endif

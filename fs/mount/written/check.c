@@ -1,0 +1,77 @@
+/* Asserts the invariants of written.h. */
+#include <assert.h>
+#include <utlist.h>
+
+#include "fs/mount/written/pending.h"
+
+static void check_writer(const struct pending_version *version, const struct descriptor *writer)
+{
+    assert(writer->file == version->file);
+    assert(pending_is_sealed(version) || pending_of(writer) == version);          /* 3 */
+    assert(!writer->error || version->state == PENDING_SENT);                     /* 5 */
+    assert(writer->error || writer->bookmark->dirty == pending_is_dirty(writer)); /* 6 */
+}
+
+static void check_version(const struct pending_version *version)
+{
+    const bool is_first = version == version->file->versions;
+    assert(is_first || pending_is_sealed(version->prev) || !pending_is_sealed(version)); /* 1 */
+    assert(is_first || version->prev->state == PENDING_SENT || version->state != PENDING_SENT);
+    if (!pending_is_sealed(version)) /* 2 */
+        assert(version->writer_count && !version->waiter_count && !version->sponsor && !version->subject);
+    if (version->state == PENDING_WRITTEN || (version->state == PENDING_QUEUED && is_first)) /* 4 */
+        assert(version->timer.due_ms);
+    assert(version->state != PENDING_EMPTY || !version->written_ms);
+    assert(version->state != PENDING_WRITTEN || version->written_ms);
+    assert(!version->send_prev || version->state == PENDING_SENT);
+    for (size_t i = 0; i < version->writer_count; i++)
+        check_writer(version, version->writers[i]);
+}
+
+static bool has_generation(const struct written_file *file, uint64_t generation)
+{
+    const struct pending_version *version;
+    DL_FOREACH(file->versions, version)
+    {
+        if (pending_is_whole(version) && version->generation == generation)
+            return true;
+    }
+    return file->generation == generation;
+}
+
+static void check_descriptors(const struct written_file *file)
+{
+    const struct descriptor *descriptor;
+    unsigned writers = 0, behind = 0;
+    DL_FOREACH(file->descriptors, descriptor)
+    {
+        assert(descriptor->file == file);
+        assert(!descriptor->behind_prev == has_generation(file, descriptor->generation)); /* 7 */
+        writers += descriptor->writes;
+        behind += descriptor->behind_prev != NULL;
+    }
+    assert(writers == file->writers && behind == file->behind);
+}
+
+void written_check(const struct written *written)
+{
+    const struct pending_version *version;
+    const struct descriptor *descriptor;
+    uint64_t bytes = 0;
+    DL_FOREACH2(written->versions, version, all_next)
+    {
+        check_version(version);
+        if (version == version->file->versions)
+            check_descriptors(version->file);
+        bytes += version->stage.bytes;
+    }
+    assert(bytes == written->bytes); /* 8 */
+    DL_FOREACH2(written->behind, descriptor, behind_next)
+    {
+        assert(descriptor->reads && !has_generation(descriptor->file, descriptor->generation));
+    }
+    DL_FOREACH2(written->unreported, descriptor, unreported_next)
+    {
+        assert(descriptor->error);
+    }
+}
