@@ -16,6 +16,13 @@
 struct listing;
 struct origin;
 
+/* Who has a writer's handle, as far as the closes have shown. */
+enum handle_user {
+    USED_BY_OPENER,
+    USED_BY_HEIRS,  /* The opener has closed it, but other processes may have got it from the opener. */
+    USED_BY_NOBODY, /* The last close is over, and the RELEASE is under way. */
+};
+
 struct handle {
     /* It comes first, so that a pointer to it can be cast to the handle. The lock of file.h protects it, except for
      * `opener`, which never changes. */
@@ -43,7 +50,7 @@ struct handle {
     /* If the opener is not known, the kernel's lock_owner of the descriptor table that closed the handle first. 0
      * before that. */
     uint64_t opener_table;
-    _Atomic bool opener_left; /* The opener has closed all its descriptors of the handle. */
+    _Atomic(enum handle_user) user;
     pid_t newest_pid;     /* The newest pid at the open. Only a younger process can have inherited the descriptor. */
     pid_t writer;         /* The thread that wrote last, or 0. */
     struct author author; /* That thread's process, or else the opener. */

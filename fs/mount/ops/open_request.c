@@ -188,7 +188,7 @@ static bool may_be_joined(struct mount *mount, fuse_ino_t ino, bool empties)
     const struct file *file = files_find(mount, ino);
     DL_FOREACH((file && file->written.writers ? file->written.descriptors : NULL), descriptor)
     {
-        const bool may_write = !atomic_load(&((const struct handle *)descriptor)->opener_left);
+        const bool may_write = atomic_load(&((const struct handle *)descriptor)->user) != USED_BY_NOBODY;
         joined |= descriptor->writes && ((empties && may_write) || written_state(descriptor) != PENDING_SENT);
     }
     files_unlock(mount);

@@ -115,6 +115,24 @@ static void fail(struct written *written, struct pending_version *version, int c
     pending_fail(written, version, code);
 }
 
+/* Returns whether a version can be committed without its append, which was refused. The appender's own changes cannot:
+ * a rewrite would end as an empty file. */
+static bool outlives_append(const struct pending_version *version)
+{
+    const bool appends = version->sponsor && version->sponsor->append.len;
+    return appends && version->writer_count && !(version->stage.open && pending_has_writer(version, version->subject));
+}
+
+static void refuse_append(struct written *written, struct pending_version *version, int code)
+{
+    assert(version->waiters[0] == version->sponsor);
+    waiter_answer(written, version->sponsor, code);
+    version->waiters[0] = version->waiters[--version->waiter_count];
+    version->sponsor = NULL;
+    version->subject = NULL;
+    version->state = PENDING_QUEUED;
+}
+
 void written_answered(struct written *written, struct pending_version *version, int code, uint64_t now_ms)
 {
     struct written_file *file = version->file;
@@ -132,6 +150,8 @@ void written_answered(struct written *written, struct pending_version *version, 
         version->state = PENDING_QUEUED;
         put_off(written, file, code, now_ms);
         return;
+    } else if (outlives_append(version) && version->session == written->session) {
+        refuse_append(written, version, code);
     } else {
         fail(written, version, code);
     }

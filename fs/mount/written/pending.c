@@ -200,16 +200,19 @@ void pending_await(struct pending_version *version, struct waiter *waiter)
 
 /* --- the end --- */
 
+void waiter_answer(struct written *written, struct waiter *waiter, int code)
+{
+    assert(waiter->awaited);
+    if (waiter->code == ERR_OK)
+        waiter->code = code;
+    if (!--waiter->awaited)
+        DL_APPEND(written->to_answer, waiter);
+}
+
 void pending_answer(struct written *written, struct pending_version *version, int code)
 {
-    for (size_t i = 0; i < version->waiter_count; i++) {
-        struct waiter *waiter = version->waiters[i];
-        assert(waiter->awaited);
-        if (waiter->code == ERR_OK)
-            waiter->code = code;
-        if (!--waiter->awaited)
-            DL_APPEND(written->to_answer, waiter);
-    }
+    for (size_t i = 0; i < version->waiter_count; i++)
+        waiter_answer(written, version->waiters[i], code);
     version->waiter_count = 0;
     version->sponsor = NULL;
 }

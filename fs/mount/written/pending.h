@@ -40,6 +40,8 @@ void pending_mark(const struct pending_version *version);
 void pending_seal(struct written *written, struct pending_version *version);
 void pending_send_next(struct written *written, struct written_file *file);
 void pending_await(struct pending_version *version, struct waiter *waiter); /* The waiter may be NULL. */
+/* Tells a waiter the result of one of the versions that it waits for. */
+void waiter_answer(struct written *written, struct waiter *waiter, int code);
 /* Lets the version's waiters go on, with this result. */
 void pending_answer(struct written *written, struct pending_version *version, int code);
 /* Makes an open version DORMANT. */

@@ -80,6 +80,7 @@ static void note_change(struct written *written, struct pending_version *version
 {
     version->mtime_ns = version->ctime_ns = actor->wall_ns;
     version->attr.mask &= ~(uint32_t)ATTR_MTIME;
+    version->clears_set_id |= actor->is_user;
     version->changed = ++written->counter;
 }
 
@@ -87,7 +88,6 @@ static void note_change(struct written *written, struct pending_version *version
 static void note_written(struct written *written, struct pending_version *version, const struct actor *actor)
 {
     note_change(written, version, actor);
-    version->clears_set_id |= actor->is_user;
     if (version->state != PENDING_WRITTEN) {
         version->state = PENDING_WRITTEN;
         version->written_ms = actor->now_ms;
@@ -189,7 +189,6 @@ void written_append(struct written *written, struct descriptor *descriptor, cons
     note_actor(version, descriptor, actor);
     note_change(written, version, actor);
     pending_mark(version);
-    version->clears_set_id |= actor->is_user;
     version->subject = descriptor;
     version->sponsor = waiter;
     descriptor->bookmark->keeps_writes = true;

@@ -106,20 +106,24 @@ bash -c 'exec 3> "$f"; trap "echo "done" >&3; exit 0" TERM; echo begun >&3; kill
 check "a signal that is handled" grep -q "done" "$f"
 
 echo "# two at once"
-# The inner one lets go of the outer one's descriptor: who has another one of the file commits when the last is released.
+# rivals FILE FLAGS CODE: a process opens the file, its sibling rewrites the file, and then the first process runs CODE.
+rivals() {
+    python3 -c 'import os, subprocess, sys
+first = subprocess.Popen([sys.executable, "-c", "import os, sys; fd = os.open(sys.argv[1], %s); print(flush=True); input(); %s"
+                          % (sys.argv[2], sys.argv[3]), sys.argv[1]], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+first.stdout.readline()
+subprocess.run(["sh", "-c", "echo a longer version >$0", sys.argv[1]], check=True)
+first.communicate(b"\n")
+sys.exit(first.returncode)' "$@"
+}
 f=$a/both
 echo old >"$f"
-{ (exec >&2 && echo 'a longer version' >"$f") && echo short; } >"$f"
+rivals "$f" 'os.O_WRONLY | os.O_TRUNC' 'os.write(fd, b"short")'
 check "one that begins before and ends after another: its own, whole" test "$(<"$f")" == short
 f=$a/both-new
-{ (exec >&2 && echo 'a longer version' >"$f") && echo short; } >"$f"
+rivals "$f" 'os.O_WRONLY | os.O_TRUNC | os.O_CREAT' 'os.write(fd, b"short")'
 check "of a new file, too" test "$(<"$f")" == short
-# shellcheck disable=SC2016  # for the shell that it runs
-python3 -c 'import os, subprocess, sys
-fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
-subprocess.run(["sh", "-c", "echo a longer version >$0", sys.argv[1]], check=True)
-os.write(fd, b"short\n")
-os.close(fd)' "$a/both-first"
+rivals "$a/both-first" 'os.O_WRONLY | os.O_CREAT | os.O_EXCL' 'os.write(fd, b"short")'
 check "also of who made it" test "$(<"$a/both-first")" == short
 python3 -c 'import os, sys
 fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_EXCL)
@@ -128,16 +132,12 @@ with open(sys.argv[2], "w") as other:
 os.write(fd, b"short\n")
 os.close(fd)' "$a/both-hosts" "$b/both-hosts"
 check "also where the other is on another host" test "$(<"$a/both-hosts")" == short
-# shellcheck disable=SC2016  # for the shell that it runs
-python3 -c 'import os, subprocess, sys
-fd = os.open(sys.argv[1], os.O_WRONLY | os.O_TRUNC)
-subprocess.run(["sh", "-c", "echo a longer version >$0", sys.argv[1]], check=True)
-os.ftruncate(fd, 10)
-os.pwrite(fd, b"x", 2)
-os.close(fd)' "$a/both-first"
+rivals "$a/both-first" 'os.O_WRONLY | os.O_TRUNC' 'os.ftruncate(fd, 10); os.pwrite(fd, b"x", 2)'
 check "and of who cuts it first" test "$(tr '\0' . <"$a/both-first")" == ..x.......
-{ (exec >&2 && echo 'a version' >"$f"); } >"$f"
-check "one that writes nothing was before" test "$(<"$f")" == 'a version'
+rivals "$f" 'os.O_WRONLY | os.O_TRUNC' pass
+check "one that writes nothing was before" test "$(<"$f")" == 'a longer version'
+{ (exec >&2 && echo 'a longer version' >"$f") && echo short; } >"$f"
+check "a process and its child write one file, as on a local disk" test "$(<"$f")" == $'short\nger version'
 
 echo "# a new file whose maker ends without having written it"
 # second MAKER OTHER CALL: OTHER is opened while MAKER is being written, whose writer is then killed; then CALL.

@@ -156,7 +156,7 @@ os.pwrite(one, b"old", 100)
 with open(sys.argv[1], "w") as two: two.write("new")
 os.close(one)
 with open(sys.argv[1], "rb") as file: assert file.read() == b"new"' "$c/appended"
-check "by two processes apart is joined when they map the file" python3 -c 'import mmap, os, subprocess, sys
+check "by two processes is one file, before and after they map it" python3 -c 'import mmap, os, subprocess, sys
 path = sys.argv[1]
 with open(path, "wb") as file: file.write(b"." * 8192)
 def tell(expected):
@@ -180,8 +180,8 @@ with mmap.mmap(two, 8192) as memory:
     say(memory[:4])""", path], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
 one = os.open(path, os.O_RDWR)
 os.pwrite(one, b"1", 0)
-tell(b".2..\n")
-assert os.pread(one, 4, 0) == b"1...", "each still sees its own"
+tell(b"12..\n")
+assert os.pread(one, 4, 0) == b"12.."
 with mmap.mmap(one, 8192) as memory:
     assert memory[:4] == b"12..", memory[:4]
     tell(b"12..\n")

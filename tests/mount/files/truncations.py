@@ -103,9 +103,8 @@ def refused_truncate():
 def refused_cut():
     fd = opened(O_RDWR)
     os.write(fd, LARGE)
-    set_quota()
-    assert error_of(os.truncate, HERE / 'f', 2000) == 'EDQUOT'
-    set_quota(0)
+    set_quota(len(LARGE) + 100)
+    assert error_of(os.truncate, HERE / 'f', 2 * len(LARGE)) == 'EDQUOT'
     os.close(fd)
     expect(LARGE)
 
@@ -167,7 +166,7 @@ def refused_append():
 
 
 def writer_and_truncator():
-    """Returns a descriptor with more staged than the quota will allow, and one with a pending truncation."""
+    """Returns two descriptors of one version: one has written more than the quota will allow, and one has truncated."""
     truncator, writer = opened(O_WRONLY | O_TRUNC), opened(O_WRONLY)
     os.write(writer, LARGE)
     return writer, truncator
@@ -175,8 +174,8 @@ def writer_and_truncator():
 
 def close_waits():
     writer, truncator = writer_and_truncator()
-    assert behind(set_quota, (os.close, writer), (os.close, truncator)) == ['EDQUOT', None]
-    expect(b'')
+    assert behind(set_quota, (os.close, writer), (os.close, truncator)) == ['EDQUOT', 'EDQUOT']
+    expect(OLD)
 
 
 def third_waits():
@@ -191,15 +190,15 @@ def third_waits():
     writer, truncator = writer_and_truncator()
     assert behind(set_quota, (os.close, writer), (append,)) == ['EDQUOT', None]
     assert third.wait() == 0
-    os.close(truncator)
-    expect(b'new')
+    assert error_of(os.close, truncator) == 'EDQUOT'
+    expect(OLD + b'new')
 
 
 def truncate_waits():
     writer, truncator = writer_and_truncator()
     assert behind(set_quota, (os.close, writer), (os.truncate, HERE / 'f', 2)) == ['EDQUOT', None]
-    os.close(truncator)
-    expect(b'\0\0')
+    assert error_of(os.close, truncator) == 'EDQUOT'
+    expect(OLD[:2])
 
 
 def accepted_commit():

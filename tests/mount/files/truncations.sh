@@ -27,8 +27,8 @@ check "the current time replaces the time that staged writes were given" on far 
 
 echo "# a commit that carries a truncation"
 check "a refused append leaves another descriptor's truncation" on far refused_append
-check "a close waits for the commit that carries its truncation" on far close_waits
-check "so does a third descriptor's commit" on far third_waits
+check "a refused commit fails the close of each descriptor that has a part in it" on far close_waits
+check "an append that waits behind it goes to the old content" on far third_waits
 check "so does a truncate" on far truncate_waits
 check "an accepted commit has the truncation before it, and only once" on far accepted_commit
 check "a refused append that drops its own truncation fails the close" on far own_truncation

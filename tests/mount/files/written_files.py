@@ -145,7 +145,9 @@ def follows_appends():
                     other.write(line)
                 subprocess.run(['sync', HERE], check=True)
                 expect(reader.read(100), line)
-            put('y' * (size + 100))
+            with open(THERE + '/' + CASE, 'w') as other:
+                other.write('y' * (size + 100))
+            subprocess.run(['sync', HERE], check=True)
             expect(reader.read(100), b'')  # A version that was rewritten does not continue the old one.
 
 

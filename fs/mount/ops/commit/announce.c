@@ -131,7 +131,7 @@ static void announce_change(fuse_req_t req, struct name_change change)
         handle_change(req, &change);
         return;
     }
-    const int code = mount_may_change(req);
+    int code = mount_may_change(req);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
@@ -152,13 +152,17 @@ static void announce_change(fuse_req_t req, struct name_change change)
         .doomed = find_written(mount, concerned.doomed),
         .releases = change.kind == CALL_UNLINK || change.kind == CALL_RMDIR};
     written_announce(written, &announcement, &actor, &call->waiter);
-    if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
+    if (written_wait(&call->waiter)) {
         commits_await(call);
         return;
     }
     files_unlock(mount);
+    code = call->waiter.code;
     call_free(call);
-    handle_change(req, &change);
+    if (code == ERR_OK)
+        handle_change(req, &change);
+    else /* A file without a name fails again if the kernel repeats the call. */
+        reply_code(req, unnamed_is(change.other) ? code : commits_code_for_path(code));
 }
 
 /* --- the handlers --- */

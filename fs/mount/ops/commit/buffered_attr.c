@@ -91,10 +91,11 @@ bool buffered_attr_add(fuse_req_t req, fuse_ino_t ino, const struct op_set_attr 
 
 /* --- submitting --- */
 
+/* If the writes are lost, their descriptors report that. New attributes must not apply to the old content then. */
 static void submit_settled(struct call *call, const struct result *result)
 {
     struct node_change *change = call->arg;
-    if (result->code == ERR_OK) {
+    if (result->code == ERR_OK || change->ops->kind == OP_WRITE) {
         by_path_submit(call->req, change);
         return;
     }

@@ -95,7 +95,7 @@ static unsigned other_writers(const struct handle *handle)
     DL_FOREACH((own->file->writers > 1 ? own->file->descriptors : NULL), other)
     {
         count += other != own && other->writes && other->opener == own->opener &&
-                 !atomic_load(&((const struct handle *)other)->opener_left);
+                 atomic_load(&((const struct handle *)other)->user) == USED_BY_OPENER;
     }
     files_unlock(handle->mount);
     return count;
@@ -107,7 +107,7 @@ static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t t
 {
     struct mount *mount = handle->mount;
     enum closing closing = CLOSING_COMMIT;
-    if (!atomic_load(&handle->opener_left) && !opener_closes(handle, flusher, table))
+    if (atomic_load(&handle->user) == USED_BY_OPENER && !opener_closes(handle, flusher, table))
         return CLOSING_NOT;
     if (handle->descriptor.opener) {
         struct fdtable *opener = fdtables_take(mount->fdtables, handle->descriptor.opener);
@@ -115,7 +115,7 @@ static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t t
         fdtables_put(mount->fdtables, opener);
     }
     if (closing != CLOSING_NOT)
-        atomic_store(&handle->opener_left, true);
+        atomic_store(&handle->user, USED_BY_HEIRS);
     return closing;
 }
 
@@ -221,7 +221,7 @@ static void finish_flush(struct call *call, const struct result *result)
         close_report(handle);
     struct written *written = files_lock(call->mount);
     const int code =
-        atomic_load(&handle->opener_left) ? written_report(written, &handle->descriptor) : handle->descriptor.error;
+        atomic_load(&handle->user) != USED_BY_OPENER ? written_report(written, &handle->descriptor) : handle->descriptor.error;
     files_unlock(call->mount);
     pthread_mutex_unlock(&handle->lock);
     locks_flush(handle, call->fi.lock_owner, call->req, code || !call->unlock.id ? code : result->code);
@@ -262,6 +262,8 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     const bool closes = closing == CLOSING_COMMIT && is_last_close(handle, flusher);
     const bool commits = closing == CLOSING_COMMIT && is_complete(handle, flusher, closes);
     const bool killed = unlocks && closing_is_killed(flusher);
+    if (closes && commits)
+        atomic_store(&handle->user, USED_BY_NOBODY);
     if (handle_is_marked(handle, HANDOVER_LOCKED))
         note_closer(handle, flusher);
     const bool drops = !writes && !unlocks && leaves_newer_pages(handle);
