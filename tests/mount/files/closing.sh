@@ -137,7 +137,7 @@ check "and of who cuts it first" test "$(tr '\0' . <"$a/both-first")" == ..x....
 rivals "$f" 'os.O_WRONLY | os.O_TRUNC' pass
 check "one that writes nothing was before" test "$(<"$f")" == 'a longer version'
 { (exec >&2 && echo 'a longer version' >"$f") && echo short; } >"$f"
-check "a process and its child write one file, as on a local disk" test "$(<"$f")" == $'short\nger version'
+check "a process and its child write one file, as on a local disk" test "$(<"$f")" == $'short\ner version'
 
 echo "# a new file whose maker ends without having written it"
 # second MAKER OTHER CALL: OTHER is opened while MAKER is being written, whose writer is then killed; then CALL.

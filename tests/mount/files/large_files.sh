@@ -64,7 +64,9 @@ check "a worker that is killed during a commit leaves the old version or the new
     on killed_worker "$(worker_of "$(mount_pid "$a")")" "${REPLICA_PIDS[1]}"
 mkfifo "$WORK/go"
 # This shell must have no file open on a stopped mount, or each of its children would wait for the mount at its end.
-(exec 5<"$b/team/file" && : >"$WORK/opened" && read -r <"$WORK/go" && cat <&5 >"$WORK/read") &
+cp "$b/team/file" "$WORK/before"
+(exec 5<"$b/team/file" && : >"$WORK/opened" && read -r <"$WORK/go" && cat <&5 >"$WORK/kept" &&
+    python3 -c 'import os; os.lseek(5, 0, 0)' && cat <&5 >"$WORK/read") &
 reader=$!
 eventually test -e "$WORK/opened" || fail "the file is not opened"
 worker=$(worker_of "$(mount_pid "$b")")
@@ -76,7 +78,8 @@ kill -CONT "$worker"
 eventually sync "$b" || fail "the mount does not reconnect"
 echo >"$WORK/go"
 wait "$reader"
-check "a file that was open during a reconnect shows the new version" cmp "$WORK/first" "$WORK/read"
+check "a file that was open during a reconnect keeps its version" cmp "$WORK/before" "$WORK/kept"
+check "and shows the new version when it is read again" cmp "$WORK/first" "$WORK/read"
 
 echo "# a lowered limit"
 ctl limits file=2M >/dev/null || fail "the limit is not set"
