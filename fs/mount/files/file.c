@@ -12,12 +12,24 @@
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
+enum {
+    RECENT_FAMILIES = 32,
+    FAMILY_TRUST_MS = 100, /* A thread's id is assumed not to be reused within this time. */
+};
+
+struct recent_family {
+    pid_t tid;
+    uint64_t read_ms;
+    struct family family;
+};
+
 struct files {
     pthread_mutex_t lock;
     pthread_cond_t released; /* A file is no longer closing. */
     struct written written;
     struct file *table, *closing;
     uint64_t wakes_ms; /* When the thread of writeback.h calls files_tick next. */
+    struct recent_family families[RECENT_FAMILIES]; /* Indexed by tid % RECENT_FAMILIES. */
 };
 
 struct files *files_new(uint32_t commit_ms)
@@ -84,13 +96,24 @@ struct family family_of_thread(pid_t tid)
     return (struct family){tid > 0, {tid}};
 }
 
-struct family family_read(pid_t tid)
+struct family family_read(struct mount *mount, pid_t tid)
 {
-    struct family family = {0};
+    struct recent_family *slot = &mount->files->families[(uint32_t)tid % RECENT_FAMILIES];
     struct process process;
-    for (pid_t next = tid; family.count < LIMIT_FAMILY && process_read(next, &process); next = process.parent)
-        family.pids[family.count++] = process.pid;
-    return family.count ? family : family_of_thread(tid);
+    pthread_mutex_lock(&mount->files->lock);
+    struct recent_family recent = *slot;
+    pthread_mutex_unlock(&mount->files->lock);
+    if (recent.tid == tid && clock_ms() < recent.read_ms + FAMILY_TRUST_MS)
+        return recent.family;
+    recent = (struct recent_family){.tid = tid, .read_ms = clock_ms()};
+    for (pid_t next = tid; recent.family.count < LIMIT_FAMILY && process_read(next, &process); next = process.parent)
+        recent.family.pids[recent.family.count++] = process.pid;
+    if (!recent.family.count)
+        return family_of_thread(tid);
+    pthread_mutex_lock(&mount->files->lock);
+    *slot = recent;
+    pthread_mutex_unlock(&mount->files->lock);
+    return recent.family;
 }
 
 struct actor actor_now(struct author author)
@@ -98,27 +121,13 @@ struct actor actor_now(struct author author)
     return (struct actor){.author = author, .now_ms = clock_ms(), .wall_ns = clock_wall_ns()};
 }
 
-static bool is_in_doubt_about(struct mount *mount, const struct file *file, enum kinship kinship,
-                              const struct family *family)
-{
-    return family->count &&
-           written_has_foreign(&mount->files->written, file ? &file->written : NULL, family, kinship == KINSHIP_WHOLE);
-}
-
-/* Most callers are threads of the writer itself, so the process alone is tried first. */
 void files_trace(struct mount *mount, const struct file *file, enum kinship kinship, struct family *family)
 {
-    if (!is_in_doubt_about(mount, file, kinship, family))
-        return;
-    const pid_t tid = family->pids[0];
-    files_unlock(mount);
-    const pid_t pid = process_of(tid);
-    files_lock(mount);
-    *family = family_of_thread(pid ? pid : tid);
-    if (!is_in_doubt_about(mount, file, kinship, family))
+    const struct written_file *written = file ? &file->written : NULL;
+    if (!family->count || !written_has_foreign(&mount->files->written, written, family, kinship == KINSHIP_WHOLE))
         return;
     files_unlock(mount);
-    *family = family_read(tid);
+    *family = family_read(mount, family->pids[0]);
     files_lock(mount);
 }
 
@@ -300,13 +309,14 @@ bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
     return unnamed;
 }
 
-uint64_t files_paged_size(struct mount *mount, fuse_ino_t ino)
+uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino)
 {
     files_lock(mount);
     struct file *file = files_find(mount, ino);
-    const uint64_t size = file ? written_paged_size(&file->written) : 0;
+    const uint64_t committed = file ? data_size(file->written.committed.data) : 0;
+    const uint64_t size = file ? written_kernel_size(&file->written, committed) : 0;
     files_unlock(mount);
-    return size;
+    return size > committed ? size : 0;
 }
 
 bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat)
@@ -320,13 +330,23 @@ bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat
     return differs;
 }
 
+/* Returns false if no open file has content that a reader could keep. It looks at a few files only. */
+static bool has_reader(const struct files *files)
+{
+    enum { LOOKED_AT = 8 };
+    const struct file *file = files->table;
+    for (unsigned i = 0; file && i < LOOKED_AT && !data_size(file->written.committed.data); i++)
+        file = file->hh.next;
+    return file;
+}
+
 void files_locked(struct mount *mount, pid_t tid, bool certain)
 {
-    const bool matters = files_lock(mount)->behind;
+    const bool matters = files_lock(mount)->behind || (!certain && has_reader(mount->files));
     files_unlock(mount);
     if (!matters)
         return;
-    const struct family family = family_read(tid);
+    const struct family family = family_read(mount, tid);
     written_locked(files_lock(mount), &family, certain);
     files_unlock(mount);
 }

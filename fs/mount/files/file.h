@@ -42,8 +42,8 @@ enum kinship { KINSHIP_WHOLE, KINSHIP_ANY };
 void files_trace(struct mount *mount, const struct file *file, enum kinship kinship, struct family *family);
 /* Returns the family that consists of one thread, which is empty for a thread that the mount cannot see. */
 struct family family_of_thread(pid_t tid);
-/* Reads the thread's process and its ancestors from /proc. */
-struct family family_read(pid_t tid);
+/* Reads the thread's process and its ancestors from /proc, unless it has just done so. */
+struct family family_read(struct mount *mount, pid_t tid);
 /* Returns an actor of the present moment, with an empty family. */
 struct actor actor_now(struct author author);
 
@@ -77,7 +77,7 @@ bool files_in_flux(struct files *files, fuse_ino_t ino);
 /* Returns whether a file is open and has no name. If so, *last is its data (a reference for the caller). */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 
-uint64_t files_paged_size(struct mount *mount, fuse_ino_t ino); /* See written_paged_size. */
+uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino); /* written_kernel_size, or 0 if it is the tree's */
 
 /* Applies to *stat what the thread sees beyond the tree. Returns whether there is anything. */
 bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat);

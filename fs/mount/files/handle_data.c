@@ -61,7 +61,7 @@ struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, u
     *size = written_size(&handle->descriptor, &family);
     files_unlock(handle->mount);
     struct actor actor = actor_now(handle->author);
-    actor.family = needs_ancestors ? family_read(pid) : family;
+    actor.family = needs_ancestors ? family_read(handle->mount, pid) : family;
     actor.is_user = handle->author.uid != 0 || (req && fuse_req_ctx(req)->uid != 0);
     return actor;
 }

@@ -48,6 +48,7 @@ static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
 
 bool writes_as_stderr(struct fdtable *table, uint64_t ino, dev_t device)
 {
+    fdtable_rewind(table);
     return writes_to(table, STDERR_FILENO, ino, device);
 }
 

@@ -120,7 +120,7 @@ static void note_truncation(fuse_req_t req, fuse_ino_t ino)
     struct mount *mount = mount_of(req);
     if (!files_in_flux(mount->files, ino))
         return;
-    const struct family family = family_read(fuse_req_ctx(req)->pid);
+    const struct family family = family_read(mount, fuse_req_ctx(req)->pid);
     struct written *written = files_lock(mount);
     struct file *file = files_find(mount, ino);
     if (file)

@@ -139,7 +139,7 @@ static bool must_precede(const struct pending_version *version, const struct ann
     if (version->state == PENDING_DORMANT || !version->writer_count)
         return false;
     if (named)
-        return has_content || (announcement->publishes && state != FILE_NAMED);
+        return has_content || state != FILE_NAMED;
     if (WRITTEN_BUG(ONLY_NAMED_FILE) || version->file == announcement->doomed || state == FILE_REMOVED ||
         state == FILE_TEXT)
         return false;
@@ -178,7 +178,7 @@ void written_announce(struct written *written, const struct announcement *announ
             commit_for(written, version, waiter);
     }
     for (size_t i = 0; i < 2; i++)
-        if (announcement->publishes && announcement->named[i] && waiter->code == ERR_OK)
+        if (announcement->named[i] && waiter->code == ERR_OK)
             publish(written, announcement->named[i], actor, waiter);
 }
 

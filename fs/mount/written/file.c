@@ -94,6 +94,7 @@ static void add_descriptor(struct written *written, struct written_file *file, s
     DL_APPEND(file->descriptors, descriptor);
     file->writers += descriptor->writes;
     descriptor->generation = file->generation;
+    descriptor->read_at = written->counter;
     generation_enter(written, descriptor, file->generation);
 }
 

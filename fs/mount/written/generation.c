@@ -19,6 +19,10 @@ void generation_fall_behind(struct written *written, struct descriptor *descript
     assert(!descriptor->behind_prev);
     DL_APPEND2(written->behind, descriptor, behind_prev, behind_next);
     descriptor->file->behind++;
+    /* In a queue of sequential names, the holder before may replace the file long after the name was made. */
+    const size_t slot = (uint32_t)descriptor->opener % LIMIT_NAME_MAKERS;
+    if (written->names_made[slot].pid == descriptor->opener && written->names_made[slot].at > descriptor->read_at)
+        descriptor->bookmark->progress = PROGRESS_LOCKED;
 }
 
 void generation_enter(struct written *written, struct descriptor *descriptor, uint64_t generation)

@@ -182,7 +182,7 @@ void pending_seal(struct written *written, struct pending_version *version)
         pending_place(version, version->file);
         /* Once a part is committed, dropping the rest would protect no whole version. */
         for (size_t i = 0; i < version->writer_count; i++)
-            version->writers[i]->bookmark->keeps_writes |= version->written_ms != 0;
+            version->writers[i]->bookmark->keeps_writes |= version->written_ms && version->writers[i]->writer;
     }
     pending_send_next(written, version->file);
 }

@@ -140,6 +140,7 @@ int written_read(struct written *written, struct descriptor *descriptor, const s
     if (!descriptor->generation && offset < descriptor->bookmark->size)
         return ERR_SESSION_EXPIRED;
     note_read(descriptor, offset, len);
+    descriptor->read_at = written->counter;
     *data = data_ref(descriptor->kept);
     return ERR_OK;
 }
@@ -168,6 +169,7 @@ int written_fill(struct written *written, struct descriptor *descriptor, const s
     if (stays(descriptor, &sight) && descriptor->bookmark->progress < PROGRESS_TOLD)
         return ERR_SESSION_EXPIRED;
     enter_sight(written, descriptor, &sight);
+    descriptor->read_at = written->counter;
     *data = data_ref(sight.data);
     return ERR_OK;
 }
@@ -235,26 +237,33 @@ uint64_t written_end(struct descriptor *descriptor, const struct family *family)
     return stat.size;
 }
 
-/* A copy through a descriptor that is behind must reach the mount to be refused. It would end without an error at a
- * smaller size. But the size must be exact while the pages serve a descriptor that is not behind. */
-uint64_t written_paged_size(struct written_file *file)
+/* The kernel ends a copy at its own size without asking. So that size must reach as far as any open descriptor may
+ * read, for a copy through a descriptor that is behind must come to the mount to be refused. But the size must be exact
+ * while the pages serve a descriptor that is not behind. */
+uint64_t written_kernel_size(struct written_file *file, uint64_t size)
 {
     const struct descriptor *descriptor;
     const struct pending_version *version;
-    uint64_t size = 0;
-    DL_FOREACH((file->behind || file->versions ? file->descriptors : NULL), descriptor)
-    {
-        if (descriptor->paged && !descriptor->behind_prev)
-            return 0;
-        if (descriptor->behind_prev && descriptor->bookmark->progress < PROGRESS_PAST_END)
-            size = number_max(size, descriptor->bookmark->size);
-    }
+    uint64_t needed = 0;
+    bool is_hidden = false;
+    if (!file->behind && !file->versions)
+        return size;
     DL_FOREACH(file->versions, version)
     {
-        if (version->state != PENDING_DORMANT && !pending_is_public(version))
-            size = number_max(size, data_size(version->stage.view));
+        if (version->state == PENDING_DORMANT || pending_is_public(version))
+            continue;
+        needed = number_max(needed, data_size(version->stage.view));
+        is_hidden = true;
     }
-    return size;
+    DL_FOREACH(file->descriptors, descriptor)
+    {
+        const bool reads_on = descriptor->reads && descriptor->bookmark->progress < PROGRESS_PAST_END;
+        if (descriptor->paged && !descriptor->behind_prev)
+            return size;
+        if (reads_on && !look(file, descriptor, &(struct family){0}).own)
+            needed = number_max(needed, descriptor->bookmark->size);
+    }
+    return is_hidden ? needed : number_max(needed, size);
 }
 
 /* --- moving on --- */
@@ -262,6 +271,11 @@ uint64_t written_paged_size(struct written_file *file)
 void written_locked(struct written *written, const struct family *family, bool certain)
 {
     struct descriptor *descriptor, *next;
+    for (unsigned i = 0; !certain && (!i || i < family->count); i++) {
+        const int32_t pid = family->count ? family->pids[i] : 0;
+        written->names_made[(uint32_t)pid % LIMIT_NAME_MAKERS].pid = pid;
+        written->names_made[(uint32_t)pid % LIMIT_NAME_MAKERS].at = ++written->counter;
+    }
     DL_FOREACH_SAFE2(written->behind, descriptor, next, behind_next)
     {
         if (certain && family->count && descriptor->opener == family->pids[0])

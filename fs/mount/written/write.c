@@ -67,17 +67,15 @@ uint64_t written_size(struct descriptor *descriptor, const struct family *family
 
 /* --- content --- */
 
-static void note_actor(struct pending_version *version, struct descriptor *descriptor, const struct actor *actor)
+static void note_writer(struct descriptor *descriptor, const struct actor *actor)
 {
-    if (actor->family.count)
-        descriptor->writer = actor->family.pids[0];
-    if (actor->author.pid)
-        version->author = actor->author;
+    descriptor->writer = actor->family.count ? actor->family.pids[0] : descriptor->writer ? descriptor->writer : -1;
 }
 
 /* Records a change of the content, which sets the modification time again. */
 static void note_change(struct written *written, struct pending_version *version, const struct actor *actor)
 {
+    version->author = actor->author.pid ? actor->author : version->author;
     version->mtime_ns = version->ctime_ns = actor->wall_ns;
     version->attr.mask &= ~(uint32_t)ATTR_MTIME;
     version->clears_set_id |= actor->is_user;
@@ -106,7 +104,6 @@ static struct pending_version *join(struct written *written, struct pending_vers
     if (version->state == PENDING_DORMANT)
         version->session = written->session;
     pending_join(version, descriptor);
-    note_actor(version, descriptor, actor);
     generation_rebase(descriptor->file);
     return version;
 }
@@ -123,6 +120,7 @@ int written_write(struct written *written, struct descriptor *descriptor, const 
     const int code = stage_write(&version->stage, version->base, offset, bytes.at, bytes.len);
     assert(code == ERR_OK);
     written->bytes += version->stage.bytes;
+    note_writer(descriptor, actor);
     note_written(written, version, actor);
     return ERR_OK;
 }
@@ -150,6 +148,7 @@ int written_resize(struct written *written, struct descriptor *descriptor, const
 {
     if (size > LIMIT_FILE_BYTES)
         return ERR_TOO_BIG;
+    note_writer(descriptor, actor);
     note_written(written, cut(written, descriptor, actor, size), actor);
     return ERR_OK;
 }
@@ -186,7 +185,7 @@ void written_append(struct written *written, struct descriptor *descriptor, cons
     version = version_to_join(descriptor, &actor->family);
     if (!version)
         version = pending_new(written, descriptor->file, actor);
-    note_actor(version, descriptor, actor);
+    note_writer(descriptor, actor);
     note_change(written, version, actor);
     pending_mark(version);
     version->subject = descriptor;

@@ -59,7 +59,7 @@ struct written_timer {
 struct descriptor {
     struct written_file *file;
     int32_t opener; /* The process that opened it, or 0 if the mount cannot see that process. */
-    int32_t writer; /* The process that last wrote through it. */
+    int32_t writer; /* The process that last wrote through it: 0 if none has, -1 if the mount cannot see it. */
     bool reads, writes;
     bool unconfirmed; /* No replica has checked the path of its open yet. */
     bool paged;       /* The kernel has filled pages through it, and may still use them. */
@@ -69,6 +69,7 @@ struct descriptor {
     uint64_t generation;
     struct data *kept; /* What it reads if the file shows another generation. The reference is owned. */
     int64_t kept_mtime_ns;
+    uint64_t read_at;            /* written.counter at its last read, or else at its open */
     uint64_t read_from, read_to; /* The bytes of its last read. */
     /* The child of the opener that replaced the file, or 0. The caller tells when the child has ended. */
     int32_t replaced_by;
@@ -164,6 +165,11 @@ struct written {
     struct pending_version *versions, *to_send;
     struct waiter *to_answer;
     struct descriptor *behind, *unreported;
+    /* When processes last made a name, which may be a lock. They share the slots by their ids, and the latest wins. */
+    struct {
+        int32_t pid;
+        uint64_t at; /* written.counter */
+    } names_made[LIMIT_NAME_MAKERS];
     struct written_timer *timers; /* The earliest comes first. */
 };
 
@@ -256,8 +262,7 @@ void written_settle(struct written *written, struct written_file *file, const st
 
 /* An unlock, or a call that makes a name appear, move or go. */
 struct announcement {
-    struct written_file *named[2]; /* The files that get a name, or NULL. All their writes are committed. */
-    bool publishes;                /* They are published even if nothing was written to them. */
+    struct written_file *named[2]; /* The files that get a name, or NULL. They are published with all their writes. */
     struct written_file *doomed;   /* The file that loses its last name, or NULL. Its writes stay buffered. */
     bool releases;                 /* The call may release a lock, so an ftruncate(2) to zero is committed too. */
     bool unheard;                  /* Nobody gets the result, so earlier losses stay unreported. */
@@ -328,8 +333,8 @@ bool written_is_older(struct descriptor *descriptor, const struct family *family
 void written_fstat(struct descriptor *descriptor, uint64_t position, struct node_stat *stat);
 /* Returns the size of the file for a seek to its end. */
 uint64_t written_end(struct descriptor *descriptor, const struct family *family);
-/* Returns the size below which the kernel's own idea of the file's size would cut somebody's pages. */
-uint64_t written_paged_size(struct written_file *file);
+/* Returns the size that the kernel should keep for the inode, if a caller would be told `size`. */
+uint64_t written_kernel_size(struct written_file *file, uint64_t size);
 
 /* Moves a descriptor on to what the family sees. */
 void written_move_on(struct written *written, struct descriptor *descriptor, const struct family *family);

@@ -44,11 +44,11 @@ check "touch" test -f "$b/touched"
 exec 3>"$a/before"
 mv "$a/before" "$a/after"
 settle
-check "renamed while unborn: not shown" not test -e "$b/after"
+check "renamed while unborn: shown" test -e "$b/after"
 echo moved >&3
 exec 3>&-
 settle
-check "and shown after the close" test "$(<"$b/after")" == moved
+check "and with its content after the close" test "$(<"$b/after")" == moved
 exec 3>"$a/removed"
 rm "$a/removed"
 echo lost >&3

@@ -79,7 +79,6 @@ static struct name_change *copy_change(const struct name_change *change)
 /* The inodes of an announcement's files, or 0. */
 struct concerned {
     fuse_ino_t named[2], doomed;
-    bool publishes;
 };
 
 static struct node_stat stat_named(struct mount *mount, fuse_ino_t parent, const char *name)
@@ -89,11 +88,10 @@ static struct node_stat stat_named(struct mount *mount, fuse_ino_t parent, const
                                                                                            : (struct node_stat){0};
 }
 
-/* An unborn file that takes the place of another is published, because the name would vanish for everyone else. */
 static struct concerned find_concerned(struct mount *mount, const struct name_change *change)
 {
     if (change->kind == CALL_LINK)
-        return (struct concerned){.named = {change->other}, .publishes = true};
+        return (struct concerned){.named = {change->other}};
     if (change->kind != CALL_UNLINK && change->kind != CALL_RENAME)
         return (struct concerned){0};
     const struct node_stat from = stat_named(mount, change->parent, change->name);
@@ -101,8 +99,8 @@ static struct concerned find_concerned(struct mount *mount, const struct name_ch
         return (struct concerned){.doomed = from.names == 1 ? from.id : 0};
     const struct node_stat to = stat_named(mount, change->other, change->other_name);
     if (change->flags & RENAME_EXCHANGE)
-        return (struct concerned){.named = {from.id, to.id}, .publishes = true};
-    return (struct concerned){.named = {from.id}, .doomed = to.names == 1 ? to.id : 0, .publishes = to.id != 0};
+        return (struct concerned){.named = {from.id, to.id}};
+    return (struct concerned){.named = {from.id}, .doomed = to.names == 1 ? to.id : 0};
 }
 
 static struct written_file *find_written(struct mount *mount, fuse_ino_t ino)
@@ -142,13 +140,12 @@ static void announce_change(fuse_req_t req, struct name_change change)
     call->copy = copy_change(&change);
     actor.family = family_of_thread(fuse_req_ctx(req)->pid);
     if (concerned.named[0])
-        actor.family = family_read(fuse_req_ctx(req)->pid);
+        actor.family = family_read(mount, fuse_req_ctx(req)->pid);
     struct written *written = files_lock(mount);
     if (!concerned.named[0])
         files_trace(mount, NULL, KINSHIP_ANY, &actor.family);
     const struct announcement announcement = {
         .named = {find_written(mount, concerned.named[0]), find_written(mount, concerned.named[1])},
-        .publishes = concerned.publishes,
         .doomed = find_written(mount, concerned.doomed),
         .releases = change.kind == CALL_UNLINK || change.kind == CALL_RMDIR};
     written_announce(written, &announcement, &actor, &call->waiter);

@@ -204,7 +204,7 @@ static void note_closer(struct handle *handle, pid_t flusher)
 {
     const bool matters = files_lock(handle->mount)->versions;
     files_unlock(handle->mount);
-    handle->closer = matters ? family_read(flusher) : (struct family){0};
+    handle->closer = matters ? family_read(handle->mount, flusher) : (struct family){0};
 }
 
 static bool releases_posix_locks(const struct handle *handle, uint64_t owner)

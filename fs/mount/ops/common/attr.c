@@ -71,10 +71,11 @@ bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct
     if (!file)
         return false;
     file->looked_up_by = fuse_req_ctx(req)->pid;
-    const uint64_t paged_size = written_paged_size(&file->written);
-    const bool differs = written_stat(&file->written, &family, &stat) || stat.size < paged_size;
+    bool differs = written_stat(&file->written, &family, &stat);
+    const uint64_t size = written_kernel_size(&file->written, stat.size);
     files_leave(mount, file);
-    stat.size = number_max(stat.size, paged_size);
+    differs |= size != stat.size;
+    stat.size = size;
     if (differs) {
         set_attr(attr, &stat);
         note_told(mount, ino, attr);
@@ -177,7 +178,7 @@ static struct descriptor *find_fstat(struct mount *mount, struct file *file, pid
     if (!may_be_older(file, family))
         return NULL;
     files_unlock(mount);
-    *family = family_read(tid);
+    *family = family_read(mount, tid);
     if (!has_older(files_lock(mount), file, family))
         return NULL;
     files_unlock(mount);
@@ -200,7 +201,7 @@ static void attr_for_seek(struct handle *handle, pid_t tid, struct stat *attr)
     set_attr(attr, &stat);
 }
 
-/* Returns whether the size that the caller gets is too small for the kernel to keep. */
+/* Returns whether the size that the caller gets is not the one that the kernel should keep. */
 static bool attr_for_stat(struct mount *mount, fuse_ino_t ino, pid_t tid, struct stat *attr)
 {
     struct node_stat stat = stat_of_attr(attr);
@@ -211,14 +212,14 @@ static bool attr_for_stat(struct mount *mount, fuse_ino_t ino, pid_t tid, struct
         return false;
     struct descriptor *descriptor = find_fstat(mount, file, tid, &family, &position);
     const bool differs = written_stat(&file->written, &family, &stat);
-    const uint64_t needed = number_max(stat.size, written_paged_size(&file->written));
+    const uint64_t needed = written_kernel_size(&file->written, stat.size);
     const bool is_older = descriptor && written_is_older(descriptor, &family);
     if (is_older)
         written_fstat(descriptor, position, &stat);
     files_leave(mount, file);
     if (differs || is_older)
         set_attr(attr, &stat);
-    return stat.size < needed;
+    return stat.size != needed;
 }
 
 /* The kernel passes a reply to the caller, but does not keep it, if the inode was invalidated after the request. A new

@@ -2,7 +2,7 @@
  * descriptor keeps.
  *
  * The kernel has one size for an inode. It takes that size from each reply, and cuts its pages and all copies from them
- * to that size. So a reply whose size no program sees has the size that the pages need (written_paged_size). */
+ * to that size. So a reply whose size no program sees has the size that the pages need (written_kernel_size). */
 #ifndef PACT_ATTR_H
 #define PACT_ATTR_H
 

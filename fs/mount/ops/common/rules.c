@@ -36,10 +36,10 @@ static struct last_byte last_byte_of(struct mount *mount, uint64_t id)
     struct data *data;
     struct last_byte last = {0};
     bool removed;
-    const uint64_t paged_size = files_paged_size(mount, inode_of(mount, id));
+    const uint64_t kernel_size = files_kernel_size(mount, inode_of(mount, id));
     const bool found = inode_data(mount, id, &stat, &data, &removed) == ERR_OK;
-    if (paged_size > data_size(data)) {
-        last.size = paged_size + (paged_size % LIMIT_BLOCK_BYTES == 1);
+    if (kernel_size) {
+        last.size = kernel_size + (kernel_size % LIMIT_BLOCK_BYTES == 1);
     } else if (found && data_size(data) && !data_is_absent(data) &&
                !files_has_writers(mount->files, inode_of(mount, id))) {
         last.size = data_size(data);
@@ -52,7 +52,7 @@ static struct last_byte last_byte_of(struct mount *mount, uint64_t id)
 void mount_drop_pages(struct mount *mount, uint64_t id)
 {
     const fuse_ino_t ino = inode_of(mount, id);
-    if (!mount->session || (!inodes_take_paged(mount->inodes, id) && !files_paged_size(mount, ino)))
+    if (!mount->session || (!inodes_take_paged(mount->inodes, id) && !files_kernel_size(mount, ino)))
         return;
     const bool open = files_is_open(mount->files, ino);
     if (open) /* An open file may still be mapped. */
