@@ -102,10 +102,10 @@ foreach(source ${helper_sources})
   add_dependencies(fast ${name})
 endforeach()
 
-# Those of several files: the cases of mount/files/posix.sh, the models and the calls of mount/files/fsx.sh and mount/files/fsx_tree.sh.
+# Those of several files: the cases of mount/files/posix.sh, the model and the calls of mount/files/fsx_tree.sh.
 add_library(pact_journal STATIC mount/files/fsx/journal.c)
 target_include_directories(pact_journal PUBLIC ${PROJECT_SOURCE_DIR})
-foreach(name posix fsx fsx_tree)
+foreach(name posix fsx_tree)
   file(GLOB parts CONFIGURE_DEPENDS mount/files/${name}/*.c)
   list(FILTER parts EXCLUDE REGEX "/journal[.]c$")
   add_executable(${name} ${parts})
@@ -139,8 +139,8 @@ set(alone catchup crash failover netns storm)
 set(counts_kept caches close_to_open mounting versions_reads)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
-set(essential at backup borders crowd missed export fsx fsx_tree subscriptions links locks members metrics posix restore session
-              versions_reads versions_rights zookeeper)
+set(essential at backup borders crowd missed export fsx fsx_tree subscriptions links locks members metrics one_process open_files
+              posix restore session versions_reads versions_rights zookeeper)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without
@@ -215,7 +215,7 @@ if(EXISTS ${outside})
 endif()
 
 # The main paths. Together with sim.few they must stay under 2 minutes on two processors.
-set(fast_files posix fsx closing writeback written_files truncations mapped tmpfile links)
+set(fast_files posix fsx one_process closing writeback written_files truncations mapped tmpfile links)
 set(fast_locks locks session)
 set(fast_events ghost_events ghost_kinds close_events)
 set(fast_others members versions_reads grants zookeeper)

@@ -150,6 +150,22 @@ by_link() { # LOCK UNLOCK: one by lockfile-progs or dotlockfile, which make a fi
 row lockfile-progs "lockfile-create: the second host is refused, until lockfile-remove" by_link "lockfile-create -r 0" lockfile-remove
 row dotlockfile "the second host is refused, until it is unlocked" by_link "dotlockfile -r 0 -l" "dotlockfile -u"
 row logrotate "its state file is locked: the second host does not rotate" with_logrotate
+copytruncate() {
+    local line
+    mkdir -m 755 "$A/copied" && mkfifo "$WORK/lines" || return 1
+    printf '%s {\n copytruncate\n rotate 9\n}\n' "$A/copied/log" >"$WORK/copytruncate"
+    # shellcheck disable=SC2016  # for the daemon's shell
+    start daemon bash -c 'exec 3>"$0" <>"$1"; while read -r line && [[ $line ]]; do echo "$line" >&3; echo "$line"; done' \
+        "$A/copied/log" "$WORK/lines"
+    for line in {1..6}; do
+        echo "$line" >"$WORK/lines" && eventually says daemon "^$line\$" || return 1
+        ((line % 2)) || logrotate -f -s "$WORK/copytruncate.state" "$WORK/copytruncate" || return 1
+    done
+    printf '7\n\n' >"$WORK/lines" && wait "$STARTED" && sync_b
+    # The daemon writes on at its old offset, which leaves a hole, as on a local disk.
+    diff <(seq 7) <(cat "$B"/copied/log{.3,.2,.1,} | tr -d '\0')
+}
+row logrotate "copytruncate of a log that is written without O_APPEND: each line is kept once" copytruncate
 
 echo "# databases"
 sql() { sqlite3 -cmd '.timeout 60000' "$@"; }

@@ -2,8 +2,8 @@
 # Tests features in combination. Random calls on a small tree must match a model (fsx_tree/model.h). One mount has a
 # granted key and little memory, lags, and loses its connection. A second host replaces its files, and moves files and
 # directories across the grant's border. Files have hard links, lifetimes and watches of their own. With an odd seed the
-# first mount is made without root. Then the model of one file (fsx/model.h) runs on the same mounts, through two names
-# of an ephemeral file. Each seed is also played with -o ro,versions on the first mount, which then only reads and
+# first mount is made without root. Then the model of open files (fsx/model.py) runs on the same mounts, with
+# ephemeral files. Each seed is also played with -o ro,versions on the first mount, which then only reads and
 # watches.
 #
 # The seeds of OPEN_SEEDS have consistency=open on both mounts. Their first mount also has cache=FILE: it starts from that file,
@@ -28,7 +28,7 @@ mknod -m 666 "$WORK/fuse" c 10 229
 mount --bind "$WORK/fuse" /dev/fuse || fail "/dev/fuse"
 chmod 755 "$WORK"
 mkdir -p "$team"
-cp "$PACT_BIN/pactfs" "$PACT_TESTS"/fsx{,_tree,_relay} "$home"
+cp "$PACT_BIN/pactfs" "$PACT_TESTS"/fsx{_tree,_relay} "$(dirname "$0")"/fsx/*.py "$home"
 "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
 
 # plant OWNER: the tree of fsx_tree/hosts.h. d0 is too large to be sent whole.
@@ -111,9 +111,11 @@ play() { # SEED [ro,versions | consistency=open]
     pass "seed $1, mounted by $who: $(<"$WORK/out")"
     [[ ! $cache ]] || restart_from_cache
     if [[ $kind != ro,versions ]]; then
-        "${as[@]}" "$home/fsx" "$1" "$count" "$team/team/d0/{ephemeral}one" "$full/team/d1/other" >"$WORK/out" 2>&1 ||
-            fail "seed $1, one file under two names: $(<"$WORK/out")"
-        pass "seed $1, one file under two names: $(<"$WORK/out")"
+        start_mount "$WORK/third" -o "$patient"
+        SEEDS=$(seq "$1" $(($1 + count / 300))) "${as[@]}" python3 -B "$home/hosts.py" --forgets --token '{ephemeral}' 0 \
+            {"$WORK/third","$team","$full"}/team/d0 >"$WORK/out" 2>&1 || fail "seed $1, open files: $(<"$WORK/out")"
+        pass "seed $1, open files: $(<"$WORK/out")"
+        stop_idle "$WORK/third"
     fi
 
     stop_idle "$team"

@@ -1,0 +1,208 @@
+"""Directed cases for rules 8 and 9: what a killed writer leaves, and who learns of a loss."""
+import os
+import signal
+from os import O_CREAT, O_RDONLY, O_RDWR, O_WRONLY
+
+import calls
+from cases import NEW, OLD, REWRITE, case, expect, wait_until
+from process import Process
+
+MUCH = b'w' * 1000
+NEXT_CALLS = {'write': lambda fd: (os.write, fd, b'x'), 'fsync': lambda fd: (os.fsync, fd), 'close': lambda fd: (os.close, fd)}
+
+
+def expect_old(scene, age='old'):
+    scene.expect_committed('f', OLD if age == 'old' else 'ENOENT')
+    wait_until('this host shows the old state', lambda: calls.outcome(calls.get, scene.here('f')) == (OLD if age == 'old' else 'ENOENT'))
+
+
+# --- rule 8 ---
+
+@case(8, 'a writer that gets {name} leaves the old state ({age} file, {descriptors})', name=('SIGKILL', 'SIGTERM'), age=('new', 'old'),
+      descriptors=('one descriptor', 'two descriptors', 'a dup', 'a child that has ended'))
+def killed(scene, name, age, descriptors):
+    if age == 'old':
+        scene.plant('f')
+    writer, fd = scene.writing('f')
+    if descriptors == 'two descriptors':
+        scene.writing('f', b'more', O_RDWR, writer)
+    elif descriptors == 'a dup':
+        writer(os.dup, fd)
+    elif descriptors == 'a child that has ended':
+        writer.in_child(os.getpid)
+    writer.kill(getattr(signal, name))
+    expect_old(scene, age)
+
+
+@case(8, 'a killed writer leaves the old version after {how}', how=('a write in place', 'a bare truncation', 'an append to a log'))
+def killed_after(scene, how):
+    scene.plant('f')
+    scene.plant('log')
+    writer, _ = scene.writing('f', None if how == 'a bare truncation' else NEW, O_WRONLY if how == 'a write in place' else REWRITE)
+    if how == 'an append to a log':
+        scene.writing('log', NEW, O_WRONLY | os.O_APPEND, writer)
+    writer.kill()
+    expect_old(scene)
+
+
+@case(8, 'the next holder finds the old version after a holder of {kind} is killed (lock opened {order})', kind=('flock', 'fcntl'),
+      order=('first', 'last'))
+def killed_holder(scene, kind, order):
+    scene.plant('f')
+    scene.plant('lock')
+    holder = Process()
+    fds = {name: holder(os.open, scene.here(name), O_RDWR) for name in (('lock', 'f') if order == 'first' else ('f', 'lock'))}
+    holder(calls.lock, fds['lock'], kind)
+    holder(os.write, fds['f'], b'half')
+    holder.kill()
+    Process()(calls.pass_lock, scene.there('lock'), kind)
+    expect_old(scene)
+
+
+@case(8, 'a killed {who} takes nothing from a writer that lives', local=True, who=('child', 'reader', 'unrelated writer'))
+def survivor(scene, who):
+    scene.plant('f')
+    victim = scene.reading('f')[0] if who == 'reader' else None
+    writer, fd = scene.writing('f')
+    if who == 'unrelated writer':
+        victim, _ = scene.writing('f', None, O_WRONLY)
+    (victim or Process(writer)).kill()
+    writer(os.close, fd)
+    scene.expect_committed('f', NEW)
+
+
+@case(8, 'a killed writer keeps its log: {why}', local=True,
+      why=('standard error', 'standard error beside its first descriptor', 'an earlier commit', 'an earlier announcement', 'SIGPIPE'))
+def logs(scene, why):
+    scene.plant('f')
+    writer, fd = scene.writing('f', None)
+    if why.startswith('standard error'):
+        writer(os.dup2, fd, 2)
+    if why == 'standard error':
+        writer(os.close, fd)
+        fd = 2
+    elif why == 'SIGPIPE':
+        writer(signal.signal, signal.SIGPIPE, signal.SIG_DFL)
+    writer(os.write, fd, NEW)
+    if why.startswith('an earlier'):
+        writer(*(os.fsync, fd) if why == 'an earlier commit' else (os.mkdir, scene.here('d')))
+    writer(os.write, fd, b'last words')
+    writer.kill(signal.SIGPIPE if why == 'SIGPIPE' else signal.SIGKILL)
+    scene.expect_committed('f', NEW + b'last words')
+
+
+# --- rule 9 ---
+
+def write_through_each(scene, name):
+    """One process writes a file through a descriptor for each call that must report a loss."""
+    writer = Process()
+    return writer, {call: scene.writing(name, MUCH, O_WRONLY | O_CREAT, writer)[1] for call in NEXT_CALLS}
+
+
+def expect_close(writer, fd, result):
+    expect('the result of the close', calls.outcome(writer, os.close, fd), result)
+
+
+def expect_reports_of_loss(scene, name, writer, fds, error):
+    """A mount may instead keep the writes and commit them later. Then nothing is lost, and no call has to fail."""
+    results = {call: calls.outcome(writer, *NEXT_CALLS[call](fd)) for call, fd in fds.items()}
+    writer.exit()
+    if scene.committed(name)[1:len(MUCH)] != MUCH[1:]:
+        expect('the results of the next calls', results, dict.fromkeys(fds, error))
+
+
+@case(9, 'each descriptor learns of a commit that was refused at {moment} ({age} file)', moment=('fsync', 'an announcement', 'a close'),
+      age=('new', 'old'))
+def refused(scene, moment, age):
+    scene.mkdir('small')
+    if age == 'old':
+        scene.plant('small/f')
+    writer, fds = write_through_each(scene, 'small/f')
+    _, fd = scene.writing('small/f', b'x', O_WRONLY, writer)
+    scene.limit('small', 100)
+    result = calls.outcome(writer, *(os.mkdir, scene.here('d')) if moment == 'an announcement' else NEXT_CALLS[moment.split()[-1]](fd))
+    if moment == 'a close' and result is None:  # Only the last close has to commit.
+        result = calls.outcome(writer, os.fsync, fds['fsync'])
+        del fds['fsync']
+    expect('the result', result, 'EDQUOT')
+    scene.limit('small', 0)
+    expect_reports_of_loss(scene, 'small/f', writer, fds, 'EDQUOT')
+
+
+@case(9, 'the next {call} reports a periodic commit that was refused', call=NEXT_CALLS)
+def refused_by_timer(scene, call):
+    """The second file is written later, so its arrival shows that the first file's commit has been answered."""
+    scene.use('timed')
+    scene.mkdir('small')
+    scene.plant('small/f')
+    scene.plant('later')
+    scene.limit('small', 100)
+    writer, fd = scene.writing('small/f', None)
+    if calls.outcome(writer, os.write, fd, MUCH) == 'EDQUOT':
+        scene.expect_committed('small/f', OLD)
+    else:
+        other, other_fd = scene.writing('later')
+        wait_until('the later write arrives', lambda: scene.committed('later') == NEW)
+        other(os.fsync, other_fd)
+        scene.limit('small', 0)
+        expect_reports_of_loss(scene, 'small/f', writer, {call: fd}, 'EDQUOT')
+
+
+@case(9, 'a writer learns of a commit that was refused at the open of an unrelated reader')
+def refused_for_reader(scene):
+    scene.mkdir('small')
+    scene.plant('small/f')
+    writer, fds = write_through_each(scene, 'small/f')
+    scene.limit('small', 100)
+    expect('what the reader gets', Process()(calls.get, scene.here('small/f')), OLD, MUCH)
+    scene.limit('small', 0)
+    expect_reports_of_loss(scene, 'small/f', writer, fds, 'EDQUOT')
+
+
+@case(9, 'two processes that write one new file both learn of its refusal')
+def refused_for_two(scene):
+    scene.mkdir('small')
+    writers = [scene.writing('small/f', MUCH, O_WRONLY | O_CREAT) for _ in range(2)]
+    scene.limit('small', 100)
+    for writer, fd in writers:
+        expect_close(writer, fd, 'EDQUOT')
+
+
+@case(9, 'a descriptor that lost nothing reports nothing')
+def no_loss(scene):
+    scene.mkdir('small')
+    scene.plant('small/f')
+    scene.plant('other')
+    writer, fd = scene.writing('small/f', MUCH)
+    reading = writer(os.open, scene.here('small/f'), O_RDONLY)
+    _, other = scene.writing('other', process=writer)
+    scene.limit('small', 100)
+    expect_close(writer, fd, 'EDQUOT')
+    expect_close(writer, reading, None)
+    expect_close(writer, other, None)
+    writer(calls.put, scene.here('small/f'), NEW)
+    scene.expect_committed('small/f', NEW)
+
+
+@case(9, 'each descriptor learns of writes that were lost with the {what}', what=('session',))
+@case(9, 'each descriptor learns of writes that were lost with the {what}', needs='resent_calls', what=('worker',))
+def lost(scene, what):
+    scene.use('killed_writer' if what == 'worker' else 'brief')
+    scene.plant('f')
+    writers = {name: write_through_each(scene, name) for name in ('f', 'new')}
+    scene.kill_worker() if what == 'worker' else scene.expire_session()
+    for name, (writer, fds) in writers.items():
+        expect_reports_of_loss(scene, name, writer, fds, 'ESTALE')
+
+
+@case(3, 'a rename does not publish a file whose writes were lost with the {what}', what=('session',))
+@case(3, 'a rename does not publish a file whose writes were lost with the {what}', needs='resent_calls', what=('worker',))
+def lost_before_rename(scene, what):
+    scene.use('killed_writer' if what == 'worker' else 'brief')
+    scene.plant('config')
+    writer, fd = scene.writing('f', NEW[:5])
+    writer(os.fsync, fd)
+    writer(os.write, fd, NEW[5:])
+    scene.kill_worker() if what == 'worker' else scene.expire_session()
+    result = calls.outcome(writer, os.rename, scene.here('f'), scene.here('config'))
+    scene.expect_committed('config', NEW if result is None else OLD)
