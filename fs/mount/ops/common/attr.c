@@ -57,7 +57,7 @@ static int committed_attr(struct mount *mount, fuse_ino_t ino, struct stat *attr
     return ERR_OK;
 }
 
-static void note_told(struct mount *mount, fuse_ino_t ino, const struct stat *attr)
+static void note_told(struct mount *mount, fuse_ino_t ino, struct stat *attr)
 {
     if (!control_is(ino))
         inodes_told(mount->inodes, znode_of(mount, ino), attr);
@@ -78,7 +78,7 @@ bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct
     stat.size = size;
     if (differs) {
         set_attr(attr, &stat);
-        note_told(mount, ino, attr);
+        note_told(mount, ino, &(struct stat){.st_mode = attr->st_mode, .st_uid = attr->st_uid, .st_gid = attr->st_gid});
     }
     return differs;
 }
@@ -88,9 +88,8 @@ int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat
     const int code = committed_attr(mount, ino, attr, keep_s);
     if (code != ERR_OK)
         return code;
-    if (!attr_add_staged(mount, req, ino, attr))
-        note_told(mount, ino, attr);
-    else if (keep_s)
+    note_told(mount, ino, attr);
+    if (attr_add_staged(mount, req, ino, attr) && keep_s)
         *keep_s = 0;
     return ERR_OK;
 }

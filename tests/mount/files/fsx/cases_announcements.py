@@ -203,7 +203,8 @@ def mapped(scene):
 
 def take_name(directory, kind):
     """Returns the call that releases the lock."""
-    path = f'{directory}/lock'
+    # The kernel answers a rename by itself if it has found one inode under both names, so each taker has its own name.
+    path = f'{directory}/lock' + (f'-{os.getpid()}' if kind == 'rename' else '')
     take, release = {'mkdir': (os.mkdir, os.rmdir), 'O_EXCL': (create, os.unlink),
                      'link': (lambda to: os.link(f'{directory}/own', to), os.unlink),
                      'symlink': (lambda to: os.symlink('me', to), os.unlink),

@@ -66,23 +66,13 @@ def by_copy_file_range(fd):
     return calls.get(path)
 
 
-def by_mapping(fd):
-    size = os.fstat(fd).st_size
-    return size and mmap.mmap(fd, size, access=mmap.ACCESS_COPY)[os.lseek(fd, 0, SEEK_CUR):] or b''
-
-
 READS = {'read': calls.read_rest, 'seeks back': by_seeking_back, 'fstat and read': by_fstat, 'SEEK_END and pread': from_the_end}
-THROUGH_PAGES = {'sendfile': by_sendfile, 'splice': by_splice, 'copy_file_range': by_copy_file_range, 'mmap': by_mapping}
+THROUGH_PAGES = {'sendfile': by_sendfile, 'splice': by_splice, 'copy_file_range': by_copy_file_range}
 
 
 def expect_rest(reader, fd, how, *allowed):
     """The kernel has one set of pages for a file, so a call that uses them may fail instead."""
-    try:
-        got = calls.outcome(reader, (READS | THROUGH_PAGES)[how], fd)
-    except Failure as failure:
-        if how == 'mmap' and 'died' in str(failure):
-            return  # SIGBUS is the error of a mapping.
-        raise
+    got = calls.outcome(reader, (READS | THROUGH_PAGES)[how], fd)
     if not (how in THROUGH_PAGES and isinstance(got, str)):
         expect('the rest of the file', got, *allowed)
 
@@ -121,7 +111,7 @@ def only_measured(scene, sizes):
     expect('the content', reader(os.read, fd, size), old, new)
 
 
-@case(6, '{how} does not mix when another reader has brought the new version into the pages', local=True, how=THROUGH_PAGES)
+@case(6, '{how} does not mix after another reader has copied the new version', local=True, how=THROUGH_PAGES)
 def shared_pages(scene, how):
     old, new = versions('equally long')
     scene.plant('f', old)
@@ -131,8 +121,40 @@ def shared_pages(scene, how):
     scene.replace('f', new)
     second, second_fd = scene.reading('f')
     expect('what the new reader gets', second(by_sendfile, second_fd), new)
+    second(os.close, second_fd)
     expect_rest(reader, fd, how, old[5000:])
-    expect('what the new reader gets afterwards', second(calls.read_by_sendfile, second_fd, len(new), 1), new[1:])
+    third, third_fd = scene.reading('f')
+    expect('what a new reader gets afterwards', third(calls.read_by_sendfile, third_fd, len(new), 1), new[1:])
+
+
+@case(6, 'the kernel copies pages that another descriptor has filled without a request, which limits this rule')
+def kernel_pages(scene):
+    def reads():
+        counts = dict(line.split() for line in calls.get(scene.here('../.pact/calls')).decode().splitlines())
+        return int(counts['read'])
+
+    old, _ = versions('equally long')
+    scene.plant('f', old)
+    (first, first_fd), (second, second_fd) = scene.reading('f'), scene.reading('f')
+    expect('the first copy', first(by_sendfile, first_fd), old)
+    reads()
+    before, start = reads(), reads()
+    expect('the second copy', second(by_sendfile, second_fd), old)
+    expect('the requests, with those for the counts', reads() - start, start - before)
+
+
+def mapped_bytes(fd):
+    return mmap.mmap(fd, 0, access=mmap.ACCESS_COPY)[:]
+
+
+@case(6, 'a mapping shows the newest version, and its process lives on')
+def mapping(scene):
+    old, new = versions('equally long')
+    scene.plant('f', old)
+    reader, fd = scene.reading('f')
+    reader(os.read, fd, 10)
+    scene.replace('f', new)
+    expect('the mapping', reader(mapped_bytes, fd), new)
 
 
 @case(6, 'three readers keep three versions', local=True)

@@ -39,6 +39,7 @@ class Buffer:
     edits: tuple = ()
     mode: int = None
     precedes: frozenset = frozenset()  # the new files that were created after these writes
+    is_cut: bool = False  # It was emptied by ftruncate(2), which an unlock or a removal may commit.
     overtaken: bool = False  # Another process on the host has emptied the file since.
     outdated: bool = False  # It is a bare truncation, and a later change has been committed. Either may count as the last.
 
@@ -66,6 +67,9 @@ class Descriptor:
     versions: tuple  # the committed contents from the last read on, up to the present or to a replacement
     replaced: bool = False
     used: bool = False  # Before its first read or fstat, a descriptor has no version to keep, and may take the newest.
+    named: bool = False  # Its process has made a name, which may be a lock, since the last read.
+    at_end: bool = False  # Its last read reached the end, so fstat may show the newest version, as pollers need.
+    told: bool = False  # fstat has done so.
     shown: bytes = None  # the content that the last read saw, if it had another process's buffered writes
     position: int = None  # where the last read ended
     read_start: bool = False
@@ -187,11 +191,13 @@ class World:
 
     def announce(self, process, is_due=lambda buffer: True):
         """Rule 3, and rule 5 for everything that rule 3 does not name."""
+        for descriptor in self.descriptors.values():
+            descriptor.named |= descriptor.process == process
         for buffer in [each for each in self.buffers if each.host() == process[0]]:
             is_visible = self.files[buffer.file].creator or (self.opened(buffer.file, process) and buffer.may_show())
             if process in buffer.writers and buffer.has_data() and is_due(buffer):
                 self.commit(buffer)
-            elif is_visible or (process in buffer.writers and buffer.edits != (EMPTY,)):
+            elif is_visible or (process in buffer.writers and (buffer.edits != (EMPTY,) or buffer.is_cut)):
                 self.commit_some([buffer])
 
     # --- writers ---
@@ -268,7 +274,7 @@ class World:
 
     def ftruncate(self, process, slot, size):
         descriptor = self.descriptors[process, slot]
-        self.edit(process, descriptor.file, (size, None))
+        self.edit(process, descriptor.file, (size, None)).is_cut = True
         descriptor.emptied |= size == 0
         descriptor.dirty = descriptor.dirty or self.may()
 
@@ -402,7 +408,8 @@ class World:
     def may_move(self, descriptor):
         """Notes a use of the descriptor. Returns whether the rules allow either the kept version or the newest."""
         was_used, descriptor.used = descriptor.used, True
-        return not (was_used and descriptor.readable()) or descriptor.ends or self.own(descriptor.process, descriptor.file)
+        return not (was_used and descriptor.readable()) or descriptor.ends or descriptor.named or descriptor.told or self.own(
+            descriptor.process, descriptor.file)
 
     def version_for(self, descriptor, offset):
         """Rule 6. After a change in place, only a read that continues the last one may still get the old bytes."""
@@ -436,6 +443,7 @@ class World:
         descriptor.late_ends = 0 if data or not descriptor.replaced else descriptor.late_ends + 1
         descriptor.position = offset + len(data)
         descriptor.read_start |= offset == 0
+        descriptor.at_end, descriptor.named, descriptor.told = offset + length >= len(content), False, False
         return data
 
     def sendfile(self, process, slot, length, offset):
@@ -453,6 +461,7 @@ class World:
 
     def fstat(self, process, slot):
         descriptor = self.descriptors[process, slot]
+        descriptor.told = descriptor.at_end
         may_move = self.may_move(descriptor)
         content = self.files[descriptor.file].content
         if descriptor.replaced and not (may_move and self.may()):
