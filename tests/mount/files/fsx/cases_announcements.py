@@ -216,13 +216,13 @@ def take_name(directory, kind):
 def take_turn(directory, kind):
     """ZooKeeper's recipe: the holder is who has the entry with the lowest number."""
     prefix = f'{os.getpid()}-'
-    create(f'{directory}/queue/{prefix}{{seq}}')
+    os.mkdir(f'{directory}/queue/{prefix}{{seq}}')
 
     def first():
         return min(os.listdir(f'{directory}/queue'), key=lambda name: name[-10:])
 
     wait_until('the entry is the first', lambda: first().startswith(prefix))
-    return lambda: os.unlink(f'{directory}/queue/{first()}')
+    return lambda: os.rmdir(f'{directory}/queue/{first()}')
 
 
 def take_lock(directory, kind):
