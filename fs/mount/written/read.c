@@ -11,7 +11,7 @@ struct sight {
     uint64_t generation;
     int64_t mtime_ns;
     struct pending_version *open; /* The version that it shows and that is not sealed, or NULL. */
-    bool own;                     /* It shows writes of the descriptor's own process. */
+    bool own;                     /* It shows writes of the caller's or the opener's process. */
 };
 
 bool written_has_foreign(const struct written *written, const struct written_file *file, const struct family *family,
@@ -24,12 +24,16 @@ bool written_has_foreign(const struct written *written, const struct written_fil
     return !file && written->unreported;
 }
 
-static bool is_own(const struct pending_version *version, const struct descriptor *descriptor)
+/* A descriptor belongs to its opener, and also to a caller that has inherited it. */
+static bool is_own(const struct pending_version *version, const struct descriptor *descriptor,
+                   const struct family *family)
 {
     if (!descriptor)
         return false;
-    const struct family process = {descriptor->opener != 0, {descriptor->opener}};
-    return pending_has_writer(version, descriptor) || pending_is_owned(version, &process);
+    const struct family opener = {descriptor->opener != 0, {descriptor->opener}};
+    const struct family caller = {family->count != 0, {family->pids[0]}};
+    return pending_has_writer(version, descriptor) || pending_is_owned(version, &opener) ||
+           pending_is_owned(version, &caller);
 }
 
 /* Returns how close a version is to the caller: 0 if it is hidden. Of rival versions the caller sees the closest. */
@@ -40,7 +44,7 @@ static int closeness(const struct pending_version *version, const struct descrip
         return 0;
     if (descriptor && pending_has_writer(version, descriptor))
         return 3;
-    return is_own(version, descriptor) || pending_is_owned(version, family) ? 2 : pending_is_public(version);
+    return is_own(version, descriptor, family) || pending_is_owned(version, family) ? 2 : pending_is_public(version);
 }
 
 static struct pending_version *closest_open(const struct written_file *file, const struct descriptor *descriptor,
@@ -75,10 +79,11 @@ static struct sight look(struct written_file *file, const struct descriptor *des
         if (!version->stage.open || !is_shown(version, &sight, descriptor, family))
             continue;
         sight.data = version->stage.view;
-        sight.own = is_own(version, descriptor) || (sight.own && sight.generation == version->generation);
+        sight.own = is_own(version, descriptor, family) || (sight.own && sight.generation == version->generation);
         sight.generation = version->generation;
         sight.mtime_ns = version->mtime_ns;
     }
+    sight.own |= descriptor && family_has(family, descriptor->replaced_by);
     return sight;
 }
 
