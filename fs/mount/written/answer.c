@@ -130,7 +130,7 @@ static void refuse_append(struct written *written, struct pending_version *versi
     version->waiters[0] = version->waiters[--version->waiter_count];
     version->sponsor = NULL;
     version->subject = NULL;
-    version->state = PENDING_QUEUED;
+    pending_requeue(written, version);
 }
 
 void written_answered(struct written *written, struct pending_version *version, int code, uint64_t now_ms)
@@ -147,7 +147,7 @@ void written_answered(struct written *written, struct pending_version *version, 
     if (code == ERR_OK) {
         succeed(written, version);
     } else if (is_outage(code) && version->session == written->session) {
-        version->state = PENDING_QUEUED;
+        pending_requeue(written, version);
         put_off(written, file, code, now_ms);
         return;
     } else if (outlives_append(version) && version->session == written->session) {

@@ -260,27 +260,47 @@ void descriptor_break(struct written *written, struct descriptor *descriptor, in
     DL_APPEND2(written->unreported, descriptor, unreported_prev, unreported_next);
 }
 
-static struct pending_version *find_broken(const struct written_file *file)
+/* Returns a version that could still be sent although a writer has an error, and sets *code to that error. */
+static struct pending_version *find_broken(const struct written_file *file, int *code)
 {
     struct pending_version *version;
     DL_FOREACH(file->versions, version)
     {
         for (size_t i = 0; i < version->writer_count && version->state != PENDING_SENT; i++)
-            if (version->writers[i]->error)
+            if ((*code = version->writers[i]->error))
                 return version;
     }
     return NULL;
 }
 
+static void lose(struct written *written, struct pending_version *version, int code)
+{
+    for (size_t i = 0; i < version->writer_count; i++)
+        descriptor_break(written, version->writers[i], code);
+    pending_end(written, version, code);
+}
+
 /* If a later version of the same descriptor were committed, the file would have a gap where the lost writes belong. */
+void pending_fail_broken(struct written *written, const struct written_file *file)
+{
+    int code;
+    for (struct pending_version *version; (version = find_broken(file, &code));)
+        lose(written, version, code);
+}
+
 void pending_fail(struct written *written, struct pending_version *version, int code)
 {
     const struct written_file *file = version->file;
-    for (; version; version = find_broken(file)) {
-        for (size_t i = 0; i < version->writer_count; i++)
-            descriptor_break(written, version->writers[i], code);
-        pending_end(written, version, code);
-    }
+    lose(written, version, code);
+    pending_fail_broken(written, file);
+}
+
+void pending_requeue(struct written *written, struct pending_version *version)
+{
+    assert(version->state == PENDING_SENT);
+    pending_place(version, version->file); /* A descriptor that has moved may have brought a second SENT version. */
+    version->state = PENDING_QUEUED;
+    pending_fail_broken(written, version->file);
 }
 
 static bool is_superseded(const struct pending_version *version, uint64_t changed)

@@ -50,6 +50,10 @@ void pending_suspend(struct written *written, struct pending_version *version);
 void pending_end(struct written *written, struct pending_version *version, int code);
 /* Ends a version whose changes are lost. Its writers get the error, and lose their other versions too. */
 void pending_fail(struct written *written, struct pending_version *version, int code);
+/* Fails the file's versions that are not SENT and have a writer with an error. */
+void pending_fail_broken(struct written *written, const struct written_file *file);
+/* Makes a SENT version the first QUEUED one, or fails it if a writer has got an error meanwhile. */
+void pending_requeue(struct written *written, struct pending_version *version);
 /* Ends the truncations and creations that wait in the file, and that a change numbered `changed` has overtaken. */
 void pending_supersede(struct written *written, struct written_file *file, uint64_t changed);
 /* Gives a descriptor its error, unless it has one. */
