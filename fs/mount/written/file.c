@@ -222,9 +222,9 @@ void written_move(struct written *written, struct descriptor *descriptor, struct
     add_descriptor(written, to, descriptor);
     descriptor->bookmark->creates = to->committed.state == FILE_UNBORN;
     descriptor->bookmark->dirty = pending_is_dirty(descriptor);
-    if ((version = descriptor->error ? pending_of(descriptor) : NULL))
-        pending_fail(written, version, descriptor->error);
+    pending_fail_broken(written, to);
     pending_send_next(written, from);
+    pending_send_next(written, to);
 }
 
 void written_confirmed(struct written *written, struct descriptor *descriptor)
