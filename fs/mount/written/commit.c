@@ -85,10 +85,31 @@ static void publish(struct written *written, struct written_file *file, const st
         commit_for(written, pending_new(written, file, actor), waiter);
 }
 
+/* Processes that the mount cannot tell apart count as one family here, because a lost update is worse than a file that
+ * is seen half-written. */
+static bool is_relative(const struct descriptor *descriptor, const struct family *family)
+{
+    if (!family->count)
+        return !descriptor->opener;
+    return family_has(family, descriptor->opener) || family_has(family, descriptor->writer);
+}
+
+/* Gives the waiter the error of any of the family's descriptors that has lost writes to the file. */
+static void report_losses_in(const struct written_file *file, const struct family *family, struct waiter *waiter)
+{
+    const struct descriptor *descriptor;
+    DL_FOREACH((file && waiter ? file->descriptors : NULL), descriptor)
+    {
+        if (descriptor->error && descriptor->writes && is_relative(descriptor, family))
+            waiter->code = descriptor->error;
+    }
+}
+
 void written_settle(struct written *written, struct written_file *file, const struct actor *actor,
                     struct waiter *waiter)
 {
     struct pending_version *version, *next;
+    report_losses_in(file, &actor->family, waiter);
     DL_FOREACH_SAFE((WRITTEN_BUG(ATTR_FIRST) ? NULL : file->versions), version, next)
     {
         if (version->state != PENDING_DORMANT)
@@ -98,15 +119,6 @@ void written_settle(struct written *written, struct written_file *file, const st
 }
 
 /* --- announcements --- */
-
-/* Processes that the mount cannot tell apart count as one family here, because a lost update is worse than a file that
- * is seen half-written. */
-static bool is_relative(const struct descriptor *descriptor, const struct family *family)
-{
-    if (!family->count)
-        return !descriptor->opener;
-    return family_has(family, descriptor->opener) || family_has(family, descriptor->writer);
-}
 
 /* A family may have acted on another family's writes if it has the file open. */
 static bool is_seen(const struct pending_version *version, const struct family *family)
@@ -157,13 +169,8 @@ static void report_losses(struct written *written, const struct announcement *an
         if (descriptor->file != announcement->doomed && descriptor->writes && is_relative(descriptor, family))
             waiter->code = written_report(written, descriptor);
     }
-    for (size_t i = 0; i < 2; i++) {
-        DL_FOREACH((announcement->named[i] ? announcement->named[i]->descriptors : NULL), descriptor)
-        {
-            if (descriptor->error && descriptor->writes && is_relative(descriptor, family))
-                waiter->code = descriptor->error;
-        }
-    }
+    for (size_t i = 0; i < 2; i++)
+        report_losses_in(announcement->named[i], family, waiter);
 }
 
 void written_announce(struct written *written, const struct announcement *announcement, const struct actor *actor,

@@ -256,7 +256,8 @@ void written_sync(struct written *written, struct descriptor *descriptor, const 
                   struct waiter *waiter);
 /* Has the path of an unconfirmed descriptor checked, and commits nothing. */
 void written_confirm(struct written *written, struct descriptor *descriptor, struct waiter *waiter);
-/* Commits all versions of a file. An unborn file is published even if it has none. */
+/* Commits all versions of a file. An unborn file is published even if it has none. The waiter also gets the error of
+ * any loss that the actor's family has had in the file. */
 void written_settle(struct written *written, struct written_file *file, const struct actor *actor,
                     struct waiter *waiter);
 
