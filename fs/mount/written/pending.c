@@ -84,11 +84,11 @@ struct pending_version *pending_of(const struct descriptor *descriptor)
     return version;
 }
 
-/* The next worker can create a file again, and an unborn file is empty without a truncation. */
+/* The next worker can create a file again, and an unborn file is empty without a truncation. A DORMANT truncation
+ * counts, because without it the descriptor's next write would land in another writer's content. */
 static bool has_changes(const struct pending_version *version)
 {
-    return version->written_ms || version->attr.mask ||
-           (version->stage.open && version->state != PENDING_DORMANT && version->changed);
+    return version->written_ms || version->attr.mask || (version->stage.open && version->changed);
 }
 
 bool pending_is_dirty(const struct descriptor *descriptor)
@@ -230,7 +230,6 @@ void pending_suspend(struct written *written, struct pending_version *version)
     timer_cancel(written, &version->timer);
     end_own_generation(written, version);
     version->generation = ++written->counter;
-    pending_mark(version);
 }
 
 void pending_end(struct written *written, struct pending_version *version, int code)

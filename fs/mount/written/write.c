@@ -259,7 +259,6 @@ void written_is_log(struct written *written, struct descriptor *descriptor, uint
         return;
     version->state = version->written_ms ? PENDING_WRITTEN : PENDING_EMPTY;
     timer_set(written, &version->timer, now_ms);
-    pending_mark(version);
 }
 
 int written_report(struct written *written, struct descriptor *descriptor)
