@@ -234,7 +234,8 @@ void pending_suspend(struct written *written, struct pending_version *version)
 
 void pending_end(struct written *written, struct pending_version *version, int code)
 {
-    assert(!version->send_prev);
+    if (version->send_prev)
+        DL_DELETE2(written->to_send, version, send_prev, send_next);
     pending_answer(written, version, code);
     timer_cancel(written, &version->timer);
     DL_DELETE(version->file->versions, version);
