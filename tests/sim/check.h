@@ -30,7 +30,7 @@
  *   Linearizable        writes and synced reads
  *   Sync                a sync shows what was committed before it began
  *   Liveness            with a majority well again, every mount's writes succeed
- * Those of a mount's view are in view.h. */
+ * Those of a mount's view are in view.h, and those of open files in files/files.h. */
 #ifndef PACT_SIM_CHECK_H
 #define PACT_SIM_CHECK_H
 

@@ -5,6 +5,7 @@
 
 #include "tests/sim/check_internal.h"
 #include "tests/sim/drafts.h"
+#include "tests/sim/files/files.h"
 #include "tests/sim/linearizable.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/zk.h"
@@ -158,7 +159,7 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
         return;
     struct op *op = find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
     if (!op) {
-        if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request))
+        if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request) && !files_have_asked(entry))
             violated(cluster, "Integrity", "entry %llx was asked for by nobody", LLU(entry->zxid));
         return;
     }

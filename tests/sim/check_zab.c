@@ -1,6 +1,7 @@
 /* The order: one leader an epoch, one sequence for all. */
 #include "tests/sim/check_internal.h"
 #include "tests/sim/drafts.h"
+#include "tests/sim/files/files.h"
 #include "tests/sim/members.h"
 #include "tests/sim/server.h"
 #include "tests/sim/view.h"
@@ -251,6 +252,7 @@ static void extend(struct cluster *cluster, uint32_t id, struct item *item)
     cluster->outcome->counts.entries++;
     history_applied(cluster, &entry, &result);
     drafts_applied(cluster, &check->changes);
+    files_applied(cluster, &entry, &result, &check->changes);
     locks_applied(cluster, &entry, &result);
     lives_applied(cluster, &entry, &result);
     grants_applied(cluster, &entry, &result, cleans_up);

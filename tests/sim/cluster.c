@@ -10,6 +10,7 @@
 #include "tests/sim/check.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/files/files.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
@@ -249,6 +250,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     cluster->check = check_new(cluster);
     cluster->tree = tree_work_new();
     cluster->drafts = drafts_new();
+    cluster->files = options->files ? files_new(cluster) : NULL;
     for (unsigned i = 0; i < cluster->server_count; i++)
         cluster->servers[i] = server_new(cluster, i);
     for (unsigned i = 0; i < cluster->mount_count; i++)
@@ -272,6 +274,7 @@ static void take_down(struct cluster *cluster)
     zk_clients_free(cluster->zk);
     tree_work_free(cluster->tree);
     drafts_free(cluster->drafts);
+    files_free(cluster->files);
     check_free(cluster->check);
     network_free(cluster->network);
     arena_free(cluster->arena);

@@ -13,6 +13,7 @@
  *   mount*.c    a client and its link; mount_subscriptions.c asks for parts of the tree and lets go of them
  *   workload.c  what programs ask for: registers, lifetimes and locks; tree.c: renames, links, modes and grants
  *   drafts.c    requests that are sent in parts
+ *   files/      programs that use open files, and the rules of writing (files.h)
  *   zk.c        ZooKeeper's clients, who change replicas with requests under way
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
@@ -49,6 +50,7 @@ struct cluster_options {
     bool trace;              /* print what happens */
     bool large_files;        /* one directory has many megabytes, whatever the seed says */
     bool drafts;             /* requests are sent in parts, whatever the seed says */
+    bool files;              /* programs use open files on the mounts that may write to the root */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
@@ -67,6 +69,7 @@ struct cluster_counts {
     uint64_t denied;                                 /* requests of who might only read by then */
     uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
     uint64_t steps, reloads, told, holds, let_go;    /* of views: installed; replaced; changes; answered; asked for */
+    uint64_t programs, commits, counted, restored;   /* of open files: ended well; done; steps; descriptors */
 };
 
 struct outcome {
@@ -108,6 +111,7 @@ struct mount;
 struct zk_clients;
 struct tree_work;
 struct drafts;
+struct files;
 struct faults;
 struct check;
 
@@ -127,6 +131,7 @@ struct cluster {
     struct zk_clients *zk;
     struct tree_work *tree;
     struct drafts *drafts;
+    struct files *files; /* NULL without options.files */
     struct faults *faults;
     struct check *check;
     struct arena *arena;   /* of the entry or request in hand */

@@ -9,6 +9,7 @@
 #include "fs/client/client_turn.h"
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/memory.h"
+#include "tests/sim/files/files.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/tree.h"
@@ -86,6 +87,8 @@ static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
     see_tree(mount, false);
+    if (changes)
+        host_changed(mount, changes);
     if (mount->view && changes)
         view_compare_changed(mount->view, changes);
 }
@@ -110,6 +113,7 @@ static void on_replaced(void *arg)
     struct mount *mount = arg;
     trace(mount->cluster, "mount %u has a new tree at %" PRIx64, mount->index, state_zxid(mount_tree(mount)));
     see_tree(mount, true);
+    host_changed(mount, NULL);
     if (mount->resumes)
         tell_missed(mount, &(struct changes){0});
     mount->resumes = false;
@@ -145,6 +149,8 @@ static void on_state(void *arg, enum client_state state, uint64_t session)
     trace(mount->cluster, "mount %u: %s, session %" PRIu64, mount->index, names[state], session);
     if (state == CLIENT_EXPIRED)
         programs_begin(mount);
+    if (state == CLIENT_CONNECTED || state == CLIENT_EXPIRED)
+        host_session(mount, state == CLIENT_CONNECTED ? session : 0);
     mount->cluster->outcome->counts.expiries += state == CLIENT_EXPIRED && mount->has_programs;
     mount->cluster->outcome->counts.sessions += state == CLIENT_CONNECTED;
 }
@@ -178,7 +184,7 @@ static void start_client(struct mount *mount)
                                      .known = known,
                                      .open = open,
                                      .missed_since = mount->position};
-    options.view = mount->replays ? NULL : mount->has_programs ? "/" : "";
+    options.view = mount->replays ? NULL : mount->has_programs || mount->host ? "/" : "";
     options.known_count = mount->view ? view_held(mount->view, SUBSCRIBE_NODE, known) : 0;
     options.open_count = mount->view ? view_held(mount->view, SUBSCRIBE_CONTENT, open) : 0;
     options.session_timeout_ms = cluster->options.session_ms;
@@ -232,12 +238,15 @@ static void begin(struct mount *mount)
     trace(mount->cluster, "mount %u begins with key %" PRIu64 ", %s, keep %s", mount->index, mount->key_name,
           mount->replays ? "no view" : "a view", mount->keep ? mount->keep[0] : "nothing");
     programs_begin(mount);
+    if (mount->cluster->files && (mount->has_programs || mount->key_name == KEY_OF_MOUNT))
+        files_begin(mount);
     start_client(mount);
 }
 
 static void end(struct mount *mount, bool closed)
 {
     stop_client(mount, closed);
+    files_end(mount);
     view_check_free(mount->view);
     free(mount->handover);
 }
@@ -255,11 +264,16 @@ static void run(struct process *process)
     begin(mount);
 }
 
-/* The first mount makes the tree and the grants. */
+/* The first mount makes the tree and the grants. With open files, the third one is a host whose worker can be replaced.
+ */
 static void choose_kind(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
     mount->has_programs = mount->index < 2 || cluster->options.grants || chance(cluster, 350);
+    if (cluster->files && mount->index == 2 && !cluster->options.grants) {
+        mount->has_programs = false;
+        return;
+    }
     mount->replays = mount->has_programs && chance(cluster, 300);
     if (cluster->options.grants && mount->index > 0)
         mount->key_name = KEY_TEAM;
@@ -305,6 +319,7 @@ void mount_replace_worker(struct mount *mount)
     trace(mount->cluster, "mount %u gets a new worker", mount->index);
     work_forget(mount);
     stop_client(mount, false);
+    host_lose_worker(mount);
     start_client(mount);
 }
 
@@ -326,6 +341,7 @@ void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed)
     struct cluster *cluster = mount->cluster;
     if (mount->has_programs && mount->done_called_us < since_us)
         violated(cluster, "Liveness", "no write of mount %u was committed since all is well", mount->index);
+    files_settled(mount);
     if (mount->position < committed && secrets_open_since(check_secrets(cluster), mount->key_name) <= committed)
         violated(cluster, "Liveness", "mount %u stands at %" PRIx64 ", but %" PRIx64 " was committed long ago",
                  mount->index, mount->position, committed);

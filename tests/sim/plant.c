@@ -1,6 +1,7 @@
 /* The planted bugs of the runtime. Each wrapper does what the product does unless its bug is planted. */
 #include "tests/sim/plant.h"
 
+#include "fs/mount/written/plant.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/leader_query.h"
@@ -11,6 +12,7 @@
 
 enum sim_bug sim_planted;
 enum view_bug view_planted;
+enum written_bug written_planted;
 
 WRAP(submit_request);
 WRAP(session_table_number);

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fs/mount/written/plant.h"
 #include "proto/base/number.h"
 #include "replica/state/base/plant.h"
 #include "replica/view/plant_view.h"
@@ -25,6 +26,7 @@ struct bug {
     enum sim_bug sim;
     enum state_bug state;
     enum view_bug subscriptions;
+    enum written_bug written;
     const char *checker; /* the invariant that it is to try; NULL: any may find it */
     /* Some bugs show only under faults that rarely meet by chance. Their runs get those faults alone, so that a few
      * seeds find them however the product's timing changes. */
@@ -37,6 +39,7 @@ struct bug {
 #define SIM(bug)   .name = #bug, .sim = SIM_##bug
 #define STATE(bug) .name = "state:" #bug, .state = STATE_BUG_##bug
 #define HOLDS(bug) .name = "holds:" #bug, .subscriptions = VIEW_BUG_##bug
+#define FILES(bug) .name = "files:" #bug, .written = WRITTEN_BUG_##bug, .run.files = true
 #define F(fault)   (1u << (fault))
 
 /* BUG_OLD_ENTRY is not among them: whoever leaves a leader resets the link to it, so that nothing of an older term is
@@ -103,6 +106,13 @@ static const struct bug bugs[] = {
     {SIM(SIBLINGS_SHOWN), .checker = "Secret"},
     {SIM(CONTENT_NOT_WITHHELD), .checker = "Secret"},
     {SIM(ALWAYS_WHOLE), .checker = "Cost"},
+    {FILES(OWNED_BY_DESCRIPTOR), .checker = "OneFile"},
+    {FILES(CLOSE_NOT_AWAITED), .checker = "Committed"},
+    {FILES(ONLY_NAMED_FILE), .checker = "Announced"},
+    {FILES(ATTR_FIRST), .checker = "Attributes"},
+    {FILES(APPEND_ANNOUNCES), .checker = "Rewrite"},
+    {FILES(READER_FOLLOWS), .checker = "Reader"},
+    {FILES(TIME_OF_COMMIT), .checker = "Times"},
 };
 enum { BUGS = sizeof bugs / sizeof bugs[0] };
 
@@ -143,6 +153,7 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
     sim_planted = bug->sim;
     state_planted = bug->state;
     view_planted = bug->subscriptions;
+    written_planted = bug->written;
     signal(SIGABRT, on_abort);
     signal(SIGSEGV, on_abort);
     signal(SIGPROF, on_abort);

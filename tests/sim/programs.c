@@ -113,7 +113,7 @@ void programs_turn(struct mount *mount)
 
 /* --- what they are told --- */
 
-static void has(struct mount *mount, struct program *program, enum stage stage)
+static void has(struct mount *mount, struct program *program, enum lock_stage stage)
 {
     program->stage = stage;
     program->until_us = mount->cluster->now_us + spread(mount->cluster, stage == HOLDING ? 400 * MS : 3000 * MS);

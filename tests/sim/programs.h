@@ -13,14 +13,14 @@ enum { PROGRAMS = 4, LOCK_BYTES = 8 }; /* of a mount; ranges are within so many 
  *  HOLDING   has it, and counts on it
  *  LEAVING   has given it up, or its place in the queue, and is not answered
  *  DOUBT     does not know: what it asked for last was not answered in time */
-enum stage { IDLE, LOCKING, WAITING, HOLDING, LEAVING, DOUBT };
+enum lock_stage { IDLE, LOCKING, WAITING, HOLDING, LEAVING, DOUBT };
 
 struct program {
-    enum stage stage, before; /* before: what it is if the answer is a refusal */
-    uint64_t turn;            /* an answer to what an earlier turn asked means nothing */
-    uint64_t until_us;        /* HOLDING, WAITING: that long */
-    uint64_t session, name;   /* of the lock: as the state has them */
-    struct op_lock lock;      /* HOLDING, WAITING; its command is not kept */
+    enum lock_stage stage, before; /* before: what it is if the answer is a refusal */
+    uint64_t turn;                 /* an answer to what an earlier turn asked means nothing */
+    uint64_t until_us;             /* HOLDING, WAITING: that long */
+    uint64_t session, name;        /* of the lock: as the state has them */
+    struct op_lock lock;           /* HOLDING, WAITING; its command is not kept */
     struct op_lock asked;
 };
 

@@ -7,13 +7,14 @@
 
 #include <cmocka.h>
 
-#include "tests/sim/cluster.h"
+#include "tests/sim/faults.h"
 
 enum { SEEDS = 4, DURATION_MS = 20000 };
 
 static uint64_t hash_of(uint64_t seed, bool liveness)
 {
-    const struct cluster_options options = {.seed = seed, .duration_ms = DURATION_MS, .liveness = liveness};
+    const struct cluster_options options = {
+        .seed = seed, .duration_ms = DURATION_MS, .liveness = liveness, .files = true};
     struct outcome outcome;
     cluster_run(&options, &outcome);
     assert_true(outcome.counts.events > 1000);
@@ -139,6 +140,27 @@ static void drafts_are_used_and_cut(void **state)
     assert_true(sum.drafts > 50 && sum.resumed_drafts > 0 && sum.cut_drafts > 0);
 }
 
+/* The checks of open files are worth nothing unless programs get through, also across the death of a worker. */
+static void open_files_are_used(void **state)
+{
+    struct cluster_counts sum = {0};
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        const struct cluster_options options = {
+            .seed = seed, .duration_ms = DURATION_MS, .files = true, .faults = 1u << MOUNT_END};
+        struct outcome outcome;
+        cluster_run(&options, &outcome);
+        if (outcome.failed)
+            fail_msg("seed %d: %s: %s", (int)seed, outcome.checker, outcome.text);
+        sum.programs += outcome.counts.programs;
+        sum.counted += outcome.counts.counted;
+        sum.restored += outcome.counts.restored;
+    }
+    print_message("%d seeds: %d programs, %d steps of counters, %d descriptors restored\n", SEEDS, (int)sum.programs,
+                  (int)sum.counted, (int)sum.restored);
+    assert_true(sum.programs > 100 && sum.counted > 20 && sum.restored > 0);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(same_seed_same_trace),
@@ -146,6 +168,7 @@ int main(int argc, char **argv)
                                        cmocka_unit_test(what_waits_moves_with_the_stop),
                                        cmocka_unit_test(views_are_used),
                                        cmocka_unit_test(drafts_are_used_and_cut),
+                                       cmocka_unit_test(open_files_are_used),
                                        cmocka_unit_test(no_snapshot_before_the_first_entry_is_applied),
                                        cmocka_unit_test(grants_change_while_requests_are_under_way)};
     if (argc > 1)

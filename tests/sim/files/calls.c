@@ -1,0 +1,350 @@
+#include <assert.h>
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "proto/base/memory.h"
+#include "replica/os/clock.h"
+#include "tests/sim/files/host.h"
+
+/* --- tasks --- */
+
+struct task *task_new(struct host *host, int32_t pid, void (*done)(void *arg, int code), void *arg)
+{
+    struct task *task = mem_new(sizeof *task);
+    *task = (struct task){.host = host, .family = {1, {pid}}, .done = done, .arg = arg};
+    DL_APPEND(host->tasks, task);
+    return task;
+}
+
+void task_free(struct task *task)
+{
+    DL_DELETE(task->host->tasks, task);
+    free(task);
+}
+
+void task_fork(struct task *task, int32_t pid)
+{
+    const int32_t parent = task->family.pids[task->family.count - 1];
+    task->family = pid ? (struct family){2, {pid, parent}} : (struct family){1, {parent}};
+}
+
+unsigned task_flags(const struct task *task, unsigned fd)
+{
+    return task->handles[fd].flags;
+}
+
+bool task_has_lost(const struct task *task, unsigned fd)
+{
+    return task->handles[fd].descriptor.error;
+}
+
+static struct written *machine(const struct task *task)
+{
+    return &task->host->written;
+}
+
+static int ran(struct task *task, int code)
+{
+    host_run(task->host);
+    return code;
+}
+
+/* --- names --- */
+
+static struct where in_root(const char *name)
+{
+    return (struct where){ROOT_ID, bytes_of_text(name)};
+}
+
+/* The id is 0 if there is no such name. */
+static struct node_stat look_up(const struct task *task, const char *name)
+{
+    struct node_stat stat = {0};
+    int code;
+    const struct node *node = state_find(mount_tree(task->host->mount), in_root(name), &code);
+    if (node)
+        node_stat(node, &stat);
+    return stat;
+}
+
+static struct written_file *open_file_named(const struct task *task, const char *name)
+{
+    return (struct written_file *)host_find_file(task->host, look_up(task, name).id);
+}
+
+static void submit_awaited(struct task *task, int code)
+{
+    if (code == ERR_OK)
+        task_submit(task, &task->request, task->sent);
+    else
+        task_finish(task, code);
+}
+
+/* Submits the request after the writes that must precede it. */
+static int announce(struct task *task, struct announcement announcement, struct request request, task_step *sent)
+{
+    const struct actor actor = task_actor(task);
+    task->request = request;
+    task->sent = sent;
+    task->waiter = (struct waiter){.final = request.kind == OP_UNLOCK};
+    written_announce(machine(task), &announcement, &actor, &task->waiter);
+    return task_await(task, submit_awaited);
+}
+
+static void finish_locking(struct task *task, int code)
+{
+    if (code == ERR_OK)
+        written_locked(machine(task), &task->family, task->request.kind == OP_LOCK);
+    task_finish(task, ran(task, code));
+}
+
+int call_mkdir(struct task *task, const char *name)
+{
+    const struct op_create create = {
+        .at = in_root(name), .kind = KIND_DIRECTORY, .mode = 0755, .lifetime.ephemeral = true};
+    return announce(task, (struct announcement){0}, (struct request){.kind = OP_CREATE, .create = create},
+                    finish_locking);
+}
+
+int call_remove(struct task *task, const char *name, uint64_t id)
+{
+    const struct op_delete delete = {.at = in_root(name), .version = NO_VERSION_CHECK, .expect_id = id};
+    return announce(task, (struct announcement){.doomed = open_file_named(task, name), .releases = true},
+                    (struct request){.kind = OP_DELETE, .delete = delete}, task_finish);
+}
+
+int call_rename(struct task *task, const char *from, const char *to)
+{
+    const struct announcement announcement = {.named = {open_file_named(task, from)},
+                                              .doomed = open_file_named(task, to),
+                                              .publishes = look_up(task, to).id != 0};
+    const struct op_rename rename = {.from = in_root(from), .to = in_root(to)};
+    return announce(task, announcement, (struct request){.kind = OP_RENAME, .rename = rename}, task_finish);
+}
+
+int call_provide(struct task *task, const char *name, uint32_t mode, struct bytes content)
+{
+    const struct op_create create = {
+        .at = in_root(name), .kind = KIND_FILE, .mode = mode, .open_existing = true, .data = content};
+    if (look_up(task, name).id)
+        return ERR_OK;
+    return task_submit(task, &(struct request){.kind = OP_CREATE, .create = create}, task_finish);
+}
+
+/* --- locks --- */
+
+int call_lock(struct task *task, const char *name)
+{
+    const uint64_t owner = (uint64_t)task->family.pids[0];
+    const struct op_lock lock = {.id = look_up(task, name).id,
+                                 .space = LOCK_FLOCK,
+                                 .exclusive = true,
+                                 .owner = owner,
+                                 .handle = owner,
+                                 .end = UINT64_MAX};
+    task->request = (struct request){.kind = OP_LOCK, .lock = lock};
+    return task_submit(task, &task->request, finish_locking);
+}
+
+int call_unlock(struct task *task, const char *name)
+{
+    const struct op_unlock unlock = {.id = look_up(task, name).id,
+                                     .scope = UNLOCK_OWNER,
+                                     .space = LOCK_FLOCK,
+                                     .owner = (uint64_t)task->family.pids[0]};
+    return announce(task, (struct announcement){.releases = true},
+                    (struct request){.kind = OP_UNLOCK, .unlock = unlock}, task_finish);
+}
+
+/* --- attributes --- */
+
+int call_stat(struct task *task, const char *name, struct node_stat *stat)
+{
+    struct written_file *file = open_file_named(task, name);
+    *stat = look_up(task, name);
+    if (file)
+        written_stat(file, &task->family, stat);
+    return ran(task, stat->id ? ERR_OK : ERR_NO_NODE);
+}
+
+/* A call by path is buffered only in a whole version. */
+int call_chmod(struct task *task, const char *name, uint32_t mode)
+{
+    const struct actor actor = task_actor(task);
+    const struct op_set_attr set = {.at = in_root(name), .aversion = NO_VERSION_CHECK, .mask = ATTR_MODE, .mode = mode};
+    struct written_file *file = open_file_named(task, name);
+    struct pending_version *version = file ? written_own_version(file, &task->family) : NULL;
+    if (version && pending_is_whole(version)) {
+        written_set_attr(version, &actor, &set);
+        return ran(task, ERR_OK);
+    }
+    task->request = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
+    task->sent = task_finish;
+    task->waiter = (struct waiter){0};
+    if (file)
+        written_settle(machine(task), file, &actor, &task->waiter);
+    return task_await(task, submit_awaited);
+}
+
+/* --- opening --- */
+
+static int may_write(struct task *task, struct handle *handle)
+{
+    const int code = written_report(machine(task), &handle->descriptor);
+    if (code != ERR_OK || handle->orphaned)
+        return code != ERR_OK ? code : ERR_SESSION_EXPIRED;
+    return client_writable(task->host->mount->client);
+}
+
+static void open_handle(struct task *task, struct handle *handle, uint64_t id, unsigned flags, bool creates)
+{
+    const struct actor actor = task_actor(task);
+    struct host_file *file = host_open_file(task->host, id);
+    assert(!handle->flags);
+    *handle = (struct handle){.id = id, .flags = flags};
+    handle->descriptor = (struct descriptor){.opener = task->family.pids[0],
+                                             .reads = flags & OPEN_READ,
+                                             .writes = flags & OPEN_WRITE,
+                                             .unconfirmed = !creates && flags & (OPEN_TRUNCATE | OPEN_APPEND),
+                                             .bookmark = &handle->bookmark};
+    if (flags == OPEN_READ)
+        (void)written_hurry(machine(task), &file->written, &task->family, actor.now_ms, actor.now_ms);
+    written_open(machine(task), &file->written, &handle->descriptor, &actor, creates);
+    written_check(machine(task));
+    if (flags & OPEN_TRUNCATE)
+        written_empty(machine(task), &handle->descriptor, &actor);
+}
+
+int call_open(struct task *task, unsigned fd, const char *name, unsigned flags)
+{
+    const uint64_t id = look_up(task, name).id;
+    const int code = !id ? ERR_NO_NODE : flags & OPEN_WRITE ? client_writable(task->host->mount->client) : ERR_OK;
+    if (code == ERR_OK)
+        open_handle(task, &task->handles[fd], id, flags, false);
+    return ran(task, code);
+}
+
+static void finish_create(struct task *task, int code)
+{
+    if (code == ERR_OK && !state_node(mount_tree(task->host->mount), task->id))
+        code = ERR_NO_NODE;
+    if (code == ERR_OK)
+        open_handle(task, task->handle, task->id, task->flags, true);
+    task_finish(task, ran(task, code));
+}
+
+int call_create(struct task *task, unsigned fd, const char *name, unsigned flags)
+{
+    const struct op_create create = {.at = in_root(name), .kind = KIND_FILE, .mode = 0644, .unborn = true};
+    task->handle = &task->handles[fd];
+    task->flags = flags;
+    return announce(task, (struct announcement){0}, (struct request){.kind = OP_CREATE, .create = create},
+                    finish_create);
+}
+
+/* --- reading and writing --- */
+
+static struct descriptor *follow_child(struct task *task, unsigned fd)
+{
+    struct descriptor *descriptor = &task->handles[fd].descriptor;
+    if (descriptor->replaced_by && !family_has(&task->family, descriptor->replaced_by))
+        written_move_on(machine(task), descriptor, &task->family);
+    return descriptor;
+}
+
+int call_read(struct task *task, unsigned fd, uint64_t offset, void *to, size_t *len)
+{
+    struct data *data = NULL;
+    const int code = written_read(machine(task), follow_child(task, fd), &task->family, offset, *len, &data);
+    *len = data_read(data, offset, to, *len);
+    data_unref(data);
+    return ran(task, code);
+}
+
+void call_fstat(struct task *task, unsigned fd, uint64_t position, struct node_stat *stat)
+{
+    struct descriptor *descriptor = follow_child(task, fd);
+    const struct node *node = state_node(mount_tree(task->host->mount), task->handles[fd].id);
+    *stat = (struct node_stat){0};
+    if (node)
+        node_stat(node, stat);
+    written_stat(descriptor->file, &task->family, stat);
+    if (written_is_older(descriptor, &task->family))
+        written_fstat(descriptor, position, stat);
+    host_run(task->host);
+}
+
+int call_write(struct task *task, unsigned fd, uint64_t offset, struct bytes bytes)
+{
+    const struct actor actor = task_actor(task);
+    struct handle *handle = &task->handles[fd];
+    int code = may_write(task, handle);
+    if (code == ERR_OK && handle->flags & OPEN_APPEND) {
+        task->waiter = (struct waiter){.append = bytes};
+        written_append(machine(task), &handle->descriptor, &actor, &task->waiter);
+        return task_await(task, task_finish);
+    }
+    if (code == ERR_OK)
+        code = written_write(machine(task), &handle->descriptor, &actor, offset, bytes);
+    if (code != ERR_OK)
+        written_refused(machine(task), &handle->descriptor, code);
+    return ran(task, code);
+}
+
+int call_ftruncate(struct task *task, unsigned fd, uint64_t size)
+{
+    const struct actor actor = task_actor(task);
+    struct handle *handle = &task->handles[fd];
+    const int code = may_write(task, handle);
+    return ran(task, code != ERR_OK ? code : written_resize(machine(task), &handle->descriptor, &actor, size));
+}
+
+int call_fsync(struct task *task, unsigned fd)
+{
+    struct descriptor *descriptor = &task->handles[fd].descriptor;
+    task->waiter = (struct waiter){.final = true, .code = written_report(machine(task), descriptor)};
+    written_sync(machine(task), descriptor, &task->family, &task->waiter);
+    return task_await(task, task_finish);
+}
+
+/* --- closing: the kernel sends FLUSH, whose result the process gets, and then RELEASE --- */
+
+static void finish_close(struct task *task, int code)
+{
+    (void)code;
+    written_removal_ended(task->handle->descriptor.file);
+    host_close_handle(task->host, task->handle);
+    task->handle->flags = 0;
+    task_finish(task, ran(task, task->code));
+}
+
+static void finish_release(struct task *task, int code)
+{
+    const struct actor actor = task_actor(task);
+    const struct op_delete delete = {.at.id = task->handle->id, .type = DELETE_OWNED, .version = NO_VERSION_CHECK};
+    const bool deletes = written_release(machine(task), &task->handle->descriptor, &actor);
+    host_run(task->host);
+    if (deletes)
+        task_submit(task, &(struct request){.kind = OP_DELETE, .delete = delete}, finish_close);
+    else
+        finish_close(task, code);
+}
+
+static void finish_flush(struct task *task, int code)
+{
+    (void)code;
+    task->code = written_report(machine(task), &task->handle->descriptor);
+    task->waiter = (struct waiter){.final = true, .closes = true};
+    written_sync(machine(task), &task->handle->descriptor, NULL, &task->waiter);
+    task_await(task, finish_release);
+}
+
+int call_close(struct task *task, unsigned fd, bool killed)
+{
+    struct descriptor *descriptor = &task->handles[fd].descriptor;
+    task->handle = &task->handles[fd];
+    task->waiter = (struct waiter){.final = true, .closes = true};
+    if (descriptor->writes && !(killed && written_killed(machine(task), descriptor)))
+        written_sync(machine(task), descriptor, NULL, &task->waiter);
+    return task_await(task, finish_flush);
+}
