@@ -78,12 +78,15 @@ bool subscriber_uses_content(const struct subscriber *subscriber, uint64_t id)
     return sent && sent->used;
 }
 
+/* A file on the shelf may have got a place in the grants, through a move of a directory that the view lacks. */
 void subscriber_write_content(struct subscriptions *subscriptions, struct subscriber *subscriber,
                               const struct state *state, const struct node *file)
 {
     const struct sent_file *sent = find_file(subscriber, node_own_id(file));
-    if (sent && sent->owed)
-        subscriber_write_file(subscriptions, subscriber, state, file, NULL);
+    if (!sent || !sent->owed)
+        return;
+    subscriber_add_place(subscriptions, subscriber, state, file);
+    subscriber_write_file(subscriptions, subscriber, state, file, NULL);
 }
 
 /*

@@ -14,6 +14,7 @@
 #include "replica/state/principal.h"
 #include "replica/view/subscriptions_internal.h"
 #include "tests/support/effort.h"
+#include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 #include "tests/support/view_sample.h"
 
@@ -282,8 +283,55 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
     assert_true(run.readable > 10000 && run.passages > 1000 && run.withheld > 1000 && run.shelved > 100);
 }
 
+static void must_apply(struct run *run, struct request request)
+{
+    assert_int_equal(apply_as_admin(run, &request), ERR_OK);
+}
+
+static uint64_t make(struct run *run, const char *path, enum node_kind kind)
+{
+    must_apply(run, (struct request){.kind = OP_CREATE, .create = {.at = story_at(path), .kind = kind, .mode = 0755}});
+    return run->state->next_id - 1;
+}
+
+/* The view has the file on the shelf, and is not told that the file's directory moves into the grant. The content then
+ * brings that directory into the view, so the view must hear of its removal. */
+static void test_content_brings_a_subscription_to_its_directory(void **unused)
+{
+    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
+    struct run run = {.workload.zxid = 1, .state = state_new(), .subscriptions = subscriptions_new(), .begun = 1};
+    struct principal_info info;
+    (void)unused;
+    apply(&run, &(struct entry){.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}});
+    const uint64_t granted = make(&run, "granted", KIND_DIRECTORY);
+    make(&run, "outside", KIND_DIRECTORY);
+    const uint64_t file = make(&run, "outside/file", KIND_FILE);
+    must_apply(&run, (struct request){.kind = OP_LINK, .link = {story_at("outside/file"), story_at("granted/link")}});
+    must_apply(&run, (struct request){.kind = OP_GRANT,
+                                      .grant = {.name = {"team", 4}, .at.id = granted, .key = {key, sizeof key}}});
+    assert_true(state_next_principal(run.state, &(size_t){0}, &info));
+    run.principal = info.id;
+    begin(&run);
+    ask(&run, SUBSCRIBE_NAMES, granted);
+    deliver(&run);
+    make(&run, "granted/unlisted", KIND_DIRECTORY);
+    must_apply(&run, (struct request){.kind = OP_RENAME,
+                                      .rename = {.from = story_at("outside"), .to = story_at("granted/unlisted/in")}});
+    ask(&run, SUBSCRIBE_CONTENT, file);
+    deliver(&run);
+    for (const char *const *path = (const char *[]){"granted/unlisted/in/file", "granted/unlisted/in", NULL}; *path;)
+        must_apply(&run, (struct request){.kind = OP_DELETE,
+                                          .delete = {.at = story_at(*path++), .version = NO_VERSION_CHECK}});
+    deliver(&run);
+    end(&run);
+    changes_free(&run.changes);
+    subscriptions_free(run.subscriptions);
+    state_free(run.state);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_nothing_is_told_that_may_not_be_read)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_nothing_is_told_that_may_not_be_read),
+                                       cmocka_unit_test(test_content_brings_a_subscription_to_its_directory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
