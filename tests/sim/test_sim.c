@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "tests/sim/faults.h"
+#include "tests/sim/cluster.h"
 
 enum { SEEDS = 4, DURATION_MS = 20000 };
 
@@ -146,8 +146,7 @@ static void open_files_are_used(void **state)
     struct cluster_counts sum = {0};
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        const struct cluster_options options = {
-            .seed = seed, .duration_ms = DURATION_MS, .files = true, .faults = 1u << MOUNT_END};
+        const struct cluster_options options = {.seed = seed, .duration_ms = DURATION_MS, .files = true};
         struct outcome outcome;
         cluster_run(&options, &outcome);
         if (outcome.failed)

@@ -7,11 +7,11 @@
  *
  * The checks are the rules of WRITING in pactfs-semantics(7). They judge by the results of calls and by the log:
  *   1 OneFile     a process and its children read what a file in memory would have
- *   2 Committed   what a close, fsync or append has confirmed is in the log; a stranger reads only what is in the log
+ *   2 Committed   what a close, fsync or append has confirmed is in the log
  *   3 Announced   the next holder of a lock reads what was written under it; a rename publishes the whole file
  *   4 Attributes  a secret is replaced before others may read its file
  *   5 Rewrite     nothing of a rewrite is committed before its close or the end of its first second
- *   6 Reader      read and fstat show the version of the open, until offset 0 is read again
+ *   6 Reader      read and fstat show the version of the open, until offset 0 is read again; appends are followed
  *   7 Times       a close changes no size or time; a new version or name changes an mtime
  *   8 Killed      nothing of a killed rewrite is committed
  *   9 Reported    after a fault, data is missing only if a call has failed

@@ -10,8 +10,8 @@
 
 enum { QUIET_US = 8000 * MS }; /* No program starts in this last part of a run whose liveness is judged. */
 
-static const struct program_text *const texts[] = {&counter_text, &rewrite_text, &reader_text,
-                                                   &publish_text, &model_text,   &secret_text};
+static const struct program_text *const texts[] = {&counter_text, &rewrite_text, &reader_text,  &publish_text,
+                                                   &model_text,   &secret_text,  &follower_text};
 enum { TEXTS = sizeof texts / sizeof texts[0] };
 
 struct files *files_new(struct cluster *cluster)
@@ -85,13 +85,13 @@ static void step_done(void *arg, int code)
     job->pause_us = 0;
 }
 
-/* The readers of the document need its writers. */
+/* The readers of the document and of the log need writers. */
 static const struct program_text *choose_text(struct cluster *cluster)
 {
     const struct program_text *text = texts[chance(cluster, 500) ? cluster->files->favourite : pick(cluster, TEXTS)];
-    return (text == &reader_text || text == &rewrite_text) && chance(cluster, 400)
-               ? (text == &reader_text ? &rewrite_text : &reader_text)
-               : text;
+    if (text == &rewrite_text && chance(cluster, 300))
+        return &reader_text;
+    return (text == &reader_text || text == &follower_text) && chance(cluster, 400) ? &rewrite_text : text;
 }
 
 static void start(struct job *job)
@@ -140,12 +140,22 @@ static int take_step(struct job *job)
     return ERR_OK;
 }
 
+/* The faults of faults.c rarely hit a worker while it has files open. */
+static void maybe_kill_worker(struct job *job)
+{
+    struct cluster *cluster = job->cluster;
+    const bool may = !cluster->healed && !cluster->options.calm && !cluster->options.faults;
+    if (may && job->text && job->mount->handover && chance(cluster, 4))
+        mount_replace_worker(job->mount);
+}
+
 static void run_job(struct cluster *cluster, struct event *event)
 {
     struct job *job = event->load;
     const bool quiet = cluster->options.liveness && cluster->now_us + QUIET_US > cluster->options.duration_ms * MS;
     if (event->tag != job->serial || (quiet && !job->text))
         return;
+    maybe_kill_worker(job);
     struct process *before = process_enter(&job->mount->process);
     if (host_serves(job->mount->host)) {
         if (!job->text)

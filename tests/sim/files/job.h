@@ -86,7 +86,8 @@ struct files {
     int64_t document_mtime_ns, root_mtime_ns;
 };
 
-extern const struct program_text counter_text, rewrite_text, reader_text, publish_text, model_text, secret_text;
+extern const struct program_text counter_text, rewrite_text, reader_text, follower_text, publish_text, model_text,
+    secret_text;
 
 int32_t job_new_pid(struct job *job);
 int job_repeat(struct job *job, int code); /* Makes the running step the next one too, and returns the code. */

@@ -1,5 +1,6 @@
-/* Programs that write whole versions, and one that reads them. All hosts rewrite one document, append to one log, and
- * rename new files to one name. Each word of a version has the version's tag, its planned length and the word's index.
+/* Programs that write whole versions, and programs that read them. All hosts rewrite one document, append to one log,
+ * and rename new files to one name. Each word of a version has the version's tag, its planned length and the word's
+ * index.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -352,3 +353,30 @@ static int read_again(struct job *job)
 
 static job_step *const reader_steps[] = {open_document, stat_document, read_piece, read_again, NULL};
 const struct program_text reader_text = {"reader", reader_steps, NULL};
+
+/* --- following the log, as tail -f does --- */
+
+static int open_log(struct job *job)
+{
+    job->rounds = (unsigned)pick_between(job->cluster, 2, 8);
+    return call_open(job->task, LOG_FD, LOG_NAME, OPEN_READ);
+}
+
+static int read_to_end(struct job *job)
+{
+    uint32_t log[LOG_WORDS], piece[LOG_WORDS];
+    const size_t from = job->reader.position,
+                 size = read_named(mount_tree(job->mount), LOG_NAME, log, sizeof log, NULL);
+    size_t len = sizeof piece;
+    if (!job->rounds--)
+        return call_close(job->task, LOG_FD, false);
+    const int code = call_read(job->task, LOG_FD, from, piece, &len);
+    if (code == ERR_OK && (from + len != size || memcmp(piece, log + from / WORD, len) != 0))
+        violated(job->cluster, "Reader", "%s does not follow the appends to the log", job->name);
+    job->reader.position = size;
+    job->pause_us = spread(job->cluster, 100 * MS);
+    return job_repeat(job, code);
+}
+
+static job_step *const follower_steps[] = {open_log, read_to_end, NULL};
+const struct program_text follower_text = {"follower", follower_steps, NULL};
