@@ -77,6 +77,7 @@ void handover_sent(const struct learner *learner, const struct pending *pending)
     atomic_store(&slot->done, false);
     slot->session = learner->session;
     slot->tag = pending->tag;
+    slot->author = pending->author;
     slot->part = pending->part;
     slot->at = keep_bytes(handover, pending->request);
     slot->len = pending->request.len;
@@ -149,7 +150,8 @@ void handover_inherit(struct learner *learner)
     while (learner->requests.last_number < learner->inherited) {
         const struct handover_request *slot = slot_of(handover, learner->requests.last_number + 1);
         assert(slot->number == learner->requests.last_number + 1 && slot->at + slot->len <= HANDOVER_BYTES);
-        requests_restore(&learner->requests, (struct bytes){handover->bytes + slot->at, slot->len}, slot->tag);
+        requests_restore(&learner->requests, (struct bytes){handover->bytes + slot->at, slot->len}, slot->tag,
+                         &slot->author);
     }
 }
 

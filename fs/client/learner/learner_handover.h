@@ -21,6 +21,7 @@ enum {
 
 struct handover_request {
     uint64_t session, number, tag;
+    struct author author;
     size_t at, len; /* The request's place in `bytes`. `len` is 0 if it was abandoned. */
     bool part;      /* as in struct pending */
     _Atomic bool done;

@@ -45,12 +45,13 @@ struct pending *requests_add(struct requests *requests, const struct bytes *list
     return requests->last;
 }
 
-void requests_restore(struct requests *requests, struct bytes request, uint64_t tag)
+void requests_restore(struct requests *requests, struct bytes request, uint64_t tag, const struct author *author)
 {
     assert(requests->unsent == NULL);
     struct pending *pending = append(requests, request, UINT64_MAX);
     pending->number = ++requests->last_number;
     pending->tag = tag;
+    pending->author = *author;
     pending->abandoned = request.len == 0;
     requests->sent_count++;
     requests->sent_bytes += request.len;

@@ -39,7 +39,7 @@ bool requests_have_room(const struct requests *requests, const struct bytes *lis
 /* Appends copies without numbers, and returns the last. Those before the last are its parts. */
 struct pending *requests_add(struct requests *requests, const struct bytes *list, size_t count, uint64_t deadline_ms);
 /* Appends a copy with the next number, which it has had before; to what has numbers alone. */
-void requests_restore(struct requests *requests, struct bytes request, uint64_t tag);
+void requests_restore(struct requests *requests, struct bytes request, uint64_t tag, const struct author *author);
 /* Gives the first one without a number the next number; NULL if there is none or too many are in flight. */
 struct pending *requests_send_next(struct requests *requests);
 /* The lowest number whose result is still wanted, at most `number`. */
