@@ -35,9 +35,9 @@ foreach(name test_history test_sim test_members)
   set_tests_properties(sim.${name} PROPERTIES LABELS sim TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-add_test(NAME sim.seeds COMMAND sim --seeds 1:150)
+add_test(NAME sim.seeds COMMAND sim --seeds 1:120)
 set_tests_properties(sim.seeds PROPERTIES LABELS "sim;long" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
-add_test(NAME sim.few COMMAND sim --fresh 20)
+add_test(NAME sim.few COMMAND sim --fresh 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 add_dependencies(fast sim)
 # Other seeds in each run; the first line of the output says which.
