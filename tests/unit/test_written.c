@@ -747,7 +747,7 @@ static void use_any_file(struct written_file *file)
         assert_int_equal(written_resize_removed(machine, file, pick(3)), ERR_OK);
     else
         written_removal_ended(file);
-    (void)written_paged_size(file);
+    (void)written_kernel_size(file, pick(12));
     (void)written_has_foreign(machine, pick(2) ? file : NULL, &actor.family, pick(2));
 }
 
@@ -790,7 +790,6 @@ static void answer_any(void)
 static void announce_any(void)
 {
     const struct announcement announcement = {.named = {any_open_file(), pick(4) ? NULL : any_open_file()},
-                                              .publishes = pick(2),
                                               .doomed = pick(2) ? NULL : any_open_file(),
                                               .releases = pick(2),
                                               .unheard = !pick(4),

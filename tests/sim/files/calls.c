@@ -116,8 +116,7 @@ int call_remove(struct task *task, const char *name, uint64_t id)
 int call_rename(struct task *task, const char *from, const char *to)
 {
     const struct announcement announcement = {.named = {open_file_named(task, from)},
-                                              .doomed = open_file_named(task, to),
-                                              .publishes = look_up(task, to).id != 0};
+                                              .doomed = open_file_named(task, to)};
     const struct op_rename rename = {.from = in_root(from), .to = in_root(to)};
     return announce(task, announcement, (struct request){.kind = OP_RENAME, .rename = rename}, task_finish);
 }
