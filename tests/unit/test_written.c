@@ -525,12 +525,15 @@ static void a_reader_keeps_its_version_until_it_locks(void **unused)
 static void a_child_sees_its_rewrite_through_an_inherited_descriptor(void **unused)
 {
     (void)unused;
-    struct descriptor *early = open_fd(PARENT, READ), *late = open_fd(PARENT, READ), *fd = open_emptied(CHILD);
+    struct descriptor *early = open_fd(PARENT, READ), *late = open_fd(PARENT, READ), *restored = open_fd(PARENT, READ);
+    struct descriptor *fd = open_emptied(CHILD);
     put(fd, CHILD, 0, "child");
     assert_seen(early, CHILD, "child");
     flush(fd);
     answer(ERR_OK);
     assert_seen(late, CHILD, "child");
+    replace_worker();
+    assert_seen(restored, CHILD, "child");
 }
 
 static void attributes_do_not_follow_lost_writes(void **unused)

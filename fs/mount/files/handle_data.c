@@ -31,7 +31,7 @@ struct written *handle_enter(struct handle *handle, pid_t tid, enum kinship kins
 
 void descriptor_follow_child(struct written *written, struct descriptor *descriptor, const struct family *family)
 {
-    if (descriptor->replaced_by && kill(descriptor->replaced_by, 0) && errno == ESRCH)
+    if (descriptor->bookmark->replaced_by && kill(descriptor->bookmark->replaced_by, 0) && errno == ESRCH)
         written_move_on(written, descriptor, family);
 }
 

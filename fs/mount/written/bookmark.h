@@ -17,6 +17,8 @@ enum progress {
 struct bookmark {
     uint32_t rewrites; /* node_stat.rewrites of the generation that it reads */
     uint32_t size;     /* The bytes of that generation, when the descriptor last looked. */
+    /* The child of the opener that replaced the file, or 0. The caller tells when the child has ended. */
+    int32_t replaced_by;
     enum progress progress;
     bool has_read_start; /* It has read at offset 0. */
     bool dirty;          /* Changes that were made through it are not committed yet. */

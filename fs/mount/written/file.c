@@ -143,6 +143,7 @@ void written_restore(struct written *written, struct written_file *file, struct 
     if (descriptor->reads && left.size && left.rewrites != file->committed.rewrites) {
         descriptor->generation = 0;
         descriptor->bookmark->rewrites = left.rewrites;
+        descriptor->bookmark->replaced_by = left.replaced_by;
         generation_fall_behind(written, descriptor);
     }
     if (left.dirty)

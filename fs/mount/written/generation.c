@@ -35,7 +35,7 @@ void generation_enter(struct written *written, struct descriptor *descriptor, ui
     if (descriptor->generation != generation)
         descriptor->bookmark->progress = PROGRESS_INSIDE;
     descriptor->generation = generation;
-    descriptor->replaced_by = 0;
+    descriptor->bookmark->replaced_by = 0;
     descriptor->bookmark->rewrites = descriptor->file->committed.rewrites;
 }
 
@@ -80,7 +80,7 @@ void generation_changed_by(struct written *written, struct written_file *file, c
             if (descriptor->opener != family->pids[i])
                 continue;
             if (i)
-                descriptor->replaced_by = family->pids[i - 1];
+                descriptor->bookmark->replaced_by = family->pids[i - 1];
             else
                 generation_enter(written, descriptor, file->generation);
         }

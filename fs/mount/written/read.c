@@ -83,7 +83,7 @@ static struct sight look(struct written_file *file, const struct descriptor *des
         sight.generation = version->generation;
         sight.mtime_ns = version->mtime_ns;
     }
-    sight.own |= descriptor && family_has(family, descriptor->replaced_by);
+    sight.own |= descriptor && family_has(family, descriptor->bookmark->replaced_by);
     return sight;
 }
 

@@ -71,8 +71,6 @@ struct descriptor {
     int64_t kept_mtime_ns;
     uint64_t read_at;            /* written.counter at its last read, or else at its open */
     uint64_t read_from, read_to; /* The bytes of its last read. */
-    /* The child of the opener that replaced the file, or 0. The caller tells when the child has ended. */
-    int32_t replaced_by;
 
     struct written_timer timer;
     struct descriptor *prev, *next;                       /* in the file */

@@ -246,7 +246,7 @@ int call_create(struct task *task, unsigned fd, const char *name, unsigned flags
 static struct descriptor *follow_child(struct task *task, unsigned fd)
 {
     struct descriptor *descriptor = &task->handles[fd].descriptor;
-    if (descriptor->replaced_by && !family_has(&task->family, descriptor->replaced_by))
+    if (descriptor->bookmark->replaced_by && !family_has(&task->family, descriptor->bookmark->replaced_by))
         written_move_on(machine(task), descriptor, &task->family);
     return descriptor;
 }
