@@ -18,7 +18,7 @@ LARGEST = 4
 # In each of these folders, more files work on one shared struct. A number here may fall, but should not rise.
 LARGER = {'replica/zab': 6, 'replica/store': 11, 'replica/state': 16, 'replica/state/apply': 13, 'replica/view': 7,
           'replica/runtime/ensemble': 9, 'replica/zk/port': 5,
-          'fs/client/learner': 5, 'fs/client': 5, 'fs/mount/files': 7, 'fs/mount/locks': 5}
+          'fs/client/learner': 5, 'fs/client': 5, 'fs/mount/locks': 5}
 USABLE = usable_folders()
 
 

@@ -251,8 +251,6 @@ uint64_t written_kernel_size(struct written_file *file, uint64_t size)
     const struct pending_version *version;
     uint64_t needed = 0;
     bool is_hidden = false;
-    if (!file->behind && !file->versions)
-        return size;
     DL_FOREACH(file->versions, version)
     {
         if (version->state == PENDING_DORMANT || pending_is_public(version))
@@ -260,7 +258,7 @@ uint64_t written_kernel_size(struct written_file *file, uint64_t size)
         needed = number_max(needed, data_size(version->stage.view));
         is_hidden = true;
     }
-    DL_FOREACH(file->descriptors, descriptor)
+    DL_FOREACH((is_hidden || file->behind ? file->descriptors : NULL), descriptor)
     {
         const bool reads_on = descriptor->reads && descriptor->bookmark->progress < PROGRESS_PAST_END;
         if (descriptor->paged && !descriptor->behind_prev)

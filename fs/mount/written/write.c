@@ -90,8 +90,8 @@ static void note_written(struct written *written, struct pending_version *versio
         version->state = PENDING_WRITTEN;
         version->written_ms = actor->now_ms;
         timer_set(written, &version->timer, actor->now_ms);
+        pending_mark(version);
     }
-    pending_mark(version);
 }
 
 /* Returns the version, or a new one if it is NULL, with the descriptor as a writer and with a current base. */
@@ -121,6 +121,7 @@ int written_write(struct written *written, struct descriptor *descriptor, const 
     assert(code == ERR_OK);
     written->bytes += version->stage.bytes;
     note_writer(descriptor, actor);
+    descriptor->bookmark->dirty = true;
     note_written(written, version, actor);
     return ERR_OK;
 }
@@ -149,6 +150,7 @@ int written_resize(struct written *written, struct descriptor *descriptor, const
     if (size > LIMIT_FILE_BYTES)
         return ERR_TOO_BIG;
     note_writer(descriptor, actor);
+    descriptor->bookmark->dirty = true;
     note_written(written, cut(written, descriptor, actor, size), actor);
     return ERR_OK;
 }

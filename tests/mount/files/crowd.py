@@ -72,5 +72,6 @@ for _ in range(CALLS):
     try:
         (opens if not fds else closes if len(fds) > 4 else choice(OFTEN * 4 + SELDOM))()
     except OSError as error:
-        if error.errno not in EXPECTED:
+        is_announcement = error.errno == errno.EIO and error.filename  # A call by path reports lost writes so.
+        if error.errno not in EXPECTED and not is_announcement:
             raise

@@ -115,14 +115,15 @@ void buffered_attr_submit(fuse_req_t req, fuse_ino_t ino, struct node_change *ch
     }
     const bool goes_ahead = first->kind == OP_SET_ATTR && mount_stat(mount, change->id, &committed) == ERR_OK &&
                             may_go_ahead(&committed, &first->set_attr);
-    const struct actor actor = actor_now(author_of(req));
+    struct actor actor = actor_now(author_of(req));
+    actor.family = family_read(mount, fuse_req_ctx(req)->pid);
     struct call *call = call_new(req, submit_settled);
     call->arg = change;
     struct written *written = files_lock(mount);
     struct file *file = files_find(mount, ino);
     if (file && goes_ahead)
         written_attr_sent(&file->written, &first->set_attr);
-    else if (file && file->written.versions)
+    else if (file)
         written_settle(written, &file->written, &actor, &call->waiter);
     commits_await(call);
 }
