@@ -209,11 +209,11 @@
 #define LIMIT_INHERITED_S   2u           /* the time to find the processes that inherited a lost lock */
 #define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
-#define LIMIT_LOOKED_FILES  16u  /* descriptors of a process that are looked at to find its last close of a file */
-#define LIMIT_RANKED_FILES  256u /* and to tell which of its descriptors an fstat(2) is about */
+#define LIMIT_LOOKED_FILES  16u   /* descriptors of a process that are looked at to find its last close of a file */
+#define LIMIT_RANKED_FILES  256u  /* and to tell which of its descriptors an fstat(2) is about */
 #define LIMIT_NAME_MAKERS   4096u /* processes of which the mount remembers when they last made a name */
-#define LIMIT_FAMILY        16u  /* a process and the ancestors whose buffered writes it sees */
-#define LIMIT_PASTS         64u  /* past directories that .pact/at shows at once */
+#define LIMIT_FAMILY        16u   /* a process and the ancestors whose buffered writes it sees */
+#define LIMIT_PASTS         64u   /* past directories that .pact/at shows at once */
 #define LIMIT_PAST_BYTES    (64u * MIB) /* their content; a larger directory is refused */
 #define LIMIT_PAST_USERS    16u         /* processes for which a relative time such as -10m is kept fixed */
 #define PAST_KEPT_MS        60000u      /* an earlier state that is unused for this long is dropped */

@@ -28,7 +28,7 @@ struct files {
     pthread_cond_t released; /* A file is no longer closing. */
     struct written written;
     struct file *table, *closing;
-    uint64_t wakes_ms; /* When the thread of writeback.h calls files_tick next. */
+    uint64_t wakes_ms;                              /* When the thread of writeback.h calls files_tick next. */
     struct recent_family families[RECENT_FAMILIES]; /* Indexed by tid % RECENT_FAMILIES. */
 };
 

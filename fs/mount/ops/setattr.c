@@ -186,7 +186,8 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
 static void change_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
     const struct op_set_attr set = attributes(znode_of(mount_of(req), ino), attr, to_set);
-    if (set.mask & ATTR_MTIME && !files_is_open(mount_of(req)->files, ino)) /* A late birth would set a directory's time. */
+    if (set.mask & ATTR_MTIME &&
+        !files_is_open(mount_of(req)->files, ino)) /* A late birth would set a directory's time. */
         files_wait_closing(mount_of(req)->files, 0);
     if (!(to_set & FUSE_SET_ATTR_SIZE) && buffered_attr_add(req, ino, &set))
         reply_attr_unchanged(req, ino);

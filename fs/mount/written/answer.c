@@ -41,7 +41,8 @@ static void move_readers_on(struct written *written, const struct pending_versio
 {
     struct written_file *file = version->file;
     struct descriptor *descriptor;
-    const bool is_current = pending_is_whole(version) && ((file->committed.rewrites - version->rewrites) & LIMIT_REWRITES) <= 1;
+    const bool is_current =
+        pending_is_whole(version) && ((file->committed.rewrites - version->rewrites) & LIMIT_REWRITES) <= 1;
     DL_FOREACH((is_current ? file->descriptors : NULL), descriptor)
     {
         if (descriptor->generation != version->generation)

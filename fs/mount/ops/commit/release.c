@@ -220,8 +220,8 @@ static void finish_flush(struct call *call, const struct result *result)
     if (call->waiter.closes) /* This precedes the reply, and so the writer's next change. */
         close_report(handle);
     struct written *written = files_lock(call->mount);
-    const int code =
-        atomic_load(&handle->user) != USED_BY_OPENER ? written_report(written, &handle->descriptor) : handle->descriptor.error;
+    const int code = atomic_load(&handle->user) != USED_BY_OPENER ? written_report(written, &handle->descriptor)
+                                                                  : handle->descriptor.error;
     files_unlock(call->mount);
     pthread_mutex_unlock(&handle->lock);
     locks_flush(handle, call->fi.lock_owner, call->req, code || !call->unlock.id ? code : result->code);
