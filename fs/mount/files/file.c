@@ -133,7 +133,7 @@ void files_trace(struct mount *mount, const struct file *file, enum kinship kins
 
 /* --- the table --- */
 
-static struct file *find_file(struct files *files, fuse_ino_t ino)
+static struct file *find_open(struct files *files, fuse_ino_t ino)
 {
     struct file *file;
     HASH_FIND(hh, files->table, &ino, sizeof ino, file);
@@ -142,7 +142,7 @@ static struct file *find_file(struct files *files, fuse_ino_t ino)
 
 struct file *files_find(struct mount *mount, fuse_ino_t ino)
 {
-    return find_file(mount->files, ino);
+    return find_open(mount->files, ino);
 }
 
 void files_put(struct mount *mount, struct file *file)
@@ -271,7 +271,7 @@ bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **
 static struct written_file glance(struct files *files, fuse_ino_t ino)
 {
     pthread_mutex_lock(&files->lock);
-    const struct file *file = find_file(files, ino);
+    const struct file *file = find_open(files, ino);
     const struct written_file copy = file ? file->written : (struct written_file){0};
     pthread_mutex_unlock(&files->lock);
     return copy;
@@ -301,7 +301,7 @@ bool files_in_flux(struct files *files, fuse_ino_t ino)
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
 {
     pthread_mutex_lock(&files->lock);
-    const struct file *file = find_file(files, ino);
+    const struct file *file = find_open(files, ino);
     const bool unnamed = is_unnamed(file);
     if (unnamed)
         *last = data_ref(file->written.committed.data);
@@ -368,7 +368,7 @@ void files_set_closing(struct mount *mount, struct file *file, bool closing)
 /* Returns the closing file with this inode, or else the one that was closed last, but not after `until_ms`. */
 static const struct file *find_closing(struct files *files, fuse_ino_t ino, uint64_t until_ms)
 {
-    const struct file *file = ino ? find_file(files, ino) : files->closing ? files->closing->closing_prev : NULL;
+    const struct file *file = ino ? find_open(files, ino) : files->closing ? files->closing->closing_prev : NULL;
     while (!ino && file && file->closing_ms > until_ms)
         file = file == files->closing ? NULL : file->closing_prev;
     return file && file->closing_ms <= until_ms && file->closing_ms > clock_ms() ? file : NULL;

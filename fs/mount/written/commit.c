@@ -24,7 +24,7 @@ enum pending_state written_state(const struct descriptor *descriptor)
     return version ? version->state : PENDING_SENT;
 }
 
-static bool concerns(const struct pending_version *version, const struct descriptor *descriptor)
+static bool involves(const struct pending_version *version, const struct descriptor *descriptor)
 {
     return version->subject == descriptor || pending_has_writer(version, descriptor);
 }
@@ -37,7 +37,7 @@ void written_confirm(struct written *written, struct descriptor *descriptor, str
         return;
     DL_FOREACH(descriptor->file->versions, version)
     {
-        if (pending_is_sealed(version) && concerns(version, descriptor))
+        if (pending_is_sealed(version) && involves(version, descriptor))
             break;
     }
     if (!version) {
@@ -53,7 +53,7 @@ static bool is_synced(const struct pending_version *version, const struct descri
 {
     if (version->state == PENDING_DORMANT)
         return false;
-    if (concerns(version, descriptor))
+    if (involves(version, descriptor))
         return true;
     return family && version->writer_count && (pending_is_public(version) || pending_is_owned(version, family));
 }
@@ -135,7 +135,7 @@ static bool is_seen(const struct pending_version *version, const struct family *
     return false;
 }
 
-static bool is_named(const struct announcement *announcement, const struct written_file *file)
+static bool gets_name(const struct announcement *announcement, const struct written_file *file)
 {
     return file == announcement->named[0] || file == announcement->named[1];
 }
@@ -144,7 +144,7 @@ static bool must_precede(const struct pending_version *version, const struct ann
                          const struct family *family)
 {
     const enum file_state state = version->file->committed.state;
-    const bool named = is_named(announcement, version->file);
+    const bool named = gets_name(announcement, version->file);
     const bool only_emptied = !version->written_ms || (pending_is_whole(version) && !data_size(version->stage.view));
     const bool has_content =
         pending_is_sealed(version) || !only_emptied || (version->written_ms && announcement->releases);

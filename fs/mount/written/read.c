@@ -25,8 +25,8 @@ bool written_has_foreign(const struct written *written, const struct written_fil
 }
 
 /* A descriptor belongs to its opener, and also to a caller that has inherited it. */
-static bool is_own(const struct pending_version *version, const struct descriptor *descriptor,
-                   const struct family *family)
+static bool is_own_write(const struct pending_version *version, const struct descriptor *descriptor,
+                         const struct family *family)
 {
     if (!descriptor)
         return false;
@@ -44,7 +44,8 @@ static int closeness(const struct pending_version *version, const struct descrip
         return 0;
     if (descriptor && pending_has_writer(version, descriptor))
         return 3;
-    return is_own(version, descriptor, family) || pending_is_owned(version, family) ? 2 : pending_is_public(version);
+    return is_own_write(version, descriptor, family) || pending_is_owned(version, family) ? 2
+                                                                                          : pending_is_public(version);
 }
 
 static struct pending_version *closest_open(const struct written_file *file, const struct descriptor *descriptor,
@@ -79,7 +80,7 @@ static struct sight look(struct written_file *file, const struct descriptor *des
         if (!version->stage.open || !is_shown(version, &sight, descriptor, family))
             continue;
         sight.data = version->stage.view;
-        sight.own = is_own(version, descriptor, family) || (sight.own && sight.generation == version->generation);
+        sight.own = is_own_write(version, descriptor, family) || (sight.own && sight.generation == version->generation);
         sight.generation = version->generation;
         sight.mtime_ns = version->mtime_ns;
     }

@@ -95,8 +95,8 @@ static void note_written(struct written *written, struct pending_version *versio
 }
 
 /* Returns the version, or a new one if it is NULL, with the descriptor as a writer and with a current base. */
-static struct pending_version *join(struct written *written, struct pending_version *version,
-                                    struct descriptor *descriptor, const struct actor *actor)
+static struct pending_version *join_version(struct written *written, struct pending_version *version,
+                                            struct descriptor *descriptor, const struct actor *actor)
 {
     assert(descriptor->writes && !descriptor->error);
     if (!version)
@@ -115,7 +115,8 @@ int written_write(struct written *written, struct descriptor *descriptor, const 
         return ERR_TOO_BIG;
     if (!bytes.len)
         return ERR_OK;
-    struct pending_version *version = join(written, version_to_join(descriptor, &actor->family), descriptor, actor);
+    struct pending_version *version =
+        join_version(written, version_to_join(descriptor, &actor->family), descriptor, actor);
     written->bytes -= version->stage.bytes;
     const int code = stage_write(&version->stage, version->base, offset, bytes.at, bytes.len);
     assert(code == ERR_OK);
@@ -126,12 +127,12 @@ int written_write(struct written *written, struct descriptor *descriptor, const 
     return ERR_OK;
 }
 
-static struct pending_version *cut(struct written *written, struct descriptor *descriptor, const struct actor *actor,
-                                   uint64_t size)
+static struct pending_version *cut_version(struct written *written, struct descriptor *descriptor,
+                                           const struct actor *actor, uint64_t size)
 {
     struct pending_version *version =
         size ? version_to_join(descriptor, &actor->family) : version_to_empty(written, descriptor, &actor->family);
-    version = join(written, version, descriptor, actor);
+    version = join_version(written, version, descriptor, actor);
     if (!size) {
         if (pending_is_whole(version))
             generation_end(written, version->file, version->generation, version->stage.view, version->mtime_ns);
@@ -151,14 +152,14 @@ int written_resize(struct written *written, struct descriptor *descriptor, const
         return ERR_TOO_BIG;
     note_writer(descriptor, actor);
     descriptor->bookmark->dirty = true;
-    note_written(written, cut(written, descriptor, actor, size), actor);
+    note_written(written, cut_version(written, descriptor, actor, size), actor);
     return ERR_OK;
 }
 
 /* A version that had data begins its interval again with the next write. */
 void written_empty(struct written *written, struct descriptor *descriptor, const struct actor *actor)
 {
-    struct pending_version *version = cut(written, descriptor, actor, 0);
+    struct pending_version *version = cut_version(written, descriptor, actor, 0);
     const bool unborn = version->file->committed.state == FILE_UNBORN;
     if (version->changed || !descriptor->bookmark->creates)
         note_change(written, version, actor);

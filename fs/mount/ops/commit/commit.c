@@ -47,13 +47,12 @@ static int code_of(struct mount *mount, const struct written_commit *commit, int
 /* The inode keeps the attributes of a file without a name. */
 static void commit_to_inode(struct mount *mount, const struct file *file, const struct written_commit *commit)
 {
+    const struct op_set_attr *attr = &commit->attr;
+    if (attr->mask)
+        inodes_set_attr(mount->inodes, file->id, attr);
     if (commit->mtime_ns)
-        inodes_written(mount->inodes, file->id, false, &commit->mtime_ns);
-    if (commit->attr.mask)
-        inodes_set_attr(mount->inodes, file->id, &commit->attr);
-    if (commit->clears_set_id)
-        inodes_written(mount->inodes, file->id, true,
-                       commit->attr.mask & ATTR_MTIME ? &commit->attr.mtime_ns : &commit->mtime_ns);
+        inodes_written(mount->inodes, file->id, commit->clears_set_id,
+                       attr->mask & ATTR_MTIME ? &attr->mtime_ns : &commit->mtime_ns);
 }
 
 /* The call's `arg` is the file at the time of the submission, of which it has a count. */
