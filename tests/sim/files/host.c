@@ -338,6 +338,7 @@ int call_barrier(struct task *task)
 /* Frees the machine's memory. The bookmarks stay as they were when the worker was killed. */
 static void free_worker(struct host *host)
 {
+    struct submission *submission, *next;
     struct task *task;
     DL_FOREACH(host->tasks, task)
     {
@@ -349,8 +350,10 @@ static void free_worker(struct host *host)
             handle->descriptor.bookmark = NULL;
         }
     }
-    while (host->submissions)
-        submission_free(host->submissions);
+    DL_FOREACH_SAFE(host->submissions, submission, next)
+    {
+        submission_free(submission);
+    }
     assert(!host->files);
     host->written = (struct written){.interval_ms = DEFAULT_COMMIT_MS};
     host->wakes_ms = UINT64_MAX;
