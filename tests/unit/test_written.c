@@ -545,17 +545,21 @@ static void attributes_do_not_follow_lost_writes(void **unused)
     assert_ended(settle(the_file, STRANGER), ERR_OK);
 }
 
-static void a_new_worker_reports_what_the_last_one_had_buffered(void **unused)
+static void a_new_worker_reports_what_the_last_one_had_buffered_or_lost(void **unused)
 {
     (void)unused;
     struct descriptor *overtaken = open_emptied(PARENT), *clean = open_emptied(STRANGER);
     put(clean, STRANGER, 0, "clean");
     flush(clean);
     answer(ERR_OK);
-    struct descriptor *dirty = open_fd(STRANGER, WRITE);
+    struct descriptor *refused = open_fd(STRANGER, WRITE), *dirty = open_fd(STRANGER, WRITE);
+    put(refused, STRANGER, 0, "r");
+    pass(INTERVAL_MS, true);
+    answer(ERR_QUOTA);
     put(dirty, STRANGER, 0, "d");
     replace_worker();
-    assert_true(overtaken->error == ERR_SESSION_EXPIRED && dirty->error == ERR_SESSION_EXPIRED && !clean->error);
+    assert_true(overtaken->error == ERR_SESSION_EXPIRED && dirty->error == ERR_SESSION_EXPIRED);
+    assert_true(refused->error == ERR_SESSION_EXPIRED && !clean->error);
 }
 
 static void a_queued_append_moves_with_its_descriptor(void **unused)
@@ -883,7 +887,7 @@ int main(void)
         CASE(a_reader_keeps_its_version_until_it_locks),
         CASE(a_child_sees_its_rewrite_through_an_inherited_descriptor),
         CASE(attributes_do_not_follow_lost_writes),
-        CASE(a_new_worker_reports_what_the_last_one_had_buffered),
+        CASE(a_new_worker_reports_what_the_last_one_had_buffered_or_lost),
         CASE(a_queued_append_moves_with_its_descriptor),
         CASE(a_file_is_freed_before_its_commit_is_taken),
         cmocka_unit_test(random_inputs_keep_the_invariants),

@@ -21,7 +21,7 @@ struct bookmark {
     int32_t replaced_by;
     enum progress progress;
     bool has_read_start; /* It has read at offset 0. */
-    bool dirty;          /* Changes that were made through it are not committed yet. */
+    bool dirty;          /* Changes that were made through it are not committed yet, or were lost. */
     bool creates;        /* It has to publish or remove its file, if the file is unborn. */
     bool keeps_writes;   /* Its writes are committed even if the writer is killed. */
     bool unclosed;       /* It has made a commit, and other hosts have not heard of its close. */

@@ -7,9 +7,9 @@
 static void check_writer(const struct pending_version *version, const struct descriptor *writer)
 {
     assert(writer->file == version->file);
-    assert(pending_is_sealed(version) || pending_of(writer) == version);          /* 3 */
-    assert(!writer->error || version->state == PENDING_SENT);                     /* 5 */
-    assert(writer->error || writer->bookmark->dirty == pending_is_dirty(writer)); /* 6 */
+    assert(pending_is_sealed(version) || pending_of(writer) == version); /* 3 */
+    assert(!writer->error || version->state == PENDING_SENT);            /* 5 */
+    assert(writer->bookmark->dirty == pending_is_dirty(writer));         /* 6 */
 }
 
 static void check_version(const struct pending_version *version)
@@ -72,6 +72,6 @@ void written_check(const struct written *written)
     }
     DL_FOREACH2(written->unreported, descriptor, unreported_next)
     {
-        assert(descriptor->error);
+        assert(descriptor->error && descriptor->bookmark->dirty);
     }
 }

@@ -168,7 +168,7 @@ static void leave_versions(struct written *written, struct descriptor *descripto
         if (!kept && !pending_is_sealed(version))
             pending_end(written, version, ERR_OK);
     }
-    descriptor->bookmark->dirty = descriptor->error && descriptor->bookmark->dirty;
+    descriptor->bookmark->dirty = pending_is_dirty(descriptor);
     timer_cancel(written, &descriptor->timer);
 }
 

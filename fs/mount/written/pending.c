@@ -99,7 +99,7 @@ bool pending_is_dirty(const struct descriptor *descriptor)
         if (has_changes(version) && pending_has_writer(version, descriptor))
             return true;
     }
-    return false;
+    return descriptor->error;
 }
 
 void pending_mark(const struct pending_version *version)
@@ -256,6 +256,7 @@ void descriptor_break(struct written *written, struct descriptor *descriptor, in
     if (descriptor->error)
         return;
     descriptor->error = code;
+    descriptor->bookmark->dirty = true;
     timer_cancel(written, &descriptor->timer);
     DL_APPEND2(written->unreported, descriptor, unreported_prev, unreported_next);
 }
@@ -297,7 +298,7 @@ void pending_fail(struct written *written, struct pending_version *version, int 
 
 void pending_requeue(struct written *written, struct pending_version *version)
 {
-    assert(version->state == PENDING_SENT);
+    assert(version->state == PENDING_SENT && version->file);
     pending_place(version, version->file); /* A descriptor that has moved may have brought a second SENT version. */
     version->state = PENDING_QUEUED;
     pending_fail_broken(written, version->file);

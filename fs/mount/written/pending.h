@@ -26,7 +26,7 @@ bool pending_dies_with(const struct pending_version *version, int32_t opener);
 bool pending_is_alone(const struct pending_version *version, const struct descriptor *descriptor);
 /* Returns the version that the descriptor writes to and that is not sealed, or NULL. */
 struct pending_version *pending_of(const struct descriptor *descriptor);
-/* Returns whether a version has changes that were made through the descriptor. */
+/* Returns whether changes that were made through the descriptor are in a version, or were lost. */
 bool pending_is_dirty(const struct descriptor *descriptor);
 
 /* Returns a new EMPTY version without writers. The caller gives it a writer, or seals it. */

@@ -30,7 +30,7 @@
  * 3. A descriptor writes to at most one version that is not sealed.
  * 4. Each version that can become due has a timer: a WRITTEN one, and a QUEUED one that is first in its file.
  * 5. A descriptor with an error writes to no version that could still be sent.
- * 6. A descriptor's bookmark says `dirty` exactly if a version has changes that were made through it.
+ * 6. A descriptor's bookmark says `dirty` exactly if it has an error, or a version has changes made through it.
  * 7. A descriptor that is not behind reads the generation of its file, or of one of the file's versions.
  * 8. written.bytes is the sum over all versions. */
 #ifndef PACT_WRITTEN_H
