@@ -11,8 +11,9 @@
 nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups)
 chmod 755 "$WORK"
 
-# The requests of all kinds so far. Reading the counts adds the same number each time, apart from FORGET.
-requests() { awk '$1 !~ /forget/ { sum += $2 } END { print sum }' "$B/.pact/calls"; }
+# The requests of all kinds so far. Reading the counts adds the same number each time, apart from FORGET and
+# RELEASE, which the kernel sends in the background.
+requests() { awk '$1 !~ /forget|release/ { sum += $2 } END { print sum }' "$B/.pact/calls"; }
 read_often() { for _ in {1..100}; do : "$(<"$1")" && [[ -s $1 ]] || return; done; }
 costs_nothing() { # FILE...
     local file first second third
