@@ -743,7 +743,7 @@ static void use_any_file(struct written_file *file)
     if (kind < 2 && version)
         written_set_attr(version, &actor, &set);
     else if (kind < 3)
-        written_attr_sent(file, &set);
+        written_attr_sent(file, &actor, &set);
     else if (kind < 4 && new_call(false))
         settle((struct file *)file, actor.family.pids[0]);
     else if (kind < 5)

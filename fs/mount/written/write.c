@@ -232,12 +232,13 @@ void written_set_attr(struct pending_version *version, const struct actor *actor
     pending_mark(version);
 }
 
-void written_attr_sent(struct written_file *file, const struct op_set_attr *set)
+void written_attr_sent(struct written_file *file, const struct actor *actor, const struct op_set_attr *set)
 {
     struct pending_version *version;
     DL_FOREACH(file->versions, version)
     {
         merge_attr(&version->attr, set, set->mask & version->attr.mask);
+        version->ctime_ns = actor->wall_ns;
         if (set->mask & ATTR_MODE)
             version->clears_set_id = false;
     }

@@ -233,7 +233,7 @@ struct pending_version *written_own_version(const struct written_file *file, con
 /* Buffers a change of attributes in that version. */
 void written_set_attr(struct pending_version *version, const struct actor *actor, const struct op_set_attr *set);
 /* Tells that a change of mode or owner is sent ahead of the file's versions, which must not undo it. */
-void written_attr_sent(struct written_file *file, const struct op_set_attr *set);
+void written_attr_sent(struct written_file *file, const struct actor *actor, const struct op_set_attr *set);
 
 /* Tells that the descriptor's process was killed. Returns true if nothing is left to commit for its close. */
 bool written_killed(struct written *written, struct descriptor *descriptor);

@@ -122,7 +122,7 @@ void buffered_attr_submit(fuse_req_t req, fuse_ino_t ino, struct node_change *ch
     struct written *written = files_lock(mount);
     struct file *file = files_find(mount, ino);
     if (file && goes_ahead)
-        written_attr_sent(&file->written, &first->set_attr);
+        written_attr_sent(&file->written, &actor, &first->set_attr);
     else if (file)
         written_settle(written, &file->written, &actor, &call->waiter);
     commits_await(call);
