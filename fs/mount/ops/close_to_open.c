@@ -54,10 +54,11 @@ bool close_to_open_gives_up(struct mount *mount, const struct result *result)
     return gives_up;
 }
 
-bool close_to_open_checks_writer(fuse_req_t req)
+bool close_to_open_checks_writer(fuse_req_t req, const struct node_stat *file, int flags)
 {
     const struct mount *mount = mount_of(req);
-    return mount->linearizable || (mount->close_to_open && fuse_req_ctx(req)->uid != 0);
+    return mount->linearizable || (mount->close_to_open && fuse_req_ctx(req)->uid != 0) ||
+           access_check(req, file, access_of_flags(flags)) != ERR_OK;
 }
 
 /* Returns whether the sync has brought a mode or an owner that forbids the open. The kernel cannot have seen them. */
@@ -121,19 +122,28 @@ static void finish_refusal_sync(struct call *call, const struct result *result)
  * one that the path passes through. */
 static bool would_refuse(fuse_req_t req, const struct node_stat *stat, int rights)
 {
-    const int needed = (rights < 0 ? R_OK : rights) | (stat->kind == KIND_DIRECTORY ? X_OK : 0);
+    const int needed = rights | (stat->kind == KIND_DIRECTORY ? X_OK : 0);
     return access_allowed(req, stat, needed) != ERR_OK;
+}
+
+/* Returns the rights whose refusal by the view is doubted. Without consistency=open that is only the right to write a
+ * file, since a change acts on the newest state. */
+static int doubted_rights(const struct mount *mount, const struct node_stat *stat)
+{
+    if (mount->close_to_open)
+        return R_OK | W_OK | X_OK;
+    return stat->kind == KIND_FILE && !mount->read_only ? W_OK : 0;
 }
 
 bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call))
 {
     struct mount *mount = mount_of(req);
     struct node_stat stat;
-    if (!mount->close_to_open || mount_stat(mount, id, &stat) != ERR_OK ||
-        !would_refuse(req, &stat, R_OK | W_OK | X_OK))
+    const int doubted = mount_stat(mount, id, &stat) == ERR_OK ? doubted_rights(mount, &stat) : 0;
+    if (!doubted || !would_refuse(req, &stat, doubted))
         return false;
     const int rights = caller_open_rights(fuse_req_ctx(req)->pid);
-    if (!would_refuse(req, &stat, rights))
+    if (!would_refuse(req, &stat, (rights < 0 ? R_OK : rights) & doubted))
         return false;
     struct trail trail = {.began_ms = trail_start_ms(), .repeated = rights <= 0 || retry_peek(req, id) != RETRY_NONE};
     end_trail(mount, &trail, id);

@@ -19,8 +19,8 @@
  * copy of `opening` in call->copy. `id` is the znode that the path has led to. */
 void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, void (*again)(struct call *call));
 /* Returns whether an open for writing needs a round trip in any case. The first commit could check the open's path, but
- * not the rights of its caller. */
-bool close_to_open_checks_writer(fuse_req_t req);
+ * not the rights of its caller. With any consistency, a refusal by the view needs one. */
+bool close_to_open_checks_writer(fuse_req_t req, const struct node_stat *file, int flags);
 /* Call this for a GETATTR of the znode `id`. Returns false if the kernel will refuse no open because of the view's
  * attributes. Otherwise it syncs, and then answers the request itself or calls `again` with `id` in call->awaited. */
 bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call));

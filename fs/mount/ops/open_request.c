@@ -245,7 +245,7 @@ static void open_to_write(fuse_req_t req, struct opening *opening)
         return;
     }
     const bool doubted = is_in_doubt(req, opening, &file);
-    if (doubted && !close_to_open_checks_writer(req) && is_ordinary(req, opening, &file))
+    if (doubted && !close_to_open_checks_writer(req, &file, opening->fi.flags) && is_ordinary(req, opening, &file))
         opening->origin = find_origin(req, opening, &file);
     if (doubted && !opening->origin)
         call_sync(carry(call_new(req, finish_round_trip), opening));

@@ -1,7 +1,8 @@
 #!/bin/bash
 # With consistency=open, an open obeys every finished change of mode or owner: on the file and on a directory above it,
 # whether it takes a right away or gives one. The reader is behind a slow link, so its view is old at each open. Its
-# mount is made by root, and then by the user.
+# mount is made by root, and then by the user. With any consistency, an open for writing gets a right that a file's mode has
+# just been given.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -45,6 +46,14 @@ check_rights() { # WHOSE
     check "$1: reads a file that has replaced a closed one" replacement_opens
 }
 
+may_write_at_once() { # CALL
+    chmod 400 "$W/top/in/file" && "${user[@]}" sync "$R" && is_denied "$1" && chmod 600 "$W/top/in/file" && "$1"
+}
+check_writers() { # WHOSE
+    local call
+    for call in truncates appends; do check "$1, default consistency: $call after chmod of the file" may_write_at_once $call; done
+}
+
 # The user needs the program, and a /dev/fuse with udev's usual mode.
 chmod 755 "$WORK"
 install -d -o $USER_ID "$home" "$R"
@@ -70,6 +79,16 @@ WITHIN=("${user[@]}")
 PACT_BIN=$home mount_at "$R" "$far" -o consistency=open
 WITHIN=()
 check_rights "the user's mount"
+stop_mount "$R"
+
+mount_at "$R" "$far" -o allow_other
+check_writers "root's mount"
+stop_mount "$R"
+
+WITHIN=("${user[@]}")
+PACT_BIN=$home mount_at "$R" "$far"
+WITHIN=()
+check_writers "the user's mount"
 stop_mount "$R"
 stop_mount "$W"
 stop_pactd

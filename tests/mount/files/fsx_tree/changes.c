@@ -224,7 +224,6 @@ void do_read_only(int host)
     expect("chmod", 0, chmod(name_path(host, name, "").text, NEW_MODE));
     model_change();
     model_changed(host);
-    host_sync(!host); /* The kernel judges an open by the mode that its mount shows. */
 }
 
 /* The child stops itself once its file is committed. */
