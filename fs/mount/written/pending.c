@@ -113,6 +113,7 @@ void pending_mark(const struct pending_version *version)
 void pending_place(struct pending_version *version, struct written_file *file)
 {
     struct pending_version *later = NULL;
+    assert(file);
     if (version->file)
         DL_DELETE(version->file->versions, version);
     version->file = file;
@@ -267,6 +268,7 @@ static struct pending_version *find_broken(const struct written_file *file, int 
     struct pending_version *version;
     DL_FOREACH(file->versions, version)
     {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): pending_end unlinks a version before it frees that version. */
         for (size_t i = 0; i < version->writer_count && version->state != PENDING_SENT; i++)
             if ((*code = version->writers[i]->error))
                 return version;
@@ -298,7 +300,7 @@ void pending_fail(struct written *written, struct pending_version *version, int 
 
 void pending_requeue(struct written *written, struct pending_version *version)
 {
-    assert(version->state == PENDING_SENT && version->file);
+    assert(version->state == PENDING_SENT);
     pending_place(version, version->file); /* A descriptor that has moved may have brought a second SENT version. */
     version->state = PENDING_QUEUED;
     pending_fail_broken(written, version->file);
