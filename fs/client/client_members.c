@@ -191,7 +191,7 @@ static void tell_rejection(struct client *client)
 
 void client_members_stop(struct client *client)
 {
-    probe_free(client->members.probe);
+    probe_destroy(client->members.probe);
     client->members.probe = NULL;
     pthread_mutex_lock(&client->mutex);
     client->members.are_silent = false;

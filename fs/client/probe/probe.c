@@ -46,7 +46,7 @@ struct probe *probe_new(const struct link_keys *keys, probe_judge *judge, void *
     return probe;
 }
 
-void probe_free(struct probe *probe)
+void probe_destroy(struct probe *probe)
 {
     if (probe == NULL)
         return;

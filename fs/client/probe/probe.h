@@ -34,7 +34,7 @@ struct probe;
 
 /* Begins the first round. The keys are copied. */
 struct probe *probe_new(const struct link_keys *keys, probe_judge *judge, void *arg, uint64_t now_ms);
-void probe_free(struct probe *probe); /* NULL is allowed. */
+void probe_destroy(struct probe *probe); /* NULL is allowed. */
 bool probe_has_keys(const struct probe *probe, const struct link_keys *keys);
 
 /* Adds a replica to this round and all later ones. It does nothing if the probe has that address or is full. */

@@ -107,6 +107,7 @@ check "a signal that is handled" grep -q "done" "$f"
 
 echo "# two at once"
 # rivals FILE FLAGS CODE: a process opens the file, its sibling rewrites the file, and then the first process runs CODE.
+# shellcheck disable=SC2016  # for the shell that it runs
 rivals() {
     python3 -c 'import os, subprocess, sys
 first = subprocess.Popen([sys.executable, "-c", "import os, sys; fd = os.open(sys.argv[1], %s); print(flush=True); input(); %s"
