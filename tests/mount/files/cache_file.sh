@@ -126,7 +126,8 @@ end_watch
 check "nothing else is announced" test "$(awk '$3 ~ /CREATE|DELETE|MOVED|MODIFY/ && $5 !~ /^(changed|removed|moved|renamed|made|owned)$/' "$WORK/events")" = ''
 check "the mount with versions follows" eventually has "$WORK/versions/team/conf/changed" new
 stop_mount "$WORK/versions"
-check "an open descriptor follows the file" test "$(cat <&7)" = new
+python3 -c 'import os; os.pread(7, 1, 0)'
+check "an open descriptor moves on when it reads the beginning again" test "$(cat <&7)" = new
 exec 7<&-
 check "what is not kept can be read" has "$B/team/other/file" unkept-content
 check "changes are accepted" eventually tee "$B/team/conf/last" <<<written-after

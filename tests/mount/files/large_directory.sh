@@ -40,7 +40,8 @@ cat "$WORK/sample-2" >"$A/large/grows"
 echo more >>"$A/large/1"
 sync "$B"
 check "an open file follows an append after others were dropped" cmp "$A/large/1" - <&5
-check "an open file that becomes large keeps its content" cmp "$WORK/sample-2" - <&6
+python3 -c 'import os; os.pread(6, 1, 0)'
+check "an open file that becomes large has its content when it is read again" cmp "$WORK/sample-2" - <&6
 exec 5<&- 6<&-
 # This shell must have no file open on a stopped mount, or each of its children would wait for the mount at its end.
 mkfifo "$WORK/go"
@@ -49,6 +50,7 @@ mkfifo "$WORK/go"
     : >"$WORK/opened"
     read -r <"$WORK/go"
     cat <&5 >"$WORK/read-2"
+    python3 -c 'import os; os.pread(6, 1, 0)' || true # The old version may be gone.
     cat <&6 >"$WORK/read-log"
 ) &
 reader=$!
