@@ -83,8 +83,9 @@ static bool has_final_waiter(const struct pending_version *version)
     return false;
 }
 
-/* Only buffered writes are sent again, and never an append. The repetition is therefore harmless even if the commit did
- * succeed. This lets a log that stays open survive an outage. */
+/* Only buffered writes are sent again, and never an append. If the commit did succeed, the repetition adds
+ * nothing, but it overwrites what another host has written to the same bytes since. This lets a log that stays open
+ * survive an outage. */
 static void put_off(struct written *written, struct written_file *file, int code, uint64_t now_ms)
 {
     struct pending_version *version = file->versions, *next;

@@ -167,8 +167,11 @@ static void drop_needless_truncation(struct written *written, struct pending_ver
     const bool is_empty = file->committed.state == FILE_UNBORN && !pending_is_sealed(file->versions);
     if (version->written_ms || (version->changed && !is_empty))
         return;
-    if (pending_is_whole(version))
+    if (pending_is_whole(version)) {
         generation_end(written, file, version->generation, NULL, 0);
+        /* Without the truncation, its family would see the content from before it until the commit ends. */
+        generation_changed_by(written, file, &version->family);
+    }
     stage_clear(&version->stage);
     pending_mark(version);
 }
