@@ -44,6 +44,9 @@ static int closeness(const struct pending_version *version, const struct descrip
         return 0;
     if (descriptor && pending_has_writer(version, descriptor))
         return 3;
+    /* A child may end before its commit does, if its last close could not be told from that of an inherited file. */
+    if (pending_is_sealed(version) && family->count && family_has(&version->family, family->pids[0]))
+        return 2;
     return is_own_write(version, descriptor, family) || pending_is_owned(version, family) ? 2
                                                                                           : pending_is_public(version);
 }
