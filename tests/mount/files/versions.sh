@@ -99,6 +99,19 @@ check "and is the same file" test "$(cat /proc/self/fd/3)" == $'first\nsecond'
 check "without a name" test ! -e "$WORK/a/removed"
 exec 3<&-
 
+echo "# a new file whose creator closes it first"
+check "its size is right while it is published" python3 -c 'import os, sys
+for i in range(50):
+    path = f"{sys.argv[1]}/published{i}"
+    creator, watcher = os.open(path, os.O_RDONLY | os.O_CREAT), os.open(path, os.O_RDWR)
+    writer = os.open(path, os.O_RDWR | os.O_TRUNC)
+    os.write(writer, b"old")
+    emptier = os.open(path, os.O_RDWR | os.O_TRUNC)
+    os.close(creator)
+    assert os.fstat(watcher).st_size == 0
+    for fd in watcher, writer, emptier:
+        os.close(fd)' "$WORK/a"
+
 echo "# moving on"
 f=$WORK/a/log
 echo one >"$f"
