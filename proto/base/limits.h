@@ -211,7 +211,7 @@
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
 #define LIMIT_LOOKED_FILES  16u   /* descriptors of a process that are looked at to find its last close of a file */
 #define LIMIT_RANKED_FILES  256u  /* and to tell which of its descriptors an fstat(2) is about */
-#define LIMIT_NAME_MAKERS   4096u /* processes of which the mount remembers when they last made a name */
+#define LIMIT_LOCKERS       4096u /* processes of which the mount remembers when they last took a lock */
 #define LIMIT_FAMILY        16u   /* a process and the ancestors whose buffered writes it sees */
 #define LIMIT_PASTS         64u   /* past directories that .pact/at shows at once */
 #define LIMIT_PAST_BYTES    (64u * MIB) /* their content; a larger directory is refused */

@@ -93,7 +93,7 @@ static void end_child(const struct child *child)
 static enum closing judge(pid_t pid, unsigned others)
 {
     struct fdtable *table = fdtables_take(tables, pid);
-    enum closing closing = closing_judge(table, pid, file.st_ino, file.st_dev, others);
+    enum closing closing = closing_judge(table, pid, file.st_ino, file.st_dev, (struct other_writers){.own = others});
     fdtables_put(tables, table);
     return closing;
 }
@@ -216,8 +216,8 @@ static void taken_twice(void **unused)
     tell(&child, 'w', LOW, 0);
     struct fdtable *one = fdtables_take(tables, child.pid), *two = fdtables_take(tables, child.pid);
     assert_ptr_not_equal(one, two);
-    assert_int_equal(closing_judge(one, child.pid, file.st_ino, file.st_dev, 0), CLOSING_NOT);
-    assert_int_equal(closing_judge(two, child.pid, file.st_ino, file.st_dev, 0), CLOSING_NOT);
+    assert_int_equal(closing_judge(one, child.pid, file.st_ino, file.st_dev, (struct other_writers){0}), CLOSING_NOT);
+    assert_int_equal(closing_judge(two, child.pid, file.st_ino, file.st_dev, (struct other_writers){0}), CLOSING_NOT);
     fdtables_put(tables, one);
     fdtables_put(tables, two);
     tell(&child, 'c', LOW, 0);

@@ -342,7 +342,7 @@ static bool has_reader(const struct files *files)
 
 void files_locked(struct mount *mount, pid_t tid, bool certain)
 {
-    const bool matters = files_lock(mount)->behind || (!certain && has_reader(mount->files));
+    const bool matters = files_lock(mount)->behind || has_reader(mount->files);
     files_unlock(mount);
     if (!matters)
         return;

@@ -49,7 +49,7 @@ static void note_author(struct handle *handle, fuse_req_t req)
     handle->writer = tid;
 }
 
-/* The other descriptors of a file that is emptied may belong to the caller's ancestors. */
+/* The other descriptors of a file that is emptied or scanned may belong to the caller's ancestors. */
 struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size)
 {
     struct family family;
@@ -57,7 +57,7 @@ struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, u
     const pid_t pid = handle->writer && handle->author.pid != AUTHOR_PID_UNKNOWN ? (pid_t)handle->author.pid : 0;
     handle_enter(handle, pid, empties ? KINSHIP_ANY : KINSHIP_WHOLE, &family);
     const struct descriptor *first = handle->file->written.descriptors;
-    const bool needs_ancestors = empties && first->next && family.count == 1;
+    const bool needs_ancestors = first->next && family.count == 1 && (empties || written_is_scanned(first->file));
     *size = written_size(&handle->descriptor, &family);
     files_unlock(handle->mount);
     struct actor actor = actor_now(handle->author);

@@ -100,21 +100,36 @@ bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct n
     return is_open;
 }
 
+/* Returns whether an ancestor has the same open file as the descriptor `fd` of the process. */
+static bool is_inherited(pid_t pid, int fd, pid_t ancestor)
+{
+    if (!ancestor || !has_code(pid) || !has_code(ancestor))
+        return false;
+    struct fdtable *table = fdtable_open(ancestor);
+    bool same = syscall(SYS_kcmp, pid, ancestor, KCMP_FILE, fd, fd) == 0;
+    unsigned looked = 0;
+    fdtable_rewind(table);
+    for (int its; !same && looked < LIMIT_LOOKED_FILES && (its = fdtable_next(table)) >= 0; looked++)
+        same = syscall(SYS_kcmp, pid, ancestor, KCMP_FILE, fd, its) == 0;
+    fdtable_close(table);
+    return same;
+}
+
 enum table { TABLE_EMPTY, TABLE_HARMLESS, TABLE_WRITES };
 
-/* Returns whether a descriptor table is empty, harmless, or has more than `others` open files that write to the inode.
+/* Returns whether a descriptor table is empty, harmless, or writes to the inode through more than the `others`.
  * With ino 0 it stops at the first descriptor. It looks only at the lowest LIMIT_LOOKED_FILES, which bounds the cost of
  * a close in a server with thousands. Shells and their children, which pass descriptors on, have few. */
-static enum table look_at_table(struct fdtable *of, uint64_t ino, dev_t device, unsigned others)
+static enum table look_at_table(struct fdtable *of, uint64_t ino, dev_t device, struct other_writers others)
 {
     enum table table = TABLE_EMPTY;
     struct open_files files = {.pid = fdtable_pid(of)};
     unsigned looked = 0;
     fdtable_rewind(of);
     for (int fd; table != TABLE_WRITES && looked < LIMIT_LOOKED_FILES && (fd = fdtable_next(of)) >= 0; looked++) {
-        if (ino && writes_to(of, fd, ino, device))
+        if (ino && writes_to(of, fd, ino, device) && !is_inherited(files.pid, fd, others.ancestor))
             count_file(&files, fd);
-        table = files.count > others ? TABLE_WRITES : TABLE_HARMLESS;
+        table = files.count > others.own ? TABLE_WRITES : TABLE_HARMLESS;
         if (!ino)
             break;
     }
@@ -124,7 +139,7 @@ static enum table look_at_table(struct fdtable *of, uint64_t ino, dev_t device, 
 static enum table look_once(pid_t pid, uint64_t ino, dev_t device)
 {
     struct fdtable *of = fdtable_open(pid);
-    enum table table = look_at_table(of, ino, device, 0);
+    enum table table = look_at_table(of, ino, device, (struct other_writers){0});
     fdtable_close(of);
     return table;
 }
@@ -240,7 +255,8 @@ bool closing_is_killed(pid_t flusher)
     return flusher > 0 && look_once(flusher, 0, 0) == TABLE_EMPTY && is_being_killed(flusher);
 }
 
-enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device, unsigned others)
+enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device,
+                           struct other_writers others)
 {
     enum table table = look_at_table(opener, ino, device, others);
     if (table == TABLE_WRITES)

@@ -16,10 +16,16 @@ enum closing {
     CLOSING_DISCARD, /* it is being killed by a signal other than SIGPIPE, so the file may be half written */
 };
 
+/* The other handles that write to an inode. Their open files in a descriptor table do not count as the closed one. */
+struct other_writers {
+    unsigned own;   /* How many of them the same process has opened. */
+    pid_t ancestor; /* The nearest ancestor that has opened one, or 0. The process may have inherited those. */
+};
+
 /* Decides what a FLUSH by the thread `flusher` means. The process with the descriptor table `opener` had opened the
- * inode for writing. `others` counts that process's other handles that write to the inode. That many open files in the
- * table do not count. */
-enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device, unsigned others);
+ * inode for writing. */
+enum closing closing_judge(struct fdtable *opener, pid_t flusher, uint64_t ino, dev_t device,
+                           struct other_writers others);
 
 /* Returns whether no descendant of the opener has the inode open for writing. A descendant may have inherited a
  * descriptor before the opener wrote. Returns false if there are too many descendants, if /proc cannot be read, or if

@@ -118,7 +118,7 @@ static void resize_removed(struct mount *mount, uint64_t id, const struct op_wri
 static void note_truncation(fuse_req_t req, fuse_ino_t ino)
 {
     struct mount *mount = mount_of(req);
-    if (!files_in_flux(mount->files, ino))
+    if (!files_is_open(mount->files, ino))
         return;
     const struct family family = family_read(mount, fuse_req_ctx(req)->pid);
     struct written *written = files_lock(mount);

@@ -1,36 +1,17 @@
 /* The inputs that begin and end files and descriptors, and those that tell what the tree has. */
 #include <assert.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "fs/mount/written/pending.h"
 
 /* --- files --- */
 
-/* Returns whether `longer` begins with all of `data`. Blocks that the two share are not read. */
-static bool is_continued(const struct data *data, const struct data *longer)
-{
-    char was[LIMIT_BLOCK_BYTES], is[LIMIT_BLOCK_BYTES];
-    const bool shares = data_size(data) > LIMIT_BLOCK_BYTES;
-    size_t len;
-    if (data_size(longer) < data_size(data))
-        return false;
-    for (uint64_t offset = 0; offset < data_size(data); offset += sizeof was) {
-        if (shares && !data_next_difference(data, longer, &offset, &len))
-            break;
-        len = data_read(data, offset, was, sizeof was);
-        if (data_read(longer, offset, is, len) != len || memcmp(was, is, len) != 0)
-            return false;
-    }
-    return true;
-}
-
 /* Without a count of rewrites, each change but an append is taken for one. */
 static bool is_replaced(const struct committed *before, const struct committed *now)
 {
     if (before->counted && now->counted)
         return before->rewrites != now->rewrites;
-    return before->data != now->data && !is_continued(before->data, now->data);
+    return !scan_same_start(before->data, now->data, data_size(before->data));
 }
 
 static bool has_no_name(enum file_state state)

@@ -7,6 +7,8 @@
 
 void generation_keep(struct descriptor *descriptor, struct data *data, int64_t mtime_ns)
 {
+    if (scan_refuses(descriptor, data))
+        return;
     data_ref(data);
     data_unref(descriptor->kept);
     descriptor->kept = data;
@@ -20,8 +22,8 @@ void generation_fall_behind(struct written *written, struct descriptor *descript
     DL_APPEND2(written->behind, descriptor, behind_prev, behind_next);
     descriptor->file->behind++;
     /* In a queue of sequential names, the holder before may replace the file long after the name was made. */
-    const size_t slot = (uint32_t)descriptor->opener % LIMIT_NAME_MAKERS;
-    if (written->names_made[slot].pid == descriptor->opener && written->names_made[slot].at > descriptor->read_at)
+    const size_t slot = (uint32_t)descriptor->opener % LIMIT_LOCKERS;
+    if (written->lockers[slot].namer == descriptor->opener && written->lockers[slot].named_at > descriptor->read_at)
         descriptor->bookmark->progress = PROGRESS_LOCKED;
 }
 
@@ -32,8 +34,10 @@ void generation_enter(struct written *written, struct descriptor *descriptor, ui
         descriptor->behind_prev = NULL;
         descriptor->file->behind--;
     }
-    if (descriptor->generation != generation)
+    if (descriptor->generation != generation) {
         descriptor->bookmark->progress = PROGRESS_INSIDE;
+        descriptor->scan = SCAN_NONE;
+    }
     descriptor->generation = generation;
     descriptor->bookmark->replaced_by = 0;
     descriptor->bookmark->rewrites = descriptor->file->committed.rewrites;
@@ -52,8 +56,8 @@ void generation_end(struct written *written, struct written_file *file, uint64_t
             generation_keep(descriptor, last, mtime_ns);
             generation_fall_behind(written, descriptor);
         } else {
-            generation_keep(descriptor, NULL, 0);
             generation_enter(written, descriptor, file->generation);
+            generation_keep(descriptor, NULL, 0);
         }
     }
 }

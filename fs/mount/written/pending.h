@@ -70,7 +70,7 @@ void generation_end(struct written *written, struct written_file *file, uint64_t
 /* Makes a descriptor read a generation that has not ended. */
 void generation_enter(struct written *written, struct descriptor *descriptor, uint64_t generation);
 void generation_fall_behind(struct written *written, struct descriptor *descriptor);
-/* Records the content that a descriptor has been shown. */
+/* Records the content that a descriptor is shown, unless its scan keeps the previous content. */
 void generation_keep(struct descriptor *descriptor, struct data *data, int64_t mtime_ns);
 /* Sets the file's committed content. `replaced` begins a new generation. */
 void generation_commit(struct written *written, struct written_file *file, struct committed now, bool replaced);
@@ -79,5 +79,17 @@ void generation_commit(struct written *written, struct written_file *file, struc
 void generation_changed_by(struct written *written, struct written_file *file, const struct family *family);
 /* Puts each version of the file that changes it in place onto the newest content below it. */
 void generation_rebase(struct written_file *file);
+
+/* --- scans: scan.c --- */
+
+/* Returns whether two contents agree in their first `end` bytes. `before` must have that many. */
+bool scan_same_start(const struct data *before, const struct data *after, uint64_t end);
+bool scan_continues(const struct descriptor *descriptor, uint64_t offset);
+/* Returns whether a read at this offset begins or continues a scan. Unless it continues one, the old scan ends. */
+bool scan_includes(const struct written *written, struct descriptor *descriptor, uint64_t offset);
+/* Returns whether the descriptor's scan must go on with the kept content instead of `data`. */
+bool scan_refuses(struct descriptor *descriptor, const struct data *data);
+/* Ends the scans that must see a change by this family. `writer` is the descriptor of the change, or NULL. */
+void scans_end(struct written_file *file, const struct descriptor *writer, const struct family *family);
 
 #endif

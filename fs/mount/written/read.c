@@ -44,9 +44,6 @@ static int closeness(const struct pending_version *version, const struct descrip
         return 0;
     if (descriptor && pending_has_writer(version, descriptor))
         return 3;
-    /* A child may end before its commit does, if its last close could not be told from that of an inherited file. */
-    if (pending_is_sealed(version) && family->count && family_has(&version->family, family->pids[0]))
-        return 2;
     return is_own_write(version, descriptor, family) || pending_is_owned(version, family) ? 2
                                                                                           : pending_is_public(version);
 }
@@ -102,6 +99,7 @@ static void enter_sight(struct written *written, struct descriptor *descriptor, 
 void written_move_on(struct written *written, struct descriptor *descriptor, const struct family *family)
 {
     const struct sight sight = look(descriptor->file, descriptor, family);
+    descriptor->scan = SCAN_NONE;
     enter_sight(written, descriptor, &sight);
 }
 
@@ -117,15 +115,13 @@ static bool stays(struct descriptor *descriptor, const struct sight *sight)
     return descriptor->bookmark->size > 0;
 }
 
-/* A shell reads a block and seeks back, so a read continues the last one if it begins anywhere inside it. */
 static bool moves_on_at(const struct descriptor *descriptor, uint64_t offset)
 {
     const struct bookmark *bookmark = descriptor->bookmark;
-    const bool continues = offset > descriptor->read_from && offset <= descriptor->read_to;
     if (!offset)
         return bookmark->has_read_start || bookmark->progress >= PROGRESS_TOLD;
     if (bookmark->progress == PROGRESS_LOCKED)
-        return !continues;
+        return !scan_continues(descriptor, offset);
     return bookmark->progress >= PROGRESS_PAST_END && offset >= bookmark->size;
 }
 
@@ -134,16 +130,30 @@ static void note_read(struct descriptor *descriptor, uint64_t offset, size_t len
     struct bookmark *bookmark = descriptor->bookmark;
     descriptor->read_from = offset;
     descriptor->read_to = number_min(offset + len, bookmark->size);
+    descriptor->scan = offset >= bookmark->size ? SCAN_NONE : offset ? descriptor->scan : SCAN_FOLLOWS;
     bookmark->has_read_start |= !offset;
     bookmark->progress = offset >= bookmark->size         ? PROGRESS_PAST_END
                          : offset + len >= bookmark->size ? PROGRESS_AT_END
                                                           : PROGRESS_INSIDE;
 }
 
+/* Returns whether another family has begun to write over the file from its start, and may not have finished. */
+static bool is_being_overwritten(const struct sight *sight, const struct descriptor *descriptor,
+                                 const struct family *family)
+{
+    const struct pending_version *version = sight->open;
+    if (!version || pending_is_whole(version) || version->mapped || version->file->committed.state != FILE_NAMED)
+        return false;
+    return version->stage.count && !version->stage.ranges[0].offset && data_size(version->base) &&
+           closeness(version, descriptor, family) == 1;
+}
+
 int written_read(struct written *written, struct descriptor *descriptor, const struct family *family, uint64_t offset,
                  size_t len, struct data **data)
 {
-    const struct sight sight = look(descriptor->file, descriptor, family);
+    struct sight sight = look(descriptor->file, descriptor, family);
+    if (scan_includes(written, descriptor, offset) && is_being_overwritten(&sight, descriptor, family))
+        sight.data = sight.open->base;
     if (!stays(descriptor, &sight) || moves_on_at(descriptor, offset))
         enter_sight(written, descriptor, &sight);
     if (!descriptor->generation && offset < descriptor->bookmark->size)
@@ -172,6 +182,7 @@ int written_fill(struct written *written, struct descriptor *descriptor, const s
                  struct data **data)
 {
     descriptor->paged = true;
+    descriptor->scan = SCAN_NONE;
     if (!descriptor->behind_prev || descriptor->writes)
         expose(descriptor->file, descriptor, family);
     const struct sight sight = look(descriptor->file, descriptor, family);
@@ -278,10 +289,14 @@ uint64_t written_kernel_size(struct written_file *file, uint64_t size)
 void written_locked(struct written *written, const struct family *family, bool certain)
 {
     struct descriptor *descriptor, *next;
-    for (unsigned i = 0; !certain && (!i || i < family->count); i++) {
+    for (unsigned i = 0; !i || i < family->count; i++) {
         const int32_t pid = family->count ? family->pids[i] : 0;
-        written->names_made[(uint32_t)pid % LIMIT_NAME_MAKERS].pid = pid;
-        written->names_made[(uint32_t)pid % LIMIT_NAME_MAKERS].at = ++written->counter;
+        const size_t slot = (uint32_t)pid % LIMIT_LOCKERS;
+        written->lockers[slot].at = ++written->counter;
+        if (certain)
+            continue;
+        written->lockers[slot].namer = pid;
+        written->lockers[slot].named_at = written->counter;
     }
     DL_FOREACH_SAFE2(written->behind, descriptor, next, behind_next)
     {
@@ -294,5 +309,6 @@ void written_locked(struct written *written, const struct family *family, bool c
 
 void written_truncated(struct written *written, struct written_file *file, const struct family *family)
 {
+    scans_end(file, NULL, family);
     generation_changed_by(written, file, family);
 }

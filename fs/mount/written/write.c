@@ -70,6 +70,7 @@ uint64_t written_size(struct descriptor *descriptor, const struct family *family
 static void note_writer(struct descriptor *descriptor, const struct actor *actor)
 {
     descriptor->writer = actor->family.count ? actor->family.pids[0] : descriptor->writer ? descriptor->writer : -1;
+    scans_end(descriptor->file, descriptor, &actor->family);
 }
 
 /* Records a change of the content, which sets the modification time again. */

@@ -24,6 +24,9 @@
  * one. A descriptor reads one generation. If the file leaves that generation, the descriptor is *behind*, and keeps the
  * generation's last content until it moves on.
  *
+ * A *scan* is a series of reads from offset 0 on, each of which continues the last. A scan follows a change in place
+ * only if the bytes that it has read are unchanged. A seek, a lock and a write by the reader's family end the scan.
+ *
  * Invariants, which written_check asserts:
  * 1. In a file's list, the sealed versions (SENT, QUEUED) come first, in the order of their commits.
  * 2. A version that is not sealed has a writer, and has no waiter, append or subject.
@@ -55,6 +58,12 @@ struct written_timer {
     struct written_timer *prev, *next;
 };
 
+enum scan {
+    SCAN_NONE,
+    SCAN_FOLLOWS, /* The file still begins with the bytes that the scan has read. */
+    SCAN_KEEPS,   /* Those bytes have changed, so the scan goes on with the kept content. */
+};
+
 /* An open file description. */
 struct descriptor {
     struct written_file *file;
@@ -71,6 +80,7 @@ struct descriptor {
     int64_t kept_mtime_ns;
     uint64_t read_at;            /* written.counter at its last read, or else at its open */
     uint64_t read_from, read_to; /* The bytes of its last read. */
+    enum scan scan;
 
     struct written_timer timer;
     struct descriptor *prev, *next;                       /* in the file */
@@ -163,11 +173,13 @@ struct written {
     struct pending_version *versions, *to_send;
     struct waiter *to_answer;
     struct descriptor *behind, *unreported;
-    /* When processes last made a name, which may be a lock. They share the slots by their ids, and the latest wins. */
+    /* When processes last took a lock, or made a name, which may be a lock. They share the slots by their ids, and the
+     * latest wins. The times are values of `counter`. */
     struct {
-        int32_t pid;
-        uint64_t at; /* written.counter */
-    } names_made[LIMIT_NAME_MAKERS];
+        uint64_t at;
+        int32_t namer;
+        uint64_t named_at;
+    } lockers[LIMIT_LOCKERS];
     struct written_timer *timers; /* The earliest comes first. */
 };
 
@@ -307,13 +319,16 @@ bool written_next_commit(struct written *written, struct written_commit *commit)
 void written_answered(struct written *written, struct pending_version *version, int code, uint64_t now_ms);
 struct waiter *written_next_answer(struct written *written); /* Returns NULL if there is none. */
 
-/* --- reading: read.c --- */
+/* --- reading: read.c and scan.c --- */
 
 /* Returns whether the file has a version that the family does not own. With a NULL file it looks at the whole mount.
  * If there is none, the machine needs no ancestors of the caller. For reads and for changes in place, only `whole`
  * versions matter. */
 bool written_has_foreign(const struct written *written, const struct written_file *file, const struct family *family,
                          bool whole);
+
+/* Returns whether a descriptor of the file has a scan. A change must then name its caller's ancestors. */
+bool written_is_scanned(const struct written_file *file);
 
 /* Sets *data to the content that answers a read (a reference for the caller). Returns ERR_OK, or ERR_SESSION_EXPIRED if
  * the descriptor's generation was lost with a worker. */

@@ -1,9 +1,8 @@
 /* versions - readers that loop over a file of 900 KiB while it is replaced many times: each
  * reading from start to end must give one version whole. For versions.sh.
  *
- *   versions read FILE STOP HOW   reads until STOP exists: every byte of a version is the same number; exit 1 on a
- *                             mix, a short or an empty file. A descriptor follows changes in place, so `over` checks
- *                             only the length. Prints how many readings, and of how many versions
+ *   versions read FILE STOP   reads until STOP exists: every byte of a version is the same number; exit 1 on a mix, a
+ *                             short or an empty file. Prints how many readings, and of how many versions
  *   versions write FILE ROUNDS HOW   replaces it so many times: HOW is `truncate` (open O_TRUNC, write, close),
  *                             `over` (write over it), or `rename` (write beside, rename over) */
 #include <fcntl.h>
@@ -14,7 +13,6 @@
 
 enum { SIZE = 900 * 1024, READ = 128 * 1024 };
 static unsigned char content[SIZE], seen[2 * SIZE];
-static int in_place;
 
 static int fault(const char *what, long detail)
 {
@@ -37,7 +35,7 @@ static int read_once(const char *path, int *number)
     close(fd);
     if (part < 0 || len != SIZE)
         return fault("bytes read", (long)len);
-    for (size_t i = 1; !in_place && memcmp(seen, seen + 1, len - 1) && i < len; i++)
+    for (size_t i = 1; memcmp(seen, seen + 1, len - 1) && i < len; i++)
         if (seen[i] != seen[0])
             return fault("another version begins at byte", (long)i);
     *number = seen[0];
@@ -88,8 +86,7 @@ static int writer(const char *path, long rounds, const char *how)
 
 int main(int argc, char **argv)
 {
-    in_place = argc == 5 && !strcmp(argv[4], "over");
-    if (argc == 5 && !strcmp(argv[1], "read"))
+    if (argc == 4 && !strcmp(argv[1], "read"))
         return reader(argv[2], argv[3]);
     if (argc == 5 && !strcmp(argv[1], "write"))
         return writer(argv[2], atol(argv[3]), argv[4]);

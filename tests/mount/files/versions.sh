@@ -2,8 +2,7 @@
 # A reader looping over a 900 KiB file while a writer replaces it never sees a mix, an empty or a short file.
 #
 # 1,000 replacements by O_TRUNC, 200 by writing over it, 200 by a rename (with PACT_SOAK; else fewer, or ROUNDS), with
-# one reader on the writer's mount and one on another. A reader follows changes in place, so writing over the file
-# must only keep its length.
+# one reader on the writer's mount and one on another.
 . "$(dirname "$0")/../support/lib.sh"
 rounds=${ROUNDS:-$(repeated 1000)}
 
@@ -16,9 +15,9 @@ for how in truncate over rename; do
     rm -f "$WORK/stop"
     "$versions" write "$WORK/a/file" 1 "$how" || fail "the first version"
     sync "$WORK/b"
-    "$versions" read "$WORK/a/file" "$WORK/stop" "$how" >"$WORK/here" 2>&1 &
+    "$versions" read "$WORK/a/file" "$WORK/stop" >"$WORK/here" 2>&1 &
     here=$!
-    "$versions" read "$WORK/b/file" "$WORK/stop" "$how" >"$WORK/there" 2>&1 &
+    "$versions" read "$WORK/b/file" "$WORK/stop" >"$WORK/there" 2>&1 &
     there=$!
     count=$rounds
     [[ $how == truncate ]] || count=$((rounds / 5))
@@ -26,7 +25,7 @@ for how in truncate over rename; do
     : >"$WORK/stop"
     wait "$here" || fail "$how: the reader on the same mount: $(<"$WORK/here")"
     wait "$there" || fail "$how: the reader on another mount: $(<"$WORK/there")"
-    pass "$how, $count times: here $(<"$WORK/here"), there $(<"$WORK/there")"
+    pass "$how, $count times: here $(<"$WORK/here"), there $(<"$WORK/there"); none mixed, short or empty"
 done
 
 echo "# calls on what is being replaced"

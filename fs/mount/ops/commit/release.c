@@ -86,19 +86,37 @@ static bool opener_closes(struct handle *handle, pid_t flusher, uint64_t table)
     return handle->opener_table == table;
 }
 
-/* Counts the opener's other handles that write to the file. */
-static unsigned other_writers(const struct handle *handle)
+/* Returns the nearest ancestor of the handle's opener that has opened the file for writing too, or 0. */
+static pid_t writing_ancestor(const struct handle *handle)
+{
+    const struct family family = family_read(handle->mount, handle->descriptor.opener);
+    const struct descriptor *other;
+    pid_t ancestor = 0;
+    files_lock(handle->mount);
+    for (unsigned i = 1; i < family.count && !ancestor; i++) {
+        DL_FOREACH(handle->descriptor.file->descriptors, other)
+        {
+            ancestor = other->writes && other->opener == family.pids[i] ? other->opener : ancestor;
+        }
+    }
+    files_unlock(handle->mount);
+    return ancestor;
+}
+
+static struct other_writers other_writers_of(const struct handle *handle)
 {
     const struct descriptor *own = &handle->descriptor, *other;
     unsigned count = 0;
+    bool has_foreign = false;
     files_lock(handle->mount);
     DL_FOREACH((own->file->writers > 1 ? own->file->descriptors : NULL), other)
     {
+        has_foreign |= other->writes && other->opener != own->opener;
         count += other != own && other->writes && other->opener == own->opener &&
                  atomic_load(&((const struct handle *)other)->user) == USED_BY_OPENER;
     }
     files_unlock(handle->mount);
-    return count;
+    return (struct other_writers){count, has_foreign ? writing_ancestor(handle) : 0};
 }
 
 /* Decides what a FLUSH of a writer's handle by this thread and descriptor table means. While the opener has the file
@@ -111,7 +129,7 @@ static enum closing judge_flush(struct handle *handle, pid_t flusher, uint64_t t
         return CLOSING_NOT;
     if (handle->descriptor.opener) {
         struct fdtable *opener = fdtables_take(mount->fdtables, handle->descriptor.opener);
-        closing = closing_judge(opener, flusher, handle_kernel_ino(handle), mount->device, other_writers(handle));
+        closing = closing_judge(opener, flusher, handle_kernel_ino(handle), mount->device, other_writers_of(handle));
         fdtables_put(mount->fdtables, opener);
     }
     if (closing != CLOSING_NOT)

@@ -67,10 +67,11 @@ bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct
 {
     struct node_stat stat = stat_of_attr(attr);
     struct family family;
-    struct file *file = files_enter(mount, ino, thread_of(mount, req), KINSHIP_WHOLE, &family);
+    const pid_t tid = thread_of(mount, req);
+    struct file *file = files_enter(mount, ino, tid, KINSHIP_WHOLE, &family);
     if (!file)
         return false;
-    file->looked_up_by = fuse_req_ctx(req)->pid;
+    file->looked_up_by = tid ? tid : file->looked_up_by;
     bool differs = written_stat(&file->written, &family, &stat);
     const uint64_t size = written_kernel_size(&file->written, stat.size);
     files_leave(mount, file);

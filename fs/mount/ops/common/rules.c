@@ -6,6 +6,7 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/ops/common/attr.h"
 #include "fs/mount/processes/fence.h"
 
 bool mount_ghost(struct mount *mount, fuse_req_t req)
@@ -66,6 +67,7 @@ void reply_entry(fuse_req_t req, const struct node_stat *stat)
     struct fuse_entry_param entry;
     files_locked(mount, fuse_req_ctx(req)->pid, false);
     inode_entry(mount, stat, &entry);
+    (void)attr_add_staged(mount, req, entry.ino, &entry.attr);
     if (fuse_reply_entry(req, &entry))
         inodes_count(mount->inodes, stat->id, -1);
 }

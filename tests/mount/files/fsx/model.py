@@ -71,6 +71,7 @@ class Descriptor:
     at_end: bool = False  # Its last read reached the end, so fstat may show the newest version, as pollers need.
     told: bool = False  # fstat has done so.
     shown: bytes = None  # the content that the last read saw, if it had another process's buffered writes
+    began: int = None  # where the last read began
     position: int = None  # where the last read ended
     read_start: bool = False
     ends: int = 0  # how many reads in a row have returned end-of-file
@@ -84,6 +85,10 @@ class Descriptor:
 
     def readable(self):
         return self.flags & O_ACCMODE != O_WRONLY
+
+    def continues(self, offset):
+        """A shell seeks back into the block that it has read."""
+        return self.position is not None and self.began < offset <= self.position and not self.ends
 
 
 @dataclass
@@ -168,6 +173,7 @@ class World:
 
     def change(self, number, edits, writers):
         file = self.files[number]
+        was_empty = not file.content
         file.content = edited(file.content, edits)
         file.commits += 1
         for buffer in self.buffers:
@@ -176,6 +182,7 @@ class World:
             if descriptor.process in writers or file.creator:
                 self.move_on(descriptor)
             elif EMPTY in edits:
+                descriptor.used &= descriptor.replaced or not was_empty  # To fill an empty file is also to append to it.
                 descriptor.replaced = True
             if descriptor.process not in writers and not (descriptor.replaced and descriptor.used):
                 descriptor.versions += (file.content,)
@@ -422,8 +429,7 @@ class World:
             descriptor.versions = (self.one_of(*descriptor.versions),)
         else:
             first, last = descriptor.versions[0], descriptor.versions[-1]
-            continues = offset == descriptor.position and not descriptor.ends and not restarts
-            if not (continues and not last.startswith(first) and self.may()):
+            if not (descriptor.continues(offset) and not last.startswith(first) and self.may()):
                 descriptor.versions = (last,)
         return descriptor.versions[0]
 
@@ -431,7 +437,7 @@ class World:
         descriptor = self.descriptors[process, slot]
         if descriptor.replaced and self.forgets and self.may():
             return ERROR
-        if descriptor.shown and offset == descriptor.position and not descriptor.ends and self.may():
+        if descriptor.shown and descriptor.continues(offset) and self.may():
             content = descriptor.shown
         else:
             begins = not descriptor.used or (offset == 0 and descriptor.read_start)
@@ -441,7 +447,7 @@ class World:
         data = content[offset:offset + length]
         descriptor.ends = 0 if data else descriptor.ends + 1
         descriptor.late_ends = 0 if data or not descriptor.replaced else descriptor.late_ends + 1
-        descriptor.position = offset + len(data)
+        descriptor.began, descriptor.position = offset, offset + len(data)
         descriptor.read_start |= offset == 0
         descriptor.at_end, descriptor.named, descriptor.told = offset + length >= len(content), False, False
         return data
