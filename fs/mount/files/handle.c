@@ -8,6 +8,7 @@
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/files/last_close.h"
 #include "fs/mount/files/listing.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
@@ -91,6 +92,7 @@ static struct handle *handle_add(struct mount *mount, struct handover_handle *le
     *slot = (struct slot){.fh = handle->fh, .handle = handle};
     HASH_ADD(hh, mount->handles->table, fh, sizeof slot->fh, slot);
     pthread_mutex_init(&handle->lock, NULL);
+    handle->number = NO_NUMBER;
     handle->descriptor.bookmark = &left->bookmark;
     handle->control = control_is(handle->ino) ? control_kind(handle->ino) : CONTROL_NONE;
     handle->id = control_is(handle->ino) ? control_id(handle->ino) : znode_of(mount, handle->ino);

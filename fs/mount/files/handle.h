@@ -51,8 +51,9 @@ struct handle {
      * before that. */
     uint64_t opener_table;
     _Atomic(enum handle_user) user;
-    pid_t newest_pid;     /* The newest pid at the open. Only a younger process can have inherited the descriptor. */
-    pid_t writer;         /* The thread that wrote last, or 0. */
+    int number;       /* The number that its open returned (numbers.h), or NO_NUMBER. The lock of file.h protects it. */
+    pid_t newest_pid; /* The newest pid at the open. Only a younger process can have inherited the descriptor. */
+    pid_t writer;     /* The thread that wrote last, or 0. */
     struct author author; /* That thread's process, or else the opener. */
     /* The thread of the last write(2) or O_TRUNC. Once that call has ended, the kernel has invalidated its cached size
      * and times. 0 if there is none, or if a mapped page was written since. */

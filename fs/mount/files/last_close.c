@@ -71,16 +71,17 @@ static bool has_code(pid_t pid)
     return process_file(pid, "statm", text, sizeof text) && sscanf(text, "%*u %*u %*u %lu", &code) == 1 && code > 0;
 }
 
-static void count_file(struct open_files *files, int fd)
+/* Returns the rank of the descriptor's open file. */
+static unsigned count_file(struct open_files *files, int fd)
 {
     if (files->count == 1)
         files->comparable = has_code(files->pid);
     for (unsigned i = 0; i < files->count && i < FILES_MAX && files->comparable; i++)
         if (syscall(SYS_kcmp, files->pid, files->pid, KCMP_FILE, fd, files->list[i]) == 0)
-            return;
+            return i;
     if (files->count < FILES_MAX)
         files->list[files->count] = fd;
-    files->count++;
+    return files->count++;
 }
 
 bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct numbered *numbered)
@@ -91,10 +92,16 @@ bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct n
     fdtable_rewind(table);
     const bool is_open = flags_on(table, fd, ino, device, &numbered->position) >= 0;
     for (int each; is_open && looked < LIMIT_RANKED_FILES && (each = fdtable_next(table)) >= 0; looked++) {
-        if (flags_on(table, each, ino, device, NULL) >= 0)
-            count_file(&files, each);
-        numbered->rank = each == fd && files.count ? files.count - 1 : numbered->rank;
+        if (flags_on(table, each, ino, device, NULL) < 0)
+            continue;
+        const unsigned rank = count_file(&files, each);
+        numbered->rank = each == fd ? rank : numbered->rank;
+        if (numbered->listed == NUMBERED_MAX)
+            continue;
+        numbered->list[numbered->listed].fd = each;
+        numbered->list[numbered->listed++].rank = rank;
     }
+    numbered->fd = fd;
     numbered->count = looked < LIMIT_RANKED_FILES ? files.count : 0;
     fdtable_close(table);
     return is_open;

@@ -44,10 +44,19 @@ bool closing_leaves_heir(pid_t opener, pid_t flusher, struct pid_range started, 
 /* Returns whether a signal other than SIGPIPE is ending the thread's process. */
 bool closing_is_killed(pid_t flusher);
 
-/* One of the descriptors that a process has of an inode. */
+enum { NO_NUMBER = -1, NUMBERED_MAX = 32 };
+
+/* One of the descriptors that a process has of an inode. A rank says how many open files of the inode have a lower
+ * number. Duplicates have one rank. */
 struct numbered {
-    unsigned rank, count; /* How many open files of the inode have a lower number, and how many there are. */
+    int fd;               /* NO_NUMBER if it is not known. */
+    unsigned rank, count; /* `count` is that of the open files, or 0 if it is not known. */
     uint64_t position;    /* Its offset in the file. */
+    unsigned listed;
+    struct {
+        int fd;
+        unsigned rank;
+    } list[NUMBERED_MAX]; /* The lowest descriptors of the inode. */
 };
 /* Describes the descriptor `fd` of a process. Returns false if it is not one of the inode. */
 bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct numbered *numbered);

@@ -7,6 +7,7 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/files/numbers.h"
 #include "fs/mount/ops/commit/release.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/retry.h"
@@ -73,7 +74,6 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
     struct fdtable *opener = fdtables_take_of_thread(mount->fdtables, tid);
     handle->descriptor.opener = fdtable_pid(opener);
     handle->opener = fdtable_identity(opener);
-    fdtables_put(mount->fdtables, opener);
     handle->descriptor.reads = (fi->flags & O_ACCMODE) != O_WRONLY;
     handle->descriptor.writes = writes;
     handle->descriptor.unconfirmed = handle->origin;
@@ -82,6 +82,8 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
     fi->fh = handle->fh;
     fi->direct_io = 1;
     int code = handle_open(handle, data, tid, opening->made) ? ERR_OK : ERR_NO_NODE;
+    numbers_note(handle, opener);
+    fdtables_put(mount->fdtables, opener);
     cache_opened(mount->cache, handle->id);
     if (code == ERR_OK && (fi->flags & O_TRUNC)) {
         handle->voider = tid;

@@ -257,9 +257,23 @@ uint64_t written_end(struct descriptor *descriptor, const struct family *family)
     return stat.size;
 }
 
+/* Returns whether a descendant of the descriptor's opener is replacing the file, or has replaced it. */
+static bool is_replaced_by_child(const struct descriptor *descriptor)
+{
+    const struct pending_version *version;
+    DL_FOREACH(descriptor->file->versions, version)
+    {
+        if (version->state != PENDING_DORMANT && pending_is_whole(version) &&
+            family_has(&version->family, descriptor->opener))
+            return true;
+    }
+    return descriptor->bookmark->replaced_by;
+}
+
 /* The kernel ends a copy at its own size without asking. So that size must reach as far as any open descriptor may
  * read, for a copy through a descriptor that is behind must come to the mount to be refused. But the size must be exact
- * while the pages serve a descriptor that is not behind. */
+ * while the pages serve a descriptor that is not behind. The ancestors of a writer need the exact size too, because
+ * the kernel derives the offset after an append from that size. */
 uint64_t written_kernel_size(struct written_file *file, uint64_t size)
 {
     const struct descriptor *descriptor;
@@ -278,7 +292,7 @@ uint64_t written_kernel_size(struct written_file *file, uint64_t size)
         const bool reads_on = descriptor->reads && descriptor->bookmark->progress < PROGRESS_PAST_END;
         if (descriptor->paged && !descriptor->behind_prev)
             return size;
-        if (reads_on && !look(file, descriptor, &(struct family){0}).own)
+        if (reads_on && !is_replaced_by_child(descriptor) && !look(file, descriptor, &(struct family){0}).own)
             needed = number_max(needed, descriptor->bookmark->size);
     }
     return is_hidden ? needed : number_max(needed, size);

@@ -107,7 +107,7 @@ sed -i                        | sed -i s/1/2/ f
 vim                           | vim.tiny -Nu NONE -n -es -c 's/1/2/' -c wq f
 vim with a swap file          | vim.tiny -Nu NONE -es -c 's/1/2/' -c wq f
 vim, written over             | vim.tiny -Nu NONE -n -es -c 'set backupcopy=yes' -c 's/1/2/' -c wq f
-a new version beside, then over | echo 2 >.f.new; sync .f.new; mv .f.new f
+a new version beside, then over | echo 2 >.f.new; all_announced; sync .f.new; mv .f.new f
 a backup, then over           | cp f f~; echo 2 >f
 a lock file, then over        | (set -C; echo 2 >f.lock); mv f.lock f
 patch                         | printf -- '--- f\n+++ f\n@@ -1 +1 @@\n-1\n+2\n' | patch -s f

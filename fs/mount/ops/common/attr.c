@@ -9,9 +9,9 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/last_close.h"
+#include "fs/mount/files/numbers.h"
 #include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/rules.h"
-#include "proto/base/number.h"
 
 static struct node_stat stat_of_attr(const struct stat *attr)
 {
@@ -112,34 +112,6 @@ static bool may_be_older(const struct file *file, const struct family *family)
     return file->written.behind && family->count;
 }
 
-/* Counts the descriptors that a process has opened, and sets *chosen to the one of this rank, or else to the newest. */
-static unsigned descriptors_of(const struct file *file, pid_t opener, unsigned rank, struct descriptor **chosen)
-{
-    struct descriptor *descriptor;
-    unsigned count = 0;
-    DL_FOREACH(file->written.descriptors, descriptor)
-    {
-        if (descriptor->opener == opener && count++ <= rank)
-            *chosen = descriptor;
-    }
-    return count;
-}
-
-/* /proc does not show which open file description a number stands for. The kernel gives out the lowest free number, so
- * a process's numbers are taken to be in the order of its opens. An inherited descriptor is an ancestor's. */
-static struct descriptor *find_descriptor(const struct file *file, const struct family *family,
-                                          const struct numbered *numbered)
-{
-    struct descriptor *chosen = NULL;
-    for (unsigned i = 0; i < family->count && !chosen; i++) {
-        const unsigned count = descriptors_of(file, family->pids[i], UINT32_MAX, &chosen);
-        if (count && numbered->count >= count)
-            descriptors_of(file, family->pids[i],
-                           numbered->rank - (unsigned)number_min(numbered->rank, numbered->count - count), &chosen);
-    }
-    return chosen;
-}
-
 static bool has_older(struct written *written, const struct file *file, const struct family *family)
 {
     struct descriptor *descriptor;
@@ -161,7 +133,7 @@ static bool asks_by_descriptor(struct mount *mount, const struct file *file, pid
 {
     int fd = -1;
     const enum caller_stat asked = caller_stats(tid, &fd);
-    *numbered = (struct numbered){0};
+    *numbered = (struct numbered){.fd = NO_NUMBER};
     if (asked == CALLER_STATS_DESCRIPTOR)
         return descriptor_describe(pid, fd, file->ino, mount->device, numbered);
     return asked == CALLER_STATS_UNKNOWN && !looked_up;
@@ -185,7 +157,7 @@ static struct descriptor *find_fstat(struct mount *mount, struct file *file, pid
     const bool by_descriptor = asks_by_descriptor(mount, file, tid, family->pids[0], looked_up, &numbered);
     files_lock(mount);
     *position = numbered.position;
-    return by_descriptor ? find_descriptor(file, family, &numbered) : NULL;
+    return by_descriptor ? numbers_find(file, family, &numbered) : NULL;
 }
 
 /* lseek(2) uses the kernel's size, so the kernel must keep this reply. */

@@ -324,3 +324,63 @@ def tail(scene, options, place, event):
     writer(calls.put, path, b'fourth\n', O_APPEND)
     printed(b'fourth\n')
     expect('the output', calls.get(output), b'the first line, which is long\nsecond\nthird\nfourth\n')
+
+
+def overwrite_in_place(scene, process, data, mount):
+    process(calls.put, scene.on(mount, 'f'), data, 0)
+    scene.catch_up()
+
+
+@case(6, 'a reader from the start gets no mix if {place} writes {sizes} content over the file', place=PLACES,
+      sizes=('longer', 'equally long'))
+def scan_keeps(scene, place, sizes):
+    old, new = versions(sizes)
+    scene.plant('f', old)
+    reader, fd = scene.reading('f')
+    start = reader(os.read, fd, 100)
+    overwrite_in_place(scene, Process(), new, PLACES[place])
+    expect('the reading', start + reader(calls.read_rest, fd), old)
+    expect('a second reading', reader(os.pread, fd, len(new) + 1, 0), new)
+
+
+@case(5, 'a reader from the start does not see half of what is being written over the file')
+def scan_skips_half(scene):
+    old, new = versions('equally long')
+    scene.plant('f', old)
+    reader, fd = scene.reading('f')
+    scene.writing('f', new[:1000], os.O_WRONLY)
+    expect('the reading', reader(calls.read_rest, fd), old)
+
+
+@case(6, 'a reader from the start follows a change in place after {event}', local=True,
+      event=('a seek', 'a lock', 'a new name', 'its own write', 'a write of its child', 'a change further on'))
+def scan_ends(scene, event):
+    old, new = versions('equally long')
+    new = old[:100] + new[100:] if event == 'a change further on' else new
+    scene.plant('f', old)
+    reader, fd = scene.reading('f')
+    reader(os.read, fd, 100)
+    writer = {'its own write': reader, 'a write of its child': reader.in_child}.get(event)
+    overwrite_in_place(scene, writer or Process(), new, 'here' if writer else 'there')
+    if event == 'a lock':
+        reader(calls.lock, fd, 'flock')
+    elif event == 'a new name':
+        reader(os.mkdir, scene.here('lock'))
+    offset = 200 if event == 'a seek' else 100
+    expect('the next read', reader(os.pread, fd, 100, offset), new[offset:offset + 100])
+
+
+def size_at(fd):
+    return os.fstat(fd).st_size
+
+
+@case(6, 'fstat tells two descriptors apart whose numbers are not in the order of their opens', local=True)
+def reused_number(scene):
+    scene.plant('f')
+    reader, first = scene.reading('f')
+    old = reader(os.open, scene.here('f'), O_RDONLY)
+    reader(os.read, old, 1)
+    scene.replace('f', NEW)
+    reader(os.close, first)
+    new = reader(os.open, scene.here('f'), O_RDONLY)
+    expect('the sizes', (reader(size_at, old), reader(size_at, new)), (len(OLD), len(NEW)))

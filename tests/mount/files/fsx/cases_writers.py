@@ -105,6 +105,34 @@ def real_order(scene, how, first):
     scene.expect_committed('f', {'overwrite': b'bbaa456789', 'append': b'aaaa456789bb'}.get(how, b'aa'))
 
 
+@case(1, 'the close of a child commits, although the child has inherited another descriptor of the file', local=True)
+def inheriting_child(scene):
+    scene.plant('f')
+    parent, fd = scene.writing('f', None, O_RDWR)
+    for text in NEW, OLD:
+        parent.in_child(calls.put, scene.here('f'), text)
+        expect('what the parent reads', parent(os.pread, fd, 100, 0), text)
+        scene.expect_committed('f', text)
+
+
+@case(1, 'a file from O_TMPFILE stays usable after it has got and lost a name', local=True)
+def named_and_removed(scene):
+    process, fd = scene.writing('', NEW, O_RDWR | os.O_TMPFILE)
+    process(calls.link_descriptor, fd, scene.here('f'))
+    process(os.unlink, scene.here('f'))
+    expect('the size', process(os.fstat, fd).st_size, len(NEW))
+
+
+@case(1, 'sendfile gets all buffered writes after another host has renamed the file')
+def copy_after_rename(scene):
+    scene.plant('f')
+    writer, fd = scene.writing('f', NEW, O_RDWR)
+    os.rename(scene.there('f'), scene.there('g'))
+    scene.catch_up()
+    wait_until('the rename is announced', lambda: b'\nevents_pending 0\n' in calls.get(scene.top('here') + '/.pact/session'))
+    expect('the copy', writer(calls.read_by_sendfile, fd, 100, 0), NEW)
+
+
 # --- rule 2 ---
 
 @case(2, 'buffered writes are one change at {moment}', moment=('the last close', 'fsync', 'fdatasync', 'an append', 'O_SYNC', 'exit'))

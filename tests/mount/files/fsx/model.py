@@ -230,10 +230,17 @@ class World:
         buffer = self.buffer_for(process, file, edit == EMPTY)
         if edit == EMPTY:
             buffer.edits, buffer.precedes = (), frozenset()
+            self.cut_writes(buffer)
         buffer.edits, buffer.outdated = buffer.edits + (edit,), False
         for descriptor in self.opened(file, process):
             self.move_on(descriptor)
         return buffer
+
+    def cut_writes(self, buffer):
+        """A write that a truncation has removed need not count as committed later (rule 8)."""
+        for descriptor in self.opened(buffer.file):
+            if descriptor.process in buffer.writers and descriptor.dirty and not descriptor.is_log:
+                descriptor.dirty = self.may()
 
     def create(self, process, name):
         """The name is an announcement, at the latest when another host sees it."""

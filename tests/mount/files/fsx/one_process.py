@@ -127,7 +127,8 @@ class Program:
         return self._two_files(slot, other) and os.sendfile(self._fd(slot), self._fd(other), offset, length)
 
     def copy_file_range(self, slot, other, length, offset, size):
-        return os.copy_file_range(self._fd(other), self._fd(slot), length, offset, size)
+        overlaps = not self._two_files(slot, other) and abs(offset - size) < length
+        return overlaps or os.copy_file_range(self._fd(other), self._fd(slot), length, offset, size)
 
     def mmap(self, slot, access):
         self.munmap(slot)
