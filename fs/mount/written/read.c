@@ -14,12 +14,19 @@ struct sight {
     bool own;                     /* It shows writes of the caller's or the opener's process. */
 };
 
+/* Returns whether the version writes over the file from its start, and may not have finished. */
+static bool overwrites(const struct pending_version *version)
+{
+    return pending_is_open(version) && version->stage.count && !version->stage.ranges[0].offset;
+}
+
 bool written_has_foreign(const struct written *written, const struct written_file *file, const struct family *family,
                          bool whole)
 {
     const struct pending_version *version = file ? file->versions : written->versions;
     for (; version; version = file ? version->next : version->all_next)
-        if (version->writer_count && (!whole || pending_is_whole(version)) && !pending_is_owned(version, family))
+        if (version->writer_count && (!whole || pending_is_whole(version) || overwrites(version)) &&
+            !pending_is_owned(version, family))
             return true;
     return !file && written->unreported;
 }
@@ -137,15 +144,13 @@ static void note_read(struct descriptor *descriptor, uint64_t offset, size_t len
                                                           : PROGRESS_INSIDE;
 }
 
-/* Returns whether another family has begun to write over the file from its start, and may not have finished. */
 static bool is_being_overwritten(const struct sight *sight, const struct descriptor *descriptor,
                                  const struct family *family)
 {
     const struct pending_version *version = sight->open;
     if (!version || pending_is_whole(version) || version->mapped || version->file->committed.state != FILE_NAMED)
         return false;
-    return version->stage.count && !version->stage.ranges[0].offset && data_size(version->base) &&
-           closeness(version, descriptor, family) == 1;
+    return overwrites(version) && data_size(version->base) && closeness(version, descriptor, family) == 1;
 }
 
 int written_read(struct written *written, struct descriptor *descriptor, const struct family *family, uint64_t offset,

@@ -323,7 +323,7 @@ struct waiter *written_next_answer(struct written *written); /* Returns NULL if 
 
 /* Returns whether the file has a version that the family does not own. With a NULL file it looks at the whole mount.
  * If there is none, the machine needs no ancestors of the caller. For reads and for changes in place, only `whole`
- * versions matter. */
+ * versions matter, and those that write over the file from its start. */
 bool written_has_foreign(const struct written *written, const struct written_file *file, const struct family *family,
                          bool whole);
 
