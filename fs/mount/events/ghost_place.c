@@ -83,12 +83,6 @@ int ghost_place_open(const char *mountpoint, dev_t device)
     return geteuid() == 0 ? clone_mount(mountpoint, device) : clone_as_user(mountpoint, device);
 }
 
-void ghost_place_make_read_only(const char *mountpoint)
-{
-    struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
-    mount_setattr(AT_FDCWD, mountpoint, 0, &read_only, sizeof read_only);
-}
-
 enum sight { MOUNTED, NOT_MOUNTED, UNREADABLE };
 
 /* The table is opened anew each time: a stream that is rewound may show what it has read before. */

@@ -14,9 +14,6 @@
  * is at `mountpoint` because the mount lives on only in other namespaces. */
 int ghost_place_open(const char *mountpoint, dev_t device);
 
-/* Makes the mount itself read-only, as /proc/mounts then shows. A clone made earlier stays writable. */
-void ghost_place_make_read_only(const char *mountpoint);
-
 /* Waits until no process has the file system of that device in its mount namespace, or `stop` (an eventfd) is readable.
  * A container may have a copy of the mount, and watch it, long after it was unmounted here. */
 void ghost_place_wait(dev_t device, int stop);

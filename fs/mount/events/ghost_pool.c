@@ -327,8 +327,6 @@ static bool start_threads(struct ghosts *ghosts, bool catch_up)
         close(ghosts->place);
         ghosts->place = -1;
     }
-    if (ghosts->place >= 0 && mount->read_only && !mount->resumed)
-        ghost_place_make_read_only(ghosts->mountpoint);
     for (int i = 0; i < GHOST_THREADS && started; i++)
         started = start_thread(ghosts);
     ghosts->catching_up = started && catch_up;

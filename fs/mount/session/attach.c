@@ -25,7 +25,7 @@
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
 #include "fs/mount/ops/versions/version_ops.h"
-#include "fs/mount/session/replace_dead.h"
+#include "fs/mount/session/root_mount.h"
 #include "fs/mount/session/start.h"
 
 enum {
@@ -116,7 +116,7 @@ static const struct fuse_lowlevel_ops operations = {
 };
 
 /* Joins the options into the single list that libfuse takes. The caller frees it. Ghosts need a file system that is
- * rw in the kernel. Root's mount point is made read-only later (ghost_place.h), which an ordinary user cannot do. */
+ * rw in the kernel. Root can make the mount alone read-only (root_mount.h), which an ordinary user cannot do. */
 static char *join_options(const struct mount_options *options)
 {
     char name[1024], *list = NULL;
@@ -210,29 +210,30 @@ static void detach_dead(const char *mountpoint)
         waitpid(child, NULL, 0);
 }
 
+/* libfuse 3.14 does not know nosymfollow, so a mount through libfuse is refused if it needs that flag. */
+static int mount_anew(struct fuse_session *session, const struct mount_options *options)
+{
+    const int device = geteuid() == 0 ? root_mount(options) : -1, error = geteuid() == 0 ? errno : EPERM;
+    if (device >= 0)
+        return attach_mounted(session, device);
+    for (const char *const *flag = options->flags; *flag; flag++) {
+        if (strcmp(*flag, MOUNT_NOSYMFOLLOW) == 0) {
+            fprintf(stderr, "pactfs: %s: %s\n", MOUNT_NOSYMFOLLOW, strerror(error));
+            return -1;
+        }
+    }
+    return fuse_session_mount(session, options->mountpoint);
+}
+
 /* Mounts in place of a dead mount or a placeholder. If the kernel cannot mount beneath it, the underlying directory
  * shows for a moment. */
 static int mount_over_dead(struct fuse_session *session, const struct mount_options *options)
 {
-    int device = geteuid() == 0 ? replace_dead_mount(options) : -1;
+    int device = geteuid() == 0 ? root_mount_instead(options) : -1;
     if (device >= 0)
         return attach_mounted(session, device);
     detach_dead(options->mountpoint);
-    return fuse_session_mount(session, options->mountpoint);
-}
-
-/* Applies nosymfollow, which libfuse 3.14 does not know. No lookup can precede this, because no call is answered
- * yet. */
-static bool forbid_symlinks(const struct mount_options *options)
-{
-    struct mount_attr attributes = {.attr_set = MOUNT_ATTR_NOSYMFOLLOW};
-    const char *const *flag = options->flags;
-    while (*flag && strcmp(*flag, MOUNT_NOSYMFOLLOW) != 0)
-        flag++;
-    if (!*flag || !mount_setattr(AT_FDCWD, options->mountpoint, 0, &attributes, sizeof attributes))
-        return true;
-    fprintf(stderr, "pactfs: %s: %s\n", MOUNT_NOSYMFOLLOW, strerror(errno));
-    return false;
+    return mount_anew(session, options);
 }
 
 struct fuse_session *mount_attach(const struct mount_options *options)
@@ -241,11 +242,9 @@ struct fuse_session *mount_attach(const struct mount_options *options)
     if (!session)
         return NULL;
     bool dead = mount_is_dead(options->mountpoint) || (geteuid() == 0 && is_placeholder(options->mountpoint));
-    if (!(dead ? mount_over_dead(session, options) : fuse_session_mount(session, options->mountpoint))) {
+    if (!(dead ? mount_over_dead(session, options) : mount_anew(session, options))) {
         options->handover->device = attach_device(options->mountpoint);
-        if (forbid_symlinks(options))
-            return session;
-        fuse_session_unmount(session);
+        return session;
     }
     fuse_session_destroy(session);
     return NULL;

@@ -123,6 +123,19 @@ check "and not kept" test "$(grep -c " $mnt " /proc/mounts)" == 1
 umount -l "$mnt"
 ended "$(mount_pid "$mnt")" "after umount -l the mount"
 unset "MOUNT_PIDS[$mnt]"
+
+echo "# flags in another mount namespace"
+mkdir -p "$WORK/shared/mnt"
+mount --bind "$WORK/shared" "$WORK/shared" && mount --make-shared "$WORK/shared"
+coproc SERVICE { exec unshare -m --propagation slave sh -c 'echo ready; exec cat'; }
+service=$SERVICE_PID
+read -ru "${SERVICE[0]}" || fail "no second namespace"
+start_mount "$WORK/shared/mnt" -o ro,nosymfollow,noexec
+check "a copy that has propagated has all flags" \
+    grep -q " $WORK/shared/mnt ro,nosuid,nodev,noexec,.*nosymfollow " "/proc/$service/mountinfo"
+kill_hard "$service"
+stop_mount "$WORK/shared/mnt"
+umount "$WORK/shared"
 stop_pactd
 
 echo "# embedded"

@@ -1,4 +1,4 @@
-#include "fs/mount/session/replace_dead.h"
+#include "fs/mount/session/root_mount.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -50,10 +50,10 @@ static bool configure_flags(int context, const char *const *flag, unsigned *attr
     return true;
 }
 
-/* Creates a detached mount. Returns its descriptor, or -1. */
+/* Creates a detached mount. Returns its descriptor, or -1. The file system itself stays writable, for ghosts. */
 static int mount_nowhere(const struct mount_options *options, int device)
 {
-    unsigned attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
+    unsigned attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | (options->read_only ? MOUNT_ATTR_RDONLY : 0u);
     int context = fsopen("fuse", FSOPEN_CLOEXEC), mount = -1;
     if (context < 0)
         return -1;
@@ -76,18 +76,33 @@ static bool replace_mount(int dead, int mount)
     return true;
 }
 
-int replace_dead_mount(const struct mount_options *options)
+static bool cover(int point, int mount)
+{
+    return !move_mount(mount, "", point, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH);
+}
+
+static int mount_by(const struct mount_options *options, bool (*attach)(int point, int mount))
 {
     int device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
-    int dead = open(options->mountpoint, O_PATH | O_CLOEXEC);
-    int mount = device < 0 || dead < 0 ? -1 : mount_nowhere(options, device);
-    bool replaced = mount >= 0 && replace_mount(dead, mount);
+    int point = open(options->mountpoint, O_PATH | O_CLOEXEC);
+    int mount = device < 0 || point < 0 ? -1 : mount_nowhere(options, device);
+    bool attached = mount >= 0 && attach(point, mount);
     if (mount >= 0)
         close(mount);
-    if (dead >= 0)
-        close(dead);
-    if (replaced || device < 0)
+    if (point >= 0)
+        close(point);
+    if (attached || device < 0)
         return device;
     close(device);
     return -1;
+}
+
+int root_mount(const struct mount_options *options)
+{
+    return mount_by(options, cover);
+}
+
+int root_mount_instead(const struct mount_options *options)
+{
+    return mount_by(options, replace_mount);
 }
