@@ -198,6 +198,10 @@
 #define LIMIT_AUDIT_FOLLOW_BYTES (8u * MIB) /* the changes that wait for all of a replica's followers together */
 #define LIMIT_AUDIT_FOLLOW_STEPS 65536u     /* the directories that they may visit together for one entry */
 
+/* The content of a mount's open files that have no name (fs/mount/files/unnamed_room.h). */
+#define LIMIT_UNNAMED_BYTES        (192u * MIB)
+#define LIMIT_UNNAMED_SHARED_BYTES (128u * MIB)
+
 /* The mount. */
 #define LIMIT_HANDLES       65536u       /* open files and directories of one mount */
 #define LIMIT_STAGED_BYTES  (256u * MIB) /* staged or in flight, all handles together */

@@ -28,6 +28,7 @@ struct files {
     pthread_cond_t released; /* A file is no longer closing. */
     struct written written;
     struct file *table, *closing;
+    struct unnamed_room unnamed;
     uint64_t wakes_ms;                              /* When the thread of writeback.h calls files_tick next. */
     struct recent_family families[RECENT_FAMILIES]; /* Indexed by tid % RECENT_FAMILIES. */
 };
@@ -74,6 +75,11 @@ void files_unlock(struct mount *mount)
 struct written *files_machine(struct mount *mount)
 {
     return &mount->files->written;
+}
+
+struct unnamed_room *files_unnamed_room(struct mount *mount)
+{
+    return &mount->files->unnamed;
 }
 
 bool files_have_outputs(const struct mount *mount)
@@ -154,6 +160,7 @@ void files_put(struct mount *mount, struct file *file)
     if (committed->state == FILE_REMOVED) /* An O_PATH descriptor may open it again. */
         inodes_set_data(mount->inodes, file->ino, committed->data);
     files_set_closing(mount, file, false);
+    unnamed_room_count(&files->unnamed, file, 0);
     if (committed->state != FILE_TEXT)
         HASH_DEL(files->table, file);
     written_free_file(&files->written, &file->written);
@@ -192,6 +199,19 @@ static struct committed committed_of(const struct state *state, uint64_t id, str
                               state_version(state) >= STATE_VERSION_REWRITES};
 }
 
+static bool is_unnamed(const struct file *file)
+{
+    return file && (file->written.committed.state == FILE_REMOVED || file->written.committed.state == FILE_LOST);
+}
+
+static void set_committed(struct files *files, struct file *file, struct committed now)
+{
+    const bool was_unnamed = is_unnamed(file);
+    written_changed(&files->written, &file->written, now);
+    if (is_unnamed(file) != was_unnamed)
+        unnamed_room_count(&files->unnamed, file, was_unnamed ? 0 : data_size(file->written.committed.data));
+}
+
 /* A file that is open already follows the tree here too. No change reports that its content has been fetched, or that
  * its directory has come back into the key's grant. */
 struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data *data)
@@ -199,7 +219,7 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
     const bool is_text = control_is(ino) && control_kind(ino) != CONTROL_DATA;
     const struct committed given = {.state = is_text ? FILE_TEXT : FILE_REMOVED, .data = data};
     const struct state *state = client_lock(mount->client);
-    struct written *written = files_lock(mount);
+    files_lock(mount);
     struct file *file = is_text ? NULL : files_find(mount, ino);
     if (!file) {
         file = mem_new(sizeof *file);
@@ -209,7 +229,7 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
             HASH_ADD(hh, mount->files->table, ino, sizeof file->ino, file);
     }
     file->handles++;
-    written_changed(written, &file->written, is_text ? given : committed_of(state, id, given));
+    set_committed(mount->files, file, is_text ? given : committed_of(state, id, given));
     files_unlock(mount);
     client_unlock(mount->client);
     return file;
@@ -219,7 +239,7 @@ static void follow_file(struct mount *mount, const struct state *state, struct f
 {
     const struct committed missing = {.state = lost ? FILE_LOST : FILE_REMOVED};
     if (file)
-        written_changed(&mount->files->written, &file->written, committed_of(state, file->id, missing));
+        set_committed(mount->files, file, committed_of(state, file->id, missing));
 }
 
 void files_changed(struct mount *mount, const struct changes *changes)
@@ -239,11 +259,6 @@ void files_changed(struct mount *mount, const struct changes *changes)
         follow_file(mount, state, file, false);
     files_unlock(mount);
     client_unlock(mount->client);
-}
-
-static bool is_unnamed(const struct file *file)
-{
-    return file && (file->written.committed.state == FILE_REMOVED || file->written.committed.state == FILE_LOST);
 }
 
 bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last)

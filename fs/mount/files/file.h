@@ -8,6 +8,7 @@
 #include <uthash.h>
 
 #include "fs/mount/base/mount.h"
+#include "fs/mount/files/unnamed_room.h"
 #include "fs/mount/written/written.h"
 
 struct files;
@@ -23,6 +24,8 @@ struct file {
     /* If a close has left a commit to the RELEASE, calls that depend on it wait until this time (clock.h). Else 0. */
     uint64_t closing_ms;
     struct file *closing_prev, *closing_next;
+    uint64_t unnamed_bytes; /* What it counts for in unnamed_room.h. */
+    struct file *unnamed_prev, *unnamed_next;
     UT_hash_handle hh; /* A FILE_TEXT is in no table. */
 };
 
@@ -50,6 +53,7 @@ struct actor actor_now(struct author author);
 /* These need the lock. files_find returns NULL if the inode is not open. */
 struct file *files_find(struct mount *mount, fuse_ino_t ino);
 struct written *files_machine(struct mount *mount);
+struct unnamed_room *files_unnamed_room(struct mount *mount);
 bool files_have_outputs(const struct mount *mount);
 void files_put(struct mount *mount, struct file *file); /* Gives up one count of `handles`. */
 /* Locks the files, and returns the open file with one more count and the caller's family. Returns NULL, without the

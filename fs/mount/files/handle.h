@@ -126,7 +126,8 @@ struct written *handle_enter(struct handle *handle, pid_t tid, enum kinship kins
  * `empties`, the change is a truncation to zero. Here and in handle_write, `req` is NULL for a mapped page. */
 struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size);
 /* Returns ERR_OK if `len` more bytes can be buffered while the file goes from one size to another. Otherwise it returns
- * TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES), QUOTA, TREE_FULL, or the reason why nothing can be written. */
+ * TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES, unnamed_room.h), QUOTA, TREE_FULL, or the reason why nothing can be written.
+ */
 int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uint64_t len);
 /* These buffer a change, with the results of handle_may_write. handle_empty is for O_TRUNC. */
 int handle_write(struct handle *handle, fuse_req_t req, uint64_t offset, struct bytes bytes);

@@ -4,6 +4,7 @@
 
 #include "fs/mount/files/handle.h"
 #include "fs/mount/processes/author.h"
+#include "proto/base/number.h"
 #include "replica/state/tree_limit.h"
 
 bool handle_has_data(const struct handle *handle)
@@ -106,6 +107,17 @@ bool handle_lost(const struct handle *handle)
     return handle->orphaned || atomic_load(&handle->lock_lost);
 }
 
+/* A change without bytes sets the size. */
+static int take_unnamed_room(struct handle *handle, uint64_t before, uint64_t after, uint64_t len)
+{
+    struct mount *mount = handle->mount;
+    files_lock(mount);
+    const bool fits = unnamed_room_take(files_unnamed_room(mount), handle->file, handle->descriptor.opener,
+                                        len ? number_max(before, after) : after);
+    files_unlock(mount);
+    return fits ? ERR_OK : ERR_NO_SPACE;
+}
+
 /* Errors that can be foreseen are reported here, at write(2), because shells do not see close() fail. */
 int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uint64_t len)
 {
@@ -113,21 +125,22 @@ int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uin
     struct written *written = files_lock(mount);
     int code = handle->descriptor.writes ? written_report(written, &handle->descriptor) : ERR_INVALID;
     const enum file_state state = handle->file->written.committed.state;
+    const bool is_unnamed = state == FILE_REMOVED || state == FILE_LOST;
     const bool has_room = written->bytes + len <= LIMIT_STAGED_BYTES;
     files_unlock(mount);
     if (code != ERR_OK)
         return code;
     if (handle_lost(handle))
         return ERR_SESSION_EXPIRED;
-    if (state == FILE_REMOVED || state == FILE_LOST)
-        return file_size_fits(mount, before, after) ? ERR_OK : ERR_TOO_BIG;
-    code = mount_writable(mount);
+    code = is_unnamed ? ERR_OK : mount_writable(mount);
     if (code != ERR_OK)
         return code;
     if (!file_size_fits(mount, before, after))
         return ERR_TOO_BIG;
     if (!has_room)
         return ERR_NO_SPACE;
+    if (is_unnamed)
+        return take_unnamed_room(handle, before, after, len);
     if (handle_has_data(handle) && after > before && !quota_allows(handle, after - before))
         return ERR_QUOTA;
     if (handle_has_data(handle) && after > before && !tree_allows(handle, after))

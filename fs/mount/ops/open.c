@@ -57,6 +57,14 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
     return code;
 }
 
+static bool has_room_to_open(const struct handle *handle)
+{
+    files_lock(handle->mount);
+    const bool has_room = unnamed_room_allows_open(files_unnamed_room(handle->mount), handle->descriptor.opener);
+    files_unlock(handle->mount);
+    return has_room || !handle_has_data(handle);
+}
+
 /* Makes a handle for the file that was found. */
 static int make_handle(fuse_req_t req, struct opening *opening, struct data *data)
 {
@@ -82,6 +90,8 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
     fi->fh = handle->fh;
     fi->direct_io = 1;
     int code = handle_open(handle, data, tid, opening->made) ? ERR_OK : ERR_NO_NODE;
+    if (code == ERR_OK && !has_room_to_open(handle))
+        code = ERR_NO_SPACE;
     numbers_note(handle, opener);
     fdtables_put(mount->fdtables, opener);
     cache_opened(mount->cache, handle->id);

@@ -96,22 +96,29 @@ static void reply_attr_unchanged(fuse_req_t req, fuse_ino_t ino)
 }
 
 /* Resizes a removed file. Its handles have the content while it is open, and otherwise its inode has it. */
-static void resize_removed(struct mount *mount, uint64_t id, const struct op_write *op)
+static int resize_removed(struct mount *mount, uint64_t id, const struct op_write *op)
 {
     struct node_stat stat;
     struct data *before, *after;
     bool removed;
     struct written *written = files_lock(mount);
     struct file *file = files_find(mount, id);
-    if (file && file->written.committed.state == FILE_REMOVED) /* The size was checked against the limit before. */
+    const bool is_open = file && file->written.committed.state == FILE_REMOVED;
+    const bool fits = !is_open || unnamed_room_take(files_unnamed_room(mount), file,
+                                                    file->written.descriptors ? file->written.descriptors->opener : 0,
+                                                    op->edits->offset);
+    if (is_open && fits) /* The size was checked against the limit before. */
         (void)written_resize_removed(written, &file->written, op->edits->offset);
     files_unlock(mount);
+    if (!fits)
+        return ERR_NO_SPACE;
     if (inode_data(mount, id, &stat, &before, &removed) == ERR_OK &&
         data_edit(before, op->edits, op->count, &after) == ERR_OK) {
         inodes_set_data(mount->inodes, id, after);
         data_unref(after);
     }
     data_unref(before);
+    return ERR_OK;
 }
 
 /* The caller's own descriptors go on with the file that it has truncated. */
@@ -143,9 +150,11 @@ static void finish_setattr(fuse_req_t req, const struct node_change *change, int
     struct mount *mount = mount_of(req);
     const fuse_ino_t ino = inode_of(mount, change->id);
     for (const struct request *op = change->ops; op < change->ops + change->count; op++) {
-        if (change->gone && op->kind == OP_WRITE)
-            resize_removed(mount, change->id, &op->write);
-        else if (change->gone)
+        if (change->gone && op->kind == OP_WRITE && resize_removed(mount, change->id, &op->write) != ERR_OK) {
+            reply_code(req, ERR_NO_SPACE);
+            return;
+        }
+        if (change->gone && op->kind != OP_WRITE)
             inodes_set_attr(mount->inodes, change->id, &op->set_attr);
     }
     if ((code == ERR_OK || change->gone) && change->ops->kind == OP_WRITE)

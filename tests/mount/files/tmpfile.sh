@@ -158,6 +158,27 @@ assert os.waitpid(waiter, os.WNOHANG) == (0, 0)
 os.kill(waiter, 9)
 os.waitpid(waiter, 0)'
 
+echo "# memory"
+try "a process that holds too much without a name gets ENOSPC, and others go on" '
+block, held = bytes(8 << 20), []
+for i in range(16):
+    held.append(unnamed(block))
+    if i % 2:
+        name(held[-1], "removed")
+        os.unlink(a + "/removed")
+last = unnamed(b"")
+fails(errno.ENOSPC, os.write, last, b"x")
+fails(errno.ENOSPC, os.ftruncate, last, 1)
+fails(errno.ENOSPC, os.truncate, "/proc/self/fd/%d" % last, 1)
+assert os.pwrite(held[0], b"in place", 0) == 8
+other = os.fork()
+if not other:
+    name(unnamed(b"small"), "small")
+    os._exit(0)
+assert os.waitpid(other, 0)[1] == 0 and there("small") == b"small"
+os.ftruncate(held[0], 0)
+assert os.write(last, b"x") == 1'
+
 if needs resent_calls; then
     echo "# a worker is killed"
     worker_of "$(mount_pid "$a")" >"$WORK/worker"
