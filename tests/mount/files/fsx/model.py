@@ -266,7 +266,7 @@ class World:
     def meet_writers(self, process, file, only_reads):
         """An open for reading waits for the commit of what unrelated processes on its host have written."""
         for other in self.foreign(process, file):
-            if self.files[file].creator or process in other.writers or (only_reads and other.edits == (EMPTY,)):
+            if self.files[file].creator or process in other.writers or (only_reads and other.edits == (EMPTY,) and not other.is_cut):
                 continue
             if only_reads and other.has_data():
                 self.commit(other)
