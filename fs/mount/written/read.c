@@ -157,6 +157,8 @@ int written_read(struct written *written, struct descriptor *descriptor, const s
                  size_t len, struct data **data)
 {
     struct sight sight = look(descriptor->file, descriptor, family);
+    if (sight.own)
+        descriptor->scan = SCAN_NONE;
     if (scan_includes(written, descriptor, offset) && is_being_overwritten(&sight, descriptor, family))
         sight.data = sight.open->base;
     if (!stays(descriptor, &sight) || moves_on_at(descriptor, offset))

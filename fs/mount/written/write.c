@@ -95,11 +95,25 @@ static void note_written(struct written *written, struct pending_version *versio
     }
 }
 
+/* Ends the truncations of the family's other descriptors that a later version has overtaken. If such a truncation took
+ * effect after all, it would undo the change that the family makes now. */
+static void end_overtaken(struct written *written, const struct descriptor *descriptor, const struct family *family)
+{
+    struct pending_version *version, *next;
+    DL_FOREACH_SAFE(descriptor->file->versions, version, next)
+    {
+        if (version->state == PENDING_DORMANT && !version->written_ms && !pending_has_writer(version, descriptor) &&
+            pending_is_owned(version, family))
+            pending_end(written, version, ERR_OK);
+    }
+}
+
 /* Returns the version, or a new one if it is NULL, with the descriptor as a writer and with a current base. */
 static struct pending_version *join_version(struct written *written, struct pending_version *version,
                                             struct descriptor *descriptor, const struct actor *actor)
 {
     assert(descriptor->writes && !descriptor->error);
+    end_overtaken(written, descriptor, &actor->family);
     if (!version)
         version = pending_new(written, descriptor->file, actor);
     if (version->state == PENDING_DORMANT)
@@ -160,6 +174,7 @@ int written_resize(struct written *written, struct descriptor *descriptor, const
 /* A version that had data begins its interval again with the next write. */
 void written_empty(struct written *written, struct descriptor *descriptor, const struct actor *actor)
 {
+    scans_end(descriptor->file, descriptor, &actor->family);
     struct pending_version *version = cut_version(written, descriptor, actor, 0);
     const bool unborn = version->file->committed.state == FILE_UNBORN;
     if (version->changed || !descriptor->bookmark->creates)
@@ -186,6 +201,7 @@ void written_append(struct written *written, struct descriptor *descriptor, cons
         pending_end(written, version, ERR_OK);
     else if (version && version->state == PENDING_DORMANT)
         note_written(written, version, actor);
+    end_overtaken(written, descriptor, &actor->family);
     version = version_to_join(descriptor, &actor->family);
     if (!version)
         version = pending_new(written, descriptor->file, actor);

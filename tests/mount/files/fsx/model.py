@@ -40,6 +40,7 @@ class Buffer:
     mode: int = None
     precedes: frozenset = frozenset()  # the new files that were created after these writes
     is_cut: bool = False  # It was emptied by ftruncate(2), which an unlock or a removal may commit.
+    paged: bool = False  # A writer has copied the file through the kernel's pages, which all processes of the host share.
     overtaken: bool = False  # Another process on the host has emptied the file since.
     outdated: bool = False  # It is a bare truncation, and a later change has been committed. Either may count as the last.
 
@@ -53,7 +54,7 @@ class Buffer:
         """Whether the descriptors of other processes on the host may see these edits.
 
         A rewrite stays hidden unless it sets a size, as programs do before they map a file."""
-        return not self.empties() or any(at and data is None for at, data in self.edits)
+        return not self.empties() or self.paged or any(at and data is None for at, data in self.edits)
 
     def host(self):
         return min(self.writers)[0]
@@ -213,7 +214,8 @@ class World:
         """Two processes on a host change a file in the order of their calls, unless each writes a version of its own."""
         own = self.own(process, file)
         for other in self.foreign(process, file):
-            if other.overtaken or (other is not own and other.empties() and (empties or (own and own.empties()))):
+            is_rival = other is not own and other.empties() and (empties or (own and own.empties()))
+            if other.overtaken or (is_rival and not (other.paged and not own and self.may())):
                 continue
             how = self.one_of('commit', 'join', *['overtake'] * (empties and other is not own))
             if how == 'commit':
@@ -228,6 +230,8 @@ class World:
 
     def edit(self, process, file, edit):
         buffer = self.buffer_for(process, file, edit == EMPTY)
+        if buffer.outdated and self.may():
+            buffer.edits = ()
         if edit == EMPTY:
             buffer.edits, buffer.precedes = (), frozenset()
             self.cut_writes(buffer)
@@ -268,7 +272,7 @@ class World:
         for other in self.foreign(process, file):
             if self.files[file].creator or process in other.writers or (only_reads and other.edits == (EMPTY,) and not other.is_cut):
                 continue
-            if only_reads and other.has_data():
+            if only_reads and other.has_data() and not other.paged:
                 self.commit(other)
             else:
                 self.commit_some([other])
@@ -279,6 +283,7 @@ class World:
             buffer = self.buffer_for(process, descriptor.file, False)
             if buffer.outdated and self.may():
                 buffer.edits = ()
+            buffer.outdated = False
             offset = len(edited(self.files[descriptor.file].content, buffer.edits))
         buffer = self.edit(process, descriptor.file, (offset, data))
         descriptor.dirty = True
@@ -462,6 +467,8 @@ class World:
     def sendfile(self, process, slot, length, offset):
         """The kernel serves sendfile(2) from pages, so the mount may miss the call, or see a read of other offsets."""
         descriptor = self.descriptors[process, slot]
+        for buffer in self.on_host(process, descriptor.file):
+            buffer.paged |= descriptor.writable() or process in buffer.writers
         if descriptor.replaced and self.may():
             return ERROR
         unnoticed = copy.copy(descriptor)

@@ -127,8 +127,13 @@ class Program:
         return self._two_files(slot, other) and os.sendfile(self._fd(slot), self._fd(other), offset, length)
 
     def copy_file_range(self, slot, other, length, offset, size):
-        overlaps = not self._two_files(slot, other) and abs(offset - size) < length
-        return overlaps or os.copy_file_range(self._fd(other), self._fd(slot), length, offset, size)
+        """A call may copy less than it was asked for."""
+        if not self._two_files(slot, other) and abs(offset - size) < length:
+            return None
+        done = 0
+        while done < length and (more := os.copy_file_range(self._fd(other), self._fd(slot), length - done, offset + done, size + done)):
+            done += more
+        return done
 
     def mmap(self, slot, access):
         self.munmap(slot)
