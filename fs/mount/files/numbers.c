@@ -47,7 +47,7 @@ struct known {
     struct descriptor *of[NUMBERED_MAX];
 };
 
-static bool is_known(const struct known *known, const struct descriptor *descriptor)
+static bool has_rank(const struct known *known, const struct descriptor *descriptor)
 {
     for (unsigned rank = 0; rank < NUMBERED_MAX; rank++)
         if (known->of[rank] == descriptor)
@@ -64,7 +64,7 @@ static unsigned count_unknown(const struct file *file, const struct known *known
     unsigned count = 0;
     DL_FOREACH(file->written.descriptors, descriptor)
     {
-        if (descriptor->opener == opener && !is_known(known, descriptor) && count++ <= rank)
+        if (descriptor->opener == opener && !has_rank(known, descriptor) && count++ <= rank)
             *chosen = descriptor;
     }
     return count;

@@ -254,7 +254,8 @@ void written_attr_sent(struct written_file *file, const struct actor *actor, con
     struct pending_version *version;
     DL_FOREACH(file->versions, version)
     {
-        merge_attr(&version->attr, set, set->mask & version->attr.mask);
+        version->attr.mask &= ~set->mask;
+        pending_mark(version);
         version->ctime_ns = actor->wall_ns;
         if (set->mask & ATTR_MODE)
             version->clears_set_id = false;
@@ -263,10 +264,16 @@ void written_attr_sent(struct written_file *file, const struct actor *actor, con
 
 /* --- writers that end --- */
 
-/* A process that has inherited the descriptor may go on writing, and then needs the beginning of the version. */
+/* A process that has inherited the descriptor may go on writing, and then needs the beginning of the version. A
+ * DORMANT version also keeps the descriptor from publishing a new file whose creator's RELEASE comes first. */
 bool written_killed(struct written *written, struct descriptor *descriptor)
 {
     struct pending_version *version = pending_of(descriptor);
+    if (!version && descriptor->file->committed.state == FILE_UNBORN && !descriptor->error &&
+        !descriptor->bookmark->keeps_writes) {
+        version = pending_new(written, descriptor->file, &(struct actor){0});
+        pending_join(version, descriptor);
+    }
     if (version && pending_dies_with(version, descriptor->opener))
         pending_suspend(written, version);
     return version ? version->state == PENDING_DORMANT : !descriptor->bookmark->keeps_writes;

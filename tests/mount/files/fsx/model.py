@@ -323,7 +323,8 @@ class World:
 
     def fsync(self, process, slot):
         file = self.descriptors[process, slot].file
-        self.commit_own(process, file)
+        if not (self.own(process, file) and self.own(process, file).outdated):
+            self.commit_own(process, file)
         self.commit_some(self.on_host(process, file))
 
     def close(self, process, slot):
