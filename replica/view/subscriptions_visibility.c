@@ -359,13 +359,16 @@ static void hide_below(struct subscriptions *subscriptions, struct subscriber *s
     covered |= subscription && subscription->kind == SUBSCRIBE_ALL;
     const unsigned rights =
         principal_directory_rights(state, subscriber->principal, id, moments->find, moments->before);
-    const bool listed =
-        (covered || (subscription && subscription->kind == SUBSCRIBE_NAMES)) && (rights & DIRECTORY_LIST) != 0;
-    for (const struct node *child = subscription || listed ? node_first_child(node) : NULL; child;
-         child = node_next_sibling(child)) {
-        if (is_placed_now(subscriptions, child) || (!listed && !subscription_find(subscriber, node_own_id(child))))
+    const bool may_list = (rights & DIRECTORY_LIST) != 0;
+    const bool listed = (covered || (subscription && subscription->kind == SUBSCRIBE_NAMES)) && may_list;
+    for (const struct node *child = subscription || listed || subscriptions->indirect ? node_first_child(node) : NULL;
+         child; child = node_next_sibling(child)) {
+        /* The mount may watch a file that it has found under another name, which has gone since. */
+        const bool has_file = may_list && subscription_find(subscriber, node_own_id(node_znode(child)));
+        if (is_placed_now(subscriptions, child) ||
+            (!listed && !has_file && !subscription_find(subscriber, node_own_id(child))))
             continue;
-        const bool had_name = listed || (!node_next_name(child) && rights != 0);
+        const bool had_name = listed || has_file || (!node_next_name(child) && rights != 0);
         hide_below(subscriptions, subscriber, state, moments, child, covered);
         if (had_name)
             write_removal(subscriptions, subscriber, state, child);
