@@ -67,9 +67,7 @@ static void hello_mac(const struct link_keys *keys, const uint8_t *hello, uint8_
 /* The first bytes of a client's nonce, by which the HELLO_ACK names the HELLO it answers. */
 static uint64_t nonce_name(const uint8_t *hello)
 {
-    uint64_t name;
-    memcpy(&name, hello + AT_NONCE, sizeof name);
-    return name;
+    return le_get(hello + AT_NONCE, sizeof(uint64_t));
 }
 
 /* Header, nonce and ephemeral key of a HELLO or HELLO_ACK. */
