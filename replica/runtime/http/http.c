@@ -184,7 +184,8 @@ int http_open(struct replica *replica, const char *address, bool locks, char *te
     http->replica = replica;
     http->page.locks = locks;
     const struct sockaddr *at = (const struct sockaddr *)&found.list[0].at;
-    const unsigned flags = MHD_USE_EPOLL | (at->sa_family == AF_INET6 ? MHD_USE_IPv6 : 0);
+    const unsigned flags =
+        MHD_USE_EPOLL | (at->sa_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0); /* [::] accepts IPv4 too. */
     errno = 0;
     http->daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, http, MHD_OPTION_SOCK_ADDR, at,
                                     MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS,
