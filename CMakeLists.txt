@@ -141,7 +141,7 @@ pact_library(pact_proto proto pact_base)
 target_link_libraries(pact_proto PRIVATE pact_protobuf)
 pact_library(pact_store replica/store pact_proto)
 pact_library(pact_link replica/net/link pact_proto pact_os PkgConfig::SODIUM)
-pact_library(pact_net replica/net pact_link PkgConfig::NANOMSG)
+pact_library(pact_net replica/net pact_link PkgConfig::NANOMSG ${CMAKE_DL_LIBS})
 
 pact_library(pact_state_base replica/state/base pact_base)
 pact_library(pact_node replica/state/node pact_state_base)

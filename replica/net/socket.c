@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/net/nanomsg_guard.h"
+
 enum {
     BUFFER_BYTES = 1024 * 1024, /* far more than the credit of a link */
     RECONNECT_MS = 10,
@@ -33,6 +35,7 @@ int socket_failure(const char *what, int number, char *text, size_t text_len)
     case ENFILE:
     case ENOMEM:
     case ENOBUFS:
+    case EAGAIN:
         return ERR_TOO_MANY;
     default:
         return ERR_IO;
@@ -54,14 +57,14 @@ static bool set(int socket, int level, int option, int value)
 
 static int open_as(int protocol, int message_bytes_max, int *to, char *text, size_t text_len)
 {
-    const int socket = nn_socket(AF_SP, protocol);
+    const int socket = guard_open_socket(protocol);
     if (socket < 0)
         return socket_failure("cannot open a socket", nn_errno(), text, text_len);
     if (!set(socket, NN_SOL_SOCKET, protocol == NN_PUSH ? NN_SNDBUF : NN_RCVBUF, BUFFER_BYTES) ||
         !set(socket, NN_SOL_SOCKET, NN_RCVMAXSIZE, message_bytes_max) ||
         !set(socket, NN_SOL_SOCKET, NN_RECONNECT_IVL, RECONNECT_MS) || !set(socket, NN_TCP, NN_TCP_NODELAY, 1)) {
         const int err = socket_failure("cannot set up a socket", nn_errno(), text, text_len);
-        nn_close(socket);
+        guard_close_socket(socket);
         return err;
     }
     *to = socket;
@@ -80,7 +83,7 @@ int socket_open_pull(int message_bytes_max, int *to, char *text, size_t text_len
 
 void socket_close(int socket)
 {
-    nn_close(socket);
+    guard_close_socket(socket);
 }
 
 /* nanomsg aborts on an IPv4 literal if it expects IPv6, and the other way round. */
