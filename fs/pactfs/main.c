@@ -14,6 +14,7 @@
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/supervisor.h"
 #include "replica/os/descriptors.h"
+#include "replica/os/log_queue.h"
 #include "replica/os/privileges.h"
 #include "replica/os/stderr_line.h"
 
@@ -75,6 +76,7 @@ int main(int argc, char **argv)
     const sigset_t signals = signals_awaited();
     descriptors_fill_standard();
     privileges_leave_memory_out();
+    log_queue_start();
     options_read(argc, argv, &options);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* to an embedded replica a limit on the size of files is a full disk */

@@ -15,6 +15,7 @@
 #include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
 #include "replica/os/descriptors.h"
+#include "replica/os/log_queue.h"
 #include "replica/runtime/embedded.h"
 
 enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };
@@ -87,6 +88,7 @@ void leave_terminal(void)
     if (chdir("/"))
         log_line("cannot leave the directory: %s", strerror(errno));
     log_to_syslog("pactfs");
+    log_queue_flush();
     if (!log_leave_standard())
         log_line("cannot leave the terminal: %s", strerror(errno));
 }

@@ -120,6 +120,10 @@
 #define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* connections to a replica's port, with or without a link */
 #define LIMIT_SUBSCRIPTIONS       8192u              /* the directories and znodes that one mount subscribes to */
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
+#define LIMIT_HOST_NAMES          256u               /* host names whose addresses a process remembers */
+#define LIMIT_LOG_BYTES           (256u * KIB)       /* lines that wait for a log that is not read */
+#define LOG_WAIT_MS               50u                /* a daemon waits at most so long in a second for its log */
+#define LOG_FLUSH_MS              1000u              /* and so long before it forks or exits */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
 #define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
 #define LINK_ACK_MS               20u                /* what was received is acknowledged at the latest after this */

@@ -7,10 +7,10 @@
 #include <strings.h>
 #include <syslog.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "proto/base/text.h"
 #include "replica/os/clock.h"
+#include "replica/os/log_queue.h"
 #include "replica/os/service.h"
 
 static const char *const names[] = {"error", "warn", "info", "debug"};
@@ -57,6 +57,5 @@ void report(enum report_level level, const char *format, ...)
     va_end(args);
     len += text_escape(text, "", line + len, sizeof line - len);
     line[len++] = '\n';
-    ssize_t written = write(STDERR_FILENO, line, len);
-    (void)written; /* There is nowhere to report a failure. */
+    log_queue_stderr(line, len);
 }

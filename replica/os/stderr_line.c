@@ -4,6 +4,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
+#include "replica/os/log_queue.h"
 #include "replica/os/service.h"
 
 __attribute__((format(printf, 3, 0))) static void write_line(int level, const char *prefix, const char *format,
@@ -17,7 +18,9 @@ __attribute__((format(printf, 3, 0))) static void write_line(int level, const ch
     const size_t cap = TEXT_ESCAPED_BYTES * strlen(line) + 1;
     char *escaped = mem_alloc(cap);
     text_escape(line, "", escaped, cap);
-    fprintf(stderr, "%s%s\n", service_log_prefix(level), escaped);
+    char *whole = mem_format("%s%s\n", service_log_prefix(level), escaped);
+    log_queue_stderr(whole, strlen(whole));
+    free(whole);
     free(escaped);
     free(line);
     free(text);

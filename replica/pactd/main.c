@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "replica/os/descriptors.h"
+#include "replica/os/log_queue.h"
 #include "replica/os/privileges.h"
 #include "replica/os/report.h"
 #include "replica/os/service.h"
@@ -150,6 +151,7 @@ int main(int argc, char **argv)
     if (options.check)
         return confirm(&options);
     handle_signals();
+    log_queue_start();
     listen_choose(&options, note, sizeof note);
     struct lists lists;
     const struct replica_options opening = to_replica_options(&options, &lists);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "proto/base/text.h"
+#include "replica/os/log_queue.h"
 #include "replica/os/stderr_line.h"
 
 static _Atomic bool syslogging;
@@ -36,7 +37,7 @@ void log_at(int level, const char *format, ...)
     va_end(args);
     if (syslogging) {
         text_escape(text, "", line, sizeof line);
-        syslog(level, "%s", line);
+        log_queue_syslog(level, line);
     } else {
         stderr_log(level, "pactfs", "%s", text);
     }
