@@ -79,8 +79,9 @@ int client_new(const struct client_options *options, struct client **client, cha
     assert(got == (ssize_t)sizeof seed);
     int code = check_options(options, text, text_len);
     if (code == ERR_OK)
-        code = servers_parse(&servers, options->servers, seed, text, text_len);
-    if (code != ERR_OK && !(code == ERR_UNREACHABLE && options->unknown_hosts))
+        code =
+            (options->unknown_hosts ? servers_read : servers_parse)(&servers, options->servers, seed, text, text_len);
+    if (code != ERR_OK)
         return code;
     *text = '\0'; /* one unknown host of several is no error */
     int wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -15,7 +15,6 @@
 #include "fs/client/client_internal.h"
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/number.h"
-#include "replica/net/address.h"
 #include "replica/os/clock.h"
 
 enum {
@@ -29,13 +28,6 @@ enum {
 
 /* --- the list --- */
 
-/* The client thread must not wait for a name server while it has a session to keep. */
-static void expect_hosts(const struct servers *servers)
-{
-    for (size_t i = 0; i < servers->count; i++)
-        address_expect(servers->list[i].address);
-}
-
 void client_members_open(struct client *client, const struct client_options *options)
 {
     struct client_members *members = &client->members;
@@ -45,14 +37,14 @@ void client_members_open(struct client *client, const struct client_options *opt
         members->list = client->will->members;
     else if (options->members != NULL)
         servers_split(&members->list, options->members);
-    expect_hosts(&members->list);
+    servers_expect(&members->list);
 }
 
 static void learn_members(struct client *client, const struct message_status *status)
 {
     struct client_members *members = &client->members;
     servers_of_members(&members->list, status->members, status->member_count);
-    expect_hosts(&members->list);
+    servers_expect(&members->list);
     if (client->events.listed != NULL) {
         char list[SERVERS_TEXT_BYTES];
         servers_print(&members->list, list);

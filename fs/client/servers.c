@@ -12,35 +12,54 @@
 
 static int add_server(struct servers *servers, const char *at, size_t len, char *text, size_t text_len)
 {
-    struct address resolved;
     if (servers->count == LIMIT_SERVERS)
         return error_say(ERR_INVALID, text, text_len, "more than %u servers", LIMIT_SERVERS);
     struct server_entry *server = &servers->list[servers->count++];
     snprintf(server->address, sizeof server->address, "%.*s", (int)(len < INT32_MAX ? len : INT32_MAX), at);
-    int code = ERR_INVALID;
-    if (len > 0 && len < sizeof server->address)
-        code = address_resolve(server->address, &resolved);
-    if (code == ERR_UNREACHABLE)
-        snprintf(text, text_len, "no such host: '%s'", server->address);
-    else if (code != ERR_OK)
-        snprintf(text, text_len, "not an address (HOST:PORT): '%s'", server->address);
-    return code;
+    if (len >= sizeof server->address || !address_is_well_formed(server->address))
+        return error_say(ERR_INVALID, text, text_len, "not an address (HOST:PORT): '%s'", server->address);
+    return ERR_OK;
 }
 
-int servers_parse(struct servers *servers, const char *text_list, uint32_t seed, char *text, size_t text_len)
+int servers_read(struct servers *servers, const char *text_list, uint32_t seed, char *text, size_t text_len)
 {
-    size_t found = 0;
     memset(servers, 0, sizeof *servers);
     *text = '\0';
     for (const char *at = text_list, *end; at != NULL; at = *end != '\0' ? end + 1 : NULL) {
         end = strchrnul(at, ',');
-        int code = add_server(servers, at, (size_t)(end - at), text, text_len);
-        if (code != ERR_OK && code != ERR_UNREACHABLE)
+        const int code = add_server(servers, at, (size_t)(end - at), text, text_len);
+        if (code != ERR_OK)
             return code;
-        found += code == ERR_OK;
     }
     servers->current = seed % servers->count;
-    return found > 0 ? ERR_OK : ERR_UNREACHABLE;
+    return ERR_OK;
+}
+
+void servers_expect(const struct servers *servers)
+{
+    struct addresses found;
+    for (size_t i = 0; i < servers->count; i++)
+        address_resolve_until(servers->list[i].address, ADDRESS_NO_WAIT, &found);
+}
+
+int servers_resolve(const struct servers *servers, uint64_t until_ms, char *text, size_t text_len)
+{
+    struct addresses found;
+    bool any = false;
+    for (const struct server_entry *server = servers->list; server < servers->list + servers->count; server++) {
+        const int code = address_resolve_until(server->address, until_ms, &found);
+        any |= code == ERR_OK;
+        if (code != ERR_OK)
+            snprintf(text, text_len, "%s: '%s'",
+                     code == ERR_BUSY ? "the name server has not answered yet" : "no such host", server->address);
+    }
+    return any ? ERR_OK : ERR_UNREACHABLE;
+}
+
+int servers_parse(struct servers *servers, const char *text_list, uint32_t seed, char *text, size_t text_len)
+{
+    const int code = servers_read(servers, text_list, seed, text, text_len);
+    return code == ERR_OK ? servers_resolve(servers, ADDRESS_NO_LIMIT, text, text_len) : code;
 }
 
 struct server_entry *servers_current(struct servers *servers)
@@ -161,7 +180,7 @@ static size_t begin_connections(const struct server_entry *server, struct pollfd
 {
     struct addresses found;
     size_t count = 0;
-    if (address_resolve_all(server->address, &found) != ERR_OK)
+    if (address_resolve_until(server->address, ADDRESS_NO_WAIT, &found) != ERR_OK)
         return 0;
     for (const struct address *at = found.list; at < found.list + found.count; at++) {
         const int fd = socket(at->at.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -12,9 +12,15 @@
 
 enum { SERVERS_TEXT_BYTES = LIMIT_SERVERS * SERVER_ADDRESS_BYTES };
 
-/* HOST:PORT[,…] or inproc:NAME[,…]; `seed` picks the first. ERR_OK, or text says what is wrong: ERR_INVALID (no
- * address, or too many) or ERR_UNREACHABLE (the name server knows none of the hosts). If it does not know one of
- * several, that is as if the host were down: ERR_OK, and text says which. */
+/* Reads HOST:PORT[,…] or inproc:NAME[,…], and looks nothing up. `seed` picks the first server. Returns ERR_OK and an
+ * empty text, or ERR_INVALID and a message if an address is malformed or there are too many. */
+int servers_read(struct servers *servers, const char *text_list, uint32_t seed, char *text, size_t text_len);
+/* Begins to look up all hosts at once, in the background. */
+void servers_expect(const struct servers *servers);
+/* Waits for the hosts' addresses as address_resolve_until does. Returns ERR_UNREACHABLE if no host has one. A host
+ * without an address counts as down, and the text names the last such host. */
+int servers_resolve(const struct servers *servers, uint64_t until_ms, char *text, size_t text_len);
+/* Calls servers_read, and then servers_resolve without a limit. */
 int servers_parse(struct servers *servers, const char *text_list, uint32_t seed, char *text, size_t text_len);
 /* Takes the addresses of a list that servers_print has written, without looking up their hosts. */
 void servers_split(struct servers *servers, const char *text_list);
@@ -31,7 +37,7 @@ void servers_print(const struct servers *servers, char to[SERVERS_TEXT_BYTES]);
 /* On to the next one that may be tried at now_ms, or the one that may be tried first. */
 void servers_next(struct servers *servers, uint64_t now_ms);
 /* Returns whether one of the servers accepts a connection within the time. It tries all at once, and sends nothing.
- * The kernel accepts for a replica, so a busy replica counts too. */
+ * The kernel accepts for a replica, so a busy replica counts too. A host whose address is not known yet does not. */
 bool servers_any_listens(const struct servers *servers, uint32_t timeout_ms);
 
 #endif

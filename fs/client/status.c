@@ -4,6 +4,7 @@
 
 #include "fs/client/client_internal.h"
 #include "proto/base/memory.h"
+#include "replica/net/address.h"
 #include "replica/os/clock.h"
 
 struct exchange {
@@ -70,7 +71,9 @@ int client_status(const char *address, const struct link_keys *keys, uint32_t ti
     const struct link_events events = {
         .arg = &exchange, .up = on_status_up, .down = on_status_down, .message = on_status_message};
     struct dial *dial;
-    int code = dial_open(address, keys, &events, &dial, text, text_len);
+    int code = address_find(address, &(struct addresses){0}, text, text_len); /* The timeout is for the replica. */
+    if (code == ERR_OK)
+        code = dial_open(address, keys, &events, &dial, text, text_len);
     if (code != ERR_OK)
         return code;
     converse(dial, &exchange, clock_boot_ms() + timeout_ms);

@@ -314,13 +314,12 @@ static void read_list(struct options *options, const char *list)
         read_option(options, option);
 }
 
-/* Every address must be one, before anything is tried. Here, before any fork, names are waited for. */
+/* Every address must be one, before anything is tried. A patient mount does not wait for the name server. */
 static void check_servers(const char *servers, bool patient)
 {
     struct servers list;
     char text[256];
-    int code = servers_parse(&list, servers, 0, text, sizeof text);
-    if (code != ERR_OK && !(code == ERR_UNREACHABLE && patient))
+    if ((patient ? servers_read : servers_parse)(&list, servers, 0, text, sizeof text) != ERR_OK)
         usage_error("%s", text);
     if (*text)
         stderr_log(LOG_WARNING, "pactfs", "%s", text);
@@ -352,7 +351,7 @@ static void read_servers(struct options *options, char *servers)
     } else {
         text_tighten(servers, ",");
     }
-    check_servers(options->addresses, options->mount.patience != MOUNT_GIVES_UP || options->mount.cache_file);
+    check_servers(options->addresses, mount_outlasts_outage(&options->mount));
 }
 
 /* Refuses options that need or exclude one another. */

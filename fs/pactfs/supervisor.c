@@ -48,6 +48,7 @@
 #include "fs/mount/versions/version_store.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
+#include "replica/net/resolver.h"
 #include "replica/os/clock.h"
 #include "replica/os/service.h"
 #include "replica/os/stderr_line.h"
@@ -357,7 +358,7 @@ int supervise(struct options *options, int ready)
     int status = 1 << 8;
     options->mount.device = -1;
     options->mount.handover = make_handover(&options->mount);
-    if (!options->mount.handover || supervisor.signals < 0) {
+    if (!options->mount.handover || supervisor.signals < 0 || !resolver_share()) {
         stderr_line("pactfs", "cannot start: %s", strerror(errno));
         return 1;
     }

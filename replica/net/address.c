@@ -92,36 +92,52 @@ static int resolve_inproc(const char *name, struct address *to)
     return name[0] != '\0' && len < (int)sizeof to->url && path < (int)room ? ERR_OK : ERR_INVALID;
 }
 
-int address_resolve_all(const char *address, struct addresses *to)
+/* Returns the error for the resolver's answer, or fills in the addresses. */
+static int take_places(enum resolver_answer answer, const struct places *places, const char *port, struct addresses *to)
 {
-    char host[RESOLVER_HOST_BYTES], port[8];
-    struct places places;
-    int err = ERR_OK;
-    *to = (struct addresses){0};
-    if (strncmp(address, inproc_prefix, sizeof inproc_prefix - 1) == 0) {
-        to->count = 1;
-        return resolve_inproc(address + sizeof inproc_prefix - 1, &to->list[0]);
-    }
-    if (!split_host_port(address, host, sizeof host, port, sizeof port))
-        return ERR_INVALID;
-    if (!resolver_find(host, &places))
-        return ERR_UNREACHABLE;
-    for (; to->count < places.count && err == ERR_OK; to->count++) {
+    int err = answer == RESOLVER_FOUND ? ERR_OK : answer == RESOLVER_PENDING ? ERR_BUSY : ERR_UNREACHABLE;
+    for (; to->count < places->count && err == ERR_OK; to->count++) {
         struct address *one = &to->list[to->count];
-        one->at = places.list[to->count].at;
-        one->len = places.list[to->count].len;
+        one->at = places->list[to->count].at;
+        one->len = places->list[to->count].len;
         set_port(one, (uint16_t)atoi(port));
         err = write_url(one);
     }
     return err;
 }
 
-void address_expect(const char *address)
+static bool is_inproc(const char *address)
+{
+    return strncmp(address, inproc_prefix, sizeof inproc_prefix - 1) == 0;
+}
+
+int address_resolve_until(const char *address, uint64_t until_ms, struct addresses *to)
 {
     char host[RESOLVER_HOST_BYTES], port[8];
-    if (strncmp(address, inproc_prefix, sizeof inproc_prefix - 1) != 0 &&
-        split_host_port(address, host, sizeof host, port, sizeof port))
-        resolver_expect(host);
+    struct places places;
+    *to = (struct addresses){0};
+    if (is_inproc(address)) {
+        to->count = 1;
+        return resolve_inproc(address + sizeof inproc_prefix - 1, &to->list[0]);
+    }
+    if (!split_host_port(address, host, sizeof host, port, sizeof port))
+        return ERR_INVALID;
+    const enum resolver_answer answer =
+        until_ms == ADDRESS_NO_LIMIT ? resolver_await(host, &places) : resolver_find(host, until_ms, &places);
+    return take_places(answer, &places, port, to);
+}
+
+int address_resolve_all(const char *address, struct addresses *to)
+{
+    return address_resolve_until(address, ADDRESS_NO_LIMIT, to);
+}
+
+bool address_is_well_formed(const char *address)
+{
+    char host[RESOLVER_HOST_BYTES], port[8];
+    if (is_inproc(address))
+        return resolve_inproc(address + sizeof inproc_prefix - 1, &(struct address){0}) == ERR_OK;
+    return split_host_port(address, host, sizeof host, port, sizeof port);
 }
 
 int address_resolve(const char *address, struct address *to)
@@ -136,8 +152,13 @@ int address_find(const char *address, struct addresses *to, char *text, size_t t
 {
     const int err = address_resolve_all(address, to);
     if (err != ERR_OK)
-        snprintf(text, text_len, "%s: %s", address, err == ERR_INVALID ? "not HOST:PORT" : "no such host");
+        address_explain(address, err, text, text_len);
     return err;
+}
+
+void address_explain(const char *address, int err, char *text, size_t text_len)
+{
+    snprintf(text, text_len, "%s: %s", address, err == ERR_INVALID ? "not HOST:PORT" : "no such host");
 }
 
 void address_put_last(const char *address, const struct address *at)
@@ -208,9 +229,12 @@ bool address_is_bindable(const struct address *address)
         return true;
     set_port(&at, 0);
     const int fd = socket(at.at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const bool bound = fd >= 0 && bind(fd, (const struct sockaddr *)&at.at, at.len) == 0;
-    if (fd >= 0)
-        close(fd);
+    if (fd < 0)
+        return false;
+    /* Without this option, the answer would be wrong while no port is free. */
+    setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
+    const bool bound = bind(fd, (const struct sockaddr *)&at.at, at.len) == 0;
+    close(fd);
     return bound;
 }
 

@@ -25,13 +25,21 @@ struct addresses {
     size_t count;
 };
 
-/* All that the name has. Waits for a name server only when this process asks for a name first (resolver.h). ERR_OK;
- * INVALID: malformed; UNREACHABLE: the name has no address, or none yet. */
+#define ADDRESS_NO_WAIT  0u
+#define ADDRESS_NO_LIMIT UINT64_MAX
+
+/* Gives all addresses that the name had last. It waits for a name's first lookup until `until_ms` of clock_ms, or as
+ * one of the two constants says (resolver.h). Returns ERR_OK, ERR_INVALID if the address is malformed, ERR_UNREACHABLE
+ * if no lookup has found the name, or ERR_BUSY if the first lookup has not ended. */
+int address_resolve_until(const char *address, uint64_t until_ms, struct addresses *to);
+/* These three wait with ADDRESS_NO_LIMIT, and so do address_listen, address_is_loopback and address_is_here. A loop
+ * must not give them a new name. */
 int address_resolve_all(const char *address, struct addresses *to);
 int address_resolve(const char *address, struct address *to);                             /* the first */
 int address_find(const char *address, struct addresses *to, char *text, size_t text_len); /* all, or what is wrong */
-/* Calls resolver_expect for the host. It ignores a malformed address. */
-void address_expect(const char *address);
+/* Writes the message for ERR_INVALID or ERR_UNREACHABLE. */
+void address_explain(const char *address, int err, char *text, size_t text_len);
+bool address_is_well_formed(const char *address); /* It looks nothing up. */
 /* This address does not answer: the name's others come before it, for all of this process. */
 void address_put_last(const char *address, const struct address *at);
 bool address_is_bindable(const struct address *address); /* an interface of this host has it */

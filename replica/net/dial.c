@@ -151,6 +151,7 @@ uint64_t dial_run(struct dial *dial, uint64_t now_ms)
     }
     dial->silent = false;
     endpoint_tend(&dial->endpoint);
-    const uint64_t retry_ms = sp_tend(dial->sp, now_ms);
+    const uint64_t retry_ms =
+        dial->endpoint.state == ENDPOINT_CONNECTS ? sp_tend(dial->sp, now_ms) : now_ms + SP_RECONNECT_MS;
     return more ? now_ms : retry_ms < next_ms ? retry_ms : next_ms;
 }

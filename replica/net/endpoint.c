@@ -6,15 +6,20 @@ static int connect_first(struct endpoint *endpoint, char *text, size_t text_len)
 {
     const struct endpoint_socket *socket = &endpoint->socket;
     struct addresses all;
-    endpoint->connects = false;
     endpoint->refusals = socket->refusals(socket->arg);
-    int err = address_find(endpoint->name, &all, text, text_len);
-    if (err != ERR_OK)
+    int err = address_resolve_until(endpoint->name, ADDRESS_NO_WAIT, &all);
+    endpoint->state = err == ERR_BUSY ? ENDPOINT_RESOLVING : ENDPOINT_NO_ADDRESS;
+    if (err == ERR_BUSY)
+        return ERR_OK;
+    if (err != ERR_OK) {
+        address_explain(endpoint->name, err, text, text_len);
         return err;
+    }
     endpoint->at = all.list[0];
     endpoint->has_others = all.count > 1;
     err = socket->connect(socket->arg, &endpoint->at, text, text_len);
-    endpoint->connects = err == ERR_OK;
+    if (err == ERR_OK)
+        endpoint->state = ENDPOINT_CONNECTS;
     return err;
 }
 
@@ -40,7 +45,7 @@ void endpoint_close(const struct endpoint *endpoint)
 void endpoint_renew(struct endpoint *endpoint)
 {
     char text[256];
-    if (endpoint->connects) {
+    if (endpoint->state == ENDPOINT_CONNECTS) {
         endpoint->socket.disconnect(endpoint->socket.arg);
         address_put_last(endpoint->name, &endpoint->at);
     }
@@ -49,7 +54,8 @@ void endpoint_renew(struct endpoint *endpoint)
 
 void endpoint_tend(struct endpoint *endpoint)
 {
-    if (endpoint->has_others && !is_connected(endpoint) &&
-        endpoint->socket.refusals(endpoint->socket.arg) != endpoint->refusals)
+    const bool is_refused = endpoint->has_others && !is_connected(endpoint) &&
+                            endpoint->socket.refusals(endpoint->socket.arg) != endpoint->refusals;
+    if (endpoint->state != ENDPOINT_CONNECTS || is_refused)
         endpoint_renew(endpoint);
 }

@@ -31,6 +31,8 @@ struct mesh_events {
      * NULL.
      */
     void (*refused)(void *arg, uint32_t peer, int code);
+    /* A lookup has found no address for a peer, which is as if the peer were down. May be NULL. */
+    void (*unresolved)(void *arg, const char *address);
 };
 
 struct mesh_options {
@@ -41,8 +43,8 @@ struct mesh_options {
     struct link_keys keys; /* of replica.key, or none */
 };
 
-/* On error text says what and which; else it is empty, or has a warning: that of mailbox_open, or that a peer's host
- * has no address, which is as if the peer were down. All is copied. */
+/* On error text says what and which; else it is empty, or has the warning of mailbox_open. All is copied. The
+ * names of peers are looked up in the background. */
 int mesh_open(const struct mesh_options *options, const struct mesh_events *events, struct mesh **mesh, char *text,
               size_t text_len);
 void mesh_close(struct mesh *mesh); /* says goodbye to all; no callback */

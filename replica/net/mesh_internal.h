@@ -27,6 +27,7 @@ struct member { /* another replica */
     enum link_side side;           /* of this replica */
     int socket, connection;        /* NN_PUSH, and nanomsg's number of its endpoint */
     struct endpoint endpoint;
+    enum endpoint_state seen_state; /* of the endpoint, when the member was last tended */
     struct link *link;
     bool up;              /* up() was called, down() not yet */
     uint64_t connections; /* of the socket, as last seen */

@@ -13,6 +13,7 @@
 #include "replica/net/mesh_internal.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "proto/base/little_endian.h"
@@ -124,9 +125,12 @@ int member_open(struct member *member, const struct mesh_peer *peer, const struc
         return err;
     const struct endpoint_socket socket = {member, connect_member, disconnect_member, is_member_connected,
                                            member_refusals};
-    err = endpoint_open(&member->endpoint, &socket, peer->address, text, text_len);
+    char why[ADDRESS_BYTES + 64];
+    err = endpoint_open(&member->endpoint, &socket, peer->address, why, sizeof why);
     if (err == ERR_OK || err == ERR_UNREACHABLE) /* a name without an address yet: connect_anew tries again */
         err = open_link(member, keys, text, text_len);
+    else
+        snprintf(text, text_len, "%s", why);
     if (err != ERR_OK)
         socket_close(member->socket);
     return err;
@@ -205,12 +209,22 @@ static void connect_anew(struct member *member)
     endpoint_renew(&member->endpoint);
 }
 
+static void tell_unresolved(struct member *member)
+{
+    const struct mesh_events *events = &member->mesh->events;
+    const bool is_news = member->endpoint.state == ENDPOINT_NO_ADDRESS && member->seen_state != ENDPOINT_NO_ADDRESS;
+    member->seen_state = member->endpoint.state;
+    if (is_news && events->unresolved != NULL)
+        events->unresolved(events->arg, member->endpoint.name);
+}
+
 uint64_t member_tend(struct member *member)
 {
     const uint64_t now_ms = member->mesh->now_ms;
     look(member);
     judge_doubt(member);
     connect_anew(member);
+    tell_unresolved(member);
     if (member->side == LINK_REPLICA && !member->up)
         socket_push(member->socket, member->head, sizeof member->head, NULL, 0);
     const uint64_t tick_ms = link_tick(member->link, now_ms);

@@ -55,7 +55,8 @@ void *peer_data(const struct peer *peer);
 struct dial;
 
 /* A link to one address; it opens, and opens again, by itself. Events as link_events (`send` is ignored); they may
- * send, but not close the dial. */
+ * send, but not close the dial. A dial never waits for a name server. Returns ERR_UNREACHABLE if an earlier lookup has
+ * found no address. */
 int dial_open(const char *address, const struct link_keys *keys, const struct link_events *events, struct dial **dial,
               char *text, size_t text_len);
 void dial_close(struct dial *dial);

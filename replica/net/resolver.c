@@ -5,21 +5,30 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
-#include "proto/base/memory.h"
+#include "proto/base/limits.h"
 #include "replica/os/clock.h"
+#include "replica/os/signals.h"
 
-struct host { /* as long as the process: a thread may be asking for it */
-    struct host *next;
-    char name[RESOLVER_HOST_BYTES];
+struct host {
+    char name[RESOLVER_HOST_BYTES]; /* It does not change while a lookup runs. */
+    enum resolver_answer answer;
     struct places places; /* as found last */
-    bool asking;
-    time_t asked_s; /* when that began, of CLOCK_MONOTONIC */
+    pid_t asker;          /* the process in which a lookup runs, or 0 */
+    uint64_t due_ms;      /* the earliest time for the next lookup */
+    uint64_t used_ms;
 };
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* over the hosts; not held while somebody asks */
-static struct host *hosts;
+struct hosts {
+    struct host list[LIMIT_HOST_NAMES];
+    size_t count;
+};
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* It guards the hosts, and is not held during a lookup. */
+static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
+static struct hosts own_hosts, *hosts = &own_hosts;
 
 /* --- lists of addresses --- */
 
@@ -82,8 +91,9 @@ static bool look_up(const char *name, int flags, struct places *places)
 }
 
 /* A name that has no address any more keeps the last ones: its host may come back, or the name server. */
-static void ask(struct host *host)
+static void *ask(void *arg)
 {
+    struct host *host = arg;
     struct places places;
     const bool found = look_up(host->name, 0, &places);
     pthread_mutex_lock(&mutex);
@@ -91,81 +101,120 @@ static void ask(struct host *host)
         keep_order(&places, &host->places);
         host->places = places;
     }
-    host->asking = false;
+    host->answer = host->places.count > 0 ? RESOLVER_FOUND : RESOLVER_UNKNOWN;
+    host->asker = 0;
+    pthread_cond_broadcast(&answered);
     pthread_mutex_unlock(&mutex);
-}
-
-static void *ask_in_background(void *arg)
-{
-    ask(arg);
     return NULL;
 }
 
 /* --- what is known, with the mutex held --- */
 
+/* The lookup of an earlier process has ended with that process. */
+static bool is_being_asked(const struct host *host)
+{
+    return host->asker == getpid();
+}
+
 static struct host *known(const char *name)
 {
-    struct host *host = hosts;
-    while (host != NULL && strcmp(host->name, name) != 0)
-        host = host->next;
+    for (struct host *host = hosts->list; host < hosts->list + hosts->count; host++)
+        if (strcmp(host->name, name) == 0)
+            return host;
+    return NULL;
+}
+
+/* A full table gives up the name that was used longest ago. Returns NULL if all its names are being looked up. */
+static struct host *find_room(void)
+{
+    struct host *oldest = NULL;
+    if (hosts->count < LIMIT_HOST_NAMES)
+        return &hosts->list[hosts->count++];
+    for (struct host *host = hosts->list; host < hosts->list + hosts->count; host++)
+        if (!is_being_asked(host) && (oldest == NULL || host->used_ms < oldest->used_ms))
+            oldest = host;
+    return oldest;
+}
+
+/* Returns the entry of a name, or NULL if there is no room for a new one. */
+static struct host *use_host(const char *name)
+{
+    struct host *host = known(name);
+    if (host == NULL && (host = find_room()) != NULL) {
+        *host = (struct host){.answer = RESOLVER_PENDING};
+        snprintf(host->name, sizeof host->name, "%s", name);
+    }
+    if (host != NULL)
+        host->used_ms = clock_ms();
     return host;
 }
 
-static struct host *add(const char *name, time_t now_s)
+static bool is_pending(const struct host *host)
 {
-    struct host *host = mem_new(sizeof *host);
-    *host = (struct host){.next = hosts, .asking = true, .asked_s = now_s};
-    snprintf(host->name, sizeof host->name, "%s", name);
-    return hosts = host;
+    return host == NULL || host->answer == RESOLVER_PENDING;
+}
+
+static void begin_lookup(struct host *host)
+{
+    host->asker = getpid();
+    host->due_ms = clock_ms() + RESOLVER_AGAIN_MS;
 }
 
 /* Nobody waits for the thread's end, which may take long. */
-static void ask_again(struct host *host, time_t now_s)
+static void ask_if_due(struct host *host)
 {
     pthread_t thread;
-    if (host->asking || now_s - host->asked_s < RESOLVER_AGAIN_S)
+    if (host == NULL || is_being_asked(host) || clock_ms() < host->due_ms)
         return;
-    host->asked_s = now_s;
-    host->asking = pthread_create(&thread, NULL, ask_in_background, host) == 0;
-    if (host->asking)
+    begin_lookup(host);
+    if (thread_start_unsignalled(&thread, ask, host))
         pthread_detach(thread);
+    else
+        host->asker = 0;
 }
 
-bool resolver_find(const char *name, struct places *places)
+static enum resolver_answer answer_and_unlock(const struct host *host, struct places *places)
+{
+    const enum resolver_answer answer = host != NULL ? host->answer : RESOLVER_PENDING;
+    *places = answer == RESOLVER_FOUND ? host->places : (struct places){0};
+    pthread_mutex_unlock(&mutex);
+    return answer;
+}
+
+/* --- the calls --- */
+
+enum resolver_answer resolver_find(const char *name, uint64_t until_ms, struct places *places)
 {
     if (look_up(name, AI_NUMERICHOST, places))
-        return true;
-    const time_t now_s = (time_t)(clock_ms() / 1000);
+        return RESOLVER_FOUND;
+    const struct timespec until = clock_at_ms(until_ms);
     pthread_mutex_lock(&mutex);
-    struct host *host = known(name);
-    const bool first = host == NULL;
-    if (first)
-        host = add(name, now_s);
-    else
-        ask_again(host, now_s);
-    if (first) {
+    for (;;) {
+        struct host *host = use_host(name);
+        ask_if_due(host);
+        if (!is_pending(host) || clock_ms() >= until_ms)
+            return answer_and_unlock(host, places);
+        pthread_cond_clockwait(&answered, &mutex, CLOCK_MONOTONIC, &until);
+    }
+}
+
+enum resolver_answer resolver_await(const char *name, struct places *places)
+{
+    struct host *host;
+    if (look_up(name, AI_NUMERICHOST, places))
+        return RESOLVER_FOUND;
+    pthread_mutex_lock(&mutex);
+    while (is_pending(host = use_host(name))) {
+        if (host == NULL || is_being_asked(host)) {
+            pthread_cond_wait(&answered, &mutex);
+            continue;
+        }
+        begin_lookup(host);
         pthread_mutex_unlock(&mutex);
         ask(host);
         pthread_mutex_lock(&mutex);
     }
-    *places = host->places;
-    pthread_mutex_unlock(&mutex);
-    return places->count > 0;
-}
-
-void resolver_expect(const char *name)
-{
-    struct places places;
-    if (look_up(name, AI_NUMERICHOST, &places))
-        return;
-    const time_t now_s = (time_t)(clock_ms() / 1000);
-    pthread_mutex_lock(&mutex);
-    if (known(name) == NULL) {
-        struct host *host = add(name, now_s - RESOLVER_AGAIN_S);
-        host->asking = false;
-        ask_again(host, now_s);
-    }
-    pthread_mutex_unlock(&mutex);
+    return answer_and_unlock(host, places);
 }
 
 void resolver_put_last(const char *name, const struct sockaddr_storage *at)
@@ -180,4 +229,16 @@ void resolver_put_last(const char *name, const struct sockaddr_storage *at)
         places->list[places->count - 1] = place;
     }
     pthread_mutex_unlock(&mutex);
+}
+
+/* A child that is killed during a change may leave wrong addresses for one name. The next lookup replaces them. */
+bool resolver_share(void)
+{
+    struct hosts *shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (shared == MAP_FAILED)
+        return false;
+    shared->count = hosts->count;
+    memcpy(shared->list, hosts->list, hosts->count * sizeof hosts->list[0]);
+    hosts = shared;
+    return true;
 }

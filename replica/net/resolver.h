@@ -1,19 +1,22 @@
-/* resolver.h - where the host of a name is, for loops that connect anew.
+/* resolver.h - the addresses of host names.
  *
- * A name server that does not answer keeps its caller for many seconds; a loop that waited for it would send no
- * heartbeats. So the caller waits only the first time that this process asks for a name: when a program starts. From
- * then on what was found last is the answer, at once, and a thread of its own asks again: the next caller hears of it.
- * From any thread. A process that forks keeps what it knows; it should not fork while it connects. */
+ * A silent name server keeps its caller for many seconds, and a loop that waited would send no heartbeats. The resolver
+ * therefore answers with the addresses that it found last, and looks the name up in a thread. A name that stops
+ * resolving keeps its addresses.
+ *
+ * Any thread may call these functions. A process that is going to fork may call only resolver_await and resolver_share,
+ * because the child of a process with a running lookup could inherit a lock of the C library. */
 #ifndef PACT_RESOLVER_H
 #define PACT_RESOLVER_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/socket.h>
 
 enum {
     RESOLVER_HOST_BYTES = 256, /* of a name, with its end */
-    RESOLVER_AGAIN_S = 1,      /* an answer is good for so long */
+    RESOLVER_AGAIN_MS = 1000,  /* A name is looked up at most once in this time. */
     RESOLVER_PLACES = 8,       /* of one name; what it has beyond is left out */
 };
 
@@ -27,11 +30,21 @@ struct places {
     size_t count;
 };
 
-/* A name, IPv4 first, or a numeric address, for which nobody is asked. False: it has no address, as far as is known. */
-bool resolver_find(const char *host, struct places *places);
-/* Begins to look a name up in the background, so that resolver_find never waits for that name. */
-void resolver_expect(const char *host);
+enum resolver_answer {
+    RESOLVER_PENDING, /* The first lookup has not ended. */
+    RESOLVER_UNKNOWN, /* No lookup has found an address so far. */
+    RESOLVER_FOUND,
+};
+
+/* Gives the known addresses of a name, IPv4 first, and begins a lookup if one is due. A numeric address needs no
+ * lookup. The call waits for a name's first lookup until `until_ms` of clock_ms, so it never waits with 0. */
+enum resolver_answer resolver_find(const char *host, uint64_t until_ms, struct places *places);
+/* Does the same for a program's start. It waits for a name's first lookup without a limit, and starts no thread. */
+enum resolver_answer resolver_await(const char *host, struct places *places);
 /* This one does not answer: from now on all others of the name come before it. */
 void resolver_put_last(const char *host, const struct sockaddr_storage *at);
+/* Makes the addresses that a child process finds outlive that child, so that the next child knows them. Afterwards only
+ * one child at a time may use the resolver, and the parent may not. Returns false if there is no memory. */
+bool resolver_share(void);
 
 #endif

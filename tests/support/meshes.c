@@ -70,7 +70,7 @@ void meshes_open(uint32_t id)
         if (other != id)
             peers[count++] = (struct mesh_peer){other, meshes[other].address};
     const struct mesh_options options = {id, node->address, peers, count, node->keys};
-    const struct mesh_events events = {node, on_up, on_down, on_message, on_refused};
+    const struct mesh_events events = {node, on_up, on_down, on_message, on_refused, NULL};
     if (mesh_open(&options, &events, &node->mesh, text, sizeof text) != ERR_OK)
         fail_msg("%s", text);
 }

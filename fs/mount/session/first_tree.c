@@ -13,11 +13,13 @@
 #include "fs/mount/processes/record.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
+#include "replica/os/clock.h"
 
 enum {
     EMBEDDED_START_MS = 60000,
     PROBE_MS = 1000,
     LISTEN_MS = 150, /* With cache=FILE, a server that takes longer to accept a connection counts as down. */
+    LOOKUP_MS = 500, /* A mount that can start during an outage waits so long for the name server. */
     REFUSAL_PAUSE_MS = 500,
     FINAL_REFUSALS = 10,
 };
@@ -224,7 +226,7 @@ static bool any_server_listens(const struct mount_options *options)
 {
     struct servers servers;
     char text[256];
-    return servers_parse(&servers, options->servers, 0, text, sizeof text) == ERR_OK &&
+    return servers_read(&servers, options->servers, 0, text, sizeof text) == ERR_OK &&
            servers_any_listens(&servers, LISTEN_MS);
 }
 
@@ -260,12 +262,26 @@ static int start_with_saved(struct serving *serving, struct saved *saved, const 
     return wait_for_tree(serving, text, text_len);
 }
 
+/* Other mounts have waited for the name server before the worker began. */
+static void look_up_servers(const struct mount_options *options)
+{
+    struct servers servers;
+    char text[512];
+    if (!mount_outlasts_outage(options) || servers_read(&servers, options->servers, 0, text, sizeof text) != ERR_OK)
+        return;
+    servers_expect(&servers);
+    servers_resolve(&servers, options->in_use ? 0 : clock_ms() + LOOKUP_MS, text, sizeof text);
+    if (*text)
+        log_line("%s", text);
+}
+
 /* A worker that takes over needs the saved view only if the previous worker has served it. Otherwise the handover says
  * what the mount has shown. */
 int first_tree_get(struct serving *serving, char *text, size_t text_len)
 {
     const struct saved_owner owner = {.keys = &serving->options->keys, .servers = serving->options->servers};
     struct saved saved;
+    look_up_servers(serving->options);
     if (!serving->saved_file || atomic_load(&serving->mount.handover->client.shown_count))
         return start_without_saved(serving, text, text_len);
     const char *wrong = saved_file_read(serving->saved_file, &owner, &saved);

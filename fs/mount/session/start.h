@@ -64,6 +64,12 @@ static inline bool mount_is_early(const struct mount_options *options)
     return options->patience != MOUNT_GIVES_UP && !options->embedded;
 }
 
+/* Returns whether the mount starts although no replica and no name server answers. */
+static inline bool mount_outlasts_outage(const struct mount_options *options)
+{
+    return mount_is_early(options) || options->cache_file;
+}
+
 /* Returns whether the daemon of the mount at this path has died. `stat` is no test of that, because the kernel may
  * answer from its cache. */
 bool mount_is_dead(const char *mountpoint);

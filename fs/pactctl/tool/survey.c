@@ -58,8 +58,7 @@ static int check_servers(const struct tool *tool)
 {
     struct servers servers;
     char text[256];
-    int code = servers_parse(&servers, tool->address, 0, text, sizeof text);
-    return code == ERR_OK || code == ERR_UNREACHABLE ? EXIT_DONE : usage("%s", text);
+    return servers_read(&servers, tool->address, 0, text, sizeof text) == ERR_OK ? EXIT_DONE : usage("%s", text);
 }
 
 void status_query(struct tool *tool, struct arena *arena, struct message *message, char *text, size_t text_len)
@@ -90,7 +89,7 @@ void status_list_servers(const struct tool *tool, const struct message_status *s
 {
     struct servers servers;
     char text[256];
-    servers_parse(&servers, tool->address, 0, text, sizeof text);
+    servers_read(&servers, tool->address, 0, text, sizeof text);
     servers_follow(&servers, status->members, status->member_count);
     servers_print(&servers, list);
 }

@@ -95,8 +95,6 @@ static void add_member(struct replica *replica, uint32_t id, const struct member
     if (mesh_add(replica->ensemble.mesh, &(struct mesh_peer){id, member->peer_address}, text, sizeof text) != ERR_OK) {
         report(REPORT_ERROR, "member %u: %s", id, text);
         remove_member(replica, replica->ensemble.member_count - 1);
-    } else if (*text) {
-        report(REPORT_WARN, "%s", text);
     }
 }
 

@@ -443,6 +443,12 @@ static void on_turned_away(void *arg, uint32_t id, int code)
         report(REPORT_WARN, "an unknown peer was turned away at the port for replicas: %s", error_text(code));
 }
 
+static void on_unresolved(void *arg, const char *address)
+{
+    (void)arg;
+    report(REPORT_WARN, "%s: no such host", address);
+}
+
 /* --- opening --- */
 
 struct member *peers_new(struct replica *replica, uint32_t id, const char *address, const char *peer_address)
@@ -463,8 +469,12 @@ int peers_open(struct replica *replica, char *text, size_t text_len)
     struct mesh_peer peers[MESH_PEERS_MAX];
     struct mesh_options mesh = {
         .id = replica->id, .address = replica->ensemble.peer_listen, .peers = peers, .keys = replica->keys};
-    struct mesh_events events = {
-        .arg = replica, .up = on_up, .down = on_down, .message = on_message, .refused = on_turned_away};
+    struct mesh_events events = {.arg = replica,
+                                 .up = on_up,
+                                 .down = on_down,
+                                 .message = on_message,
+                                 .refused = on_turned_away,
+                                 .unresolved = on_unresolved};
     for (size_t i = 0; i < replica->ensemble.member_count; i++)
         peers[mesh.peer_count++] =
             (struct mesh_peer){replica->ensemble.members[i]->id, replica->ensemble.members[i]->peer_address};
