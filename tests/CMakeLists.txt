@@ -71,6 +71,7 @@ endforeach()
 endif()
 
 target_link_options(test_slow_entries PRIVATE LINKER:--wrap=state_apply)
+target_link_options(test_resolver PRIVATE LINKER:--wrap=getaddrinfo)
 target_link_options(test_zk_turns PRIVATE LINKER:--wrap=port_run)
 target_link_options(test_readers PRIVATE LINKER:--wrap=clock_ns,--wrap=poll)
 target_link_options(test_lock_release PRIVATE LINKER:--wrap=client_submit_on,--wrap=client_writable)

@@ -49,10 +49,6 @@ static void what_cannot_be_opened_says_why(void **state)
     options.address = "127.0.0.1:0";
     assert_int_equal(mesh_open(&options, &events, &mesh, text, sizeof text), ERR_INVALID);
     assert_non_null(strstr(text, "nonsense"));
-    peer.address = "no-such-host.invalid:1"; /* as good as one that is down */
-    assert_int_equal(mesh_open(&options, &events, &mesh, text, sizeof text), ERR_OK);
-    assert_non_null(strstr(text, peer.address));
-    mesh_close(mesh);
     meshes_stop();
 }
 

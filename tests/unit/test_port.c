@@ -74,8 +74,6 @@ static void what_cannot_be_opened_says_why(void **state)
     assert_non_null(strstr(text, foreign));
     assert_int_equal(dial_open(bad, &loop_no_keys, &link_events, &dial, text, sizeof text), ERR_INVALID);
     assert_non_null(strstr(text, bad));
-    assert_int_equal(dial_open("no-such-host.invalid:1", &loop_no_keys, &link_events, &dial, text, sizeof text),
-                     ERR_UNREACHABLE);
     make_keys(&mount, &replica);
     assert_int_equal(port_open(&taken, 1, &mount, &port_events, &port, text, sizeof text), ERR_BAD_KEY);
     port_close(server.port);

@@ -261,6 +261,8 @@ static void handshakes_keep_nobody_out(void **state)
         while (sp_next(sp, &back, &frame, &len) != SP_FRAME)
             port_run(server.port, still_ms, 0, &more);
         acknowledged += frame[3] == FRAME_HELLO_ACK;
+        /* On a host of either byte order, the sequence field repeats the first bytes of the HELLO's nonce. */
+        assert_memory_equal(frame + 12, handshake.hello + FRAME_HEADER_BYTES, sizeof(uint64_t));
     }
     assert_int_equal(acknowledged, LIMIT_HANDSHAKES + 10);
     struct loop_client client;

@@ -73,5 +73,16 @@ check "a mount starts" writes "$mnt"
 check "which says whom it does not find" grep -q "no such host: '${names[r]}:" "$mnt.log"
 check "but not if it finds nobody" eval '! "$PACT_BIN/pactfs" "${names[r]}:1" "$WORK" 2>"$WORK/said.2" && grep -q "no such host" "$WORK/said.2"'
 
+echo "# a start from the cache while the name server does not answer"
+cached=$WORK/cached options=keep=/file,cache=$WORK/copy
+start_mount "$cached" -o "$options"
+stop_mount "$cached"
+echo 'options timeout:30 attempts:5' >>"$WORK/resolv.conf" # A lookup now takes longer than the test waits for a start.
+publish
+start_mount "$cached" -o "$options"
+check "the mount serves its copy" grep -q x "$cached/file"
+check "and names the cause" grep -q "the name server has not answered yet" "$cached.log"
+stop_mount "$cached"
+
 umount -l "$only"
 finish
