@@ -1,6 +1,7 @@
 /* pactd: a replica as a daemon. */
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -152,6 +153,8 @@ int main(int argc, char **argv)
         return confirm(&options);
     handle_signals();
     log_queue_start();
+    /* Calls on the key file, the certificate files and Kerberos can hang in four threads. Snapshots need others. */
+    setenv("UV_THREADPOOL_SIZE", "6", 0);
     listen_choose(&options, note, sizeof note);
     struct lists lists;
     const struct replica_options opening = to_replica_options(&options, &lists);

@@ -239,6 +239,7 @@ static void on_tick(uv_timer_t *timer)
     struct zk_client *client, *next;
     size_t count = 0;
     port->common.now_ms = uv_now(timer->loop);
+    zk_port_tick_renewal(port);
     DL_FOREACH_SAFE2(port->active, client, next, active_next)
     {
         const bool limited = client->state == GREETING || client->state == ENDING || client->hung_up;
@@ -300,7 +301,7 @@ static size_t clients_max(void)
 
 void zk_port_free_if_closed(struct zk_port *port)
 {
-    if (!port->closing || port->handles > 0 || port->check || port->count > 0)
+    if (!port->closing || port->handles > 0 || port->check || port->renewal || port->count > 0)
         return;
     output_free(&port->common.scratch);
     watches_free(port->common.watches);

@@ -41,25 +41,6 @@ struct bytes zk_client_subject(const struct zk_client *client)
     return (struct bytes){client->subject.at, client->subject.len};
 }
 
-/* Checks the certificate files first, because they may have been renewed since the last connection. */
-static struct tls_link *begin_tls(const struct zk_listener *listener)
-{
-    const struct zk_host *host = listener->port->common.host;
-    char why[400], text[512];
-    switch (port_tls_renew(listener->tls, why, sizeof why)) {
-    case PORT_TLS_SAME:
-        break;
-    case PORT_TLS_RENEWED:
-        host->tell(host->arg, ZK_NEWS_PORT, "reloaded the certificates for ZooKeeper clients");
-        break;
-    case PORT_TLS_BROKEN:
-        snprintf(text, sizeof text, "%s: the certificates for ZooKeeper's clients stay as they were", why);
-        host->tell(host->arg, ZK_NEWS_FAULT, text);
-        break;
-    }
-    return tls_link_new(listener->tls);
-}
-
 /* Logs that the port is full, at most once in TELL_FULL_MS, because refused clients keep reconnecting. */
 static void tell_full(struct zk_port *port)
 {
@@ -114,6 +95,7 @@ void zk_client_accept(struct zk_listener *listener)
     name_client(client);
     client->since_ms = uv_now(port->tick.loop);
     if (listener->tls)
-        client->tls = begin_tls(listener);
-    zk_client_begin(client);
+        zk_client_begin_tls(client, listener->tls);
+    else
+        zk_client_begin(client);
 }

@@ -37,6 +37,7 @@ struct zk_client {
     bool has_read_only;    /* The connect request had the readOnly field, so the reply must have it too. */
     uint64_t give_up_ms;   /* the deadline for closing, in GREETING, in ENDING, or after hung_up */
     struct tls_link *tls;  /* NULL without TLS */
+    uint64_t renewal;      /* the number of the look at the certificate files that the client waits for, or 0 */
     struct output subject; /* as in zk_client_subject */
     struct output input;   /* The bytes from `taken` on are not processed yet. */
     size_t taken;
@@ -76,6 +77,9 @@ struct zk_port {
     uint64_t told_full_ms;       /* when a full port was last logged */
     uint64_t until_ns;           /* the deadline of this turn */
     size_t accepted;             /* connections accepted in this turn */
+    struct renewal *renewal;     /* the look at the certificate files that a thread is doing, or NULL */
+    uint64_t renewals;           /* the number of such looks that have begun */
+    struct abandoned *abandoned; /* SASL exchanges of closed clients, which a thread has yet to end */
     bool closing;
     unsigned handles;      /* the port's own open libuv handles */
     char input[64 * 1024]; /* the read buffer that all clients share */
@@ -84,6 +88,10 @@ struct zk_port {
 /* Accepts a new connection. Closes it again if accepting fails or there is no room. */
 void zk_client_accept(struct zk_listener *listener);
 void zk_client_set_stranger(struct zk_client *client, bool is_stranger);
+/* The first function calls zk_client_begin when the certificate files were checked. The second ends a wait that takes
+ * too long. Both are in port_renewal.c. */
+void zk_client_begin_tls(struct zk_client *client, struct port_tls *tls);
+void zk_port_tick_renewal(struct zk_port *port);
 /* Starts to wait for the connect request of an accepted client. */
 void zk_client_begin(struct zk_client *client);
 /* Serves a client for one turn, and adds to the counts of requests and bytes. Returns true if work is left. */

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,6 +164,8 @@ static SSL_CTX *load_context(char *const paths[FILES], char *text, size_t text_l
     return NULL;
 }
 
+static pthread_mutex_t context_mutex = PTHREAD_MUTEX_INITIALIZER; /* It guards port_tls.context. */
+
 enum port_tls_renewal port_tls_renew(struct port_tls *tls, char *text, size_t text_len)
 {
     if (!stamp_files(tls))
@@ -170,8 +173,10 @@ enum port_tls_renewal port_tls_renew(struct port_tls *tls, char *text, size_t te
     SSL_CTX *context = load_context(tls->paths, text, text_len);
     if (!context)
         return PORT_TLS_BROKEN;
+    pthread_mutex_lock(&context_mutex);
     SSL_CTX_free(tls->context); /* Open connections keep a reference to the old context. */
     tls->context = context;
+    pthread_mutex_unlock(&context_mutex);
     return PORT_TLS_RENEWED;
 }
 
@@ -257,7 +262,9 @@ struct tls_link *tls_link_new(const struct port_tls *tls)
     struct tls_link *link = calloc(1, sizeof *link);
     BIO *bio = BIO_new(tls->between);
     assert(link && bio);
+    pthread_mutex_lock(&context_mutex);
     link->ssl = SSL_new(tls->context);
+    pthread_mutex_unlock(&context_mutex);
     assert(link->ssl);
     BIO_set_data(bio, link);
     BIO_set_init(bio, 1);

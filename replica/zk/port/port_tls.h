@@ -31,7 +31,8 @@ enum port_tls_renewal { PORT_TLS_SAME, PORT_TLS_RENEWED, PORT_TLS_BROKEN };
 
 /*
  * Reloads the files if one of them has changed. If they are unusable, returns PORT_TLS_BROKEN with the reason in
- * `text`, and keeps the previous certificates. That is reported only once for each change.
+ * `text`, and keeps the previous certificates. That is reported only once for each change. One thread at a time may
+ * call this function, also while another thread makes links.
  */
 enum port_tls_renewal port_tls_renew(struct port_tls *tls, char *text, size_t text_len);
 
