@@ -125,7 +125,7 @@ static struct host *known(const char *name)
 }
 
 /* A full table gives up the name that was used longest ago. Returns NULL if all its names are being looked up. */
-static struct host *find_room(void)
+static struct host *find_free_host(void)
 {
     struct host *oldest = NULL;
     if (hosts->count < LIMIT_HOST_NAMES)
@@ -140,7 +140,7 @@ static struct host *find_room(void)
 static struct host *use_host(const char *name)
 {
     struct host *host = known(name);
-    if (host == NULL && (host = find_room()) != NULL) {
+    if (host == NULL && (host = find_free_host()) != NULL) {
         *host = (struct host){.answer = RESOLVER_PENDING};
         snprintf(host->name, sizeof host->name, "%s", name);
     }

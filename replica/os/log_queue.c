@@ -40,7 +40,7 @@ static uint64_t second_ns, waited_ns; /* Callers have waited so long in the seco
 
 /* --- writing --- */
 
-static void write_out(int level, const char *text, size_t len)
+static void emit_line(int level, const char *text, size_t len)
 {
     if (level != TO_STDERR) {
         syslog(level, "%.*s", (int)len, text);
@@ -63,7 +63,7 @@ static void tell_dropped(int level, size_t count)
     const bool is_stderr = level == TO_STDERR;
     const int len = snprintf(text, sizeof text, "%s%zu lines are missing here, because the log was not read in time%s",
                              is_stderr ? service_log_prefix(LOG_WARNING) : "", count, is_stderr ? "\n" : "");
-    write_out(is_stderr ? TO_STDERR : LOG_WARNING, text, (size_t)len);
+    emit_line(is_stderr ? TO_STDERR : LOG_WARNING, text, (size_t)len);
 }
 
 static void remove_first(void)
@@ -79,7 +79,7 @@ static void write_first(void)
 {
     struct line *line = lines;
     pthread_mutex_unlock(&mutex);
-    write_out(line->level, line->text, line->len);
+    emit_line(line->level, line->text, line->len);
     pthread_mutex_lock(&mutex);
     while (line->dropped > 0) {
         const size_t count = line->dropped;
@@ -157,7 +157,7 @@ static void append_line(int level, const char *text, size_t len)
 static void submit_line(int level, const char *text, size_t len)
 {
     if (!atomic_load(&started)) {
-        write_out(level, text, len);
+        emit_line(level, text, len);
         return;
     }
     pthread_mutex_lock(&mutex);

@@ -88,9 +88,7 @@ struct zk_port {
 /* Accepts a new connection. Closes it again if accepting fails or there is no room. */
 void zk_client_accept(struct zk_listener *listener);
 void zk_client_set_stranger(struct zk_client *client, bool is_stranger);
-/* The first function calls zk_client_begin when the certificate files were checked. The second ends a wait that takes
- * too long. Both are in port_renewal.c. */
-void zk_client_begin_tls(struct zk_client *client, struct port_tls *tls);
+/* Lets new TLS clients go on if the look at the certificate files is overdue. Call it at every tick. */
 void zk_port_tick_renewal(struct zk_port *port);
 /* Starts to wait for the connect request of an accepted client. */
 void zk_client_begin(struct zk_client *client);
