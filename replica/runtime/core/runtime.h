@@ -311,7 +311,7 @@ struct replica {
     uv_timer_t due_timer, tick_timer;
     uv_fs_poll_t key_poll;
     struct key_look *key_look; /* the read of the key file that is in progress, or NULL */
-    uv_idle_t more; /* While it is active, the next turn runs at once. */
+    uv_idle_t more;            /* While it is active, the next turn runs at once. */
     uv_async_t stop;
     bool disk_open, polling, mesh_polling;
 };
