@@ -117,6 +117,27 @@ groups:
           summary: "The disk of the replica {{ $labels.instance }} is full."
           description: Free some space. The replica then resumes automatically.
 
+      # If the cause is a full disk, PactfsDiskFull fires instead.
+      - alert: PactfsSnapshotNotStored
+        expr: pactfs_snapshot_install_failing == 1 unless pactfs_disk_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The replica {{ $labels.instance }} cannot store the leader's snapshot."
+          description: The replica cannot catch up, so the ensemble tolerates one failure less. Its log gives the cause.
+
+      # Damage is usually found at the start, so the counter of a new series can begin above 0.
+      - alert: PactfsHistoryDropped
+        expr: >-
+          increase(pactfs_history_drops_total[1h]) > 0
+          or pactfs_history_drops_total > 0 unless pactfs_history_drops_total offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The replica {{ $labels.instance }} has dropped old history."
+          description: >-
+            Its disk is short of space, or a file is damaged. Its log says which. See SIZING and DAMAGE in
+            pactfs-operations(7).
+
       # The next snapshot is about as large as the tree, and the log needs new segments meanwhile.
       - alert: PactfsDiskNearlyFull
         expr: >-

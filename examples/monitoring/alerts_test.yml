@@ -244,6 +244,39 @@ tests:
         exp_samples:
           - {labels: '{alertname="PactfsDiskFull",instance="a"}', value: 1}
 
+  - name: Two members cannot store the leader's snapshot, one of them for lack of space
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_snapshot_install_failing{job="pactfs",instance="a"}', values: 0 1 1}
+      - {series: 'pactfs_disk_full{job="pactfs",instance="a"}', values: 0 0 0}
+      - {series: 'pactfs_snapshot_install_failing{job="pactfs",instance="b"}', values: 0 1 1}
+      - {series: 'pactfs_disk_full{job="pactfs",instance="b"}', values: 0 1 1}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="PactfsSnapshotNotStored",instance="a"}', value: 1}
+          - {labels: '{alertname="PactfsDiskFull",instance="b"}', value: 1}
+
+  - name: History is dropped while a replica runs, at its start, and never
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_history_drops_total{job="pactfs",instance="a"}', values: 0 1x90}
+      - {series: 'pactfs_history_drops_total{job="pactfs",instance="b"}', values: 1x91}
+      - {series: 'pactfs_history_drops_total{job="pactfs",instance="c"}', values: 0x91}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="PactfsHistoryDropped",instance="a"}', value: 1}
+          - {labels: '{alertname="PactfsHistoryDropped",instance="b"}', value: 1}
+      - expr: *firing
+        eval_time: 90m
+        exp_samples: []
+
   - name: Memory is ample, is short, and has an unknown limit
     interval: 1m
     input_series:

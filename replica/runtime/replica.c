@@ -21,6 +21,7 @@
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/key_file.h"
 #include "replica/runtime/history/audit_follow.h"
+#include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
 #include "replica/runtime/http/http.h"
 #include "replica/runtime/leader/leader_query.h"
@@ -67,6 +68,8 @@ static void turn(struct replica *replica)
     ensemble_mind_others(replica);
     if (replica->failure != ERR_OK)
         return; /* What could not be made durable must not be sent. */
+    if (disk_room_look(replica))
+        checkpoint_tick(replica, clock_ms()); /* Until the next tick, the log could take the snapshot's space. */
     leader_queries_ask(replica);
     ensemble_run(replica);
     more |= zk_run(replica);
@@ -85,7 +88,7 @@ static void on_tick(uv_timer_t *timer)
     turn(replica);
     if (replica->failure != ERR_OK)
         return;
-    if (pipeline_retry(replica, now_ms)) {
+    if (!install_pauses(replica, now_ms) && pipeline_retry(replica, now_ms)) {
         ensemble_run(replica);
         attach_resend(replica);
     }
@@ -310,7 +313,7 @@ static const char *remedy(const struct replica *replica)
 
 static int open_parts(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
-    char why[512] = "";
+    char why[LIMIT_TEXT_BYTES] = "";
     int code = refuse_embedded(options->data, text, text_len);
     if (code == ERR_OK)
         code = open_disk(replica, options->data, text, text_len);

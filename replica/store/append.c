@@ -108,7 +108,11 @@ static int next_part(struct store *store, const struct record *start, struct par
         store->part_count--; /* nothing more goes into that segment */
     if (store->part_count == PARTS_MAX)
         return store_fail(store, ERR_TOO_MANY, "too much was appended since the last sync");
-    int code = segment < store->segment_count ? ERR_OK : segment_add_next(store);
+    int code = ERR_OK;
+    if (segment == store->segment_count) {
+        code = segment_add_next(store);
+        segment = store->segment_count - 1; /* Older segments may have made room for it. */
+    }
     if (code == ERR_OK)
         code = segment_open(store, &store->segments[segment]);
     if (code == ERR_OK)
@@ -189,6 +193,8 @@ static int withdraw(struct store *store, int code, size_t written)
     if (scrubbed != ERR_OK && scrubbed != ERR_NO_SPACE)
         return scrubbed;
     memcpy(store->text, text, TEXT_BYTES);
+    if (written > 0) /* A file system that copies on write needs space even within a segment. */
+        (void)history_yields(store, code);
     return code;
 }
 

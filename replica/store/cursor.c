@@ -26,6 +26,7 @@ int cursor_corrupt(struct cursor *cursor, uint64_t sector, const char *why)
 {
     char name[NAME_BYTES];
     segment_name(cursor->number, name);
+    cursor->bad_sector = sector;
     return store_fail(cursor->store, ERR_CORRUPT, "%s: corrupt at offset %llu: %s", name,
                       (unsigned long long)(sector * LOG_SECTOR_BYTES), why);
 }
@@ -79,17 +80,15 @@ int cursor_sectors(struct cursor *cursor, uint64_t sector, uint64_t count, uint8
         int64_t n = disk->read(disk->self, cursor->file, sector * LOG_SECTOR_BYTES, cursor->chunk,
                                (size_t)want * LOG_SECTOR_BYTES);
         cursor->chunk_from = sector;
-        cursor->chunk_count = n < 0 ? 0 : want;
+        cursor->chunk_count = n < 0 ? 0 : (uint64_t)n / LOG_SECTOR_BYTES;
         if (n < 0) {
             char name[NAME_BYTES];
             segment_name(cursor->number, name);
             return disk_error(cursor->store->text, n, name, "read at offset %llu",
                               (unsigned long long)sector * LOG_SECTOR_BYTES);
         }
-        if ((uint64_t)n != want * LOG_SECTOR_BYTES) {
-            cursor->chunk_count = 0;
-            return cursor_corrupt(cursor, sector + (uint64_t)n / LOG_SECTOR_BYTES, "the file is truncated");
-        }
+        if (cursor->chunk_count < count)
+            return cursor_corrupt(cursor, sector + cursor->chunk_count, "the file is truncated");
     }
     *at = cursor->chunk + (sector - cursor->chunk_from) * LOG_SECTOR_BYTES;
     return ERR_OK;

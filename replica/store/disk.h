@@ -37,6 +37,8 @@ struct disk {
     int (*sync_directory)(void *self);
     /* Calls each(arg, name) for every file; stops at a non-zero return and gives it back. */
     int (*list)(void *self, int (*each)(void *arg, const char *name), void *arg);
+    /* The free bytes; INT64_MAX if they are not known. A quota may allow less. */
+    int64_t (*room)(void *self);
 };
 
 /* Makes a directory of mode 0700 if it is missing, and those above it (0755), durably. 0 or -errno. */

@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define MEMORY_ALIGN 4096u
@@ -193,6 +194,16 @@ static int list(void *self, int (*each)(void *arg, const char *name), void *arg)
     return rc;
 }
 
+static int64_t room(void *self)
+{
+    const struct posix *posix = self;
+    struct statvfs disk;
+    if (fstatvfs(posix->directory, &disk) != 0 || disk.f_blocks == 0 || disk.f_frsize == 0 ||
+        disk.f_bavail > (uint64_t)INT64_MAX / disk.f_frsize)
+        return INT64_MAX;
+    return (int64_t)((uint64_t)disk.f_bavail * disk.f_frsize);
+}
+
 static int make_directories(const char *directory, mode_t mode);
 
 /* Makes a directory, and before it those above it that are missing. Returns 0, -EEXIST or another -errno. */
@@ -276,7 +287,8 @@ int disk_posix_open(const char *directory, struct disk *disk)
                           .rename = rename_file,
                           .unlink = unlink_file,
                           .sync_directory = sync_directory,
-                          .list = list};
+                          .list = list,
+                          .room = room};
     return 0;
 }
 

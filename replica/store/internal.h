@@ -5,7 +5,8 @@
  *   append.c    append, sync, withdraw: the invariants         truncate.c  voiding parts of the log
  *   recover.c   from the disk's content to a log               reader.c    log_reader
  *   snapshot.c  list, writer                                   snapshot_read.c  reader, verification
- *   purge.c     what is no longer needed */
+ *   purge.c     what is no longer needed                       history.c   what is given up for space, or damaged
+ *   salvage.c   the log behind damage */
 #ifndef PACT_STORE_INTERNAL_H
 #define PACT_STORE_INTERNAL_H
 
@@ -21,7 +22,7 @@ enum {
     INDEX_SECTORS = 512,           /* a batch is found by reading at most about this much (256 KiB) before it */
     SCAN_SECTORS = 2048,           /* recovery reads in pieces of 1 MiB, or of one batch if that is larger */
     READ_SECTORS = 256,            /* a log reader in pieces of 128 KiB: there may be many of them */
-    TEXT_BYTES = 256,
+    TEXT_BYTES = 384,
     SEGMENT_SECTORS_MIN = 8,
     SEGMENT_SECTORS_MAX = 1 << 22, /* 2 GiB */
 };
@@ -65,9 +66,26 @@ struct mark {
     bool restart;   /* … or all */
 };
 
+enum snapshot_state {
+    SNAPSHOT_UNREAD, /* Only its pages have been checked. */
+    SNAPSHOT_WHOLE,  /* This process has read all of it. */
+    SNAPSHOT_BAD,    /* It was found damaged, and is no restore point. */
+};
+
 struct snapshot {
     uint64_t zxid;
-    bool bad; /* found damaged: no restore point */
+    enum snapshot_state state;
+};
+
+/* A sector of the log. Sector 0 is the segment's page. */
+struct log_place {
+    uint64_t number, sector;
+};
+
+/* The numbers of the segments in the data directory, ascending. There may be gaps. */
+struct segment_numbers {
+    const uint64_t *list;
+    size_t count;
 };
 
 /* Makes the next segment while the present one fills, in a thread of its own if asked for. */
@@ -118,6 +136,10 @@ struct store {
     size_t snapshot_count, snapshot_room;
     uint64_t since_entries, since_bytes; /* store->entries and ->bytes at the newest snapshot's zxid */
     atomic_bool writing;                 /* a snapshot writer is at work */
+    _Atomic uint64_t reserved_bytes;     /* what that writer has yet to write, and new segments must leave free */
+
+    uint64_t losses; /* store_history_losses */
+    char loss_text[TEXT_BYTES];
 };
 
 /* --- store.c: errors --- */
@@ -144,7 +166,9 @@ void identity_make(uint8_t *identity);
 
 /* --- segment.c --- */
 
-int segment_load(struct store *store, uint64_t number); /* adds an existing one to the list; its page is checked */
+/* Adds an existing one to the list. Its page is checked if from.sector is 0. */
+int segment_load(struct store *store, struct log_place from);
+void segments_forget(struct store *store); /* empties the list */
 int segment_add_next(struct store *store); /* one more after the last of the list: the spare, or a new one */
 int segment_open(struct store *store, struct segment *segment); /* for writing, if it isn't */
 void segment_close(struct store *store, struct segment *segment);
@@ -171,6 +195,7 @@ struct cursor {
     size_t stream_len, stream_at;
     uint64_t batch_sector; /* where the current batch begins */
     struct stamp stamp;    /* of the current batch's first sector */
+    uint64_t bad_sector;   /* where cursor_corrupt last found damage */
 };
 
 enum batch_state { BATCH_WHOLE, BATCH_NONE /* its first sector was never written, or the limit */, BATCH_TORN };
@@ -209,18 +234,49 @@ const struct index_point *log_point(struct store *store, uint64_t after, struct 
 
 /* --- recover.c --- */
 
-int log_recover(struct store *store);
+/* How far a scan of the log came. */
+struct scan {
+    bool begun;                       /* It has read a whole batch, so store->base and store->last are valid. */
+    struct log_place stop;            /* After an error: the segment that it was in, and the last sector to skip. */
+    uint64_t last_sector, last_count; /* the last whole batch; 0: none */
+    size_t last_segment;              /* index */
+    size_t cut_segment;               /* what remains of a torn batch */
+    uint64_t cut_from, cut_count;     /* sectors; 0: none */
+};
+
+/* Reads the log from a place on, as if it began there, in place of what an earlier scan has read. It writes nothing. */
+int log_scan(struct store *store, struct segment_numbers numbers, struct log_place from, struct scan *scan);
+/* After a scan without an error: cuts a torn tail, and makes the log durable. */
+int log_settle(struct store *store, const struct scan *scan);
+
+/* --- salvage.c --- */
+
+/* Scans and settles the log. The snapshots must be in the list. */
+int log_recover(struct store *store, struct segment_numbers numbers);
+
+/* --- history.c --- */
+
+void history_lost(struct store *store, const char *cause); /* counts a loss; `cause` may be store->text */
+/* Returns whether a call that ended with `code` is worth another try, because history has made room for it. */
+bool history_yields(struct store *store, int code);
+/* Drops the history up to and including a segment that store->text calls damaged. False: a start needs the segment. */
+bool history_drop_segment(struct store *store, uint64_t number);
 
 /* --- snapshot.c, snapshot_read.c, purge.c --- */
 
-int snapshot_load(struct store *store, uint64_t zxid); /* adds an existing one to the list */
-void snapshot_add(struct store *store, uint64_t zxid);
+int snapshot_load(struct store *store, uint64_t zxid); /* adds an existing one to the list; the newest first */
+void snapshot_add(struct store *store, uint64_t zxid, enum snapshot_state state);
+void snapshot_whole(struct store *store, uint64_t zxid);                      /* all of it has been read */
 void snapshot_bad(struct store *store, uint64_t zxid);                        /* damaged, as store->text says */
 struct snapshot *snapshot_newest(const struct store *store, uint64_t before); /* not bad, not below base; NULL: none */
 void snapshot_count_from(struct store *store);                                /* sets since_entries, since_bytes */
 /* Reads all of a snapshot file and checks it. text: TEXT_BYTES. */
 int snapshot_verify(const struct store *store, const char *name, uint64_t zxid, char *text);
 int snapshot_none_left(struct store *store); /* NO_NODE, or CORRUPT if the log needs one; sets the text */
+/* Sets *zxid to the newest snapshot that is whole, or to 0. It reads those that have not been read yet. */
+int snapshot_newest_whole(struct store *store, uint64_t *zxid);
 int store_purge(struct store *store);
+int purge_before(struct store *store, uint64_t oldest); /* removes what the snapshots from that zxid on do not need */
+int purge_segment_file(struct store *store, uint64_t number); /* after all earlier removals are durable */
 
 #endif

@@ -159,7 +159,10 @@ int meta_save(struct store *store, bool begun, struct epochs epochs)
     memcpy(page.identity, store->identity, STORE_IDENTITY_BYTES);
     uint8_t bytes[LOG_SECTOR_BYTES];
     page_seal(bytes, META_MAGIC, &page);
-    int code = write_page(store, bytes);
+    int code;
+    do
+        code = write_page(store, bytes);
+    while (history_yields(store, code));
     if (code != ERR_OK) {
         (void)store->disk.unlink(store->disk.self, META_TMP); /* else the next save, or open, does it */
         return store_final(store, code);

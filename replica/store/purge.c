@@ -1,6 +1,6 @@
 /* purge.c - removing what no restore point needs.
  *
- * It runs when a new snapshot is durable and was verified, so that one whole restore point is certain. Kept are the
+ * It runs only when a snapshot is durable and was verified, so that one whole restore point is certain. Kept are the
  * newest snapshots_kept ones and the log from before the oldest of them. Segments go oldest first, and each removal
  * is durable before the next: a power loss never leaves a hole between segments. */
 #include "replica/store/internal.h"
@@ -21,7 +21,7 @@ static uint64_t oldest_kept(const struct store *store)
     uint32_t kept = 0;
     for (size_t i = store->snapshot_count; i-- > 0;) {
         const struct snapshot *snapshot = &store->snapshots[i];
-        if (!snapshot->bad && snapshot->zxid >= store->base && ++kept == store->snapshots_kept)
+        if (snapshot->state != SNAPSHOT_BAD && snapshot->zxid >= store->base && ++kept == store->snapshots_kept)
             return snapshot->zxid;
     }
     return store->base;
@@ -44,7 +44,7 @@ static int purge_snapshots(struct store *store, uint64_t oldest)
     uint64_t newest = store_snapshot_zxid(store);
     for (size_t i = 0; i < store->snapshot_count;) {
         struct snapshot *snapshot = &store->snapshots[i];
-        if (snapshot->zxid >= oldest && (!snapshot->bad || snapshot->zxid > newest)) {
+        if (snapshot->zxid >= oldest && (snapshot->state != SNAPSHOT_BAD || snapshot->zxid > newest)) {
             i++;
             continue;
         }
@@ -83,17 +83,25 @@ static uint64_t base_before_first(const struct store *store)
     return base;
 }
 
-static int purge_first_segment(struct store *store)
+int purge_segment_file(struct store *store, uint64_t number)
 {
     char name[NAME_BYTES];
-    segment_name(store->segments[0].number, name);
-    int code = remove_file(store, name);
+    segment_name(number, name);
+    const int code = sync_directory(store);
+    return code == ERR_OK ? remove_file(store, name) : code;
+}
+
+static int purge_first_segment(struct store *store)
+{
+    int code = purge_segment_file(store, store->segments[0].number);
     if (code != ERR_OK)
         return code;
     segment_close(store, &store->segments[0]);
     segment_free(&store->segments[0]);
     store->segment_count--;
     store->tail--;
+    for (size_t i = 0; i < store->part_count; i++)
+        store->parts[i].segment--;
     memmove(store->segments, store->segments + 1, store->segment_count * sizeof store->segments[0]);
     uint64_t base = base_before_first(store);
     if (base > store->base)
@@ -102,14 +110,15 @@ static int purge_first_segment(struct store *store)
     return ERR_OK;
 }
 
+int purge_before(struct store *store, uint64_t oldest)
+{
+    int code = purge_snapshots(store, oldest);
+    while (code == ERR_OK && store->tail > 0 && store->segments[1].after <= oldest)
+        code = purge_first_segment(store);
+    return code == ERR_OK ? sync_directory(store) : code;
+}
+
 int store_purge(struct store *store)
 {
-    uint64_t oldest = oldest_kept(store);
-    int code = purge_snapshots(store, oldest);
-    while (code == ERR_OK && store->tail > 0 && store->segments[1].after <= oldest) {
-        code = sync_directory(store);
-        if (code == ERR_OK)
-            code = purge_first_segment(store);
-    }
-    return code == ERR_OK ? sync_directory(store) : code;
+    return purge_before(store, oldest_kept(store));
 }

@@ -102,5 +102,5 @@ int log_reader_next(struct log_reader *reader, uint64_t *zxid, struct bytes *ent
         if (code == ERR_OK && record.kind == RECORD_PADDING)
             code = next_batch(reader, &at_end);
     }
-    return code;
+    return code == ERR_CORRUPT && history_drop_segment(reader->store, reader->cursor.number) ? ERR_NO_NODE : code;
 }

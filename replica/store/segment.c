@@ -78,6 +78,9 @@ static int segment_create(const struct store *store, uint64_t number, struct seg
     const struct disk *disk = &store->disk;
     char name[NAME_BYTES];
     segment_name(number, name);
+    const uint64_t reserved = store->reserved_bytes;
+    if (reserved > 0 && store_room_bytes(store) < reserved + store_segment_bytes(store))
+        return error_say(ERR_NO_SPACE, text, TEXT_BYTES, "%s: the free space is needed for a snapshot", name);
     int rc = disk->unlink(disk->self, SEGMENT_TMP);
     if (rc != 0 && rc != -ENOENT)
         return disk_error(text, rc, SEGMENT_TMP, "unlink");
@@ -113,12 +116,8 @@ static int page_accept(struct store *store, uint64_t number, const char *name, c
     return ERR_OK;
 }
 
-int segment_load(struct store *store, uint64_t number)
+static int check_page(struct store *store, uint64_t number, const char *name)
 {
-    char name[NAME_BYTES];
-    segment_name(number, name);
-    if (store->segment_count > 0 && number != store->segments[store->segment_count - 1].number + 1)
-        return store_fail(store, ERR_CORRUPT, "%s: the segment before it is missing", name);
     struct disk_file *file;
     int rc = store->disk.open(store->disk.self, name, DISK_READ, &file);
     if (rc != 0)
@@ -127,13 +126,30 @@ int segment_load(struct store *store, uint64_t number)
     int64_t size = store->disk.size(store->disk.self, file);
     int code = page_read(store, file, name, 0, bytes, store->text);
     store->disk.close(store->disk.self, file);
-    if (code == ERR_OK)
-        code = page_accept(store, number, name, bytes, size);
+    return code == ERR_OK ? page_accept(store, number, name, bytes, size) : code;
+}
+
+int segment_load(struct store *store, struct log_place from)
+{
+    char name[NAME_BYTES];
+    segment_name(from.number, name);
+    if (store->segment_count > 0 && from.number != store->segments[store->segment_count - 1].number + 1)
+        return store_fail(store, ERR_CORRUPT, "%s: the segment before it is missing", name);
+    int code = from.sector == 0 ? check_page(store, from.number, name) : ERR_OK;
     if (code != ERR_OK)
         return code;
-    struct segment segment = segment_new(number, store->segment_sectors);
+    struct segment segment = segment_new(from.number, store->segment_sectors);
     list_add(store, &segment);
     return ERR_OK;
+}
+
+void segments_forget(struct store *store)
+{
+    for (size_t i = 0; i < store->segment_count; i++) {
+        segment_close(store, &store->segments[i]);
+        segment_free(&store->segments[i]);
+    }
+    store->segment_count = 0;
 }
 
 int segment_open(struct store *store, struct segment *segment)
@@ -158,7 +174,7 @@ void segment_close(struct store *store, struct segment *segment)
 
 /* --- made ahead --- */
 
-int segment_add_next(struct store *store)
+static int try_add_next(struct store *store)
 {
     struct preparer *preparer = &store->preparer;
     uint64_t number = store->segment_count > 0 ? store->segments[store->segment_count - 1].number + 1 : 1;
@@ -177,6 +193,15 @@ int segment_add_next(struct store *store)
         pthread_mutex_unlock(&preparer->lock);
     if (code == ERR_OK)
         list_add(store, &next);
+    return code;
+}
+
+int segment_add_next(struct store *store)
+{
+    int code;
+    do
+        code = try_add_next(store);
+    while (history_yields(store, code));
     return code;
 }
 

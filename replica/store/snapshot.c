@@ -2,7 +2,7 @@
  *
  * A snapshot is written under a temporary name, synced, read back from the disk and verified, and only then renamed
  * into place: what bears a snapshot's name was whole once. The writer touches nothing of the store but what never
- * changes, so that it may run in a thread of its own. */
+ * changes or is atomic, so that it may run in a thread of its own. */
 #include "replica/store/internal.h"
 
 #include <assert.h>
@@ -11,32 +11,50 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 /* --- the list --- */
 
-void snapshot_add(struct store *store, uint64_t zxid)
+void snapshot_add(struct store *store, uint64_t zxid, enum snapshot_state state)
 {
     size_t at = store->snapshot_count;
     while (at > 0 && store->snapshots[at - 1].zxid >= zxid)
         at--;
     if (at < store->snapshot_count && store->snapshots[at].zxid == zxid) {
-        store->snapshots[at].bad = false; /* written anew */
+        store->snapshots[at].state = state; /* written anew */
         return;
     }
     store->snapshots =
         mem_reserve(store->snapshots, &store->snapshot_room, store->snapshot_count + 1, sizeof store->snapshots[0]);
     memmove(store->snapshots + at + 1, store->snapshots + at,
             (store->snapshot_count - at) * sizeof store->snapshots[0]);
-    store->snapshots[at] = (struct snapshot){.zxid = zxid};
+    store->snapshots[at] = (struct snapshot){.zxid = zxid, .state = state};
     store->snapshot_count++;
+}
+
+static struct snapshot *snapshot_find(const struct store *store, uint64_t zxid)
+{
+    for (size_t i = 0; i < store->snapshot_count; i++)
+        if (store->snapshots[i].zxid == zxid)
+            return &store->snapshots[i];
+    return NULL;
+}
+
+void snapshot_whole(struct store *store, uint64_t zxid)
+{
+    struct snapshot *snapshot = snapshot_find(store, zxid);
+    if (snapshot != NULL && snapshot->state == SNAPSHOT_UNREAD)
+        snapshot->state = SNAPSHOT_WHOLE;
 }
 
 void snapshot_bad(struct store *store, uint64_t zxid)
 {
+    struct snapshot *snapshot = snapshot_find(store, zxid);
     store_note(store, "%s", store->text);
-    for (size_t i = 0; i < store->snapshot_count; i++)
-        if (store->snapshots[i].zxid == zxid)
-            store->snapshots[i].bad = true;
+    if (snapshot == NULL || snapshot->state == SNAPSHOT_BAD)
+        return;
+    snapshot->state = SNAPSHOT_BAD;
+    history_lost(store, store->text);
     snapshot_count_from(store);
 }
 
@@ -44,7 +62,8 @@ struct snapshot *snapshot_newest(const struct store *store, uint64_t before)
 {
     for (size_t i = store->snapshot_count; i-- > 0;) {
         struct snapshot *snapshot = &store->snapshots[i];
-        if (!snapshot->bad && snapshot->zxid >= store->base && (before == 0 || snapshot->zxid < before))
+        if (snapshot->state != SNAPSHOT_BAD && snapshot->zxid >= store->base &&
+            (before == 0 || snapshot->zxid < before))
             return snapshot;
     }
     return NULL;
@@ -52,8 +71,9 @@ struct snapshot *snapshot_newest(const struct store *store, uint64_t before)
 
 bool store_has_bad_snapshot(const struct store *store, uint64_t before)
 {
+    const uint64_t newest = store_snapshot_zxid(store);
     for (size_t i = 0; i < store->snapshot_count && store->snapshots[i].zxid < before; i++)
-        if (store->snapshots[i].bad && store->snapshots[i].zxid >= store->base)
+        if (store->snapshots[i].state == SNAPSHOT_BAD && store->snapshots[i].zxid >= number_max(store->base, newest))
             return true;
     return false;
 }
@@ -106,6 +126,7 @@ static int write_out(struct snapshot_writer *writer, const uint8_t *at, size_t l
     if (rc != 0)
         return write_failed(writer, rc, "write");
     writer->offset += len;
+    writer->store->reserved_bytes -= number_min(writer->store->reserved_bytes, len);
     return ERR_OK;
 }
 
@@ -136,6 +157,7 @@ static void end_snapshot(struct snapshot_writer *writer, bool remove)
         disk->close(disk->self, writer->file);
     if (remove)
         (void)disk->unlink(disk->self, SNAPSHOT_TMP); /* else the next one, or open, does it */
+    writer->store->reserved_bytes = 0;
     writer->store->writing = false;
     free(writer->block);
     free(writer);
@@ -166,6 +188,11 @@ int snapshot_writer_begin(struct store *store, uint64_t zxid, struct snapshot_wr
     }
     *begun = writer;
     return ERR_OK;
+}
+
+void snapshot_writer_reserve(struct snapshot_writer *writer, uint64_t bytes)
+{
+    writer->store->reserved_bytes = bytes;
 }
 
 int snapshot_writer_add(struct snapshot_writer *writer, const void *at, size_t len)
@@ -226,10 +253,12 @@ int store_snapshot_done(struct store *store, uint64_t zxid)
     int code = store_sync(store);
     if (code == ERR_OK && zxid > store->last)
         code = log_restart(store, zxid);
+    if (zxid <= store->last) { /* Even after an error: only a listed snapshot ever gives its space back. */
+        snapshot_add(store, zxid, SNAPSHOT_WHOLE);
+        snapshot_count_from(store);
+    }
     if (code != ERR_OK)
         return code;
-    snapshot_add(store, zxid);
-    snapshot_count_from(store);
     code = store_purge(store);
     return code == ERR_NO_SPACE ? ERR_OK : code; /* what was not removed now is removed after the next snapshot */
 }

@@ -136,6 +136,24 @@ int snapshot_verify(const struct store *store, const char *name, uint64_t zxid, 
     return code;
 }
 
+int snapshot_newest_whole(struct store *store, uint64_t *zxid)
+{
+    struct snapshot *newest;
+    while ((newest = snapshot_newest(store, 0)) != NULL && newest->state == SNAPSHOT_UNREAD) {
+        char name[NAME_BYTES];
+        snapshot_name(newest->zxid, name);
+        const int code = snapshot_verify(store, name, newest->zxid, store->text);
+        if (code == ERR_CORRUPT)
+            snapshot_bad(store, newest->zxid);
+        else if (code == ERR_OK)
+            newest->state = SNAPSHOT_WHOLE;
+        else
+            return code;
+    }
+    *zxid = newest != NULL ? newest->zxid : 0;
+    return ERR_OK;
+}
+
 int snapshot_load(struct store *store, uint64_t zxid)
 {
     char name[NAME_BYTES];
@@ -144,9 +162,11 @@ int snapshot_load(struct store *store, uint64_t zxid)
     int code = source_open(&source, store, name, zxid, DISK_READ, store->text);
     if (code == ERR_OK)
         source_close(&source);
+    if (code == ERR_IO && store_snapshot_zxid(store) > zxid)
+        code = ERR_CORRUPT; /* A later snapshot is there, so only the history needs this one. */
     if (code != ERR_OK && code != ERR_CORRUPT)
         return code;
-    snapshot_add(store, zxid);
+    snapshot_add(store, zxid, SNAPSHOT_UNREAD);
     if (code == ERR_CORRUPT)
         snapshot_bad(store, zxid);
     return ERR_OK;
@@ -213,6 +233,8 @@ int snapshot_reader_next(struct snapshot_reader *reader, void *to, size_t cap, s
             reader->left = 0;
             return code;
         }
+        if (reader->source.given == reader->source.bytes)
+            snapshot_whole(reader->store, reader->source.zxid);
     }
     *len = cap < reader->left ? cap : reader->left;
     memcpy(to, reader->at, *len);

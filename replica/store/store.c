@@ -146,53 +146,11 @@ static int load_files(struct store *store, const struct listing *listing)
     int code = ERR_OK;
     if (listing->segment_count == 0)
         return store_fail(store, ERR_CORRUPT, "every segment of the log is missing");
-    for (size_t i = 0; i < listing->segment_count && code == ERR_OK; i++)
-        code = segment_load(store, listing->segments[i]);
-    for (size_t i = 0; i < listing->snapshot_count && code == ERR_OK; i++)
-        code = snapshot_load(store, listing->snapshots[i]);
-    return code;
-}
-
-/* *fresh: there is nothing yet to recover. */
-static int load_or_create(struct store *store, const struct listing *listing, bool *fresh)
-{
-    bool found, begun;
-    int code = meta_load(store, &found, &begun);
+    for (size_t i = listing->snapshot_count; i > 0 && code == ERR_OK; i--)
+        code = snapshot_load(store, listing->snapshots[i - 1]);
     if (code != ERR_OK)
         return code;
-    *fresh = !begun;
-    if (begun)
-        return load_files(store, listing);
-    bool first_only = found && listing->segment_count == 1 && listing->segments[0] == 1;
-    if (listing->snapshot_count > 0 || (listing->segment_count > 0 && !first_only))
-        return store_fail(store, ERR_CORRUPT, "meta: missing, although the directory has a log or a snapshot");
-    return create(store, found);
-}
-
-/* A snapshot that came from elsewhere and was made durable just before a crash, ahead of the log: it is the state to
- * go on from, if it is whole; if not, it was never acknowledged and the log has all that was. */
-static int adopt_snapshot_ahead(struct store *store)
-{
-    struct snapshot *newest;
-    while ((newest = snapshot_newest(store, 0)) != NULL && newest->zxid > store->last) {
-        char name[NAME_BYTES];
-        snapshot_name(newest->zxid, name);
-        int code = snapshot_verify(store, name, newest->zxid, store->text);
-        if (code == ERR_OK)
-            return log_restart(store, newest->zxid);
-        if (code != ERR_CORRUPT)
-            return code;
-        snapshot_bad(store, newest->zxid);
-    }
-    return ERR_OK;
-}
-
-/* A log whose beginning was purged is only worth something together with a snapshot it reaches back to. */
-static int check_reach(struct store *store)
-{
-    if (store->base == 0 || snapshot_newest(store, 0) != NULL)
-        return ERR_OK;
-    return snapshot_none_left(store);
+    return log_recover(store, (struct segment_numbers){listing->segments, listing->segment_count});
 }
 
 /* Room for what one sync may write: no more than two segments, where they are small. */
@@ -205,21 +163,48 @@ static void buffer_make(struct store *store)
     store->buffer_bytes = (size_t)sectors * LOG_SECTOR_BYTES;
 }
 
+static int load_or_create(struct store *store, const struct listing *listing)
+{
+    bool found, begun;
+    int code = meta_load(store, &found, &begun);
+    if (code != ERR_OK)
+        return code;
+    buffer_make(store);
+    if (begun)
+        return load_files(store, listing);
+    bool first_only = found && listing->segment_count == 1 && listing->segments[0] == 1;
+    if (listing->snapshot_count > 0 || (listing->segment_count > 0 && !first_only))
+        return store_fail(store, ERR_CORRUPT, "meta: missing, although the directory has a log or a snapshot");
+    return create(store, found);
+}
+
+/* A snapshot that came from elsewhere and was made durable just before a crash, ahead of the log: it is the state to
+ * go on from, if it is whole; if not, it was never acknowledged and the log has all that was. */
+static int adopt_snapshot_ahead(struct store *store)
+{
+    uint64_t zxid = store_snapshot_zxid(store);
+    const int code = zxid > store->last ? snapshot_newest_whole(store, &zxid) : ERR_OK;
+    return code == ERR_OK && zxid > store->last ? log_restart(store, zxid) : code;
+}
+
+/* A log whose beginning was purged is only worth something together with a snapshot it reaches back to. */
+static int check_reach(struct store *store)
+{
+    if (store->base == 0 || snapshot_newest(store, 0) != NULL)
+        return ERR_OK;
+    return snapshot_none_left(store);
+}
+
 static int load_store(struct store *store, bool helper)
 {
     struct listing listing = {0};
-    bool fresh = false;
     int code = remove_leftovers(store);
     if (code == ERR_OK)
         code = list_directory(store, &listing);
     if (code == ERR_OK)
-        code = load_or_create(store, &listing, &fresh);
+        code = load_or_create(store, &listing);
     free(listing.segments);
     free(listing.snapshots);
-    if (code != ERR_OK)
-        return code;
-    buffer_make(store);
-    code = fresh ? ERR_OK : log_recover(store);
     if (code == ERR_OK)
         code = adopt_snapshot_ahead(store);
     if (code == ERR_OK)
@@ -263,10 +248,7 @@ void store_close(struct store *store)
         return;
     assert(!store->writing); /* end the snapshot writer first */
     preparer_stop(store);
-    for (size_t i = 0; i < store->segment_count; i++) {
-        segment_close(store, &store->segments[i]);
-        segment_free(&store->segments[i]);
-    }
+    segments_forget(store);
     free(store->segments);
     free(store->snapshots);
     free(store->marks);

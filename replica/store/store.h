@@ -6,7 +6,10 @@
  * and start again from disk. ERR_NO_SPACE is not: by store_append, store_sync and store_truncate it withdraws what
  * was not yet synced, and all may be tried again when there is room. (Should the process end before anything else
  * could be written, a new start may find it there: submitted, never acknowledged.) ERR_CORRUPT changes nothing on the
- * disk. */
+ * disk, unless only the history needs what is damaged.
+ *
+ * The history is all that a start does not need: older snapshots, and the log before the newest one. Any call of the
+ * store's thread may drop history that is damaged or takes space which the call needs. store_base_zxid then rises. */
 #ifndef PACT_STORE_H
 #define PACT_STORE_H
 
@@ -26,6 +29,8 @@ struct store_options {
 };
 
 /* Opens or creates; recovers: cuts a torn tail, refuses corruption (ERR_CORRUPT), an unknown format (ERR_BAD_FORMAT).
+ * Damage that a whole snapshot makes up for only shortens the history. Of other damage in the log, the text says which
+ * entries a cut of the log would lose.
  * `disk` is borrowed until store_close. On error *store is NULL and text (of text_len bytes) says why. */
 int store_open(const struct disk *disk, const struct store_options *options, struct store **store, char *text,
                size_t text_len);
@@ -107,7 +112,8 @@ int store_set_start_notes(struct store *store, struct start_notes notes); /* dur
 /* --- snapshots --- */
 
 uint64_t store_snapshot_zxid(const struct store *store); /* of the newest valid one; 0: none */
-/* Returns whether a snapshot below this zxid, which the log reaches back to, was found damaged. */
+/* Returns whether a snapshot below this zxid, which the log reaches back to, was found damaged, and no later snapshot
+ * is left. */
 bool store_has_bad_snapshot(const struct store *store, uint64_t before);
 
 /* From now on a purge leaves so many snapshots, 1 at least; while there are fewer, all of the log. */
@@ -135,5 +141,24 @@ uint64_t snapshot_reader_zxid(const struct snapshot_reader *reader);
 uint64_t snapshot_reader_bytes(const struct snapshot_reader *reader);                        /* all, for progress */
 int snapshot_reader_next(struct snapshot_reader *reader, void *to, size_t cap, size_t *len); /* *len = 0: the end */
 void snapshot_reader_close(struct snapshot_reader *reader);
+
+/* --- space --- */
+
+uint64_t store_room_bytes(const struct store *store); /* free on the disk; INT64_MAX: not known */
+uint64_t store_segment_bytes(const struct store *store);
+uint64_t store_segment_number(const struct store *store); /* of the segment that the log is written to */
+/* Drops the oldest part of the history: usually one snapshot, and the log up to the next one. Returns false if nothing
+ * was dropped. An ERR_IO in here is final, and the next write returns it. */
+bool store_drop_history(struct store *store);
+/* Drops history, the oldest first, until so many bytes are free. Returns whether they are. */
+bool store_make_room(struct store *store, uint64_t bytes);
+/* Returns whether a snapshot at this zxid would turn a segment of the log into history. */
+bool store_snapshot_frees_log(const struct store *store, uint64_t zxid);
+/* Keeps new segments of the log from taking the space for so many bytes of this snapshot, until the writer ends. */
+void snapshot_writer_reserve(struct snapshot_writer *writer, uint64_t bytes);
+
+/* How often lack of space or damage has shortened the history since store_open began. */
+uint64_t store_history_losses(const struct store *store);
+const char *store_history_loss(const struct store *store); /* the cause of the last loss, in one line */
 
 #endif

@@ -48,7 +48,7 @@ const struct index_point *log_point(struct store *store, uint64_t after, struct 
     }
     /* What the oldest segment came after was truncated later: the first point is the one. */
     *segment = store->segments;
-    return (*segment)->point_count > 0 ? (*segment)->points : NULL;
+    return store->segment_count > 0 && (*segment)->point_count > 0 ? (*segment)->points : NULL;
 }
 
 /* The newest entry at or below zxid, or the log's base, or the newest snapshot: never before what it holds. */

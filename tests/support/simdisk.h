@@ -20,6 +20,12 @@ struct simdisk *simdisk_copy(const struct simdisk *sim);
 void simdisk_free(struct simdisk *sim);
 void simdisk_interface(struct simdisk *sim, struct disk *disk);
 
+/* --- its size, which resets and power losses leave as it is --- */
+
+/* Files do not grow beyond so many bytes in all: ENOSPC. 0, as in a new disk: there is no limit. */
+void simdisk_set_capacity(struct simdisk *sim, uint64_t bytes);
+uint64_t simdisk_used(const struct simdisk *sim); /* the bytes of all files that have a name */
+
 /* --- faults: calls are numbered from 1 since the last simdisk_reset --- */
 
 uint64_t simdisk_calls(const struct simdisk *sim);

@@ -12,6 +12,20 @@ struct disk_file {
 enum call_kind { READS, CHANGES };
 enum outcome { GOES_ON, FAILS, POWER_GOES, POWER_WENT };
 
+static bool is_planned(const struct simdisk *sim, uint64_t call_number)
+{
+    return call_number >= sim->fail_first && call_number - sim->fail_first < sim->fail_count;
+}
+
+/* Returns by how many bytes the files may still grow. */
+static uint64_t free_bytes(const struct simdisk *sim)
+{
+    if (sim->capacity == 0)
+        return INT64_MAX;
+    const uint64_t used = simdisk_used(sim);
+    return used < sim->capacity ? sim->capacity - used : 0;
+}
+
 /* Counts the call and says what becomes of it; *error: the -errno it then returns. */
 static enum outcome call(struct simdisk *sim, enum call_kind kind, int *error)
 {
@@ -23,8 +37,7 @@ static enum outcome call(struct simdisk *sim, enum call_kind kind, int *error)
         sim->off = true;
         return POWER_GOES;
     }
-    bool planned = sim->calls >= sim->fail_first && sim->calls - sim->fail_first < sim->fail_count;
-    if (!planned || (kind == READS && sim->fail_error == ENOSPC))
+    if (!is_planned(sim, sim->calls) || (kind == READS && sim->fail_error == ENOSPC))
         return GOES_ON;
     sim->failed = true;
     sim->failed_change = sim->failed_change || kind == CHANGES;
@@ -113,6 +126,9 @@ static int write_at(void *self, struct disk_file *file, uint64_t offset, const v
     case GOES_ON:
         break;
     }
+    const uint64_t size = file->inode->current_size;
+    if (offset + len > size && offset + len - size > free_bytes(sim))
+        return -ENOSPC;
     sim_inode_write(file->inode, offset, from, len);
     return 0;
 }
@@ -124,6 +140,8 @@ static int allocate(void *self, struct disk_file *file, uint64_t len)
     enum outcome outcome = call(self, CHANGES, &error);
     if (outcome == POWER_WENT)
         return error;
+    if (outcome == GOES_ON && len > free_bytes(self))
+        return -ENOSPC;
     struct sim_inode *inode = file->inode;
     assert(inode->current_size == 0 && len % SIM_SECTOR == 0);
     static const uint8_t zero;
@@ -207,6 +225,13 @@ static int list(void *self, int (*each)(void *arg, const char *name), void *arg)
     return 0;
 }
 
+/* It does not count as a call, because it neither fails nor changes anything. */
+static int64_t room(void *self)
+{
+    const struct simdisk *sim = self;
+    return sim->fail_error == ENOSPC && is_planned(sim, sim->calls) ? 0 : (int64_t)free_bytes(sim);
+}
+
 void simdisk_interface(struct simdisk *sim, struct disk *disk)
 {
     *disk = (struct disk){.self = sim,
@@ -220,7 +245,21 @@ void simdisk_interface(struct simdisk *sim, struct disk *disk)
                           .rename = rename_file,
                           .unlink = unlink_file,
                           .sync_directory = sync_directory,
-                          .list = list};
+                          .list = list,
+                          .room = room};
+}
+
+void simdisk_set_capacity(struct simdisk *sim, uint64_t bytes)
+{
+    sim->capacity = bytes;
+}
+
+uint64_t simdisk_used(const struct simdisk *sim)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < sim->name_count; i++)
+        bytes += sim->names[i].current != NULL ? sim->names[i].current->current_size : 0;
+    return bytes;
 }
 
 uint64_t simdisk_calls(const struct simdisk *sim)

@@ -45,6 +45,7 @@ struct simdisk {
     struct sim_name *names;
     size_t name_count;
     unsigned open_files;
+    uint64_t capacity; /* bytes; 0: no limit */
     uint64_t calls;
     uint64_t fail_first, fail_count;
     int fail_error;

@@ -2,6 +2,7 @@
 
 #include "tests/support/simdisk_internal.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -90,14 +91,18 @@ static int step_append(struct store_model *model, struct store *store)
 
 static int step_epochs(struct store_model *model, struct store *store)
 {
-    model->epochs_try = model->epochs;
-    model->epochs_try.accepted++;
+    assert(model->epochs_tried_count < MODEL_EPOCHS);
+    struct epochs *next = &model->epochs_tried[model->epochs_tried_count++];
+    *next = model->epochs;
+    next->accepted++;
     if (pick(model, 2) == 0)
-        model->epochs_try.current = model->epochs_try.accepted;
-    model->epochs_try.voter ^= pick(model, 4) == 0;
-    int code = store_set_epochs(store, model->epochs_try);
-    if (code == ERR_OK)
-        model->epochs = model->epochs_try;
+        next->current = next->accepted;
+    next->voter ^= pick(model, 4) == 0;
+    int code = store_set_epochs(store, *next);
+    if (code == ERR_OK) {
+        model->epochs = *next;
+        model->epochs_tried_count = 0;
+    }
     return code;
 }
 
@@ -338,9 +343,13 @@ static bool same_epochs(struct epochs a, struct epochs b)
 static bool check_epochs(struct store_model *model, struct store *store)
 {
     struct epochs epochs = store_epochs(store);
-    if (!same_epochs(epochs, model->epochs) && !same_epochs(epochs, model->epochs_try))
+    bool is_known = same_epochs(epochs, model->epochs);
+    for (size_t i = 0; i < model->epochs_tried_count; i++)
+        is_known |= same_epochs(epochs, model->epochs_tried[i]);
+    if (!is_known)
         return trouble(model, "the epochs are %u, %u, voter %d", epochs.accepted, epochs.current, epochs.voter);
-    model->epochs = model->epochs_try = epochs;
+    model->epochs = epochs;
+    model->epochs_tried_count = 0;
     return true;
 }
 

@@ -8,7 +8,7 @@
 
 #include "replica/store/store.h"
 
-enum { MODEL_ENTRIES = 2048, MODEL_SNAPSHOTS = 128, MODEL_TRUNCATIONS = 64 };
+enum { MODEL_ENTRIES = 2048, MODEL_SNAPSHOTS = 128, MODEL_TRUNCATIONS = 64, MODEL_EPOCHS = 64 };
 
 struct store_model {
     uint64_t entries[MODEL_ENTRIES]; /* zxids appended, in order; the first `acked` are acknowledged */
@@ -24,9 +24,10 @@ struct store_model {
     uint64_t ahead;                  /* one from elsewhere, begun and perhaps there; 0: none */
     uint64_t tried[MODEL_SNAPSHOTS]; /* all that were begun: one whose name did not become durable may yet turn up */
     size_t tried_count;
-    bool writing;             /* the last step was to append, sync or truncate */
-    struct epochs epochs;     /* acknowledged */
-    struct epochs epochs_try; /* under way */
+    bool writing;                             /* the last step was to append, sync or truncate */
+    struct epochs epochs;                     /* acknowledged */
+    struct epochs epochs_tried[MODEL_EPOCHS]; /* since then: under way, or failed after the rename */
+    size_t epochs_tried_count;
     uint64_t random;
     char trouble[512]; /* what is wrong: set by model_check */
 };

@@ -1,6 +1,6 @@
 /* Damage: every bit of every file flipped, one at a time; files cut, missing, exchanged, of another log or a newer
  * format; sectors zeroed. Each is refused with the file and the offset, or is what a torn write may leave and is cut:
- * never a wrong content. A refusal changes nothing. */
+ * never a wrong content. A refusal changes nothing. Damage in what only the history needs shortens the history. */
 #include "replica/store/format.h"
 #include "tests/support/effort.h"
 #include "tests/support/simdisk.h"
@@ -149,21 +149,39 @@ static uint64_t offset_in(const char *message, const char *name)
     return strtoull(at + 7, NULL, 10);
 }
 
-/* Each bit of a file that must be whole: refused, with the file and an offset at or a little before the bit. */
-static uint64_t flip_all(struct simdisk *sim, const char *name)
+/* The store has opened in spite of damage: it names the file, and has the newest snapshot and all entries after it. */
+static void expect_shortened(struct store *store, const char *name)
+{
+    assert_int_equal(store_history_losses(store), 1);
+    assert_non_null(strstr(store_history_loss(store), name));
+    assert_int_equal(read_snapshot(store, 115), ERR_OK);
+    check_log(store, store_base_zxid(store));
+}
+
+/* Each bit of a file: refused, with the file and an offset at or a little before the bit; or nothing is lost but
+ * history. Returns how many bits were refused. */
+static uint64_t flip_all(const struct simdisk *image, const char *name)
 {
     struct store *store;
-    uint64_t bits = simdisk_size(sim, name) * 8;
+    uint64_t bits = simdisk_size(image, name) * 8, refused = 0;
     for (uint64_t bit = 0; bit < bits; bit += STRIDE) {
+        struct simdisk *sim = simdisk_copy(image);
         simdisk_flip(sim, name, bit);
         int code = open_store(sim, &store);
-        if (code != ERR_CORRUPT)
-            fail_msg("%s: bit %llu flipped: %s %s", name, (unsigned long long)bit, error_name(code), text);
-        uint64_t offset = offset_in(text, name);
-        assert_true(offset <= bit / 8 && bit / 8 - offset < SECTOR);
-        simdisk_flip(sim, name, bit);
+        if (code == ERR_OK) {
+            expect_shortened(store, name);
+        } else {
+            if (code != ERR_CORRUPT)
+                fail_msg("%s: bit %llu flipped: %s %s", name, (unsigned long long)bit, error_name(code), text);
+            uint64_t offset = offset_in(text, name);
+            assert_true(offset <= bit / 8 && bit / 8 - offset < SECTOR);
+            assert_int_equal(simdisk_used(sim), simdisk_used(image));
+            refused += STRIDE;
+        }
+        store_close(store);
+        simdisk_free(sim);
     }
-    return bits;
+    return refused;
 }
 
 static void test_bit_flipped_in_log_and_meta(void **state)
@@ -175,9 +193,9 @@ static void test_bit_flipped_in_log_and_meta(void **state)
     for (size_t i = 0; (name = simdisk_name(sim, i)) != NULL; i++)
         if (strncmp(name, "snapshot", 8) != 0)
             bits += flip_all(sim, name);
-    print_message("%llu bits flipped, all refused\n", (unsigned long long)bits);
-    assert_true(bits > 60000);
-    struct store *store = open_well(sim); /* refusing has changed nothing */
+    print_message("%llu flipped bits were refused\n", (unsigned long long)bits);
+    assert_true(bits > 20000);
+    struct store *store = open_well(sim);
     assert_int_equal(read_snapshot(store, 115), ERR_OK);
     assert_int_equal(store_epochs(store).accepted, 3);
     store_close(store);
@@ -313,6 +331,10 @@ static void test_files_of_another_log(void **state)
     store_close(store);
     simdisk_get(other, "log-0000000000000001", 0, bytes, sizeof bytes);
     simdisk_put(sim, "log-0000000000000001", bytes, sizeof bytes);
+    store = open_well(sim); /* The log that is there does not need a segment 1. */
+    expect_shortened(store, "another log, or was renamed");
+    store_close(store);
+    simdisk_put(sim, "log-0000000000000003", bytes, sizeof bytes);
     expect_refused(sim, ERR_CORRUPT, "another log, or was renamed");
     simdisk_free(sim);
 

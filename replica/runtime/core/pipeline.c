@@ -15,10 +15,10 @@ enum { ENTRY_OVERHEAD_BYTES = LIMIT_ENTRY_BYTES - LIMIT_REQUEST_BYTES };
 
 /* Drops everything that is not durable, here and in the store; none of it was acknowledged. The mounts keep their
  * sessions, and their requests wait as they do without a leader. */
-static void disk_full(struct replica *replica)
+void pipeline_disk_full(struct replica *replica, const char *cause)
 {
     if (!replica->full)
-        report(REPORT_ERROR, "the disk is full: writes wait until there is space (%s)", store_error(replica->store));
+        report(REPORT_ERROR, "the disk is full: writes wait until there is space (%s)", cause);
     replica->full = true;
     replica->retry_ms = clock_ms() + FULL_RETRY_MS;
     replica->pending_bytes = 0;
@@ -30,7 +30,7 @@ static void disk_full(struct replica *replica)
 static void store_failed(struct replica *replica, int code, const char *what)
 {
     if (code == ERR_NO_SPACE)
-        disk_full(replica);
+        pipeline_disk_full(replica, store_error(replica->store));
     else
         replica_fail(replica, code, what);
 }
@@ -68,7 +68,8 @@ bool pipeline_retry(struct replica *replica, uint64_t now_ms)
         return false;
     }
     replica->full = false;
-    report(REPORT_INFO, "the disk has space again: writes go on");
+    if (replica->ensemble.install_failure.health == INSTALL_WELL) /* Otherwise only the next snapshot can tell. */
+        report(REPORT_INFO, "the disk has space again: writes go on");
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});
     return true;
 }

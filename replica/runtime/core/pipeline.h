@@ -25,6 +25,8 @@ uint64_t pipeline_applied(const struct replica *replica);
 /* Removes the entries after zxid from the log and from memory. Returns true if the state has applied some of them, and
  * needs start_reload. */
 bool pipeline_cut(struct replica *replica, uint64_t zxid);
+/* Takes the replica out of service until pipeline_retry finds space. Nothing may be appended and not synced. */
+void pipeline_disk_full(struct replica *replica, const char *cause);
 /* Checks whether a full disk has space again, and returns true if it has. */
 bool pipeline_retry(struct replica *replica, uint64_t now_ms);
 

@@ -151,6 +151,29 @@ struct install {
     struct snapshot_writer *writer;
 };
 
+/*
+ *     INSTALL_WELL ──a snapshot fails──► INSTALL_PAUSED ──time, or more space──► INSTALL_RETRYING ──serves──►
+ * INSTALL_WELL
+ *
+ * In INSTALL_PAUSED, Zab neither follows nor leads. Another failure leads back there, with a longer pause.
+ */
+enum install_health { INSTALL_WELL, INSTALL_PAUSED, INSTALL_RETRYING };
+
+/* What is left of snapshots from the leader that could not be installed. */
+struct install_failure {
+    enum install_health health;
+    int code; /* of the last failure; ERR_OK in INSTALL_WELL */
+    uint64_t pause_ms, due_ms;
+    uint64_t room_bytes; /* the most free space that has proved too little */
+};
+
+/* What this replica knows of the space on its disk (disk_room.h). */
+struct disk_room {
+    uint64_t segment; /* The space was last measured while the log was written to this segment. */
+    bool is_short;    /* The space was too little then, even without any history. */
+    uint64_t losses;  /* the value of store_history_losses that was last reported */
+};
+
 /* A snapshot of the state on its way to disk. */
 struct checkpoint {
     struct snapshot_cursor *cursor; /* NULL if no snapshot is in progress */
@@ -163,6 +186,7 @@ struct checkpoint {
     bool none_at_end;
     uint64_t every_entries; /* the number of entries between two snapshots */
     uint64_t begun_ms, not_before_ms;
+    uint64_t awaited_bytes;      /* After a failure, this much free space ends the wait for not_before_ms. */
     struct retention *retention; /* NULL: only what a restart needs is kept */
     uv_work_t work;
 };
@@ -183,6 +207,7 @@ struct tree_room {
 /* The part of struct replica for replica/runtime/history: snapshots and earlier states. */
 struct history_part {
     struct checkpoint checkpoint;
+    struct disk_room disk_room;
     char *data_directory;             /* for the scratch file of past.h */
     bool has_past;                    /* an older state is built or sent (past.h) */
     struct audit_follower *followers; /* a utlist: audit_follow.h */
@@ -244,6 +269,7 @@ struct ensemble_part {
     bool noticed;                           /* The check before that found the same reason. */
     struct compare_marks marks;
     struct install install;
+    struct install_failure install_failure;
     const struct peer_entries *entries_in_hand; /* ZAB_APPEND takes from these */
     struct stream_cache follower_cache;
     bool reported_full;    /* The peers were told that the disk is full. */

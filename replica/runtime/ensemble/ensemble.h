@@ -58,5 +58,7 @@ int install_feed(struct snapshot_loader *loader, const uint8_t *at, size_t len);
 void install_chunk(struct replica *replica, struct bytes chunk);
 void install_end(struct replica *replica);
 void install_abort(struct replica *replica);
+/* Runs every TICK_MS. Returns whether the replica still waits after a snapshot that it could not store. */
+bool install_pauses(struct replica *replica, uint64_t now_ms);
 
 #endif

@@ -1,12 +1,15 @@
 /* The follower writes each chunk of a snapshot to disk and loads it into a new tree; the old tree serves nobody
  * meanwhile. The snapshot replaces the old state, on disk and in memory, only when all of it is durable. */
 #include <inttypes.h>
+#include <stdio.h>
 
+#include "proto/base/number.h"
 #include "replica/os/priority.h"
+#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/leader/members.h"
 
-enum { PIECE_BYTES = 4096 };
+enum { PIECE_BYTES = 4096, PAUSE_FIRST_MS = 4000, PAUSE_MOST_MS = 60000 };
 
 int install_feed(struct snapshot_loader *loader, const uint8_t *at, size_t len)
 {
@@ -35,18 +38,75 @@ void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid)
     replica->ensemble.install.zxid = zxid;
 }
 
-/* A disk error stops the replica. Bad data from the leader, or a full disk, only resets the link. */
-static void failed(struct replica *replica, int code)
+/* --- failures --- */
+
+/* Each try costs the leader a whole snapshot, so Zab stays away for a time that doubles with each failure. */
+static void pause_install(struct replica *replica, int code, const char *cause)
 {
-    bool disk = code != ERR_CORRUPT && code != ERR_BAD_FORMAT;
-    struct member *from = peers_find(replica, replica->ensemble.install.peer);
-    report(REPORT_ERROR, "the snapshot from the leader cannot be used: %s", error_text(code));
-    install_abort(replica);
-    if (disk && code != ERR_NO_SPACE)
-        replica_fail(replica, code, "writing a snapshot");
+    struct install_failure *failure = &replica->ensemble.install_failure;
+    failure->health = INSTALL_PAUSED;
+    failure->code = code;
+    failure->pause_ms = failure->pause_ms ? number_min(2 * failure->pause_ms, PAUSE_MOST_MS) : PAUSE_FIRST_MS;
+    failure->due_ms = clock_ms() + failure->pause_ms;
+    if (code == ERR_NO_SPACE)
+        failure->room_bytes = number_max(failure->room_bytes, store_room_bytes(replica->store));
+    report(REPORT_ERROR, "the snapshot from the leader cannot be stored: %s; retrying in %" PRIu64 " s%s", cause,
+           failure->pause_ms / 1000, code == ERR_NO_SPACE ? ", or when there is more space" : "");
+    pipeline_sync(replica);
+    if (code == ERR_NO_SPACE)
+        pipeline_disk_full(replica, cause);
     else
-        ensemble_drop(replica, from, code);
+        replica_notify_zab(replica,
+                           &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
 }
+
+static bool has_more_room(const struct replica *replica)
+{
+    const struct install_failure *failure = &replica->ensemble.install_failure;
+    return failure->code == ERR_NO_SPACE &&
+           store_room_bytes(replica->store) >= failure->room_bytes + store_segment_bytes(replica->store);
+}
+
+bool install_pauses(struct replica *replica, uint64_t now_ms)
+{
+    struct install_failure *failure = &replica->ensemble.install_failure;
+    if (failure->health == INSTALL_PAUSED && (now_ms >= failure->due_ms || has_more_room(replica))) {
+        failure->health = INSTALL_RETRYING;
+        if (!replica->full) /* Otherwise pipeline_retry tells Zab. */
+            replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});
+    }
+    if (failure->health == INSTALL_RETRYING && replica->serving)
+        *failure = (struct install_failure){.health = INSTALL_WELL};
+    return failure->health == INSTALL_PAUSED;
+}
+
+/* An installed snapshot ends the history anyway, so all of the history goes. Returns whether there was any. */
+static bool drop_all_history(struct store *store)
+{
+    bool dropped = false;
+    while (store_drop_history(store))
+        dropped = true;
+    return dropped;
+}
+
+/* A disk error stops the replica. Bad data or a full disk resets the link. `cause` may be one of the store's texts. */
+static void failed(struct replica *replica, int code, const char *cause)
+{
+    struct member *from = peers_find(replica, replica->ensemble.install.peer);
+    char why[LIMIT_TEXT_BYTES];
+    snprintf(why, sizeof why, "%s", *cause ? cause : error_text(code));
+    install_abort(replica);
+    if (code != ERR_CORRUPT && code != ERR_BAD_FORMAT && code != ERR_NO_SPACE) {
+        report(REPORT_ERROR, "the snapshot from the leader cannot be stored: %s", why);
+        replica_give_up(replica, code, "writing a snapshot failed");
+        return;
+    }
+    if (code != ERR_NO_SPACE || !drop_all_history(replica->store))
+        pause_install(replica, code, why);
+    ensemble_drop(replica, from, code);
+}
+
+/* --- receiving --- */
 
 static int begin(struct replica *replica)
 {
@@ -65,55 +125,58 @@ void install_chunk(struct replica *replica, struct bytes chunk)
         code = begin(replica);
     if (code == ERR_OK)
         code = snapshot_writer_add(install->writer, chunk.at, chunk.len);
-    if (code == ERR_OK)
-        code = install_feed(install->loader, chunk.at, chunk.len);
+    if (code != ERR_OK) {
+        failed(replica, code, store_writer_error(replica->store));
+        return;
+    }
+    code = install_feed(install->loader, chunk.at, chunk.len);
     if (code != ERR_OK)
-        failed(replica, code);
+        failed(replica, code, "");
 }
 
-/* Replaces the old state with the snapshot, first on disk and then in memory. */
-static int exchange(struct replica *replica, struct state *state)
+/* Replaces the old state with the snapshot on disk. After an error, *cause is the store's text. */
+static int make_durable(struct replica *replica, const char **cause)
 {
     struct install *install = &replica->ensemble.install;
+    *cause = store_error(replica->store);
     int code = store_truncate(replica->store, install->zxid); /* a tail of a higher epoch would seem to follow it */
-    if (code == ERR_OK) {
-        code = snapshot_writer_commit(install->writer);
-        install->writer = NULL;
-    }
-    if (code == ERR_OK)
-        code = store_snapshot_done(replica->store, install->zxid);
-    if (code != ERR_OK) {
-        state_free(state);
+    if (code == ERR_OK) /* The log restarts in a new segment. Without one, the snapshot would only take space. */
+        code = store_prepare(replica->store);
+    if (code != ERR_OK)
         return code;
-    }
-    state_free(replica->state);
-    replica->state = state;
-    start_over(replica);
-    return ERR_OK;
+    code = snapshot_writer_commit(install->writer);
+    install->writer = NULL;
+    if (code == ERR_OK)
+        return store_snapshot_done(replica->store, install->zxid);
+    *cause = store_writer_error(replica->store);
+    return code;
 }
 
 void install_end(struct replica *replica)
 {
     struct install *install = &replica->ensemble.install;
     struct state *state = NULL;
+    const char *cause = "";
     uint64_t zxid = install->zxid;
     if (!install->loader)
         return;
     int code = loader_finish(install->loader, &state);
-    if (code == ERR_OK) {
-        install->loader = NULL;
-        if (state_zxid(state) != zxid) {
-            state_free(state);
-            code = ERR_CORRUPT;
-        }
-    }
-    if (code == ERR_OK)
-        code = exchange(replica, state);
     if (code != ERR_OK) {
-        failed(replica, code);
+        failed(replica, code, cause);
         return;
     }
+    install->loader = NULL;
+    code = state_zxid(state) == zxid ? make_durable(replica, &cause) : ERR_CORRUPT;
+    if (code != ERR_OK) {
+        state_free(state);
+        failed(replica, code, cause);
+        return;
+    }
+    state_free(replica->state);
+    replica->state = state;
+    start_over(replica);
     *install = (struct install){0};
+    replica->ensemble.install_failure = (struct install_failure){.health = INSTALL_WELL};
     report(REPORT_INFO, "the leader's snapshot is installed: %" PRIu64 " znodes", state_nodes(replica->state));
     members_loaded(replica);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SNAPSHOT_DONE, .zxid = zxid});

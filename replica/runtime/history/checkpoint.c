@@ -1,14 +1,16 @@
 /* Snapshots of the state on disk: the cursor is read in slices on the loop, each slice is written by a worker, and
  * serving goes on between them.
  *
- *   tick: much log since the last one ─► slice ─► worker writes ─► slice … ─► worker commits ─► purge */
+ *   much log since the last one, or little space ─► slice ─► worker writes ─► slice … ─► worker commits ─► purge */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/runtime.h"
+#include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
 
 enum { SLICE_BYTES = 256 * 1024, RETRY_MS = 60000 };
@@ -25,14 +27,22 @@ static void end(struct checkpoint *checkpoint)
     checkpoint->slice = NULL;
 }
 
-/* Abandons the snapshot and retries later. The log is still there, so the only cost is a slower start. */
+/* Abandons the snapshot and retries: at once if history can make room for it, and otherwise later. The log is still
+ * there, so nothing is lost. */
 static void abandon_snapshot(struct replica *replica, int code)
 {
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
     const char *cause = store_writer_error(replica->store);
+    end(checkpoint);
+    if (code == ERR_NO_SPACE && store_drop_history(replica->store))
+        return;
     report(REPORT_ERROR, "writing a snapshot failed: %s; retrying in %d s", cause && *cause ? cause : error_text(code),
            RETRY_MS / 1000);
-    replica->history.checkpoint.not_before_ms = clock_ms() + RETRY_MS;
-    end(&replica->history.checkpoint);
+    checkpoint->not_before_ms = clock_ms() + RETRY_MS;
+    checkpoint->awaited_bytes = UINT64_MAX;
+    if (code == ERR_NO_SPACE)
+        checkpoint->awaited_bytes = number_max(store_room_bytes(replica->store) + store_segment_bytes(replica->store),
+                                               disk_room_snapshot_bytes(replica));
 }
 
 /* Decides what the purge after the next snapshot keeps. */
@@ -51,6 +61,7 @@ static void finish(struct replica *replica)
     struct checkpoint *checkpoint = &replica->history.checkpoint;
     uint64_t zxid = snapshot_zxid(checkpoint->cursor), nodes = snapshot_nodes(checkpoint->cursor);
     plan_history(replica);
+    pipeline_sync(replica); /* A full disk withdraws what is not synced, and only the pipeline can undo its part. */
     int code = store_snapshot_done(replica->store, zxid);
     if (code != ERR_OK) {
         abandon_snapshot(replica, code);
@@ -59,6 +70,8 @@ static void finish(struct replica *replica)
     report(REPORT_INFO, "snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms", zxid, nodes,
            clock_ms() - checkpoint->begun_ms);
     end(checkpoint);
+    disk_room_make(replica);
+    replica->retry_ms = 0; /* If the disk was full, it may have space now. */
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = store_base_zxid(replica->store)});
 }
 
@@ -105,9 +118,8 @@ static void next_slice(struct replica *replica)
  * smaller the tree, the more often a snapshot pays. */
 static uint64_t due_bytes(const struct replica *replica)
 {
-    enum { LEAST_BYTES = 32 * 1024 * 1024, BYTES_PER_NODE = 150 };
-    uint64_t bytes = state_bytes(replica->state) + BYTES_PER_NODE * state_nodes(replica->state);
-    return number_min(number_max(bytes, LEAST_BYTES), LOG_SNAPSHOT_EVERY_BYTES);
+    enum { LEAST_BYTES = 32 * 1024 * 1024 };
+    return number_min(number_max(disk_room_snapshot_bytes(replica), LEAST_BYTES), LOG_SNAPSHOT_EVERY_BYTES);
 }
 
 /* The log may be long while none of it is applied, as on a follower that has not learnt yet how much is committed. */
@@ -116,12 +128,19 @@ static bool has_news(const struct replica *replica)
     return replica_is_committed(replica) && state_zxid(replica->state) > store_snapshot_zxid(replica->store);
 }
 
+/* Returns whether the disk needs the space that a snapshot would take from the log. */
+static bool makes_room(const struct replica *replica)
+{
+    return (replica->full || replica->history.disk_room.is_short) &&
+           store_snapshot_frees_log(replica->store, state_zxid(replica->state));
+}
+
 static bool wanted(const struct replica *replica, uint64_t now_ms)
 {
     const struct checkpoint *checkpoint = &replica->history.checkpoint;
     return !checkpoint->cursor && has_news(replica) && !replica->ensemble.install.writer &&
-           now_ms >= checkpoint->not_before_ms &&
-           (store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
+           (now_ms >= checkpoint->not_before_ms || store_room_bytes(replica->store) >= checkpoint->awaited_bytes) &&
+           (makes_room(replica) || store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
             store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
 }
 
@@ -134,12 +153,17 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     if (!checkpoint->cursor)
         return; /* all cursors are in use; one is kept free, so this does not last */
     checkpoint->begun_ms = now_ms;
+    checkpoint->not_before_ms = 0;
+    disk_room_make(replica);
     checkpoint->slice = mem_alloc(SLICE_BYTES);
     int code = snapshot_writer_begin(replica->store, snapshot_zxid(checkpoint->cursor), &checkpoint->writer);
     if (code != ERR_OK) {
         abandon_snapshot(replica, code);
         return;
     }
+    const uint64_t bytes = disk_room_snapshot_bytes(replica);
+    if (store_room_bytes(replica->store) >= bytes) /* Otherwise the log makes better use of the space. */
+        snapshot_writer_reserve(checkpoint->writer, bytes);
     report(REPORT_DEBUG, "snapshot at zxid %" PRIx64 " begun", snapshot_zxid(checkpoint->cursor));
     next_slice(replica);
 }
@@ -193,6 +217,7 @@ void checkpoint_last(struct replica *replica)
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */
     plan_history(replica);
+    disk_room_make(replica);
     int code = checkpoint_write(replica->store, cursor);
     if (code != ERR_OK)
         report(REPORT_WARN, "a last snapshot could not be written: %s", store_writer_error(replica->store));
@@ -200,4 +225,5 @@ void checkpoint_last(struct replica *replica)
         report(REPORT_INFO, "a last snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms",
                snapshot_zxid(cursor), snapshot_nodes(cursor), clock_ms() - begun_ms);
     snapshot_end(cursor);
+    disk_room_look(replica);
 }

@@ -36,6 +36,7 @@ struct past {
     uint64_t max_answer; /* bytes, as the query says */
     struct snapshot_reader *snapshot;
     struct log_reader *log;
+    uint64_t losses;    /* store_history_losses at the beginning */
     atomic_bool closed; /* It is freed when the worker is done. */
     bool working;       /* The worker owns the fields below. */
     int code;
@@ -361,6 +362,8 @@ static void report_refusal(const struct past *past)
 /* Hands the slice just read to the worker, or wakes the loop if the state is complete or has failed. */
 static void go_on(struct past *past)
 {
+    if (past->code == ERR_CORRUPT && past->excerpt && store_history_losses(past->replica->store) != past->losses)
+        past->code = ERR_BUSY; /* The damaged snapshot is out of the history now, so the next try does without it. */
     if (past->code == ERR_OK && past->phase != BUILT) {
         start_work(past, work_on_slice, after_slice);
         return;
@@ -407,6 +410,7 @@ static struct past *new_past(struct replica *replica, const struct query *query)
 static void start_past(struct past *past)
 {
     past->replica->history.has_past = true;
+    past->losses = store_history_losses(past->replica->store);
     past->code = past->max_memory == 0 ? ERR_TOO_BIG : seek_snapshot(past);
     go_on(past);
 }

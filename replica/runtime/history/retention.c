@@ -62,6 +62,8 @@ static bool read_point(struct store *store, uint64_t before, struct point *point
     point->log_offset = store_log_offset(store, point->zxid);
     const int code = snapshot_reader_next(reader, head, sizeof head, &len);
     snapshot_reader_close(reader);
+    if (code == ERR_CORRUPT) /* The older snapshots and the log still show the time of a damaged one. */
+        return read_point(store, point->zxid, point);
     return code == ERR_OK && snapshot_stamp((struct bytes){head, len}, &point->stamp_ns);
 }
 

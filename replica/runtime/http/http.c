@@ -33,7 +33,7 @@ struct answer {
 /* Returns whether the replica can continue without an operator's help. */
 static bool is_healthy(const struct replica *replica)
 {
-    return replica->failure == ERR_OK && !replica->full;
+    return replica->failure == ERR_OK && !replica->full && replica->ensemble.install_failure.health == INSTALL_WELL;
 }
 
 /* Returns whether the replica serves mounts and clients. */
@@ -61,7 +61,11 @@ static void print_metrics(struct http *http, FILE *to)
 static void print_state(struct http *http, FILE *to)
 {
     const struct replica *replica = http->replica;
-    fprintf(to, "%s\n", replica->full ? "the disk is full" : !replica->serving ? "there is no leader" : "ok");
+    const int code = replica->ensemble.install_failure.code;
+    if (code != ERR_OK)
+        fprintf(to, "the snapshot from the leader cannot be stored: %s\n", error_text(code));
+    else
+        fprintf(to, "%s\n", replica->full ? "the disk is full" : !replica->serving ? "there is no leader" : "ok");
 }
 
 static const struct answer answers[] = {

@@ -78,11 +78,17 @@ void metrics_print(const struct replica *replica, FILE *to)
     zk_figures(replica, &figures);
     status_fill(replica, members, &message);
     const struct message_status *status = &message.status;
+    const struct install_failure *install = &replica->ensemble.install_failure;
     words_metrics(&figures, print_zookeeper, to);
     print_identity(replica, to);
     figures_gauge(to, "leads", "Whether this replica is the leader.", replica_leads(replica));
     figures_gauge(to, "serves", "Whether this replica leads or follows.", replica->serving && !replica->full);
-    figures_gauge(to, "disk_full", "Whether this replica's disk is full.", replica->full);
+    figures_gauge(to, "disk_full", "Whether this replica's disk is full.",
+                  replica->full || install->code == ERR_NO_SPACE);
+    figures_gauge(to, "snapshot_install_failing", "Whether this replica cannot store the leader's snapshot.",
+                  install->health != INSTALL_WELL);
+    figures_counter(to, "history_drops_total", "How often lack of space or damage has shortened the history.",
+                    store_history_losses(replica->store));
     figures_gauge(to, "epoch", "The number of the leader's term.", status->epoch);
     figures_gauge(to, "state_version", "The state version in use.", status->state_version);
     figures_gauge(to, "mounts", "Mounts and other clients that this replica serves.", (double)status->mounts);

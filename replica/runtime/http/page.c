@@ -58,6 +58,8 @@ static struct verdict verdict_of(const struct replica *replica, const struct mes
 {
     if (replica->full)
         return (struct verdict){"bad", "! disk full \u2013 ", "This replica's disk is full."};
+    if (replica->ensemble.install_failure.health != INSTALL_WELL)
+        return (struct verdict){"bad", "! ", "This replica cannot store the leader's snapshot."};
     if (status->leader == 0)
         return (struct verdict){"bad", "! no leader \u2013 ", "There is no leader, so nothing can be written."};
     if (!all_are_in_step(status))

@@ -78,13 +78,14 @@ fault_mute() { mute "$a" $(others "$a"); }
 end_mute() { heal; }
 fault_severed() { deaf "$a" "$b"; } # one direction between two
 end_severed() { heal; }
-# The log has room in its present segment (8 MiB) and in the next; what is written now fills them.
+# The log has room in its present segment (8 MiB) and in the next; what is written now fills them. The ballast
+# also takes the space that the replica frees by dropping its history.
 fulls() { cat "$WORK"/replica-*.log | grep -c 'the disk is full'; }
 fault_full() {
     local before
     before=$(fulls)
-    dd if=/dev/zero of="$WORK/data-$a/ballast" bs=1M
-    for ((n = 0; n < 36 && $(fulls) == before; n++)); do
+    for ((n = 0; n < 72 && $(fulls) == before; n++)); do
+        cat /dev/zero >>"$WORK/data-$a/ballast"
         head -c 1000000 /dev/urandom >"$(mnt "$b")/large"
     done
 }

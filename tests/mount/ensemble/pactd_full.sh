@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../support/lib.sh"
 ctl() { "$PACT_BIN/pactctl" -s "$SERVERS" "$@"; }
 
-# Four segments of the log fit, of 8 MiB each; a fifth does not.
+# The log has two segments of 8 MiB when the disk is filled. Neither a third nor a snapshot fits.
 mkdir "$WORK/disk"
 mount -t tmpfs -o size=38m none "$WORK/disk" || exit 1
 MOUNT_PIDS["$WORK/disk"]='' # to be unmounted at exit
@@ -17,12 +17,14 @@ ctl create /big x >/dev/null
 holder=$!
 check "an ephemeral is there" eventually grep -q /alive "$WORK/alive"
 
+eventually test -e "$DATA/log-0000000000000002" || fail "no segment is made ahead"
+cat /dev/zero >"$WORK/disk/fill" 2>/dev/null
 written=0
 while ((written < 200)) && ctl set /big - <"$WORK/value" 2>"$WORK/err"; do
     written=$((written + 1))
     ctl set /count $written
 done
-check "the disk is full after 1 MB was written $written times" test "$written" -gt 20 -a "$written" -lt 36
+check "the disk is full after 1 MB was written $written times" test "$written" -gt 12 -a "$written" -lt 17
 check "the write that did not fit says so: $(cat "$WORK/err")" grep -qE 'quorum|outcome' "$WORK/err"
 check "pactd says so" grep -q 'error the disk is full' "$WORK/pactd.log"
 check "what was acknowledged can be read" test "$(ctl get /count)" = $written
@@ -33,6 +35,7 @@ check "  and why" grep -q 'disks are full' <(ctl set /count never 2>&1)
 PATIENCE=15 eventually false # longer than the session's timeout
 check "a session outlives its timeout" ctl get /alive
 
+rm "$WORK/disk/fill"
 mount -o remount,size=100m "$WORK/disk"
 check "with more space it comes back by itself" eventually grep -q 'has space again' "$WORK/pactd.log"
 check "a write is done" ctl set /count after
@@ -48,8 +51,12 @@ kill $holder && wait $holder
 check "the ephemeral goes with its session" not ctl get /alive
 stop_pactd
 
-# --- one that starts when there is no space ---
+# --- one that starts when there is no space, and has no history to give up ---
 
+rm -r "$DATA"
+start_pactd
+ctl create /count after >/dev/null
+stop_pactd
 start_unserved() {
     (cd / && exec "$PACT_BIN/pactd" --id 1 --data "$DATA" --ensemble "1=127.0.0.1:0:$PORT" 2>"$WORK/pactd.log") &
     PACTD_PID=$!

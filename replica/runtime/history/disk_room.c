@@ -1,0 +1,43 @@
+#include "replica/runtime/history/disk_room.h"
+
+#include <inttypes.h>
+
+enum {
+    BYTES_PER_NODE = 150,
+    /* One segment is being made ahead, one is taken before the next look, and the tree may grow by as much. */
+    SPARE_SEGMENTS = 3,
+};
+
+uint64_t disk_room_snapshot_bytes(const struct replica *replica)
+{
+    return state_bytes(replica->state) + BYTES_PER_NODE * state_nodes(replica->state);
+}
+
+void disk_room_make(struct replica *replica)
+{
+    struct disk_room *room = &replica->history.disk_room;
+    const uint64_t bytes = disk_room_snapshot_bytes(replica) + SPARE_SEGMENTS * store_segment_bytes(replica->store);
+    room->segment = store_segment_number(replica->store);
+    room->is_short = !store_make_room(replica->store, bytes);
+}
+
+static void report_loss(struct replica *replica)
+{
+    const uint64_t base = store_base_zxid(replica->store);
+    replica->history.disk_room.losses = store_history_losses(replica->store);
+    report(REPORT_WARN, "old history is dropped: %s; the log now begins after zxid %" PRIx64,
+           store_history_loss(replica->store), base);
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = base});
+}
+
+/* A replica that writes nothing keeps its history, even if another program fills the disk. */
+bool disk_room_look(struct replica *replica)
+{
+    const struct disk_room *room = &replica->history.disk_room;
+    const bool has_grown = room->segment != store_segment_number(replica->store);
+    if (has_grown)
+        disk_room_make(replica);
+    if (room->losses != store_history_losses(replica->store))
+        report_loss(replica);
+    return has_grown && room->is_short;
+}
