@@ -235,7 +235,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     if (options->script)
         cluster->mount_count = 0;
     cluster->options.members |= chance(cluster, 400) && !options->calm;
-    cluster->large_files = chance(cluster, 10) || options->large_files;
+    cluster->large_files = (chance(cluster, 10) && !options->small_disks) || options->large_files;
     cluster->has_drafts = !options->grants && (options->drafts || cluster->large_files || mix(~options->seed) % 4 == 0);
     cluster->narrowness = cluster->large_files ? 1 : 1u << 4 * pick(cluster, 3);
     if (chance(cluster, 300)) /* a wide network's times */

@@ -50,6 +50,7 @@ struct cluster_options {
     bool trace;              /* print what happens */
     bool large_files;        /* one directory has many megabytes, whatever the seed says */
     bool drafts;             /* requests are sent in parts, whatever the seed says */
+    bool small_disks;        /* the replicas keep all history, on disks that it soon fills */
     bool files;              /* programs use open files on the mounts that may write to the root */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
@@ -69,7 +70,8 @@ struct cluster_counts {
     uint64_t denied;                                 /* requests of who might only read by then */
     uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
     uint64_t steps, reloads, told, holds, let_go;    /* of views: installed; replaced; changes; answered; asked for */
-    uint64_t programs, commits, counted, restored;   /* of open files: ended well; done; steps; descriptors */
+    uint64_t history_drops, full_disks, failed_installs; /* by stores; times out of space; snapshots not stored */
+    uint64_t programs, commits, counted, restored;       /* of open files: ended well; done; steps; descriptors */
 };
 
 struct outcome {
@@ -125,6 +127,7 @@ struct cluster {
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
     struct zab_timing timing; /* of all replicas */
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */
+    uint64_t tree_bytes;      /* With small disks: the size of a snapshot of the largest tree so far. */
     struct network *network;
     struct server *servers[SERVERS_MAX];
     struct mount *mounts[MOUNTS_MAX];

@@ -100,6 +100,8 @@ static void trouble_disk(struct cluster *cluster, struct server *server, enum fa
         server_slow_disk(server, pick_between(cluster, 20, 700) * MS);
     else if (fault == FAILING_DISK)
         server_fail_disk(server, pick_between(cluster, 1, 12), pick_between(cluster, 1, 3), EIO);
+    else if (cluster->options.small_disks && chance(cluster, 700))
+        server_fill_disk(server);
     else
         server_fail_disk(server, pick_between(cluster, 1, 12), UINT64_MAX / 2, ENOSPC);
     later(cluster, run_heal_disk, index_of(server), 0, 0, heal_time(cluster));

@@ -99,6 +99,7 @@ void liveness_begin(struct cluster *cluster)
     for (unsigned i = 0; i < cluster->server_count; i++) {
         struct server *server = cluster->servers[i];
         if (well >> i & 1) {
+            server_enlarge_disk(server);
             server_heal_disk(server);
             server_go_on(server);
             if (server_life(server) == 0)

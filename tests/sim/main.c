@@ -22,6 +22,8 @@ static const char usage[] =
     "  --members       the members change\n"
     "  --grants        most mounts have a key that may write or only read, in turns\n"
     "  --large         one directory has many megabytes\n"
+    "  --small-disks   history soon fills the disks, and some are too small for the tree; a third of all seeds have "
+    "this\n"
     "  --no-files      no program uses open files\n"
     "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
     "  --duration MS\n"
@@ -57,20 +59,21 @@ static void add(struct cluster_counts *sum, const struct cluster_counts *one)
 
 static void print_counts(uint64_t seeds, const struct cluster_counts *c, double seconds)
 {
-    printf(
-        "%" PRIu64 " seeds, %.1f ms each: %" PRIu64 " events, %" PRIu64 " terms, %" PRIu64 " entries; writes %" PRIu64
-        " done, %" PRIu64 " unknown, %" PRIu64 " refused; %" PRIu64 " synced reads; %" PRIu64 " crashes (%" PRIu64
-        " of power), %" PRIu64 " partitions, %" PRIu64 " disks lost, %" PRIu64 " snapshots sent, %" PRIu64
-        " truncations, %" PRIu64 " sessions expired; locks: %" PRIu64 " held at once, %" PRIu64
-        " granted to waiters; %" PRIu64 " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, %" PRIu64
-        " changes of who votes; %" PRIu64 " denied; %" PRIu64 " drafts, %" PRIu64 " resumed, %" PRIu64
-        " cut; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64 " changes told, %" PRIu64 " holds, %" PRIu64
-        " let go; open files: %" PRIu64 " programs, %" PRIu64 " commits, %" PRIu64 " counted, %" PRIu64 " restored\n",
-        seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written, c->unknown,
-        c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots, c->truncations,
-        c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->changes, c->denied, c->drafts,
-        c->resumed_drafts, c->cut_drafts, c->steps, c->reloads, c->told, c->holds, c->let_go, c->programs, c->commits,
-        c->counted, c->restored);
+    printf("%" PRIu64 " seeds, %.1f ms each: %" PRIu64 " events, %" PRIu64 " terms, %" PRIu64
+           " entries; writes %" PRIu64 " done, %" PRIu64 " unknown, %" PRIu64 " refused; %" PRIu64
+           " synced reads; %" PRIu64 " crashes (%" PRIu64 " of power), %" PRIu64 " partitions, %" PRIu64
+           " disks lost, %" PRIu64 " snapshots sent, %" PRIu64 " truncations, %" PRIu64
+           " sessions expired; locks: %" PRIu64 " held at once, %" PRIu64 " granted to waiters; %" PRIu64
+           " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, %" PRIu64
+           " changes of who votes; %" PRIu64 " denied; %" PRIu64 " drafts, %" PRIu64 " resumed, %" PRIu64
+           " cut; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64 " changes told, %" PRIu64 " holds, %" PRIu64
+           " let go; open files: %" PRIu64 " programs, %" PRIu64 " commits, %" PRIu64 " counted, %" PRIu64
+           " restored; space: %" PRIu64 " drops of history, %" PRIu64 " full disks, %" PRIu64 " snapshots not stored\n",
+           seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written,
+           c->unknown, c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots,
+           c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->changes,
+           c->denied, c->drafts, c->resumed_drafts, c->cut_drafts, c->steps, c->reloads, c->told, c->holds, c->let_go,
+           c->programs, c->commits, c->counted, c->restored, c->history_drops, c->full_disks, c->failed_installs);
 }
 
 static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts *sum)
@@ -79,6 +82,7 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
     struct outcome outcome;
     options.seed = current_seed = seed;
     options.liveness = run->liveness || (!run->single && seed % 5 == 0);
+    options.small_disks |= mix(seed) % 3 == 0 && !options.large_files && !options.calm;
     if (options.duration_ms == 0)
         options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
     cluster_run(&options, &outcome);
@@ -172,6 +176,9 @@ static bool parse_option(struct run *run, int option)
     case 'L':
         run->options.large_files = true;
         return true;
+    case 'D':
+        run->options.small_disks = true;
+        return true;
     case 'n':
         run->options.files = false;
         return true;
@@ -191,15 +198,23 @@ static bool parse_option(struct run *run, int option)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},          {"no-files", no_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},          {NULL, 0, NULL, 0}};
+    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
+                                            {"seeds", required_argument, NULL, 'S'},
+                                            {"fresh", required_argument, NULL, 'f'},
+                                            {"replicas", required_argument, NULL, 'r'},
+                                            {"liveness", no_argument, NULL, 'l'},
+                                            {"calm", no_argument, NULL, 'c'},
+                                            {"duration", required_argument, NULL, 'd'},
+                                            {"jobs", required_argument, NULL, 'j'},
+                                            {"members", no_argument, NULL, 'm'},
+                                            {"grants", no_argument, NULL, 'g'},
+                                            {"faults", required_argument, NULL, 'F'},
+                                            {"session", required_argument, NULL, 'T'},
+                                            {"large", no_argument, NULL, 'L'},
+                                            {"no-files", no_argument, NULL, 'n'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"small-disks", no_argument, NULL, 'D'},
+                                            {NULL, 0, NULL, 0}};
     struct run run = {.options.files = true, .jobs = 1};
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1)

@@ -86,6 +86,7 @@ struct server *server_new(struct cluster *cluster, unsigned index)
     server->snapshot_every = cluster->large_files ? pick_between(cluster, 300, 600) : pick_between(cluster, 10, 200);
     if (cluster->options.snapshot_every)
         server->snapshot_every = cluster->options.snapshot_every;
+    space_choose(server);
     return server;
 }
 
@@ -159,6 +160,7 @@ static int open_replica(struct server *server)
                                       .recover_stays = command->recover_stays,
                                       .restore = command->restore,
                                       .snapshot_every_entries = server->snapshot_every,
+                                      .history.span_ms = server->disk_bytes ? LIMIT_HISTORY_MS : 0,
                                       .ends_quickly = true};
     for (uint32_t id = 1; id <= SERVERS_MAX; id++) {
         const size_t i = options.member_count;
@@ -253,6 +255,7 @@ void server_heal_disk(struct server *server)
 {
     server->slow_us = 0;
     server->crash_at_effect = 0;
+    simdisk_set_capacity(server->disk, server->disk_bytes);
     if (!simdisk_is_off(server->disk))
         simdisk_reset(server->disk);
 }
@@ -291,6 +294,7 @@ void server_wipe(struct server *server)
     trace(server->cluster, "%u has an empty disk", server->id);
     simdisk_free(server->disk);
     server->disk = simdisk_new();
+    simdisk_set_capacity(server->disk, server->disk_bytes);
     server->damaged = true;
     server->flipped = server->voter = false;
     server->durable = 0;

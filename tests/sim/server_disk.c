@@ -7,8 +7,6 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/wrap.h"
 
-enum { SEGMENT_BYTES = 32 * 1024 }; /* small, so that segments end and are purged often; it also bounds an entry */
-
 WRAP(disk_posix_open);
 WRAP(disk_posix_close);
 WRAP(store_is_in);
@@ -116,6 +114,7 @@ int __wrap_store_append(struct store *store, uint64_t zxid, struct bytes entry)
         return ERR_IO;
     log_follow(server);
     int code = __real_store_append(store, zxid, entry);
+    space_check(server, code);
     if (code != ERR_OK)
         return code;
     struct item *item = item_new(zxid, entry);
@@ -146,6 +145,7 @@ int __wrap_store_set_epochs(struct store *store, struct epochs epochs)
 {
     struct server *server = server_running();
     int code = PLANTED(EPOCHS_NOT_DURABLE) ? ERR_OK : __real_store_set_epochs(store, epochs);
+    space_check(server, code);
     if (code != ERR_OK)
         return code;
     server->voter = epochs.voter;

@@ -4,6 +4,7 @@
  *   server_loop.c   libuv's loop
  *   server_links.c  the port for mounts and the mesh between replicas
  *   server_disk.c   the disk, and a copy of the log for the checks
+ *   server_space.c  the size of the disk
  *   server_watch.c  tells the checks what the replica does */
 #ifndef PACT_SIM_SERVER_INTERNAL_H
 #define PACT_SIM_SERVER_INTERNAL_H
@@ -16,7 +17,10 @@
 #include "tests/sim/server.h"
 #include "tests/support/simdisk.h"
 
-enum { LOOP_TIMERS = 4 };
+enum {
+    LOOP_TIMERS = 4,
+    SEGMENT_BYTES = 32 * 1024, /* small, so that segments end and are purged often; it also bounds an entry */
+};
 
 struct loop_timer {
     uv_timer_t *handle;
@@ -53,6 +57,8 @@ struct server {
     /* The machine. */
     struct simdisk *disk;
     struct disk interface;     /* of `disk` */
+    uint64_t disk_bytes;       /* its size; 0: it has no limit */
+    uint64_t first_disk_bytes; /* the size before server_enlarge_disk */
     bool damaged;              /* what it promised is lost, and it has not got its vote back */
     bool flipped;              /* a bit on its disk is wrong */
     bool voter;                /* as last made durable */
@@ -69,12 +75,14 @@ struct server {
     struct loop loop;
     struct port *port;
     struct mesh *mesh;
-    bool dead;                /* The process has ended, so nothing that its code still does has an effect. */
-    bool in_worker;           /* The code that runs belongs to the worker thread, which holds nobody up. */
-    unsigned crash_at_effect; /* It dies instead of this next send or sync; 0: no such plan. */
-    uint64_t delivered;       /* the zxid up to which the checks know what it has delivered */
-    uint64_t loaded;          /* the zxid of the state that it last read from its disk or got from the leader */
-    bool unchecked;           /* The checks have not seen that state yet. */
+    bool dead;                 /* The process has ended, so nothing that its code still does has an effect. */
+    bool in_worker;            /* The code that runs belongs to the worker thread, which holds nobody up. */
+    unsigned crash_at_effect;  /* It dies instead of this next send or sync; 0: no such plan. */
+    uint64_t delivered;        /* the zxid up to which the checks know what it has delivered */
+    uint64_t loaded;           /* the zxid of the state that it last read from its disk or got from the leader */
+    uint64_t losses;           /* store_history_losses, as far as it is counted */
+    bool was_full, was_paused; /* after the last turn: out of space; waiting after a snapshot that it could not store */
+    bool unchecked;            /* The checks have not seen that state yet. */
     void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result); /* its own */
 };
 
@@ -90,6 +98,11 @@ void loop_readable(struct server *server, uint64_t delay_us);
 /* server_disk.c */
 void log_follow(struct server *server); /* drops from `log` what the store has cut or purged */
 int log_read(struct server *server);    /* fills `log` from the store; ERR_OK or the store's error */
+
+/* server_space.c */
+void space_choose(struct server *server);          /* gives a new disk its size */
+void space_check(struct server *server, int code); /* after a call of the store that needs space */
+void space_watch(struct server *server);           /* after the replica has run */
 
 /* server_watch.c */
 void watch_begin(struct server *server); /* after replica_open */

@@ -45,11 +45,13 @@ void watch_begin(struct server *server)
     server->delivered = server->log.floor;
     server->loaded = state_zxid(server->replica->state);
     server->unchecked = true;
+    server->losses = 0;
 }
 
 void watch_turn(struct server *server)
 {
     log_follow(server);
+    space_watch(server);
     deliver_up_to(server, pipeline_applied(server->replica));
     if (!server->unchecked || !replica_is_committed(server->replica))
         return;

@@ -160,6 +160,24 @@ static void open_files_are_used(void **state)
     assert_true(sum.programs > 100 && sum.counted > 20 && sum.restored > 0);
 }
 
+/* The runs with small disks are worth nothing unless history is dropped and some disks become full all the same. */
+static void small_disks_run_short(void **state)
+{
+    struct cluster_counts sum = {0};
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        const struct cluster_options options = {.seed = seed, .duration_ms = DURATION_MS, .small_disks = true};
+        struct outcome outcome;
+        cluster_run(&options, &outcome);
+        if (outcome.failed)
+            fail_msg("seed %d: %s: %s", (int)seed, outcome.checker, outcome.text);
+        sum.history_drops += outcome.counts.history_drops;
+        sum.full_disks += outcome.counts.full_disks;
+    }
+    print_message("%d seeds: %d drops of history, %d full disks\n", SEEDS, (int)sum.history_drops, (int)sum.full_disks);
+    assert_true(sum.history_drops > 10 && sum.full_disks > 0);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(same_seed_same_trace),
@@ -168,6 +186,7 @@ int main(int argc, char **argv)
                                        cmocka_unit_test(views_are_used),
                                        cmocka_unit_test(drafts_are_used_and_cut),
                                        cmocka_unit_test(open_files_are_used),
+                                       cmocka_unit_test(small_disks_run_short),
                                        cmocka_unit_test(no_snapshot_before_the_first_entry_is_applied),
                                        cmocka_unit_test(grants_change_while_requests_are_under_way)};
     if (argc > 1)
