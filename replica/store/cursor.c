@@ -8,6 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+uint8_t *sectors_alloc(size_t sectors)
+{
+    void *memory = NULL;
+    int rc = posix_memalign(&memory, 4096, sectors * LOG_SECTOR_BYTES);
+    assert(rc == 0);
+    return memory;
+}
+
 void cursor_init(struct cursor *cursor, struct store *store, size_t chunk_sectors)
 {
     *cursor = (struct cursor){.store = store, .chunk_sectors = chunk_sectors};

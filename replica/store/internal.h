@@ -1,12 +1,12 @@
 /* internal.h - the store's own structures, shared by its files.
  *
- *   store.c     open, close, errors, the notes it keeps        meta.c      the file `meta`: identity, epochs
+ *   store.c     open, close, the notes it keeps                meta.c      the file `meta`: identity, epochs
  *   segment.c   files of the log, made ahead                   cursor.c    batches and records out of a segment
  *   append.c    append, sync, withdraw: the invariants         truncate.c  voiding parts of the log
  *   recover.c   from the disk's content to a log               reader.c    log_reader
  *   snapshot.c  list, writer                                   snapshot_read.c  reader, verification
  *   purge.c     what is no longer needed                       history.c   what is given up for space, or damaged
- *   salvage.c   the log behind damage */
+ *   salvage.c   the log behind damage                          errors.c    texts, and final failures */
 #ifndef PACT_STORE_INTERNAL_H
 #define PACT_STORE_INTERNAL_H
 
@@ -142,7 +142,7 @@ struct store {
     char loss_text[TEXT_BYTES];
 };
 
-/* --- store.c: errors --- */
+/* --- errors.c --- */
 
 /* Sets the text and returns the code. */
 int store_fail(struct store *store, int code, const char *format, ...) __attribute__((format(printf, 3, 4)));
@@ -153,7 +153,6 @@ int store_final(struct store *store, int code);
 int store_alive(struct store *store); /* ERR_OK, or ERR_IO after a final error */
 /* What recovery did that the operator should know; the first note stays. */
 void store_note(struct store *store, const char *format, ...) __attribute__((format(printf, 2, 3)));
-uint8_t *sectors_alloc(size_t sectors); /* aligned memory; asserted */
 
 /* --- meta.c --- */
 
@@ -200,6 +199,7 @@ struct cursor {
 
 enum batch_state { BATCH_WHOLE, BATCH_NONE /* its first sector was never written, or the limit */, BATCH_TORN };
 
+uint8_t *sectors_alloc(size_t sectors); /* aligned memory; asserted */
 void cursor_init(struct cursor *cursor, struct store *store, size_t chunk_sectors);
 /* Goes to a place where a batch begins. */
 int cursor_seek(struct cursor *cursor, uint64_t number, uint64_t limit, uint64_t sector, uint64_t batch);

@@ -89,7 +89,7 @@ static int note_damage(struct store *store, const struct scan *scan, int code, s
     return ERR_OK;
 }
 
-static int refuse(struct store *store, const struct damage *damage)
+static int refuse_log(struct store *store, const struct damage *damage)
 {
     const uint64_t kept = number_max(damage->kept, damage->snapshot);
     char lost[64] = "";
@@ -126,12 +126,12 @@ int log_recover(struct store *store, struct segment_numbers numbers)
         if (code != ERR_OK)
             return code;
         if (!next_stretch(store, numbers, scan.stop, &from))
-            return refuse(store, &damage);
+            return refuse_log(store, &damage);
     }
     if (code != ERR_OK)
         return code;
     if (damage.code != ERR_OK && !is_restorable(store, &scan, &damage))
-        return refuse(store, &damage);
+        return refuse_log(store, &damage);
     code = log_settle(store, &scan);
     return code == ERR_OK && damage.code != ERR_OK ? drop_earlier_stretches(store, numbers, &damage) : code;
 }

@@ -84,6 +84,16 @@ uint64_t store_snapshot_zxid(const struct store *store)
     return newest != NULL ? newest->zxid : 0;
 }
 
+uint64_t store_since_snapshot_bytes(const struct store *store)
+{
+    return store->bytes - store->since_bytes;
+}
+
+uint64_t store_since_snapshot_entries(const struct store *store)
+{
+    return store->entries - store->since_entries;
+}
+
 void snapshot_count_from(struct store *store)
 {
     const struct snapshot *newest = snapshot_newest(store, 0);

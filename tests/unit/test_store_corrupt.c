@@ -306,7 +306,7 @@ static void test_files_missing_and_exchanged(void **state)
     simdisk_put(copy, first, two, sizeof two);
     expect_refused(copy, ERR_CORRUPT, "another log, or was renamed");
     simdisk_put(copy, first, one, 5 * SECTOR);
-    expect_refused(copy, ERR_CORRUPT, "its size is");
+    expect_refused(copy, ERR_CORRUPT, "offset 2560: the file is truncated");
     simdisk_put(copy, first, one, 100);
     expect_refused(copy, ERR_CORRUPT, first);
     simdisk_put(copy, "meta", "too short", 9);

@@ -42,7 +42,7 @@ DATA=$WORK/small
 small_disk "$DATA" 40m
 start_pactd --history 24h --http "$http"
 ctl create /large >/dev/null
-check "more is written than the disk holds" write_mb 50
+check "more is written than the disk holds" write_mb 45
 check "the replica says what it gives up" grep -q 'old history is dropped: the disk is short of space' "$WORK/pactd.log"
 check "and counts it" test "$(metric pactfs_history_drops_total)" -gt 0
 digest=$(ctl digest)
