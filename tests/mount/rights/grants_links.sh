@@ -84,6 +84,19 @@ check "the team's name works" as_team set /team/shared changed
 check "and its removal leaves the other" as_team rm -r /team/shared
 check "as it was" test "$(ctl get /board/merger/offer)" == changed
 
+echo "# the last name in the grant leaves in a directory that the team has not listed"
+mkdir team/first team/last
+echo text >board/watched && ln board/watched team/first/name && ln board/watched team/last/name
+sync "$team"
+"$PACT_TESTS/ghost_watch" "$team/team/first/name" >"$WORK/events" 2>"$WORK/watching" &
+watcher=$!
+started "$WORK/watching" $watcher ready "the watcher"
+rm team/first/name
+check "the watcher hears of the first name" eventually grep -q ATTRIB "$WORK/events"
+mv team/last board/
+check "and of the last" eventually grep -q DELETE_SELF "$WORK/events"
+kill_hard $watcher
+
 cd / || exit 1
 stop_mount "$team"
 stop_mount "$all"
