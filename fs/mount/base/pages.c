@@ -148,15 +148,20 @@ void pages_free(struct pages *pages)
 
 /* --- the client thread --- */
 
+static bool is_truncating(const struct pages *pages, fuse_ino_t ino)
+{
+    const struct truncation *truncation;
+    DL_SEARCH_SCALAR(pages->truncations, truncation, ino, ino);
+    return truncation;
+}
+
 /* Returns whether the inode's drop is under way, and can end without the client thread. A drop that has no thread of
  * its own may stand behind another file's truncation. The caller holds the lock. */
 static bool can_await(const struct pages *pages, fuse_ino_t ino)
 {
     const struct drop *drop;
-    const struct truncation *truncation;
     DL_SEARCH_SCALAR(pages->drops, drop, ino, ino);
-    DL_SEARCH_SCALAR(pages->truncations, truncation, ino, ino);
-    return drop && !truncation && (drop->taken || pages->drop_count <= pages->thread_count);
+    return drop && !is_truncating(pages, ino) && (drop->taken || pages->drop_count <= pages->thread_count);
 }
 
 void pages_drop(const struct mount *mount, fuse_ino_t ino, struct last_byte last)
@@ -171,7 +176,8 @@ void pages_drop(const struct mount *mount, fuse_ino_t ino, struct last_byte last
         DL_APPEND(pages->drops, drop);
         pages->drop_count++;
     }
-    drop->last = last;
+    /* The reply to a truncation sets the kernel's size, and a late store would undo that. */
+    drop->last = is_truncating(pages, ino) ? (struct last_byte){0} : last;
     drop->due = true;
     if (pages->thread_count < pages->drop_count && pages->thread_count < LIMIT_PAGE_THREADS)
         add_thread(pages, mount);
