@@ -75,7 +75,9 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/pactfs }
             - { name: key, mountPath: /etc/pactfs, readOnly: true }
+            - { name: var-tmp, mountPath: /var/tmp } # Kerberos keeps its replay cache there.
       volumes:
+        - { name: var-tmp, emptyDir: {} }
         - name: key
           secret:
             secretName: pactfs-keys
