@@ -170,7 +170,16 @@
 #define LIMIT_WATCH_BYTES      (8ull * 1024u * 1024u * KIB) /* all watches of one replica, however much memory it has */
 #define LIMIT_FEW_WATCHES      1024u       /* a connection with fewer watches may use the reserve of that memory */
 #define LIMIT_SASL_TOKEN_BYTES (64u * KIB) /* one message of a SASL exchange */
-#define LIMIT_SASL_FILE_BYTES  (1u * MIB)  /* the JAAS file */
+#define LIMIT_SASL_FILE_BYTES  (1u * MIB)  /* the JAAS file, or a file of superusers */
+
+/* The memory of the ZooKeeper port. The buffers get a part of the replica's memory, within the first two limits. */
+#define LIMIT_PORT_BUFFER_MIN_BYTES (48u * MIB)
+#define LIMIT_PORT_BUFFER_MAX_BYTES (1024u * MIB)
+#define LIMIT_PORT_SMALL_BYTES      (64u * KIB) /* a request or reply that never waits for memory */
+#define LIMIT_PORT_CONNECTION_BYTES                                                                                    \
+    (32u * KIB)                                /* The port takes one connection for so much of the replica's memory.   \
+                                                */
+#define LIMIT_PORT_PEM_FILE_BYTES (256u * MIB) /* a file of authorities or revocation lists */
 
 /* Archives that pactctl imports. */
 #define LIMIT_TAR_PATH_BYTES   (LIMIT_DEPTH * (LIMIT_NAME_BYTES + 1u) + 2u) /* the deepest path, behind "./" */

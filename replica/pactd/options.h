@@ -36,7 +36,6 @@ struct options {
     struct port_tls *tls;                        /* its certificates, for the process's life; NULL: none */
     struct zk_policy *zookeeper_policy;          /* NULL: the defaults */
     const char *zookeeper_as;                    /* a principal; NULL: none */
-    char zookeeper_super[256];                   /* the superuser's digest, or empty */
     uint32_t zookeeper_min_ms, zookeeper_max_ms; /* limits on clients' session timeouts; 0: the defaults */
     char http[HOST_PORT_BYTES];                  /* HOST:PORT for monitoring; empty: none */
     bool http_locks;                             /* its page shows who holds which locks */

@@ -1,5 +1,4 @@
 /* options_zookeeper.c - checks the options for ZooKeeper clients. */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,9 +8,11 @@
 #include "proto/base/text.h"
 #include "replica/net/port.h"
 #include "replica/pactd/options_internal.h"
+#include "replica/zk/convert/identity.h"
 #include "replica/zk/policy.h"
 #include "replica/zk/port/port_tls.h"
 #include "replica/zk/sasl/cyrus.h"
+#include "replica/zk/sasl/secret_file.h"
 #include "replica/zk/words.h"
 
 /* The host defaults to the one at which this replica listens. */
@@ -83,20 +84,55 @@ static void take_zookeeper_timeouts(const char *spec, struct options *options)
                     LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_CLIENT_TIMEOUT_MAX_MS, spec);
 }
 
-/* The file has one line, in the format of ZooKeeper's superDigest. */
-static void take_zookeeper_super(const char *path, struct options *options)
+/* Returns NULL if a line has the format of ZooKeeper's superDigest, or else the reason. The reason never quotes the
+ * line, which may have a password. */
+static const char *check_super_digest(const char *line)
 {
-    char *line = options->zookeeper_super, *colon;
-    FILE *file = fopen(path, "re");
-    if (!file)
-        value_error("zookeeper-super", "%s: %s", path, strerror(errno));
-    if (!fgets(line, sizeof options->zookeeper_super, file))
-        *line = '\0';
-    fclose(file);
-    line[strcspn(line, "\r\n")] = '\0';
-    colon = strchr(line, ':');
-    if (!colon || colon == line || !colon[1])
-        value_error("zookeeper-super", "%s: its first line is not USER:HASH", path);
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    const char *colon = strchr(line, ':');
+    if (!colon || colon == line)
+        return "not USER:HASH";
+    if (strstr(line, "superDigest="))
+        return "write only USER:HASH, without the name of ZooKeeper's property";
+    if (strstr(colon, "->"))
+        return "write only the USER:HASH that follows the arrow";
+    const size_t digits = strspn(colon + 1, base64);
+    if (digits != DIGEST_TEXT_BYTES - 2 || strcmp(colon + 1 + digits, "=") != 0)
+        return "not USER:HASH, where HASH is the SHA-1 hash of USER:PASSWORD in base64";
+    return NULL;
+}
+
+/* Appends the digests of one file to policy->supers. */
+static void take_super_file(const char *path, struct zk_policy *policy)
+{
+    const char *why;
+    char *text = secret_file_read(path, true, &why), *rest = text;
+    unsigned count = 0;
+    if (!text)
+        value_error("zookeeper-super", "%s: %s", path, why);
+    for (unsigned number = 1; rest; number++) {
+        char *line = strsep(&rest, "\n"), *before = policy->supers;
+        text_tighten(line, "");
+        if (*line == '\0' || *line == '#')
+            continue;
+        if ((why = check_super_digest(line)))
+            value_error("zookeeper-super", "%s: line %u: %s", path, number, why);
+        policy->supers = mem_format("%s%s\n", before ? before : "", line);
+        free(before);
+        count++;
+    }
+    secret_file_free(text);
+    if (count == 0)
+        value_error("zookeeper-super", "%s: the file has no line USER:HASH", path);
+}
+
+/* `paths` has a line for each time that the option was given. */
+static void take_supers(const char *paths, struct zk_policy *policy)
+{
+    char *copy = paths ? mem_text(paths) : NULL;
+    for (char *rest = copy; rest;)
+        take_super_file(strsep(&rest, "\n"), policy);
+    free(copy);
 }
 
 /* Returns a copy of a list without the blanks around its items, or NULL if the option is not given. */
@@ -134,12 +170,12 @@ static void take_sasl_removals(const char *value, struct cyrus_options *sasl)
 static void take_sasl(const struct raw *raw, struct zk_policy *policy)
 {
     struct cyrus_options sasl = {
-        .jaas = raw->zookeeper_sasl, .keytab = raw->zookeeper_keytab, .super = raw->zookeeper_sasl_super};
+        .jaas = raw->zookeeper_sasl, .keytab = raw->zookeeper_keytab, .supers = raw->zookeeper_sasl_super};
     char text[512];
     policy->requires_sasl = take_flag("zookeeper-require-auth", raw->zookeeper_require_auth);
     take_sasl_removals(raw->zookeeper_sasl_remove, &sasl);
     const char *dependent = policy->requires_sasl        ? "zookeeper-require-auth"
-                            : sasl.super                 ? "zookeeper-sasl-super"
+                            : sasl.supers                ? "zookeeper-sasl-super"
                             : raw->zookeeper_sasl_remove ? "zookeeper-sasl-remove"
                                                          : NULL;
     if (sasl.jaas || sasl.keytab) {
@@ -159,6 +195,7 @@ static void take_policy(const struct raw *raw, struct options *options)
     policy->words = take_list("zookeeper-words", raw->zookeeper_words);
     check_words(policy->words);
     policy->ensembles = take_list("zookeeper-ensemble", raw->zookeeper_ensemble);
+    take_supers(raw->zookeeper_super, policy);
     take_sasl(raw, policy);
 }
 
@@ -170,6 +207,7 @@ void options_free_zookeeper(struct options *options)
     if (!policy)
         return;
     cyrus_close(policy->sasl);
+    free(policy->supers);
     free(policy->words);
     free(policy->ensembles);
     free(policy);
@@ -185,8 +223,6 @@ void options_take_zookeeper(const struct raw *raw, struct options *options)
     if (raw->zookeeper_as && (strcmp(raw->zookeeper_as, "mount") == 0 || strcmp(raw->zookeeper_as, "replica") == 0))
         value_error("zookeeper-as", "%s is not a principal of `pactctl grant`", raw->zookeeper_as);
     options->zookeeper_as = raw->zookeeper_as;
-    if (raw->zookeeper_super)
-        take_zookeeper_super(raw->zookeeper_super, options);
     if (raw->zookeeper_timeouts)
         take_zookeeper_timeouts(raw->zookeeper_timeouts, options);
 }

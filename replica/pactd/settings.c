@@ -152,6 +152,23 @@ bool setting_persists(const char *name)
     return i < SETTINGS && (configured.lines[i] > 0 || configured.from_environment[i]);
 }
 
+/*
+ * Adds the value of an option that names superusers to its earlier values, as a further line. Returns false for any
+ * other option.
+ */
+static bool add_superuser(struct raw *raw, const struct setting *setting, const char *value)
+{
+    char **field = setting->at == offsetof(struct raw, zookeeper_super)        ? &raw->zookeeper_super
+                   : setting->at == offsetof(struct raw, zookeeper_sasl_super) ? &raw->zookeeper_sasl_super
+                                                                               : NULL;
+    if (!field)
+        return false;
+    char *before = *field;
+    *field = before ? mem_format("%s\n%s", before, value) : mem_text(value);
+    free(before);
+    return true;
+}
+
 /* The caller frees the result. */
 static char *variable_of(const char *name)
 {
@@ -210,6 +227,8 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
     int index = 0;
     argv[0] = name; /* getopt uses this name in its messages. */
     for (int option; (option = getopt_long(argc, argv, "", options, &index)) != -1;) {
+        if (option == 0 && add_superuser(raw, &settings[index - ACTIONS], optarg))
+            continue;
         switch (option) {
         case 'h':
             printf("%s%s", help, help_continued);

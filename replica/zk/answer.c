@@ -10,6 +10,8 @@
 #include "replica/zk/quota.h"
 #include "replica/zk/watch/visibility.h"
 
+enum { ESTIMATED_NAME_BYTES = 64 };
+
 /* --- reads --- */
 
 static void fill_data(const struct node *node, const struct node_stat *stat, struct output *scratch,
@@ -152,6 +154,31 @@ enum zk_error answer_descendants(const struct asking *asking, const struct zk_re
     if (found.node && found.stat.kind == KIND_DIRECTORY)
         reply->number = (int32_t)found.stat.subtree_nodes - 1 + (found.stat.id == ROOT_ID ? BUILTIN_ZNODES : 0);
     return error;
+}
+
+static uint64_t estimate_znode(const struct state *state, const struct zk_request *request)
+{
+    const bool lists = request->op == ZK_OP_GET_CHILDREN || request->op == ZK_OP_GET_CHILDREN2;
+    const struct node *node = lists || request->op == ZK_OP_GET_DATA ? convert_find(state, request->path) : NULL;
+    struct node_stat stat = {0};
+    if (node)
+        node_stat(node, &stat);
+    return ESTIMATED_NAME_BYTES + (lists ? (uint64_t)stat.children * ESTIMATED_NAME_BYTES : stat.size);
+}
+
+uint64_t answer_estimate(const struct state *state, uint64_t session, const struct zk_request *request,
+                         struct jute_reader body)
+{
+    struct session_info info = {0};
+    struct zk_request one;
+    uint64_t bytes = 0;
+    if (request->op == ZK_OP_GET_EPHEMERALS && state_session(state, session, &info))
+        return (uint64_t)info.ephemerals * ESTIMATED_NAME_BYTES;
+    if (request->op != ZK_OP_MULTI_READ)
+        return estimate_znode(state, request);
+    while (bytes <= LIMIT_PORT_SMALL_BYTES && jute_next_op(&body, request->op, &one))
+        bytes += estimate_znode(state, &one);
+    return bytes;
 }
 
 /* --- the client itself --- */

@@ -28,6 +28,13 @@ void answer_ephemerals(const struct asking *asking, const struct zk_request *req
 /* Answers whoAmI with the session's ids, without their password digests. */
 void answer_identity(const struct asking *asking, struct output *scratch, struct zk_reply *reply);
 
+/*
+ * Estimates the bytes of the reply to a read, without building the reply. Names count as short ones, and counting may
+ * stop above LIMIT_PORT_SMALL_BYTES. `body` has the operations of a multiRead.
+ */
+uint64_t answer_estimate(const struct state *state, uint64_t session, const struct zk_request *request,
+                         struct jute_reader body);
+
 /* Appends a text to `list`, which must be the only content of `scratch`. */
 void answer_add_text(struct output *scratch, struct jute_list *list, struct jute_bytes text);
 

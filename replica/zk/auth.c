@@ -41,7 +41,7 @@ enum zk_error auth_add(struct call *call)
         return check_ensemble(queue, convert_jute(request->data));
     if (identity_is_shown((struct bytes){queue->ids, queue->ids_len}, request->scheme))
         return ZK_OK;
-    if (!identity_add(request->scheme, request->data, queue->common->host->super, added, &len)) {
+    if (!identity_add(request->scheme, request->data, queue->common->host->policy.supers, added, &len)) {
         refusal_log(queue, "authentication failed, because addAuth has an unknown scheme or overlong credentials");
         return ZK_AUTHFAILED;
     }
@@ -63,6 +63,19 @@ enum zk_error auth_sasl(struct call *call)
     return ZK_AUTHFAILED;
 }
 
+/* The libraries give reasons only as text. Its words of small letters tell them apart, whatever names and numbers it
+ * has. */
+static long hash_plain_words(const char *text)
+{
+    uint32_t hash = 0;
+    for (size_t len; *text; text += len + (text[len] == ' ')) {
+        len = strcspn(text, " ");
+        for (size_t i = 0; i < len && strspn(text, "abcdefghijklmnopqrstuvwxyz") == len; i++)
+            hash = hash * 31 + (uint8_t)text[i];
+    }
+    return (long)(hash / 2);
+}
+
 enum zk_error auth_conclude(struct zk_queue *queue, const struct auth_step *step)
 {
     const struct zk_host *host = queue->common->host;
@@ -72,7 +85,7 @@ enum zk_error auth_conclude(struct zk_queue *queue, const struct auth_step *step
     if (step->verdict == AUTH_CONTINUES)
         return ZK_OK;
     if (step->verdict == AUTH_REFUSED) {
-        refusal_log(queue, "SASL authentication failed: %s", step->why);
+        refusal_log_cause(queue, hash_plain_words(step->why), "SASL authentication failed: %s", step->why);
         return ZK_AUTHFAILED;
     }
     ids_add(added, &len, bytes_of_text("sasl"), name);

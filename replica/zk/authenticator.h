@@ -22,7 +22,7 @@ struct auth_step {
     size_t answer_len;
     char name[LIMIT_SUBJECT_BYTES + 1]; /* for AUTH_ACCEPTED: the client's id in the scheme "sasl" */
     bool is_super;                      /* for AUTH_ACCEPTED: ACL lists do not restrict the client */
-    char why[256];                      /* for AUTH_REFUSED; it may contain text from the client */
+    char why[448];                      /* for AUTH_REFUSED; it may contain text from the client */
 };
 
 struct authenticator {

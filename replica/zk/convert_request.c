@@ -22,6 +22,7 @@ void *conversion_take(struct conversion *conversion, size_t count, size_t size)
     struct conversion_block *block = mem_new(sizeof *block + count * size);
     block->next = conversion->blocks;
     conversion->blocks = block;
+    conversion->bytes += sizeof *block + count * size;
     return block->at;
 }
 
@@ -100,10 +101,10 @@ static uint32_t mode_of(struct bytes acl)
 }
 
 /*
- * Only createContainer creates a container. As in ZooKeeper, the other create operations accept the container flag but
- * create a persistent znode.
+ * As in ZooKeeper, the flag makes a container only in a multi. Elsewhere only createContainer does, and the other
+ * create operations accept the flag but create a persistent znode.
  */
-static bool convert_mode(const struct zk_request *from, struct lifetime *lifetime)
+static bool convert_mode(const struct zk_request *from, bool in_multi, struct lifetime *lifetime)
 {
     const bool has_ttl = from->flags == ZK_PERSISTENT_TTL || from->flags == ZK_PERSISTENT_SEQUENTIAL_TTL;
     if (from->flags < ZK_PERSISTENT || from->flags > ZK_PERSISTENT_SEQUENTIAL_TTL)
@@ -114,7 +115,7 @@ static bool convert_mode(const struct zk_request *from, struct lifetime *lifetim
         .sequential = convert_is_sequential(from->flags),
         .ephemeral = from->op != ZK_OP_CREATE_CONTAINER &&
                      (from->flags == ZK_EPHEMERAL || from->flags == ZK_EPHEMERAL_SEQUENTIAL),
-        .container = from->op == ZK_OP_CREATE_CONTAINER,
+        .container = from->op == ZK_OP_CREATE_CONTAINER || (in_multi && from->flags == ZK_CONTAINER),
         .ttl_ms = has_ttl ? (uint64_t)from->ttl_ms : 0,
     };
     return true;
@@ -130,7 +131,7 @@ enum zk_error convert_create(struct conversion *conversion, const struct zk_requ
         return ZK_NODEEXISTS;
     *create = (struct op_create){
         .kind = KIND_DIRECTORY, .any_kind = true, .data = convert_jute(from->data), .no_data = from->data.len < 0};
-    if (!convert_mode(from, &create->lifetime))
+    if (!convert_mode(from, to != &conversion->request, &create->lifetime))
         return ZK_BADARGUMENTS;
     place_create(conversion, from->path, create);
     if (create->long_name.len > 0 && state_version(conversion->state) < STATE_VERSION_LONG_NAMES)

@@ -12,6 +12,7 @@ struct conversion {
     struct request request;  /* borrows from the client's request and from `blocks` */
     int32_t failed;          /* 1 + the index of the operation for which a multi was refused, or else 0 */
     struct conversion_block *blocks;
+    size_t bytes; /* of `blocks` */
     /* The last ACL list and its packed form are kept, because the operations of a multi mostly have the same list. */
     struct jute_list last_list;
     struct bytes last_acl;

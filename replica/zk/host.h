@@ -19,7 +19,6 @@ enum zk_news { ZK_NEWS_FAULT, ZK_NEWS_PORT, ZK_NEWS_CLIENT };
 struct zk_host {
     void *arg;
     struct zk_policy policy; /* Its pointers are borrowed. */
-    const char *super;       /* the superuser's digest, USER:HASH, or NULL if there is no superuser */
     const char *config;      /* the text of /zookeeper/config, which lists the replicas */
     uint64_t config_zxid;    /* the entry that last changed that text */
     /*

@@ -4,6 +4,7 @@
 #include "replica/zk/auth.h"
 #include "replica/zk/reads.h"
 #include "replica/zk/refusal.h"
+#include "replica/zk/reply.h"
 #include "replica/zk/reply_watches.h"
 
 /* Counts the operations of a multi or multiRead. Returns false if the request is malformed. */
@@ -58,7 +59,8 @@ static enum zk_error read_multi(struct call *call)
     size_t count;
     if (!count_operations(call->body, call->request.op, &count))
         return ZK_MARSHALLINGERROR;
-    while (results.len <= LIMIT_CLIENT_ANSWER_BYTES && jute_next_op(&call->body, call->request.op, &one.request))
+    while (results.len <= reply_limit(call->queue, call->request.op) &&
+           jute_next_op(&call->body, call->request.op, &one.request))
         add_result(&results, &one.reply, opcode_find(one.request.op)->handle(&one));
     add_result(&results, NULL, ZK_OK);
     output_free(call->scratch);

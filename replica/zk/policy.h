@@ -8,6 +8,7 @@
 struct zk_policy {
     char *words;     /* the four-letter commands that other hosts may also use, or "*" for all; may be NULL */
     char *ensembles; /* the names that addAuth("ensemble", NAME) may give; NULL allows every name */
+    char *supers;    /* the digests of the superusers, with one USER:HASH on each line; may be NULL */
     struct authenticator *sasl; /* NULL if SASL is not configured */
     bool requires_sasl;         /* Clients must authenticate by SASL before any other request. */
 };

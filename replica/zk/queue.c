@@ -14,6 +14,7 @@
 #include "replica/zk/reply.h"
 
 enum { SCRATCH_KEPT_BYTES = 2 * MIB }; /* The memory of a larger reply is given back. */
+enum { SHORT_AHEAD_BYTES = 4 * KIB };  /* the requests, and the output, that may queue up while memory is short */
 
 /* A request that waits. */
 struct zk_item {
@@ -102,7 +103,8 @@ static void item_remove(struct zk_queue *queue, struct zk_item *item)
 /* Returns whether so much output is unsent that more should be added only if necessary. */
 static bool is_backed_up(const struct zk_queue *queue)
 {
-    return queue->output.len + queue->being_sent >= LIMIT_CLIENT_AHEAD_BYTES;
+    return queue->output.len + queue->being_sent >=
+           (queue->common->room == ZK_ROOM_PLENTY ? LIMIT_CLIENT_AHEAD_BYTES : SHORT_AHEAD_BYTES);
 }
 
 /* --- sending writes --- */
@@ -197,7 +199,8 @@ static bool may_send(const struct zk_queue *queue, const struct zk_item *item)
         (queue->parts && item->kind != OPCODE_READ))
         return false;
     return item->kind == OPCODE_READ || queue->reads_between == 0 ||
-           (queue->reads_between < LIMIT_READS_BETWEEN && !is_backed_up(queue));
+           (queue->reads_between < LIMIT_READS_BETWEEN && !is_backed_up(queue) &&
+            queue->common->room == ZK_ROOM_PLENTY);
 }
 
 /* Submits as many writes as allowed. Returns true if one was refused, so that its error may be answered now. */
@@ -272,11 +275,22 @@ static void answer_item(struct zk_queue *queue, const struct zk_item *item)
         output_free(call.scratch);
 }
 
+static bool lacks_room(const struct zk_queue *queue, const struct zk_item *item)
+{
+    const struct zk_host *host = queue->common->host;
+    struct jute_reader body = {.at = item->frame, .left = item->len};
+    struct zk_request_header header;
+    struct zk_request request;
+    return queue->common->room == ZK_ROOM_NONE && item->error == ZK_OK && jute_read_request_header(&body, &header) &&
+           jute_read_request(&body, header.op, &request) == ZK_OK &&
+           answer_estimate(host->state(host->arg), queue->session, &request, body) > LIMIT_PORT_SMALL_BYTES;
+}
+
 static bool is_ready(const struct zk_queue *queue, const struct zk_item *item)
 {
     const struct zk_host *host = queue->common->host;
     if (item->kind == OPCODE_READ)
-        return queue->writes > 0 || !is_backed_up(queue);
+        return queue->writes > 0 || (!is_backed_up(queue) && !lacks_room(queue, item));
     return item->kind == OPCODE_SYNC && item->ticket != 0 && host->is_level(host->arg, item->ticket);
 }
 
@@ -485,13 +499,28 @@ void zk_queue_checked(struct zk_queue *queue, const struct auth_step *step)
 
 bool zk_queue_is_full(const struct zk_queue *queue)
 {
-    return queue->checking || queue->count >= LIMIT_CLIENT_REQUESTS || queue->bytes >= LIMIT_CLIENT_REQUEST_BYTES ||
+    const size_t most_bytes = queue->common->room == ZK_ROOM_PLENTY ? LIMIT_CLIENT_REQUEST_BYTES : SHORT_AHEAD_BYTES;
+    return queue->checking || queue->count >= LIMIT_CLIENT_REQUESTS || queue->bytes >= most_bytes ||
            queue->writes >= LIMIT_IN_FLIGHT || is_backed_up(queue);
 }
 
 bool zk_queue_is_ready(const struct zk_queue *queue)
 {
     return queue->items && !queue->ended && is_ready(queue, queue->items);
+}
+
+bool zk_queue_needs_room(const struct zk_queue *queue)
+{
+    const struct zk_item *item = queue->items;
+    return item && !queue->ended && item->kind == OPCODE_READ && queue->writes == 0 && !is_backed_up(queue) &&
+           lacks_room(queue, item);
+}
+
+/* The encoded operations of a large write take about as much as their conversion. */
+size_t zk_queue_memory(const struct zk_queue *queue)
+{
+    return queue->output.capacity + queue->bytes + queue->count * sizeof *queue->items +
+           (queue->checking ? 2 * queue->checking->len : 0) + (queue->parts ? 2 * queue->parts->conversion.bytes : 0);
 }
 
 bool zk_queue_syncs(const struct zk_queue *queue)

@@ -31,17 +31,28 @@ struct zk_counts {
 /* Limits the warnings for one reason of refusal. See refusal.h. */
 struct zk_warning {
     const char *format;
+    long cause;
     uint64_t next_ms; /* the earliest time for another warning */
     uint64_t skipped; /* refusals since the last warning */
 };
 enum { ZK_WARNINGS = 48 };
+
+/* How much memory the port has left for the buffers of all connections. */
+enum zk_room {
+    ZK_ROOM_PLENTY,
+    ZK_ROOM_SHORT, /* No connection reads or answers ahead. */
+    ZK_ROOM_NONE,  /* Large requests and large replies also wait. */
+};
 
 /* What all connections have in common. */
 struct zk_common {
     const struct zk_host *host;
     struct watches *watches;
     struct output scratch;
-    uint64_t now_ms; /* the loop's time at the start of this turn */
+    enum zk_room room;
+    size_t
+        answer_limit; /* bytes of a multiRead's reply, if the memory allows less than LIMIT_CLIENT_ANSWER_BYTES; or 0 */
+    uint64_t now_ms;  /* the loop's time at the start of this turn */
     struct zk_counts counts;
     struct moves moves;
     struct zk_warning warnings[ZK_WARNINGS];
@@ -95,6 +106,10 @@ void zk_queue_checked(struct zk_queue *queue, const struct auth_step *step);
 bool zk_queue_is_full(const struct zk_queue *queue);
 /* Returns whether the first request can be answered now. It may have been delayed while much output was unsent. */
 bool zk_queue_is_ready(const struct zk_queue *queue);
+/* Returns whether the first request waits only for ZK_ROOM_NONE to end. */
+bool zk_queue_needs_room(const struct zk_queue *queue);
+/* Returns about how many bytes the requests and the output take. */
+size_t zk_queue_memory(const struct zk_queue *queue);
 /* Returns whether the first request is a sync. If so, call zk_queue_go_on when the replica has caught up. */
 bool zk_queue_syncs(const struct zk_queue *queue);
 /* Sends and answers all that it can. Call it after output was sent, and when the replica has caught up. */

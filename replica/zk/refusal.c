@@ -10,24 +10,27 @@
 
 enum { REFUSAL_MS = 10000, PATH_LOGGED_BYTES = 120, LINE_BYTES = 512 };
 
-/* Returns the record of a format, or else takes over the record that was unused for the longest time. */
-static struct zk_warning *find_warning(struct zk_common *common, const char *format)
+/*
+ * Returns the record of a reason, or else takes over the record that was unused for the longest time. The new reason
+ * inherits the time, so that many reasons cannot flood the log.
+ */
+static struct zk_warning *find_warning(struct zk_common *common, const char *format, long cause)
 {
     struct zk_warning *oldest = common->warnings;
     for (size_t i = 0; i < ZK_WARNINGS; i++) {
         struct zk_warning *warning = &common->warnings[i];
-        if (warning->format == format)
+        if (warning->format == format && warning->cause == cause)
             return warning;
         oldest = warning->next_ms < oldest->next_ms ? warning : oldest;
     }
-    *oldest = (struct zk_warning){.format = format};
+    *oldest = (struct zk_warning){.format = format, .cause = cause, .next_ms = oldest->next_ms};
     return oldest;
 }
 
-void refusal_log(const struct zk_queue *queue, const char *format, ...)
+void refusal_log_cause(const struct zk_queue *queue, long cause, const char *format, ...)
 {
     struct zk_common *common = queue->common;
-    struct zk_warning *warning = find_warning(common, format);
+    struct zk_warning *warning = find_warning(common, format, cause);
     const bool warns = common->now_ms >= warning->next_ms;
     char reason[LINE_BYTES], escaped[LINE_BYTES], more[64] = "", line[2 * LINE_BYTES];
     va_list arguments;
@@ -101,7 +104,7 @@ void refusal_log_entry(const struct zk_queue *queue, int code)
 {
     const enum zk_error error = convert_error(code);
     if (error == ZK_BADARGUMENTS)
-        refusal_log(queue, "refused a write: %s", error_text(code));
+        refusal_log_cause(queue, code, "refused a write: %s", error_text(code));
     else if (error == ZK_QUOTAEXCEEDED)
         refusal_log(queue, "refused a write for lack of room: %s", error_text(code));
 }

@@ -5,10 +5,14 @@
 #include "replica/zk/call.h"
 
 /*
- * Logs a line about a client. Refused clients try again, so each format gives a warning at most once in REFUSAL_MS, and
- * debug lines in between. The format must be a literal. Control characters in the text are escaped.
+ * Logs a line about a client. Refused clients try again, so each pair of a format and a cause gives a warning at most
+ * once in REFUSAL_MS, and debug lines in between. The format must be a literal. Control characters in the text are
+ * escaped.
  */
-__attribute__((format(printf, 2, 3))) void refusal_log(const struct zk_queue *queue, const char *format, ...);
+__attribute__((format(printf, 3, 4))) void refusal_log_cause(const struct zk_queue *queue, long cause,
+                                                             const char *format, ...);
+/* Does the same for a format that has only one cause. */
+#define refusal_log(queue, ...) refusal_log_cause(queue, 0, __VA_ARGS__)
 
 /*
  * Logs which limit or rule a request has broken. Ordinary errors, such as a missing znode, are not logged. `failed` is

@@ -30,11 +30,28 @@ void reply_header(struct zk_queue *queue, int32_t xid, enum zk_error error)
     } while (!output_end(&queue->output, &writer));
 }
 
+size_t reply_limit(const struct zk_queue *queue, int32_t op)
+{
+    if (op == ZK_OP_GET_CHILDREN || op == ZK_OP_GET_CHILDREN2)
+        return LIMIT_CLIENT_LISTING_BYTES;
+    return queue->common->answer_limit ? queue->common->answer_limit : LIMIT_CLIENT_ANSWER_BYTES;
+}
+
+/* Reads between writes cannot wait until the client has read the earlier replies, so the output is checked as it grows.
+ */
+bool reply_overflows(const struct zk_queue *queue, size_t unsent)
+{
+    if (unsent <= LIMIT_CLIENT_UNSENT_BYTES + queue->largest_reply)
+        return false;
+    refusal_log(queue, "closing the connection, because the client has left more than %u bytes unread",
+                LIMIT_CLIENT_UNSENT_BYTES);
+    return true;
+}
+
 void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, const struct zk_reply *reply)
 {
     const struct zk_reply_header header = header_of(queue, xid, error);
-    const bool lists = reply->op == ZK_OP_GET_CHILDREN || reply->op == ZK_OP_GET_CHILDREN2;
-    const unsigned limit = lists ? LIMIT_CLIENT_LISTING_BYTES : LIMIT_CLIENT_ANSWER_BYTES;
+    const size_t limit = reply_limit(queue, reply->op);
     struct jute_writer writer;
     do {
         writer = output_begin(&queue->output);
@@ -44,11 +61,12 @@ void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, cons
         jute_end_frame(&writer, frame);
     } while (writer.len <= limit && !output_end(&queue->output, &writer));
     if (writer.len > limit) {
-        refusal_log(queue, "refused a read whose reply has more than %u bytes", limit);
+        refusal_log(queue, "refused a read whose reply has more than %zu bytes", limit);
         reply_header(queue, xid, ZK_BADARGUMENTS);
     } else if (writer.len > queue->largest_reply) {
         queue->largest_reply = writer.len;
     }
+    queue->ended |= reply_overflows(queue, queue->output.len + queue->being_sent);
     plant_give_event(queue);
 }
 

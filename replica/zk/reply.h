@@ -20,4 +20,9 @@ void reply_change(struct zk_queue *queue, int32_t xid, const struct zk_request *
 void reply_multi_refused(struct zk_queue *queue, int32_t xid, struct jute_reader body, int64_t failed,
                          enum zk_error error);
 
+/* Returns the most bytes that the reply to a request may have. */
+size_t reply_limit(const struct zk_queue *queue, int32_t op);
+/* Returns whether the client must be disconnected for so many unsent bytes, and logs that. */
+bool reply_overflows(const struct zk_queue *queue, size_t unsent);
+
 #endif

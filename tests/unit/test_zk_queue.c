@@ -556,6 +556,48 @@ static void test_only_its_own_operation_makes_a_container(void **arg)
     assert_true(is_container(world, "/b"));
 }
 
+static void test_the_flag_makes_a_container_in_a_multi(void **arg)
+{
+    struct world *world = *arg;
+    uint8_t frame[256], list[64];
+    struct jute_writer items = {list, sizeof list, 0}, writer = {frame, sizeof frame, 0};
+    jute_write_acl(&items, &(struct zk_acl){ZK_ALL, {text("world"), text("anyone")}});
+    jute_write_request_header(&writer, &(struct zk_request_header){++world->xid, ZK_OP_MULTI});
+    jute_write_op(&writer, &(struct zk_request){.op = ZK_OP_CREATE,
+                                                .path = text("/a"),
+                                                .data = text(""),
+                                                .acl = {1, list, items.len},
+                                                .flags = ZK_CONTAINER});
+    jute_write_multi_end(&writer);
+    zk_queue_take(&world->queue, frame, writer.len);
+    commit_all(world);
+    assert_true(is_container(world, "/a"));
+}
+
+/* The order of the replies stays, so the write behind the large read is not sent either. */
+static void test_a_large_reply_waits_for_room(void **arg)
+{
+    static const int32_t ops[] = {ZK_OP_CREATE, ZK_OP_CREATE, ZK_OP_GET_DATA};
+    static char large[LIMIT_PORT_SMALL_BYTES + 1];
+    struct world *world = *arg;
+    memset(large, 'x', LIMIT_PORT_SMALL_BYTES);
+    create(world, "/large", large);
+    create(world, "/small", "ok");
+    commit_all(world);
+    world->common.room = ZK_ROOM_NONE;
+    ask(world, (struct zk_request){.op = ZK_OP_GET_DATA, .path = text("/small")}, NULL);
+    ask(world, (struct zk_request){.op = ZK_OP_GET_DATA, .path = text("/large")}, NULL);
+    set(world, "/large", "later");
+    assert_string_equal(heard(world, ops), "1=/large 2=/small 3=ok");
+    assert_true(zk_queue_needs_room(&world->queue));
+    assert_int_equal(world->queue.writes, 0);
+    world->common.room = ZK_ROOM_SHORT;
+    zk_queue_go_on(&world->queue);
+    assert_true(world->queue.output.len > LIMIT_PORT_SMALL_BYTES);
+    assert_true(zk_queue_memory(&world->queue) > LIMIT_PORT_SMALL_BYTES);
+    assert_int_equal(world->queue.writes, 1);
+}
+
 /* Reads a path, and returns the only pending reply. The reply is valid until the next call. */
 static struct zk_reply read_path(struct world *world, int32_t op, const char *path)
 {
@@ -695,6 +737,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_credentials_without_a_colon_are_user_and_password, begin, end),
         cmocka_unit_test_setup_teardown(test_nothing_is_done_behind_credentials_that_are_refused, begin, end),
         cmocka_unit_test_setup_teardown(test_only_its_own_operation_makes_a_container, begin, end),
+        cmocka_unit_test_setup_teardown(test_the_flag_makes_a_container_in_a_multi, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_large_reply_waits_for_room, begin, end),
         cmocka_unit_test_setup_teardown(test_all_below_are_counted, begin, end),
         cmocka_unit_test_setup_teardown(test_what_was_made_is_listed_before_zookeeper, begin, end),
         cmocka_unit_test_setup_teardown(test_reconfig_is_refused_and_the_client_goes_on, begin, end),

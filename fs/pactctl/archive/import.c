@@ -17,6 +17,7 @@
 #include "fs/pactctl/zookeeper/zk_live.h"
 #include "fs/pactctl/zookeeper/zk_restore.h"
 #include "proto/base/memory.h"
+#include "proto/base/text.h"
 
 enum {
     TEXT_BYTES = 8192,
@@ -61,6 +62,10 @@ static int read_auth(struct import *import)
     const bool read = fgets(import->auth, sizeof import->auth, file) != NULL;
     if (!standard_input)
         fclose(file);
+    size_t len = strlen(import->auth);
+    const char *wrong = len + 1 == sizeof import->auth ? "the line is too long" : text_clean(import->auth, &len);
+    if (wrong != NULL)
+        return usage("%s, line 1: %s", import->auth_file, wrong);
     import->auth[strcspn(import->auth, "\r\n")] = '\0';
     return read && strchr(import->auth, ' ') != NULL
                ? EXIT_DONE

@@ -15,7 +15,6 @@ struct replica_zookeeper {
     const char *address;            /* the address to bind: HOST:PORT (port 0: any); NULL: none */
     const char *tls_address;        /* the same for TLS clients */
     struct port_tls *tls;           /* the certificates for tls_address (replica/zk/port/port_tls.h); borrowed */
-    const char *super;              /* the superuser's digest, USER:HASH; NULL: there is no superuser */
     const char *as;                 /* the principal for which clients act, borrowed; NULL: only ACL lists apply */
     const struct zk_policy *policy; /* replica/zk/policy.h; borrowed; NULL: the defaults */
     uint32_t timeout_min_ms, timeout_max_ms; /* limits on clients' session timeouts; 0: LIMIT_SESSION_TIMEOUT_… */

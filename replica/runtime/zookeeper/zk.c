@@ -251,9 +251,11 @@ bool zk_run(struct replica *replica)
         zk_sessions_dismiss_guests(zk);
     if (zk->zxid != state_zxid(replica->state))
         follow_jump(zk);
+    else if (zk->state_may_jump) /* A new ensemble has its members before it has any entry. */
+        zk_status_config(zk);
     note_position(zk);
     if (replica->leader.tree_room.memory_bytes > 0)
-        zk_port_limit_watches(zk->port, replica->leader.tree_room.memory_bytes / WATCH_MEMORY_SHARE);
+        zk_port_limit_memory(zk->port, replica->leader.tree_room.memory_bytes);
     if (replica->clients_resend)
         zk_resend(replica);
     if (zk->resend && replica->serving)
@@ -293,10 +295,8 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
     zk->timeout_max_ms = options->timeout_max_ms ? options->timeout_max_ms : LIMIT_SESSION_TIMEOUT_MAX_MS;
     replica->changes.for_clients = true;
     zk->as = options->as;
-    zk->super = options->super ? strdup(options->super) : NULL;
     zk->state_may_jump = true;
     zk->host = (struct zk_host){.arg = zk,
-                                .super = zk->super,
                                 .config = zk->config,
                                 .state = current_state,
                                 .propose = propose,
@@ -335,7 +335,6 @@ void zk_free(struct replica *replica)
     if (!zk)
         return;
     buffer_free(&zk->request);
-    free(zk->super);
     free(zk);
     replica->zookeeper.server = NULL;
 }

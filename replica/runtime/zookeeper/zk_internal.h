@@ -7,8 +7,6 @@
 
 enum { TELL_QUOTA_MS = 60000, LEVELS = 64, TURN_SESSIONS = 256 /* sessions that may begin in one turn */ };
 
-enum { WATCH_MEMORY_SHARE = 4 }; /* Watches may take a quarter of the replica's memory. */
-
 /*
  *     LINK_ASKING ──caught up with the leader──► LINK_CREATING or LINK_TAKING ──applied──► LINK_OPEN
  *
@@ -71,8 +69,7 @@ struct zk {
     uint64_t zxid;       /* the state's zxid, as the port knows it */
     bool state_may_jump; /* The state may have been replaced since then. */
     char config[2 * LIMIT_ENSEMBLE_BYTES];
-    char *super;    /* see replica_zookeeper.super */
-    const char *as; /* likewise */
+    const char *as; /* see replica_zookeeper.as */
 };
 
 /* --- zk_session.c --- */

@@ -58,7 +58,7 @@ static void fill_figures(const struct replica *replica, struct words_figures *fi
         .sessions = status.status.sessions,
         .quorum_size = replica->ensemble.member_count ? count_voters(replica) : 0,
         .leader_uptime_ms = leads ? clock_ms() - replica->leader.led_ms : 0,
-        .data_directory = "",
+        .data_directory = replica->history.data_directory,
         .data_directory_bytes = status.status.log_bytes,
         .id = replica->id,
     };

@@ -31,7 +31,7 @@ static bool is_network(struct bytes id)
     return address_within((struct bytes){id.at, slash ? (size_t)(slash - (const char *)id.at) : id.len}, id);
 }
 
-static bool is_known(const struct zk_id *who)
+static bool is_known_id(const struct zk_id *who)
 {
     if (bytes_are(convert_jute(who->scheme), "world"))
         return bytes_are(convert_jute(who->id), "anyone");
@@ -95,7 +95,7 @@ enum zk_error convert_acl(struct jute_list from, struct bytes ids, uint8_t to[LI
         const unsigned perms = (unsigned)item.perms & ZK_ALL;
         if (bytes_are(convert_jute(item.who.scheme), "auth")
                 ? !add_own(&list, perms, ids)
-                : !is_known(&item.who) || !add_item(&list, perms, item.who))
+                : !is_known_id(&item.who) || !add_item(&list, perms, item.who))
             return ZK_INVALIDACL;
     }
     *len = list.len;

@@ -16,8 +16,18 @@ static bool hash_credentials(struct bytes credentials, char to[DIGEST_TEXT_BYTES
     return true;
 }
 
+bool identity_is_listed(const char *lines, const char *name)
+{
+    for (size_t len; lines && *lines; lines += len + (lines[len] == '\n')) {
+        len = strcspn(lines, "\n");
+        if (len > 0 && bytes_are((struct bytes){lines, len}, name))
+            return true;
+    }
+    return false;
+}
+
 /* Credentials are USER:PASSWORD. As in ZooKeeper, a text without a colon serves as both user and password. */
-static bool add_digest(struct jute_bytes credentials, const char *super, uint8_t ids[LIMIT_IDS_BYTES], size_t *len)
+static bool add_digest(struct jute_bytes credentials, const char *supers, uint8_t ids[LIMIT_IDS_BYTES], size_t *len)
 {
     if (credentials.len < 0)
         return false;
@@ -29,16 +39,16 @@ static bool add_digest(struct jute_bytes credentials, const char *super, uint8_t
         return false;
     memcpy(id, at, user);
     id[user] = ':';
-    if (super && strcmp(id, super) == 0 && !ids_add(ids, len, (struct bytes){"super", 5}, (struct bytes){"", 0}))
+    if (identity_is_listed(supers, id) && !ids_add(ids, len, (struct bytes){"super", 5}, (struct bytes){"", 0}))
         return false;
     return ids_add(ids, len, (struct bytes){"digest", 6}, (struct bytes){id, strlen(id)});
 }
 
-bool identity_add(struct jute_bytes scheme, struct jute_bytes credentials, const char *super,
+bool identity_add(struct jute_bytes scheme, struct jute_bytes credentials, const char *supers,
                   uint8_t ids[LIMIT_IDS_BYTES], size_t *len)
 {
     return bytes_are(convert_jute(scheme), "ip") ||
-           (bytes_are(convert_jute(scheme), "digest") && add_digest(credentials, super, ids, len));
+           (bytes_are(convert_jute(scheme), "digest") && add_digest(credentials, supers, ids, len));
 }
 
 bool identity_is_shown(struct bytes ids, struct jute_bytes scheme)

@@ -7,12 +7,15 @@
 
 enum { DIGEST_TEXT_BYTES = 29 }; /* a SHA-1 hash in base64, with the final NUL */
 
+/* Returns whether `name` is one of the lines of a text, which may be NULL. */
+bool identity_is_listed(const char *lines, const char *name);
+
 /*
  * Appends the ids that the credentials prove. For the scheme "digest", USER:PASSWORD gives digest:USER:HASH. If
- * USER:HASH equals `super`, which may be NULL, the client also gets the superuser's id. The scheme "ip" adds nothing,
+ * USER:HASH is a line of `supers`, the client also gets the superuser's id. The scheme "ip" adds nothing,
  * because every client already has its address as an id. Returns false for an unknown scheme or invalid credentials.
  */
-bool identity_add(struct jute_bytes scheme, struct jute_bytes credentials, const char *super,
+bool identity_add(struct jute_bytes scheme, struct jute_bytes credentials, const char *supers,
                   uint8_t ids[LIMIT_IDS_BYTES], size_t *len);
 
 /*

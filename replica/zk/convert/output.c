@@ -5,17 +5,27 @@
 
 #include "proto/base/memory.h"
 
-enum { FIRST_BYTES = 512, KEPT_BYTES = 16 * 1024 };
+enum { FIRST_BYTES = 512, KEPT_BYTES = 16 * 1024, DOUBLED_BYTES = 1024 * 1024 };
 
-static void make_room(struct output *output, size_t len)
+static void set_capacity(struct output *output, size_t capacity)
 {
-    size_t capacity = output->capacity ? output->capacity : FIRST_BYTES;
-    while (capacity - output->len < len)
-        capacity *= 2;
-    if (capacity == output->capacity)
-        return;
     output->at = mem_grow(output->at, capacity);
     output->capacity = capacity;
+}
+
+/* A large buffer grows in small steps, because its whole capacity counts toward the memory of the port. */
+static void make_room(struct output *output, size_t len)
+{
+    const size_t before = output->capacity, needed = output->len + len;
+    const size_t grown = before == 0 ? FIRST_BYTES : before + (before < DOUBLED_BYTES ? before : before / 4);
+    if (before == 0 || needed > before)
+        set_capacity(output, needed > grown ? needed : grown);
+}
+
+void output_reserve(struct output *output, size_t capacity)
+{
+    if (capacity > output->capacity)
+        set_capacity(output, capacity);
 }
 
 struct jute_writer output_begin(const struct output *output)
@@ -46,6 +56,24 @@ void output_clear(struct output *output)
     if (output->capacity > KEPT_BYTES)
         output_free(output);
     output->len = 0;
+}
+
+void output_consume(struct output *output, size_t len)
+{
+    if (len == 0)
+        return;
+    output->len -= len;
+    memmove(output->at, output->at + len, output->len);
+    if (output->len == 0)
+        output_clear(output);
+    else if (output->capacity > KEPT_BYTES && output->len < output->capacity / 4)
+        set_capacity(output, output->len);
+}
+
+void output_rest(struct output *output)
+{
+    if (output->len == 0)
+        output_free(output);
 }
 
 void output_free(struct output *output)

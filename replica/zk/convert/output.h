@@ -26,6 +26,12 @@ bool output_end(struct output *output, const struct jute_writer *writer);
 void output_add(struct output *output, const void *at, size_t len);
 /* Empties the buffer. A large buffer is freed, so that an idle client uses little memory. */
 void output_clear(struct output *output);
+/* Makes the capacity at least so many bytes. */
+void output_reserve(struct output *output, size_t capacity);
+/* Removes the first `len` bytes. A buffer that is then mostly unused shrinks. */
+void output_consume(struct output *output, size_t len);
+/* Frees the buffer if it is empty. */
+void output_rest(struct output *output);
 void output_free(struct output *output);
 
 #endif

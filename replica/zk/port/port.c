@@ -10,6 +10,7 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
@@ -19,19 +20,16 @@
 enum {
     BACKLOG = 4096,            /* The clients of a failed replica all connect at once. */
     OTHERS_DESCRIPTORS = 4096, /* These are reserved for mounts, replicas and files. */
+    WATCH_SHARE = 4,           /* Watches may take a quarter of the replica's memory. */
+    BUFFER_SHARE = 8,          /* The buffers of all connections may take an eighth. */
 };
 
 /* --- the run queue --- */
 
 void zk_client_attend(struct zk_client *client)
 {
-    struct zk_port *port = client->port;
-    if (client->in_line || client->closing)
-        return;
-    client->in_line = true;
-    if (!port->line)
-        port->common.host->wake(port->common.host->arg);
-    DL_APPEND2(port->line, client, line_prev, line_next);
+    zk_client_count_memory(client);
+    zk_client_schedule(client);
 }
 
 /*
@@ -55,6 +53,7 @@ static void on_idle(uv_idle_t *idle)
 void zk_client_shake(struct zk_client *client)
 {
     struct zk_port *port = client->port;
+    zk_client_count_memory(client);
     if (client->shakes || client->closing)
         return;
     client->shakes = true;
@@ -104,15 +103,17 @@ bool zk_port_run(struct zk_port *port)
     port->common.now_ms = uv_now(port->tick.loop);
     port->until_ns = uv_hrtime() + PORT_TURN_MS * 1000000ull;
     accept_more(port);
-    while (port->line && requests < PORT_TURN_REQUESTS && bytes < PORT_TURN_BYTES && turn_goes_on(port)) {
-        struct zk_client *client = port->line;
-        DL_DELETE2(port->line, client, line_prev, line_next);
+    while ((port->line || zk_port_has_room_to_give(port)) && requests < PORT_TURN_REQUESTS && bytes < PORT_TURN_BYTES &&
+           turn_goes_on(port)) {
+        struct zk_client *client = zk_port_has_room_to_give(port) ? zk_port_choose_waiting(port) : port->line;
+        if (client->in_line)
+            DL_DELETE2(port->line, client, line_prev, line_next);
         client->in_line = false;
         if (zk_client_run(client, &requests, &bytes))
             zk_client_attend(client);
     }
     let_leave(port);
-    return port->line != NULL || port->leaving != NULL;
+    return port->line != NULL || port->leaving != NULL || zk_port_has_room_to_give(port);
 }
 
 static void stop_telling(struct zk_port *port)
@@ -171,9 +172,12 @@ void zk_port_skip_to(struct zk_port *port, uint64_t zxid)
     port->common.moves.unknown_until = zxid;
 }
 
-void zk_port_limit_watches(struct zk_port *port, uint64_t bytes)
+void zk_port_limit_memory(struct zk_port *port, uint64_t bytes)
 {
-    watches_set_limit(port->common.watches, bytes);
+    const uint64_t buffers = number_max(bytes / BUFFER_SHARE, LIMIT_PORT_BUFFER_MIN_BYTES);
+    watches_set_limit(port->common.watches, bytes / WATCH_SHARE);
+    zk_port_set_buffer_limit(port, (size_t)number_min(buffers, LIMIT_PORT_BUFFER_MAX_BYTES));
+    port->max = (size_t)number_min(port->max_by_files, bytes / LIMIT_PORT_CONNECTION_BYTES);
 }
 
 void zk_port_level(struct zk_port *port)
@@ -258,6 +262,7 @@ static void on_tick(uv_timer_t *timer)
     }
     if (count > 0)
         host->heard(host->arg, sessions, count);
+    zk_port_end_stalled(port);
 }
 
 /*
@@ -346,7 +351,8 @@ struct zk_port *zk_port_new(uv_loop_t *loop, const struct zk_host *host)
     struct zk_port *port = mem_new(sizeof *port);
     port->common.host = host;
     port->common.watches = watches_new();
-    port->max = clients_max();
+    port->max = port->max_by_files = clients_max();
+    zk_port_set_buffer_limit(port, LIMIT_PORT_BUFFER_MAX_BYTES);
     port->handles = 3;
     port->epoll = epoll_create1(EPOLL_CLOEXEC);
     int failed = uv_timer_init(loop, &port->tick) | uv_idle_init(loop, &port->idle) |

@@ -51,8 +51,8 @@ bool zk_port_tell(struct zk_port *port);
 void zk_port_new_config(struct zk_port *port, uint64_t zxid);
 /* Reports that the state has come to this zxid without zk_port_changed, such as from a snapshot. */
 void zk_port_skip_to(struct zk_port *port, uint64_t zxid);
-/* Limits the memory of all watches: see watches_set_limit. */
-void zk_port_limit_watches(struct zk_port *port, uint64_t bytes);
+/* Limits the watches, the buffers and the connections, for a replica that may use so much memory in all. */
+void zk_port_limit_memory(struct zk_port *port, uint64_t bytes);
 /* Schedules the clients that wait in a sync. Call it when the replica may have caught up. */
 void zk_port_level(struct zk_port *port);
 /* Closes the connections that have or want a session, except read-only ones, so that they go to another replica. */

@@ -169,10 +169,9 @@ static void tell_full(struct zk_port *port)
     if (port->told_full_ms && now_ms - port->told_full_ms < TELL_FULL_MS)
         return;
     port->told_full_ms = now_ms;
-    snprintf(text, sizeof text,
-             "%zu of ZooKeeper's clients are connected, and no more are taken: the limit of open files is too low "
-             "(ulimit -n, LimitNOFILE=)",
-             port->max);
+    snprintf(text, sizeof text, "%zu of ZooKeeper's clients are connected, and no more are taken: %s", port->max,
+             port->max < port->max_by_files ? "the replica has too little memory"
+                                            : "the limit of open files is too low (ulimit -n, LimitNOFILE=)");
     host->tell(host->arg, ZK_NEWS_FAULT, text);
 }
 

@@ -8,15 +8,20 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "proto/base/number.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
+#include "replica/zk/reply.h"
 #include "replica/zk/words.h"
 
 enum {
     INPUT_BYTES =
-        LIMIT_ENTRY_BYTES + 4, /* Reading pauses at so much unprocessed input, unless the next frame needs more. */
-    WATCHES_A_STEP = 1000      /* watches removed in one step of closing */
+        LIMIT_ENTRY_BYTES + 4,  /* Reading pauses at so much unprocessed input, unless the next frame needs more. */
+    SHORT_READ_BYTES = 4 * KIB, /* one read while memory is short, unless the next frame needs more */
+    WATCHES_A_STEP = 1000       /* watches removed in one step of closing */
 };
+
+enum { TLS_HANDSHAKE_TYPE = 22, TLS_MAJOR_VERSION = 3 }; /* the first two bytes that a client of TLS sends */
 
 /* --- closing --- */
 
@@ -29,6 +34,7 @@ static void on_client_closed(uv_handle_t *handle)
     output_free(&client->sending);
     output_free(&client->subject);
     tls_link_free(client->tls);
+    zk_client_release_memory(client);
     free(client);
     port->count--;
     zk_port_free_if_closed(port);
@@ -64,6 +70,7 @@ void zk_client_close(struct zk_client *client)
     if (client->closing)
         return;
     client->closing = true;
+    zk_client_set_holding(client, HOLDING_ENDED);
     zk_client_set_stranger(client, false);
     set_syncs(client, false);
     zk_client_abandon_sasl(client);
@@ -94,10 +101,8 @@ bool zk_client_leave(struct zk_client *client)
 
 void zk_client_rest(struct zk_client *client)
 {
-    struct output *const buffers[] = {&client->queue.output, &client->input, &client->sending};
-    for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
-        if (buffers[i]->len == 0)
-            output_free(buffers[i]);
+    zk_client_free_idle_buffers(client);
+    zk_client_count_memory(client);
     zk_client_set_active(client, false);
 }
 
@@ -113,7 +118,7 @@ static void on_written(uv_write_t *write, int status)
 {
     struct zk_client *client = write->data;
     client->writing = false;
-    client->sending.len = 0;
+    output_clear(&client->sending);
     client->queue.being_sent = 0;
     if (status != 0)
         zk_client_close(client);
@@ -134,6 +139,7 @@ static size_t send_output(struct zk_client *client)
     *ready = client->sending;
     client->sending = output;
     uv_buf_t buffer = uv_buf_init((char *)output.at, (unsigned)output.len);
+    client->holder.moved += output.len;
     int sent = uv_try_write(stream, &buffer, 1);
     if (sent == (int)output.len) {
         output_clear(&client->sending);
@@ -162,11 +168,8 @@ static void check_unsent(struct zk_client *client)
     const size_t unsent = count_unsent(client);
     if (unsent < client->queue.largest_reply)
         client->queue.largest_reply = unsent;
-    if (client->closing || unsent <= LIMIT_CLIENT_UNSENT_BYTES + client->queue.largest_reply)
-        return;
-    refusal_log(&client->queue, "closing the connection, because the client has left more than %u bytes unread",
-                LIMIT_CLIENT_UNSENT_BYTES);
-    zk_client_close(client);
+    if (!client->closing && reply_overflows(&client->queue, unsent))
+        zk_client_close(client);
 }
 
 /* --- greeting --- */
@@ -289,6 +292,8 @@ static void take_frame(struct zk_client *client)
     } else {
         if (client->state == GREETING && words_is_one(frame))
             zk_client_answer_word(client, frame);
+        else if (client->state == GREETING && frame[0] == TLS_HANDSHAKE_TYPE && frame[1] == TLS_MAJOR_VERSION)
+            refusal_log(&client->queue, "the connection is refused: the client speaks TLS, and this port does not");
         else
             refusal_log(&client->queue, "closing the connection, because a frame claims %d bytes; the limit is %u",
                         (int32_t)length, client->state == CONNECTED ? LIMIT_CLIENT_WRITE_BYTES : LIMIT_ENTRY_BYTES);
@@ -309,17 +314,27 @@ static bool has_frame(const struct zk_client *client)
     return may_take(client) && left >= 4 && left - 4 >= bytes_needed(client);
 }
 
-/* Discards the input that has been processed. */
-static void tidy_input(struct zk_client *client)
+/* Returns the bytes of the next frame that must be in the input at once, with the length. */
+static size_t frame_bytes(const struct zk_client *client)
 {
-    struct output *input = &client->input;
-    if (client->taken == 0)
-        return;
-    input->len -= client->taken;
-    memmove(input->at, input->at + client->taken, input->len);
-    client->taken = 0;
-    if (input->len == 0)
-        output_clear(input);
+    return 4 + (client->to_skip == 0 && client->input.len - client->taken >= 4 ? bytes_needed(client) : 0);
+}
+
+/* Returns whether the next frame is large, and has no memory yet. */
+static bool lacks_frame_memory(const struct zk_client *client)
+{
+    const size_t bytes = frame_bytes(client);
+    return bytes > LIMIT_PORT_SMALL_BYTES && bytes > client->input.capacity;
+}
+
+/*
+ * A large frame gets all its memory at once, so that partial frames never wait for each other. The last read may bring
+ * the beginning of the next frames too.
+ */
+static void reserve_frame(struct zk_client *client)
+{
+    if (may_take(client) && lacks_frame_memory(client) && client->port->common.room != ZK_ROOM_NONE)
+        output_reserve(&client->input, frame_bytes(client) + 2 * sizeof client->port->input);
 }
 
 /* The first request is always allowed, so that every turn makes progress. */
@@ -335,7 +350,9 @@ static size_t take_requests(struct zk_client *client)
     skip_input(client);
     for (; has_time(client, count) && has_frame(client); count++)
         take_frame(client);
-    tidy_input(client);
+    output_consume(&client->input, client->taken);
+    client->taken = 0;
+    reserve_frame(client);
     return count;
 }
 
@@ -349,18 +366,26 @@ static void end_input(struct zk_client *client)
     set_patience(client);
 }
 
-/* Returns whether so many bytes were read but not yet processed that reading must pause. */
-static bool has_enough_input(const struct zk_client *client)
+/* Returns how many bytes the next read may bring, or 0 if reading must pause until the input is processed. */
+static size_t bytes_wanted(const struct zk_client *client)
 {
     const size_t count = client->input.len + (client->tls ? tls_link_kept(client->tls) : 0);
-    const bool has_length = client->to_skip == 0 && client->input.len - client->taken >= 4;
-    return count >= INPUT_BYTES && (!has_length || count >= 4 + bytes_needed(client));
+    const size_t frame = lacks_frame_memory(client) ? 0 : frame_bytes(client), most = sizeof client->port->input;
+    if (client->state == ENDING || (client->port->common.room == ZK_ROOM_PLENTY && count < INPUT_BYTES))
+        return most;
+    return count < frame ? (size_t)number_min(number_max(frame - count + client->to_skip, SHORT_READ_BYTES), most) : 0;
 }
 
 void zk_client_read(struct zk_client *client)
 {
     struct zk_port *port = client->port;
-    const ssize_t len = read(socket_of(client), port->input, sizeof port->input);
+    const size_t wanted = bytes_wanted(client);
+    if (wanted == 0) { /* Memory has become short since the client's last turn. */
+        stop_reading(client);
+        zk_client_attend(client);
+        return;
+    }
+    const ssize_t len = read(socket_of(client), port->input, wanted);
     if (len < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (len < 0 || (len == 0 && client->state == ENDING)) {
@@ -370,12 +395,13 @@ void zk_client_read(struct zk_client *client)
         zk_client_attend(client);
     } else if (client->state != ENDING && !client->queue.ended) {
         client->spoke = true;
+        client->holder.moved += (size_t)len;
         zk_client_set_active(client, true);
         if (client->tls)
             tls_link_keep(client->tls, port->input, (size_t)len);
         else
             output_add(&client->input, port->input, (size_t)len);
-        if ((size_t)len == sizeof port->input || has_enough_input(client))
+        if ((size_t)len == wanted || bytes_wanted(client) == 0)
             stop_reading(client); /* Other clients get their turn first. */
         if (client->tls && !tls_link_is_ready(client->tls))
             zk_client_shake(client);
@@ -387,22 +413,22 @@ void zk_client_read(struct zk_client *client)
 static void go_on_reading(struct zk_client *client)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
-    if (!client->reading && !client->hung_up && !client->closing && !has_enough_input(client))
+    if (!client->reading && !client->hung_up && !client->closing && bytes_wanted(client) > 0)
         client->reading = epoll_ctl(client->port->epoll, EPOLL_CTL_ADD, socket_of(client), &event) == 0;
 }
 
 void zk_client_read_tls(struct zk_client *client)
 {
-    char text[256];
+    struct tls_failure failure;
     if (client->queue.ended || tls_link_kept(client->tls) == 0)
         return;
-    const enum tls_link_state state = tls_link_read(client->tls, &client->input, text, sizeof text);
+    const enum tls_link_state state = tls_link_read(client->tls, &client->input, &failure);
     if (state == TLS_LINK_ENDED && !client->hung_up)
         end_input(client);
     if (state != TLS_LINK_FAILED)
         return;
     client->queue.ended = true;
-    refusal_log(&client->queue, "the TLS connection is refused: %s", text);
+    refusal_log_cause(&client->queue, failure.cause, "the TLS connection is refused: %s", failure.text);
 }
 
 /*
@@ -437,9 +463,25 @@ static bool is_done(const struct zk_client *client)
            (client->hung_up && !client->shakes && (client->queue.count == 0 || client->state != CONNECTED));
 }
 
+/* Returns what the client's memory waits for at the end of its turn. */
+static enum holding find_holding(const struct zk_client *client)
+{
+    if (client->writing)
+        return HOLDING_FOR_CLIENT;
+    if (zk_queue_needs_room(&client->queue) || (may_take(client) && lacks_frame_memory(client)))
+        return HOLDING_FOR_ROOM;
+    const bool is_partial = client->input.len > 0 || (client->tls && tls_link_is_partial(client->tls));
+    return is_partial && may_take(client) && !has_frame(client) && !client->shakes ? HOLDING_FOR_CLIENT
+                                                                                   : HOLDING_FOR_REPLICA;
+}
+
 bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
 {
     struct zk_queue *queue = &client->queue;
+    if (client->holder.state == HOLDING_ENDED) {
+        zk_client_close(client);
+        return false;
+    }
     zk_client_set_active(client, true);
     if (client->tls && !client->shakes)
         zk_client_read_tls(client);
@@ -453,7 +495,9 @@ bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
         return false;
     set_syncs(client, zk_queue_syncs(queue));
     zk_client_check_token(client);
+    zk_client_count_memory(client);
     const bool more = has_frame(client) || zk_queue_is_ready(queue);
+    zk_client_set_holding(client, find_holding(client)); /* This may change the room, so it comes after `more`. */
     if (!more && is_done(client) && !client->writing && queue->output.len == 0)
         client_hang_up(client);
     else

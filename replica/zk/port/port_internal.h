@@ -5,6 +5,8 @@
 #ifndef PACT_ZK_PORT_INTERNAL_H
 #define PACT_ZK_PORT_INTERNAL_H
 
+#include <utlist.h>
+
 #include "replica/zk/port/port.h"
 #include "replica/zk/port/port_tls.h"
 
@@ -15,6 +17,35 @@
  * client is then expected to hang up.
  */
 enum client_state { GREETING, CONNECTING, CONNECTED, ENDING };
+
+/* What must happen before the buffers of a client can be freed. HOLDING_ENDED is final. */
+enum holding {
+    HOLDING_FOR_REPLICA, /* The replica must answer the requests, if there are any. */
+    HOLDING_FOR_CLIENT,  /* The client must read its output, or send the rest of a frame or of a handshake. */
+    HOLDING_FOR_ROOM,    /* A large frame or a large reply needs memory. */
+    HOLDING_ENDED,       /* The client is closed, or will be closed in its next turn. */
+    HOLDINGS
+};
+
+enum { SIZE_CLASSES = 32 }; /* Class N has the holders of at least 2^N bytes, and of less than twice that. */
+
+/* A client's part of the port's memory: see port_memory.c. */
+struct holder {
+    enum holding state;
+    size_t bytes;
+    uint64_t moved;                            /* bytes that were read from the socket or given to it */
+    uint64_t mark;                             /* the bytes that had been transferred when `slow_ticks` began */
+    unsigned slow_ticks;                       /* ticks in HOLDING_FOR_CLIENT without enough progress */
+    struct zk_client *class_prev, *class_next; /* in its size class, unless it has no bytes or has ended */
+    struct zk_client *room_prev, *room_next;   /* in port_memory.waiting, in HOLDING_FOR_ROOM */
+};
+
+struct port_memory {
+    size_t limit, held[HOLDINGS]; /* bytes */
+    struct zk_client *classes[SIZE_CLASSES];
+    struct zk_client *waiting; /* oldest first */
+    bool serves_newest;        /* The next room goes to the client that has waited least. */
+};
 
 struct zk_client {
     struct zk_queue queue;
@@ -28,6 +59,7 @@ struct zk_client {
     struct zk_client *sasl_prev, *sasl_next;         /* clients with a SASL token to check */
     uv_tcp_t socket;                                 /* libuv only writes to it. Reading is driven by port.epoll. */
     enum client_state state;
+    struct holder holder;
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
     bool awaits_check;     /* The client is in port.unchecked, or its token is being checked. */
@@ -61,6 +93,7 @@ struct zk_listener {
 
 struct zk_port {
     struct zk_common common;
+    struct port_memory memory;
     struct zk_listener listeners[PORT_LISTENERS];
     size_t listener_count;
     uv_timer_t tick;
@@ -73,7 +106,8 @@ struct zk_port {
     struct sasl_check *check;    /* the token that a thread is checking, or NULL */
     struct firing *firing;       /* the undelivered events of the last entry, or NULL */
     struct zk_client *leaving;   /* closed clients that await cleanup, linked by line_prev and line_next */
-    size_t count, max;           /* the number of clients; `max` leaves descriptors for other uses */
+    size_t count, max;           /* the number of clients; `max` leaves memory and descriptors for other uses */
+    size_t max_by_files;         /* what `max` would be with unlimited memory */
     uint64_t told_full_ms;       /* when a full port was last logged */
     uint64_t until_ns;           /* the deadline of this turn */
     size_t accepted;             /* connections accepted in this turn */
@@ -92,6 +126,19 @@ void zk_client_set_stranger(struct zk_client *client, bool is_stranger);
 void zk_port_tick_renewal(struct zk_port *port);
 /* Starts to wait for the connect request of an accepted client. */
 void zk_client_begin(struct zk_client *client);
+
+/* Puts the client into the run queue. zk_client_attend also counts its memory. */
+static inline void zk_client_schedule(struct zk_client *client)
+{
+    struct zk_port *port = client->port;
+    if (client->in_line || client->closing)
+        return;
+    client->in_line = true;
+    if (!port->line)
+        port->common.host->wake(port->common.host->arg);
+    DL_APPEND2(port->line, client, line_prev, line_next);
+}
+
 /* Serves a client for one turn, and adds to the counts of requests and bytes. Returns true if work is left. */
 bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes);
 /* Schedules the next step of the client's TLS handshake. */
@@ -118,5 +165,21 @@ void zk_client_abandon_sasl(struct zk_client *client);
 /* Answers a four-letter command. It is defined in port_words.c. */
 void zk_client_answer_word(struct zk_client *client, const void *word);
 void zk_port_free_if_closed(struct zk_port *port);
+
+/* --- port_memory.c --- */
+
+/* Sets the limit for the buffers of all clients, and the limits that follow from it. */
+void zk_port_set_buffer_limit(struct zk_port *port, size_t bytes);
+/* Counts the client's buffers anew. That may end this client or others, but closes none before its next turn. */
+void zk_client_count_memory(struct zk_client *client);
+void zk_client_set_holding(struct zk_client *client, enum holding state);
+void zk_client_free_idle_buffers(struct zk_client *client);
+/* Takes a closed client out of the accounts, when its buffers are freed. */
+void zk_client_release_memory(struct zk_client *client);
+/* Returns whether there is room for a client that waits for it. The second function then chooses that client. */
+bool zk_port_has_room_to_give(const struct zk_port *port);
+struct zk_client *zk_port_choose_waiting(struct zk_port *port);
+/* Ends the clients that keep memory from others without using it. Call it at every tick. */
+void zk_port_end_stalled(struct zk_port *port);
 
 #endif

@@ -14,6 +14,7 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/memory.h"
+#include "replica/zk/port/port_revocation.h"
 #include "replica/zk/port/port_subject.h"
 
 enum { CERTIFICATE, KEY, AUTHORITIES, REVOKED, FILES };
@@ -38,6 +39,8 @@ struct tls_link {
     struct output kept; /* received bytes; OpenSSL has yet to read those from `taken` on */
     size_t taken;
     struct output unsent;
+    X509 *culprit;   /* the certificate for which the client was refused, or NULL */
+    size_t received; /* bytes that OpenSSL has read */
     bool failed;
 };
 
@@ -98,20 +101,20 @@ static int refuse_password(char *to, int size, int writing, void *arg)
     return -1;
 }
 
-/* OpenSSL demands a revocation list from every authority. Here an authority without a list has revoked nothing. */
-static int excuse_missing_list(int is_valid, X509_STORE_CTX *chain)
+/* Verifies a client's certificates, and notes which of them is at fault. */
+static int verify_client(X509_STORE_CTX *chain, void *arg)
 {
-    if (is_valid || X509_STORE_CTX_get_error(chain) != X509_V_ERR_UNABLE_TO_GET_CRL)
-        return is_valid;
-    X509_STORE_CTX_set_error(chain, X509_V_OK);
-    return 1;
-}
-
-static bool use_revocations(SSL_CTX *context, const char *path, char *text, size_t text_len)
-{
-    X509_LOOKUP *lookup = X509_STORE_add_lookup(SSL_CTX_get_cert_store(context), X509_LOOKUP_file());
-    return (lookup && X509_load_crl_file(lookup, path, X509_FILETYPE_PEM) > 0) ||
-           explain_file(path, "not a list of revoked certificates in PEM format", text, text_len);
+    struct tls_link *link = SSL_get_app_data(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    (void)arg;
+    assert(!link->culprit); /* Renegotiation is off. */
+    if (X509_verify_cert(chain) != 1) {
+        X509 *culprit = X509_STORE_CTX_get_current_cert(chain);
+        link->culprit = culprit && X509_up_ref(culprit) == 1 ? culprit : NULL;
+        return 0;
+    }
+    const int error = revocation_check(chain, &link->culprit);
+    X509_STORE_CTX_set_error(chain, error);
+    return error == X509_V_OK;
 }
 
 static bool use_authorities(SSL_CTX *context, const char *path, char *text, size_t text_len)
@@ -122,10 +125,10 @@ static bool use_authorities(SSL_CTX *context, const char *path, char *text, size
         return explain_file(path, "no certificate of an authority in PEM format", text, text_len);
     }
     SSL_CTX_set_client_CA_list(context, names); /* Clients choose their certificate by these names. */
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, excuse_missing_list);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_cert_verify_callback(context, verify_client, NULL);
     /* Every CA in the file is trusted, even an intermediate one. */
-    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
-                                X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     return true;
 }
 
@@ -142,8 +145,9 @@ static bool use_files(SSL_CTX *context, char *const paths[FILES], char *text, si
         SSL_CTX_check_private_key(context) != 1)
         return explain_file(paths[KEY], "not the certificate's key in PEM format, or protected by a password", text,
                             text_len);
-    return (!paths[AUTHORITIES] || use_authorities(context, paths[AUTHORITIES], text, text_len)) &&
-           (!paths[REVOKED] || use_revocations(context, paths[REVOKED], text, text_len));
+    return !paths[AUTHORITIES] ||
+           (use_authorities(context, paths[AUTHORITIES], text, text_len) &&
+            revocation_load(SSL_CTX_get_cert_store(context), paths[AUTHORITIES], paths[REVOKED], text, text_len));
 }
 
 /* Session resumption is off, so that every client is verified against the current certificates. */
@@ -193,6 +197,7 @@ static int give_kept(BIO *bio, char *to, int size)
     }
     memcpy(to, link->kept.at + link->taken, len);
     link->taken += len;
+    link->received += len;
     return (int)len;
 }
 
@@ -269,6 +274,7 @@ struct tls_link *tls_link_new(const struct port_tls *tls)
     BIO_set_data(bio, link);
     BIO_set_init(bio, 1);
     SSL_set_bio(link->ssl, bio, bio);
+    SSL_set_app_data(link->ssl, link);
     SSL_set_accept_state(link->ssl);
     return link;
 }
@@ -278,6 +284,7 @@ void tls_link_free(struct tls_link *link)
     if (!link)
         return;
     SSL_free(link->ssl);
+    X509_free(link->culprit);
     output_free(&link->kept);
     output_free(&link->unsent);
     free(link);
@@ -298,21 +305,62 @@ size_t tls_link_unsent(const struct tls_link *link)
     return link->unsent.len;
 }
 
+/* OpenSSL does not tell the size of its buffers. It has one for a partial record, and two more during the handshake. */
+size_t tls_link_memory(const struct tls_link *link)
+{
+    const size_t own = link->kept.capacity + link->unsent.capacity;
+    if (tls_link_is_ready(link))
+        return own + (SSL_has_pending(link->ssl) ? SSL3_RT_MAX_PACKET_SIZE : 0);
+    return own + (link->received > 0 ? 3 * SSL3_RT_MAX_PACKET_SIZE + link->received : 0);
+}
+
+bool tls_link_is_partial(const struct tls_link *link)
+{
+    return !tls_link_is_ready(link) || SSL_has_pending(link->ssl);
+}
+
+void tls_link_rest(struct tls_link *link)
+{
+    output_rest(&link->kept);
+    output_rest(&link->unsent);
+}
+
 bool tls_link_is_ready(const struct tls_link *link)
 {
     return SSL_is_init_finished(link->ssl);
 }
 
-/* Adds the result of certificate verification, which is more specific than the protocol error. */
-static void explain_end(const struct tls_link *link, char *text, size_t text_len)
+/* Names the certificate by its subject and its issuer, since the fault may be that of an intermediate authority. */
+static void explain_certificate(const X509 *culprit, long error, struct tls_failure *failure)
 {
-    const long verified = SSL_get_verify_result(link->ssl);
-    const char *reason = ERR_reason_error_string(ERR_peek_error());
-    snprintf(text, text_len, "%s%s%s", reason ? reason : "the connection broke", verified == X509_V_OK ? "" : ": ",
-             verified == X509_V_OK ? "" : X509_verify_cert_error_string(verified));
+    struct output names = {0};
+    port_subject_write(X509_get_subject_name(culprit), &names);
+    output_add(&names, "\", issued by \"", strlen("\", issued by \""));
+    port_subject_write(X509_get_issuer_name(culprit), &names);
+    failure->cause = -error;
+    snprintf(failure->text, sizeof failure->text, "%s: the certificate of \"%.*s\"",
+             X509_verify_cert_error_string(error), (int)names.len, (const char *)names.at);
+    output_free(&names);
 }
 
-enum tls_link_state tls_link_read(struct tls_link *link, struct output *to, char *text, size_t text_len)
+static void explain_end(const struct tls_link *link, struct tls_failure *failure)
+{
+    const unsigned long error = ERR_peek_error();
+    const char *reason = ERR_reason_error_string(error), *meaning = "";
+    const int code = ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
+    if (link->culprit) {
+        explain_certificate(link->culprit, SSL_get_verify_result(link->ssl), failure);
+        return;
+    }
+    if (code == SSL_R_WRONG_VERSION_NUMBER || code == SSL_R_HTTP_REQUEST)
+        meaning = "the client does not speak TLS: ";
+    else if (code >= SSL_AD_REASON_OFFSET && code <= SSL_AD_REASON_OFFSET + UINT8_MAX)
+        meaning = "the client has given up: ";
+    failure->cause = code;
+    snprintf(failure->text, sizeof failure->text, "%s%s", meaning, reason ? reason : "the connection broke");
+}
+
+enum tls_link_state tls_link_read(struct tls_link *link, struct output *to, struct tls_failure *failure)
 {
     uint8_t record[SSL3_RT_MAX_PLAIN_LENGTH];
     size_t len;
@@ -327,7 +375,7 @@ enum tls_link_state tls_link_read(struct tls_link *link, struct output *to, char
     if (reason == SSL_ERROR_ZERO_RETURN)
         return TLS_LINK_ENDED;
     link->failed = true;
-    explain_end(link, text, text_len);
+    explain_end(link, failure);
     return TLS_LINK_FAILED;
 }
 

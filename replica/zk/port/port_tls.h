@@ -48,18 +48,29 @@ void tls_link_keep(struct tls_link *link, const void *at, size_t len);
 /* These two return the number of buffered input bytes, and of encrypted bytes that wait to be sent. */
 size_t tls_link_kept(const struct tls_link *link);
 size_t tls_link_unsent(const struct tls_link *link);
+/* Returns about how many bytes the link's buffers take, with those of OpenSSL. */
+size_t tls_link_memory(const struct tls_link *link);
+/* Returns whether the client has yet to send the rest of a record or of the handshake. */
+bool tls_link_is_partial(const struct tls_link *link);
+/* Frees the buffers that are empty. */
+void tls_link_rest(struct tls_link *link);
 
 /* Returns whether the handshake is complete. */
 bool tls_link_is_ready(const struct tls_link *link);
 
 enum tls_link_state { TLS_LINK_OPEN, TLS_LINK_ENDED, TLS_LINK_FAILED };
 
+struct tls_failure {
+    long cause;     /* the same number for failures of the same kind */
+    char text[400]; /* It may contain text from the client. */
+};
+
 /*
  * Continues the handshake, and appends decrypted input to `to`. TLS_LINK_ENDED means that the client sends no more.
- * TLS_LINK_FAILED means that the connection must be closed. `text` then has the reason, and the alert for the client
+ * TLS_LINK_FAILED means that the connection must be closed. `failure` then has the reason, and the alert for the client
  * waits to be sent.
  */
-enum tls_link_state tls_link_read(struct tls_link *link, struct output *to, char *text, size_t text_len);
+enum tls_link_state tls_link_read(struct tls_link *link, struct output *to, struct tls_failure *failure);
 /* Encrypts and empties `from`. Returns the link's buffer of bytes to send, which the caller empties. */
 struct output *tls_link_write(struct tls_link *link, struct output *from);
 /* Queues the TLS close notification, and discards buffered input. */

@@ -1,17 +1,16 @@
 #include "replica/zk/sasl/cyrus.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <sasl/sasl.h>
 #include <sasl/saslplug.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "proto/base/memory.h"
-#include "proto/base/text.h"
+#include "replica/zk/convert/identity.h"
 #include "replica/zk/sasl/jaas.h"
 #include "replica/zk/sasl/kerberos.h"
+#include "replica/zk/sasl/secret_file.h"
 
 /* ZooKeeper's clients use these fixed names for DIGEST-MD5. */
 #define SERVICE "zookeeper"
@@ -27,8 +26,9 @@
 struct cyrus {
     struct authenticator authenticator; /* It comes first, so that the pointers convert. */
     struct jaas jaas;
-    char *keytab, *super; /* Each may be NULL. */
-    unsigned removed;     /* enum kerberos_part */
+    char *keytab, *supers; /* Each may be NULL. */
+    const char *principal; /* the only service principal that is accepted, or NULL for all in the keytab */
+    unsigned removed;      /* enum kerberos_part */
     bool is_loaded;
     sasl_callback_t callbacks[4];
 };
@@ -36,6 +36,8 @@ struct cyrus {
 struct exchange {
     sasl_conn_t *connection;
     gss_cred_id_t credentials; /* GSS_C_NO_CREDENTIAL for DIGEST-MD5 */
+    sasl_callback_t callbacks[2];
+    char gssapi_error[sizeof((struct auth_step *)NULL)->why]; /* the first one that was logged, or empty */
 };
 
 /* --- callbacks --- */
@@ -61,6 +63,16 @@ static int give_setting(void *context, const char *plugin, const char *name, con
 static int ignore_message(void *context, int level, const char *message)
 {
     (void)context, (void)level, (void)message;
+    return SASL_OK;
+}
+
+/* The mechanism only logs what Kerberos has said, and returns an error that names nothing but the failed function. */
+static int keep_gssapi_error(void *context, int level, const char *message)
+{
+    struct exchange *exchange = context;
+    (void)level;
+    if (!*exchange->gssapi_error && bytes_begin_with(bytes_of_text(message), "GSSAPI Error: "))
+        snprintf(exchange->gssapi_error, sizeof exchange->gssapi_error, "%s", message);
     return SASL_OK;
 }
 
@@ -125,9 +137,13 @@ static bool begin_exchange(const struct cyrus *cyrus, bool is_kerberos, struct a
                              : DIGEST ", and the replica has no users from --zookeeper-sasl");
         return false;
     }
-    if (is_kerberos && !kerberos_acquire(cyrus->keytab, &exchange->credentials, step->why, sizeof step->why))
+    if (is_kerberos &&
+        !kerberos_acquire(cyrus->keytab, cyrus->principal, &exchange->credentials, step->why, sizeof step->why))
         return false;
-    int code = sasl_server_new(SERVICE, SERVER, NULL, NULL, NULL, NULL, SASL_SUCCESS_DATA, &exchange->connection);
+    exchange->callbacks[0] = (sasl_callback_t){SASL_CB_LOG, CALLBACK(keep_gssapi_error), exchange};
+    exchange->callbacks[1] = (sasl_callback_t){SASL_CB_LIST_END, NULL, NULL};
+    int code = sasl_server_new(SERVICE, SERVER, NULL, NULL, NULL, exchange->callbacks, SASL_SUCCESS_DATA,
+                               &exchange->connection);
     if (code == SASL_OK)
         code = sasl_setprop(exchange->connection, SASL_SEC_PROPS, &no_layer);
     if (code == SASL_OK && is_kerberos)
@@ -148,8 +164,18 @@ static bool name_client(const struct cyrus *cyrus, const struct exchange *exchan
                           ? kerberos_name(name, cyrus->removed, step->name, sizeof step->name)
                           : snprintf(step->name, sizeof step->name, "%s", (const char *)name) < (int)sizeof step->name;
     step->is_super =
-        (cyrus->super && strcmp(step->name, cyrus->super) == 0) || (!is_kerberos && strcmp(step->name, "super") == 0);
+        identity_is_listed(cyrus->supers, step->name) || (!is_kerberos && strcmp(step->name, "super") == 0);
     return fits;
+}
+
+static void explain_refusal(const struct exchange *exchange, struct auth_step *step)
+{
+    const char *reason = *exchange->gssapi_error ? exchange->gssapi_error : sasl_errdetail(exchange->connection);
+    const void *name = NULL;
+    if (sasl_getprop(exchange->connection, SASL_AUTHUSER, &name) == SASL_OK && name)
+        snprintf(step->why, sizeof step->why, "%.300s (user:%.100s)", reason, (const char *)name);
+    else
+        snprintf(step->why, sizeof step->why, "%s", reason);
 }
 
 /* The protocol does not name the mechanism. The first token of DIGEST-MD5 is empty, and that of Kerberos is not. */
@@ -166,7 +192,7 @@ static enum auth_verdict pass_token(const struct cyrus *cyrus, struct auth_step 
                                                   is_empty ? NULL : token, token_len, &answer, &len)
                               : sasl_server_step(exchange->connection, token, token_len, &answer, &len);
     if (code != SASL_OK && code != SASL_CONTINUE) {
-        snprintf(step->why, sizeof step->why, "%s", sasl_errdetail(exchange->connection));
+        explain_refusal(exchange, step);
         return AUTH_REFUSED;
     }
     if (code == SASL_OK && !name_client(cyrus, exchange, step)) {
@@ -190,41 +216,17 @@ static void do_step(const struct authenticator *authenticator, struct auth_step 
 
 /* --- opening and closing --- */
 
-/* Returns the text of a regular file, or NULL with the reason in *why. Reading a pipe could block forever. */
-static char *read_jaas_text(const char *path, const char **why)
-{
-    char *text = mem_new(LIMIT_SASL_FILE_BYTES + 1);
-    struct stat stat_;
-    const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t got = 0;
-    if (file < 0 || fstat(file, &stat_) != 0)
-        *why = strerror(errno);
-    else if (!S_ISREG(stat_.st_mode) || stat_.st_size > (off_t)LIMIT_SASL_FILE_BYTES)
-        *why = "not a regular file of at most 1 MiB";
-    else if ((got = read(file, text, LIMIT_SASL_FILE_BYTES)) != stat_.st_size)
-        *why = "the file could not be read to its end";
-    else
-        *why = text_clean(text, &(size_t){(size_t)got});
-    if (file >= 0)
-        close(file);
-    if (!*why)
-        return text;
-    free(text);
-    return NULL;
-}
-
 static bool read_jaas(struct cyrus *cyrus, const char *path, char *text, size_t text_len)
 {
-    char parsed[128];
+    char parsed[192];
     const char *why;
-    char *content = read_jaas_text(path, &why);
+    char *content = secret_file_read(path, false, &why);
     if (content) {
         if (!jaas_parse(content, &cyrus->jaas, parsed, sizeof parsed))
             why = parsed;
         else if (cyrus->jaas.count == 0 && !cyrus->jaas.keytab)
             why = "the section \"Server\" has neither user_NAME=\"PASSWORD\" nor keyTab";
-        explicit_bzero(content, strlen(content));
-        free(content);
+        secret_file_free(content);
     }
     if (why)
         snprintf(text, text_len, "%s: %s", path, why);
@@ -240,7 +242,7 @@ static bool check_keytab(struct cyrus *cyrus, const char *path, char *text, size
         snprintf(text, text_len, "%s: %s", path, exists ? "not a regular file" : strerror(errno));
         return false;
     }
-    if (!kerberos_acquire(path, &credentials, text, text_len))
+    if (!kerberos_acquire(path, cyrus->principal, &credentials, text, text_len))
         return false;
     kerberos_release(&credentials);
     cyrus->keytab = mem_text(path);
@@ -301,10 +303,11 @@ struct authenticator *cyrus_open(const struct cyrus_options *options, char *text
 {
     struct cyrus *cyrus = mem_new(sizeof *cyrus);
     cyrus->authenticator = (struct authenticator){do_step, end_exchange};
-    cyrus->super = options->super ? mem_text(options->super) : NULL;
+    cyrus->supers = options->supers ? mem_text(options->supers) : NULL;
     cyrus->removed = (options->removes_host ? KERBEROS_HOST : 0u) | (options->removes_realm ? KERBEROS_REALM : 0u);
     const bool has_read = !options->jaas || read_jaas(cyrus, options->jaas, text, text_len);
     const char *keytab = options->keytab ? options->keytab : cyrus->jaas.keytab;
+    cyrus->principal = options->keytab ? NULL : cyrus->jaas.principal;
     if (has_read && (!keytab || check_keytab(cyrus, keytab, text, text_len)) && load_library(cyrus, text, text_len))
         return &cyrus->authenticator;
     cyrus_close(&cyrus->authenticator);
@@ -320,6 +323,6 @@ void cyrus_close(struct authenticator *authenticator)
         sasl_server_done();
     jaas_free(&cyrus->jaas);
     free(cyrus->keytab);
-    free(cyrus->super);
+    free(cyrus->supers);
     free(cyrus);
 }

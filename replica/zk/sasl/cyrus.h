@@ -9,9 +9,9 @@
 
 /* At least one of the two files must be given. The texts are copied. */
 struct cyrus_options {
-    const char *jaas;                 /* the path of a JAAS file, or NULL */
-    const char *keytab;               /* the path of a keytab, or NULL to use the JAAS file's keyTab, if it has one */
-    const char *super;                /* the name of a client that has all permissions, or NULL */
+    const char *jaas;   /* the path of a JAAS file, or NULL */
+    const char *keytab; /* the path of a keytab, or NULL to use the JAAS file's keyTab, if it has one */
+    const char *supers; /* the names of the clients that have all permissions, one on each line, or NULL */
     bool removes_host, removes_realm; /* from Kerberos principals */
 };
 

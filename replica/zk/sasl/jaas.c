@@ -6,6 +6,8 @@
  */
 #include "replica/zk/sasl/jaas.h"
 
+#include <strings.h>
+
 #include "proto/base/bytes.h"
 #include "proto/base/memory.h"
 
@@ -57,6 +59,17 @@ static char take_escape(struct scanner *scanner)
     return scanner->at[-1];
 }
 
+/* An octal escape is the number of a character, and the text is in UTF-8. */
+static void copy_character(struct scanner *scanner, char next, bool is_octal)
+{
+    const unsigned code = (unsigned char)next;
+    if (is_octal && code >= 0x80) {
+        *scanner->to++ = (char)(0xc0 | code >> 6);
+        next = (char)(0x80 | (code & 0x3f));
+    }
+    *scanner->to++ = next;
+}
+
 /* Returns false if the line ends before the closing quote, or if an escape gives a NUL. */
 static bool copy_quoted(struct scanner *scanner)
 {
@@ -66,20 +79,21 @@ static bool copy_quoted(struct scanner *scanner)
         if (next == '\0' || next == '\n')
             return false;
         scanner->at++;
+        const bool is_octal = next == '\\' && *scanner->at >= '0' && *scanner->at <= '7';
         if (next == '\\' && *scanner->at != '\0')
             next = take_escape(scanner);
         if (next == '\0')
             return false;
-        *scanner->to++ = next;
+        copy_character(scanner, next, is_octal);
     }
     scanner->at++;
     return true;
 }
 
 /* Returns the next word, with or without quotes, or NULL if something else comes next. */
-static const char *take_word(struct scanner *scanner)
+static char *take_word(struct scanner *scanner)
 {
-    const char *word = scanner->to;
+    char *word = scanner->to;
     skip_blanks(scanner);
     const size_t len = strcspn(scanner->at, BLANKS SIGNS "\"'/");
     if (len > 0) {
@@ -92,48 +106,103 @@ static const char *take_word(struct scanner *scanner)
     return word;
 }
 
-static void keep_option(struct jaas *jaas, const char *key, const char *value)
+/*
+ * Does in place what Java does to a value, where "${/}" is a slash, and "${{...}}" and an unclosed "${" are plain text.
+ * Returns false if the value refers to a property, which only the Java process knows.
+ */
+static bool expand_value(char *value)
 {
-    static const char prefix[] = "user_";
-    if (strcmp(key, "keyTab") == 0)
-        jaas->keytab = value;
-    if (!bytes_begin_with(bytes_of_text(key), prefix))
-        return;
-    jaas->users = mem_reserve(jaas->users, &jaas->capacity, jaas->count + 1, sizeof *jaas->users);
-    jaas->users[jaas->count++] = (struct jaas_user){key + strlen(prefix), value};
+    for (char *at = value, *end; (at = strstr(at, "${")) && (end = strstr(at, at[2] == '{' ? "}}" : "}"));) {
+        if (at[2] == '{') {
+            at = end + 2;
+        } else if (strncmp(at, "${/}", 4) == 0) {
+            *at++ = '/';
+            memmove(at, end + 1, strlen(end + 1) + 1);
+        } else {
+            return false;
+        }
+    }
+    return true;
 }
 
-/* These two return NULL, or what was expected at the scanner's position. The options are ignored if `jaas` is NULL. */
+static bool is_control_flag(const char *word)
+{
+    return word && (strcasecmp(word, "required") == 0 || strcasecmp(word, "requisite") == 0 ||
+                    strcasecmp(word, "sufficient") == 0 || strcasecmp(word, "optional") == 0);
+}
+
+/* The options for Kerberos in one login module. Each is NULL if it is missing. */
+struct module {
+    const char *keytab, *principal, *uses_keytab;
+};
+
+/* The functions below return NULL, or what is wrong at the scanner's position. Options are ignored if `jaas` is NULL.
+ */
+
+static const char *keep_option(struct jaas *jaas, struct module *module, const char *key, char *value)
+{
+    static const char prefix[] = "user_";
+    if (strcmp(key, "keyTab") == 0) {
+        module->keytab = value;
+    } else if (strcmp(key, "principal") == 0) {
+        module->principal = value;
+    } else if (strcmp(key, "useKeyTab") == 0) {
+        module->uses_keytab = value;
+    } else if (bytes_begin_with(bytes_of_text(key), prefix)) {
+        jaas->users = mem_reserve(jaas->users, &jaas->capacity, jaas->count + 1, sizeof *jaas->users);
+        jaas->users[jaas->count++] = (struct jaas_user){key + strlen(prefix), value};
+    } else {
+        return NULL;
+    }
+    return expand_value(value)
+               ? NULL
+               : "${...} refers to a property of Java, which pactd does not have: write the value itself";
+}
+
+static const char *keep_keytab(struct jaas *jaas, const struct module *module)
+{
+    if (!module->keytab)
+        return NULL;
+    if (module->uses_keytab && strcasecmp(module->uses_keytab, "true") != 0)
+        return "the module has a keyTab, but useKeyTab is not true";
+    if (jaas->keytab)
+        return "a second module has a keyTab: put all keys into one keytab, and write principal=\"*\"";
+    jaas->keytab = module->keytab;
+    jaas->principal = module->principal && strcmp(module->principal, "*") != 0 ? module->principal : NULL;
+    return NULL;
+}
+
 static const char *parse_module(struct scanner *scanner, struct jaas *jaas)
 {
+    struct module module = {0};
     if (!take_word(scanner))
-        return "a login module or '}'";
-    if (!take_word(scanner))
-        return "a flag such as \"required\"";
+        return "expected a login module or '}'";
+    if (!is_control_flag(take_word(scanner)))
+        return "expected a flag such as \"required\"";
     while (!take_sign(scanner, ';')) {
-        const char *key = take_word(scanner), *value;
+        const char *key = take_word(scanner);
         if (!key)
-            return "an option or ';'";
+            return "expected an option or ';'";
         if (!take_sign(scanner, '='))
-            return "'='";
-        if (!(value = take_word(scanner)))
-            return "a value";
-        if (jaas)
-            keep_option(jaas, key, value);
+            return "expected '='";
+        char *value = take_word(scanner);
+        const char *wrong = !value ? "expected a value" : jaas ? keep_option(jaas, &module, key, value) : NULL;
+        if (wrong)
+            return wrong;
     }
-    return NULL;
+    return jaas ? keep_keytab(jaas, &module) : NULL;
 }
 
 static const char *parse_section(struct scanner *scanner, struct jaas *jaas)
 {
     if (!take_sign(scanner, '{'))
-        return "'{'";
+        return "expected '{'";
     while (!take_sign(scanner, '}')) {
-        const char *expected = parse_module(scanner, jaas);
-        if (expected)
-            return expected;
+        const char *wrong = parse_module(scanner, jaas);
+        if (wrong)
+            return wrong;
     }
-    return take_sign(scanner, ';') ? NULL : "';'";
+    return take_sign(scanner, ';') ? NULL : "expected ';'";
 }
 
 bool jaas_parse(const char *text, struct jaas *jaas, char *why, size_t why_len)
@@ -141,24 +210,27 @@ bool jaas_parse(const char *text, struct jaas *jaas, char *why, size_t why_len)
     const size_t bytes = 2 * strlen(text) + 1; /* At worst each character is a word, which gets a NUL. */
     *jaas = (struct jaas){.strings = mem_new(bytes), .strings_bytes = bytes};
     struct scanner scanner = {text, jaas->strings};
-    const char *expected = NULL;
+    const char *wrong = NULL;
     bool found = false;
     for (skip_blanks(&scanner); *scanner.at != '\0'; skip_blanks(&scanner)) {
         const char *name = take_word(&scanner);
         const bool is_server = name && strcmp(name, "Server") == 0;
-        found |= is_server;
-        expected = name ? parse_section(&scanner, is_server ? jaas : NULL) : "the name of a section";
-        if (expected)
+        if (is_server && found)
+            wrong = "the file has a second section \"Server\"";
+        else
+            wrong = name ? parse_section(&scanner, is_server ? jaas : NULL) : "expected the name of a section";
+        if (wrong)
             break;
+        found |= is_server;
     }
     size_t line = 1;
     for (const char *at = text; at < scanner.at; at++)
         line += *at == '\n';
-    if (expected)
-        snprintf(why, why_len, "line %zu: expected %s", line, expected);
+    if (wrong)
+        snprintf(why, why_len, "line %zu: %s", line, wrong);
     else if (!found)
         snprintf(why, why_len, "the file has no section \"Server\"");
-    return found && !expected;
+    return found && !wrong;
 }
 
 const char *jaas_password(const struct jaas *jaas, const char *name, size_t name_len)

@@ -13,14 +13,16 @@ struct jaas_user {
 struct jaas {
     struct jaas_user *users; /* from the options user_NAME="PASSWORD" */
     size_t count, capacity;
-    const char *keytab; /* from the option keyTab, or NULL */
+    const char *keytab;    /* from the option keyTab, or NULL */
+    const char *principal; /* from the option beside keyTab; NULL if that is missing or "*" */
     char *strings;
     size_t strings_bytes;
 };
 
 /*
- * Parses the text of a file. Returns false, with the line and the reason in `why`, if the text is malformed or has no
- * section "Server". The reason never quotes the text, which contains passwords. Call jaas_free in either case.
+ * Parses the text of a file. Returns false, with the line and the reason in `why`, if the text is malformed, has no
+ * section "Server", or depends on Java's properties. The reason never quotes the text, which contains passwords. Call
+ * jaas_free in either case.
  */
 bool jaas_parse(const char *text, struct jaas *jaas, char *why, size_t why_len);
 /* Returns a user's password, or NULL if there is no such user. If a user is listed twice, the last entry counts. */

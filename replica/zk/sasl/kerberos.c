@@ -6,23 +6,29 @@
 
 #include "proto/base/memory.h"
 
-bool kerberos_acquire(const char *keytab, gss_cred_id_t *credentials, char *why, size_t why_len)
+bool kerberos_acquire(const char *keytab, const char *principal, gss_cred_id_t *credentials, char *why, size_t why_len)
 {
     char *name = mem_format("FILE:%s", keytab);
     gss_key_value_element_desc element = {"keytab", name};
     const gss_key_value_set_desc store = {1, &element};
-    OM_uint32 minor, ignored, more = 0;
-    const OM_uint32 major = gss_acquire_cred_from(&minor, GSS_C_NO_NAME, GSS_C_INDEFINITE, gss_mech_set_krb5,
-                                                  GSS_C_ACCEPT, &store, credentials, NULL, NULL);
-    free(name);
-    if (!GSS_ERROR(major))
-        return true;
     gss_buffer_desc text = GSS_C_EMPTY_BUFFER;
-    gss_display_status(&ignored, minor, GSS_C_MECH_CODE, GSS_C_NO_OID, &more, &text);
-    snprintf(why, why_len, "%s: not a usable keytab (%.*s)", keytab, (int)text.length,
-             text.value ? (const char *)text.value : "");
+    gss_name_t service = GSS_C_NO_NAME;
+    OM_uint32 major = GSS_S_COMPLETE, minor = 0, ignored, more = 0;
+    if (principal)
+        major = gss_import_name(&minor, &(gss_buffer_desc){strlen(principal), (void *)(uintptr_t)principal},
+                                GSS_KRB5_NT_PRINCIPAL_NAME, &service);
+    if (!GSS_ERROR(major))
+        major = gss_acquire_cred_from(&minor, service, GSS_C_INDEFINITE, gss_mech_set_krb5, GSS_C_ACCEPT, &store,
+                                      credentials, NULL, NULL);
+    if (GSS_ERROR(major)) {
+        gss_display_status(&ignored, minor, GSS_C_MECH_CODE, GSS_C_NO_OID, &more, &text);
+        snprintf(why, why_len, "%s: not a usable keytab (%.*s)", keytab, (int)text.length,
+                 text.value ? (const char *)text.value : "");
+    }
     gss_release_buffer(&ignored, &text);
-    return false;
+    gss_release_name(&ignored, &service);
+    free(name);
+    return !GSS_ERROR(major);
 }
 
 void kerberos_release(gss_cred_id_t *credentials)

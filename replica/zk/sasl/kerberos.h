@@ -8,10 +8,10 @@
 enum kerberos_part { KERBEROS_HOST = 1, KERBEROS_REALM = 2 };
 
 /*
- * Reads a keytab. The credentials accept a ticket for any principal in the file. Returns false with the reason in
- * `why`. Free the credentials with kerberos_release.
+ * Reads a keytab. The credentials accept a ticket for `principal`, or for any principal in the file if that is NULL.
+ * Returns false with the reason in `why`. Free the credentials with kerberos_release.
  */
-bool kerberos_acquire(const char *keytab, gss_cred_id_t *credentials, char *why, size_t why_len);
+bool kerberos_acquire(const char *keytab, const char *principal, gss_cred_id_t *credentials, char *why, size_t why_len);
 void kerberos_release(gss_cred_id_t *credentials); /* GSS_C_NO_CREDENTIAL is allowed. */
 
 /* Returns the default realm of krb5.conf, which the caller frees, or NULL if there is none. */

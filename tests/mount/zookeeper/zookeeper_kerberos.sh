@@ -23,6 +23,8 @@ sees() {
     check "$1: $2" test "$got" == "$2" || echo "#   got: $got"
 }
 
+logged() { check "the log gives the reason: $1" eventually grep -q "warn .*SASL authentication failed: .*$1" "$WORK/pactd.log"; }
+
 restart() {
     stop_pactd
     start_pactd --zookeeper "$port" "$@"
@@ -51,7 +53,20 @@ new_keys zookeeper/replica.pact.test server
 sees "new keys in the keytab need no restart" "SaslAuthenticated admin@PACT.TEST secret" admin /whole
 restart --zookeeper-keytab "$WORK/old.keytab"
 sees "a ticket for another key is refused" AuthFailed admin /whole
-check "the log gives the reason" grep -q 'warn .*SASL authentication failed: .*GSSAPI' "$WORK/pactd.log"
+logged 'kvno 3 not found in keytab'
+KRB5RCACHEDIR=$WORK/missing restart --zookeeper-keytab "$WORK/server.keytab"
+sees "a ticket is refused without a replay cache" AuthFailed admin /whole
+logged "No such file or directory .*$WORK/missing"
+
+echo "# the principal of the JAAS file"
+principal other/replica.pact.test other
+new_keys other/replica.pact.test server
+sed 's/Client/Server/; s/other.keytab/server.keytab/' "$WORK/other.jaas" >"$WORK/only_other.jaas"
+restart --zookeeper-sasl "$WORK/only_other.jaas"
+sees "a ticket for another principal of the keytab is refused" AuthFailed admin /whole
+logged 'zookeeper/replica.pact.test@PACT.TEST'
+sed 's/principal="other/principal="unknown/' "$WORK/only_other.jaas" >"$WORK/unknown.jaas"
+pactd_refuses 'unknown/replica.pact.test' --zookeeper-sasl "$WORK/unknown.jaas"
 
 echo "# a keytab that does not answer"
 # shellcheck disable=SC2317  # called by eventually

@@ -24,6 +24,7 @@ check "mntr is refused by default" grep -q whitelist <(from_afar mntr)
 check "a listed command is answered" grep -q zk_znode_count <(from_afar mntr --zookeeper-words 'conf, mntr')
 check "another command is still refused" grep -q whitelist <(from_afar cons --zookeeper-words 'conf, mntr')
 check "a star allows every command" grep -q queued= <(from_afar cons --zookeeper-words '*')
+check "each line of conf has a value" not grep -v '^[A-Za-z]*=.' <(from_afar conf --zookeeper-words conf)
 pactd_refuses '"mnrt" is not a four-letter command' --zookeeper-words conf,mnrt
 pactd_refuses 'the list is empty' --zookeeper-ensemble ' '
 pactd_refuses 'is for --zookeeper-tls' --zookeeper-crl /dev/null
@@ -62,4 +63,24 @@ start_replica 1 --zookeeper "$port"
 eventually grep -q 'serving on port' "$WORK/replica-1.log" || fail "the replica does not start"
 timed is "a client waits while a new replica founds its ensemble" new early connect "$port"
 stop_replica 1
+
+ports=$(free_ports 9) ENSEMBLE=''
+for i in 1 2 3; do
+    ENSEMBLE+=${ENSEMBLE:+,}$i=127.0.0.1:$((ports + i - 1)):$((ports + i + 2))
+done
+rm -r "$WORK/data-1"
+for i in 1 2 3; do
+    start_replica $i --zookeeper $((ports + i + 5))
+done
+# shellcheck disable=SC2317  # called by eventually
+read_config() {
+    [[ $(zk "founder$1" connect $((ports + $1 + 5))) =~ ^(new|again)$ ]] || return
+    zk "founder$1" get /zookeeper/config | tee "$WORK/config" | not grep ^broken
+}
+for i in 1 2 3; do
+    begin founder$i
+    eventually read_config $i || fail "replica $i does not serve"
+    check "replica $i of a new ensemble lists three servers" grep -q 'server.1=.*server.2=.*server.3=' "$WORK/config"
+done
+stop_ensemble
 finish

@@ -20,10 +20,10 @@ jaas_refused() {
 
 cat >"$WORK/jaas" <<'EOF'
 // Other sections are ignored.
-QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_quorum="secret"; };
+QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_quorum="secret" other="${unused}"; };
 Server {
     org.apache.zookeeper.server.auth.DigestLoginModule required /* user_comment="secret" */
-    user_super="root" user_admin=plain
+    user_super="root" user_admin=plain user_operator="a${/}${{b}}${c"
     user_web="a \"b\"; // c\\"
     "user_bob@example.com"='b\157b';
 };
@@ -34,12 +34,30 @@ echo "# options"
 jaas_refused 'no section "Server"' 'Client { Module required; };'
 jaas_refused 'line 2: expected a value' $'Server {\nModule required user_a="b;\n};'
 jaas_refused "line 1: expected ';'" 'Server { Module required user_a=b; }'
+# shellcheck disable=SC2016  # These references are Java's.
+for option in 'user_a="${password}"' 'user_a="x\44{password}y"' 'keyTab="${user.home}/keytab"' 'principal="zookeeper/${host}"'; do
+    jaas_refused 'line 2: ${...} refers to a property of Java' $'Server {\nModule required '"$option; };"
+done
+jaas_refused 'line 2: the file has a second section' $'Server { Module required user_a=b; };\nServer { Module required user_c=d; };'
+jaas_refused 'line 1: expected a flag' 'Server { Module needed user_a=b; };'
+jaas_refused 'line 1: the module has a keyTab, but useKeyTab' 'Server { Module required useKeyTab=false keyTab="/a"; };'
+jaas_refused 'line 1: a second module has a keyTab' 'Server { Module required keyTab="/a"; Module required keyTab="/b"; };'
+printf 'Server { Module required user_a=b; };\0 more' >"$WORK/bad.jaas"
+pactd_refuses 'has a NUL byte' --zookeeper-sasl "$WORK/bad.jaas"
 jaas_refused 'has neither' 'Server { Module required; };'
 jaas_refused '/missing: No such file' 'Server { Module required keyTab="/missing"; };'
 pactd_refuses 'not a regular file' --zookeeper-sasl "$WORK"
 pactd_refuses 'not a usable keytab' --zookeeper-keytab "$WORK/jaas"
 pactd_refuses 'needs --zookeeper-sasl' --zookeeper-require-auth
 pactd_refuses 'not "host", "realm"' --zookeeper-sasl "$WORK/jaas" --zookeeper-sasl-remove user
+
+digest_line() { echo "$1:$(printf %s "$1:secret" | openssl sha1 -binary | base64)"; }
+printf '\xef\xbb\xbf%s \r\n\r\n# a comment\r\n%s' "$(digest_line first)" "$(digest_line second)" >"$WORK/supers"
+digest_line third >"$WORK/more-supers"
+pactd_refuses 'line 2: not USER:HASH, where' --zookeeper-super <(digest_line first && echo second:secret)
+pactd_refuses 'line 1: write only the USER:HASH that follows' --zookeeper-super <(echo "first:secret->$(digest_line first)")
+pactd_refuses 'line 1: write only USER:HASH' --zookeeper-super <(echo "superDigest=$(digest_line first)")
+pactd_refuses 'has no line' --zookeeper-super /dev/null
 
 KEYS=$WORK/keys port=$(free_ports 1)
 "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
@@ -54,7 +72,8 @@ is "a client is told at once" "error -115" web sasl web "$web_password"
 logged "neither --zookeeper-sasl nor"
 
 echo "# users and ACLs"
-restart --zookeeper-sasl "$WORK/jaas" --zookeeper-sasl-super admin
+restart --zookeeper-sasl "$WORK/jaas" --zookeeper-sasl-super admin --zookeeper-sasl-super operator \
+    --zookeeper-super "$WORK/supers" --zookeeper-super "$WORK/more-supers"
 for name in web bob other; do
     zk $name connect "$port" >/dev/null
 done
@@ -70,17 +89,27 @@ is "a client without SASL may not read" "error -102" other get /private
 is "the scheme sasl names a user" "done" web restrict /private sasl bob@example.com
 is "the named user reads" secret bob get /private
 is "a second exchange is refused" "error -115" web sasl admin plain
-for credentials in 'admin plain' 'super root'; do
+# shellcheck disable=SC2016  # That is the password.
+for credentials in 'admin plain' 'super root' 'operator a/${{b}}${c'; do
     zk other connect "$port" >/dev/null
     is "a superuser authenticates ($credentials)" "done" other sasl "${credentials% *}" "${credentials#* }"
     is "that superuser reads" secret other get /private
 done
+for name in first second third; do
+    zk other connect "$port" >/dev/null
+    zk other auth digest "$name:secret" >/dev/null
+    is "the $name superuser with a digest reads" secret other get /private
+done
+zk other connect "$port" >/dev/null
+zk other auth digest first:wrong >/dev/null
+is "a superuser's name is not enough" "error -102" other get /private
 for credentials in 'web wrong' 'nobody secret' 'quorum secret' 'comment secret'; do
     zk other connect "$port" >/dev/null
     is "wrong credentials are refused ($credentials)" "error -115" other sasl "${credentials% *}" "${credentials#* }"
     is "the connection is closed ($credentials)" closed other closed
 done
-logged "SASL authentication failed: .*authentication failure"
+logged "SASL authentication failed: .*authentication failure.*user:web"
+logged "SASL authentication failed: .*user not found.*user:nobody"
 zk other connect "$port" >/dev/null
 is "a Kerberos token is refused without a keytab" "error -115" other sasl_token ticket
 for _ in {1..10}; do
