@@ -175,6 +175,8 @@ static void print_help(const struct command *command)
          "\n\nExit status: 0 on success, 1 on failure, 2 for an invalid command line.");
 }
 
+static const char default_config_dir[] = DEFAULT_CONFIG_DIR;
+
 #define LETTERS "s:k:jhV"
 enum {
     OF_COMMANDS = 1, /* a long option that one of the commands reads */
@@ -206,18 +208,26 @@ static const struct option options[] = {
     {0},
 };
 
+/* The last value counts, so that a command line can override the options of an alias. */
+static void take_value(const char **field, const char *unset, const char *name)
+{
+    if (*field != unset && strcmp(*field, optarg) != 0)
+        fail("warning: --%s is given twice, and only the last value counts: %s is ignored", name, *field);
+    *field = optarg;
+}
+
 /* Returns true if the option, such as --help, leaves nothing more to do. */
 static bool take_option(struct tool *tool, const struct command *command, int c)
 {
     switch (c) {
     case 's':
-        tool->servers = optarg;
+        take_value(&tool->servers, NULL, "servers");
         return false;
     case 'k':
-        tool->key_path = optarg;
+        take_value(&tool->key_path, NULL, "key");
         return false;
     case CONFIG_DIR:
-        tool->config_dir = optarg;
+        take_value(&tool->config_dir, default_config_dir, "config-dir");
         return false;
     case 'j':
         tool->json = true;
@@ -316,7 +326,8 @@ static int run_command(struct tool *tool, int count, char **words)
         return EXIT_USAGE;
     if (arrange_words(tool, command, &count, words))
         return finish_command(EXIT_DONE);
-    optind = 0; /* commands call getopt anew */
+    if (check_repeats(count, words, command->letters, options) != EXIT_DONE)
+        return EXIT_USAGE;
     int code = command->run(tool, count, words);
     tool_close(tool);
     return finish_command(code);
@@ -324,7 +335,7 @@ static int run_command(struct tool *tool, int count, char **words)
 
 int main(int argc, char **argv)
 {
-    struct tool tool = {.config_dir = DEFAULT_CONFIG_DIR};
+    struct tool tool = {.config_dir = default_config_dir};
     opterr = 0;
     descriptors_fill_standard();
     signals_mask_end(SIG_UNBLOCK);

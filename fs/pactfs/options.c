@@ -14,6 +14,7 @@
 
 #include "fs/client/server_file.h"
 #include "fs/client/servers.h"
+#include "fs/pactfs/repeats.h"
 #include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "replica/net/port.h"
@@ -112,17 +113,46 @@ static uint64_t read_time(const char *name, const char *value, uint64_t min_ms, 
 
 static void read_commit(struct mount_options *mount, const char *name, const char *value)
 {
-    mount->writes_through = !strcmp(value, "0") || !strcmp(value, "0s") || !strcmp(value, "0ms");
+    uint64_t ms;
+    mount->writes_through = duration_parse_in(bytes_of_text(value), BARE_SECONDS, &ms) == ERR_OK && ms == 0;
     mount->commit_ms = mount->writes_through
                            ? LIMIT_COMMIT_MIN_MS
                            : (uint32_t)read_time(name, value, LIMIT_COMMIT_MIN_MS, LIMIT_COMMIT_MAX_MS);
 }
 
-static bool read_choice(const char *name, const char *value, const char *no, const char *yes)
+/* A switch without a value is on. */
+static bool read_switch(const char *name, const char *value)
 {
-    if (strcmp(value, yes) && strcmp(value, no))
-        usage_error("%s=%s: must be %s or %s", name, value, no, yes);
-    return !strcmp(value, yes);
+    bool is_on = true;
+    if (value && switch_parse(value, &is_on) != ERR_OK)
+        usage_error("%s=%s: must be off or on", name, value);
+    return is_on;
+}
+
+static void read_patience(struct mount_options *mount, enum mount_patience patience, bool is_on)
+{
+    if (is_on)
+        mount->patience = patience;
+    else if (mount->patience == patience)
+        mount->patience = MOUNT_GIVES_UP;
+}
+
+/* Our own options that are on or off. `value` may be NULL. */
+static bool read_own_switch(struct mount_options *mount, const char *name, const char *value)
+{
+    if (!strcmp(name, "ro"))
+        mount->read_only = read_switch(name, value);
+    else if (!strcmp(name, "versions"))
+        mount->versioned = read_switch(name, value);
+    else if (!strcmp(name, "templates"))
+        mount->literal = !read_switch(name, value);
+    else if (!strcmp(name, "bg"))
+        read_patience(mount, MOUNT_IN_BACKGROUND, read_switch(name, value));
+    else if (!strcmp(name, "wait"))
+        read_patience(mount, MOUNT_WAITS, read_switch(name, value));
+    else
+        return false;
+    return true;
 }
 
 static void read_consistency(struct mount_options *mount, const char *value)
@@ -198,8 +228,6 @@ static bool read_own(struct options *options, const char *name, const char *valu
         read_consistency(mount, value);
     else if (!strcmp(name, "cache"))
         mount->cache_file = absolute(value);
-    else if (!strcmp(name, "templates"))
-        mount->literal = !read_choice(name, value, "off", "on");
     else if (!strcmp(name, "lost"))
         mount->lost = read_signal(name, value);
     else if (!strcmp(name, "key"))
@@ -273,27 +301,13 @@ static void read_option(struct options *options, char *option)
         return;
     if (!strcmp(option, "remount"))
         usage_error("the options of a mount that is there cannot be changed: umount it, and mount it anew");
-    if (!strcmp(option, "ro")) {
-        options->mount.read_only = true;
-        return;
-    }
-    if (!strcmp(option, "versions")) {
-        options->mount.versioned = true;
-        return;
-    }
-    if (!strcmp(option, "bg") || !strcmp(option, "wait")) {
-        options->mount.patience = *option == 'b' ? MOUNT_IN_BACKGROUND : MOUNT_WAITS;
-        return;
-    }
     if (read_standard(&options->mount, option))
         return;
     char *value = strchr(option, '=');
-    if (value) {
+    if (value)
         *value++ = 0;
-        if (*value && read_own(options, option, value))
-            return;
-    }
-    usage_error("no such option, or no value: -o %s (see --help)", option);
+    if (!read_own_switch(&options->mount, option, value) && !(value && *value && read_own(options, option, value)))
+        usage_error("no such option, or no value: -o %s (see --help)", option);
 }
 
 /* Cuts the next option off a list. A label may have commas: context="system_u:object_r:tmp_t:s0:c1,c2". */
@@ -307,11 +321,13 @@ static char *next_option(char **rest)
 }
 
 /* The values live as long as the process; a copy, as `ps` shows the original. */
-static void read_list(struct options *options, const char *list)
+static void read_list(struct options *options, struct repeats *repeats, const char *list)
 {
     char *rest = kept_copy(list);
-    for (char *option; (option = next_option(&rest));)
+    for (char *option; (option = next_option(&rest));) {
+        repeats_note(repeats, option);
         read_option(options, option);
+    }
 }
 
 /* Every address must be one, before anything is tried. A patient mount does not wait for the name server. */
@@ -390,6 +406,7 @@ void options_read(int argc, char **argv, struct options *options)
 {
     static const struct option long_options[] = {
         {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {0}};
+    static struct repeats repeats; /* It stays reachable if an error ends the process. */
     *options = (struct options){.mount = {.root = "/"}};
     title = argv[0]; /* before getopt orders the words anew */
     title_end = argv[argc - 1] + strlen(argv[argc - 1]);
@@ -400,11 +417,12 @@ void options_read(int argc, char **argv, struct options *options)
         } else if (option == 'f') {
             options->foreground = true;
         } else if (option == 'o') {
-            read_list(options, optarg);
+            read_list(options, &repeats, optarg);
         } else {
             exit(STATUS_USAGE); /* getopt has printed the message. */
         }
     }
+    repeats_free(&repeats);
     options->foreground |= service_is_main();
     options->mount.background = !options->foreground;
     if (argc - optind != 2)

@@ -71,9 +71,19 @@ static void take_key(const struct raw *raw, struct options *options)
 
 bool take_flag(const char *name, const char *value)
 {
-    if (value && strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
+    bool is_on = false;
+    if (value && switch_parse(value, &is_on) != ERR_OK)
         value_error(name, "not yes or no: %s", value);
-    return value && strcmp(value, "yes") == 0;
+    return is_on;
+}
+
+bool milliseconds_parse(struct bytes text, uint32_t low, uint32_t high, uint32_t *ms)
+{
+    uint64_t value;
+    if (duration_parse_in(text, BARE_MILLISECONDS, &value) != ERR_OK || value < low || value > high)
+        return false;
+    *ms = (uint32_t)value;
+    return true;
 }
 
 /* The HTTP port has no authentication, so it listens on loopback unless a host is given. */
@@ -144,9 +154,10 @@ void options_check(struct options *options)
         !number_parse(raw.state_version, STATE_VERSION_MIN, STATE_VERSION, &options->state_version_max))
         value_error("state-version", "not a number from %d to %d: %s", STATE_VERSION_MIN, STATE_VERSION,
                     raw.state_version);
-    if (raw.silence && !number_parse(raw.silence, SILENCE_MIN_MS, SILENCE_MAX_MS, &options->silence_ms))
-        value_error("silence", "not a number of milliseconds from %d to %d: %s", SILENCE_MIN_MS, SILENCE_MAX_MS,
-                    raw.silence);
+    if (raw.silence &&
+        !milliseconds_parse(bytes_of_text(raw.silence), SILENCE_MIN_MS, SILENCE_MAX_MS, &options->silence_ms))
+        value_error("silence", "not a number of milliseconds from %d to %d, or such a time with a unit: %s",
+                    SILENCE_MIN_MS, SILENCE_MAX_MS, raw.silence);
     if (raw.snapshot_every &&
         !number_parse(raw.snapshot_every, SNAPSHOT_EVERY_MIN, SNAPSHOT_EVERY_MAX, &options->snapshot_every))
         value_error("snapshot-every", "not a number of entries from %d to %d: %s", SNAPSHOT_EVERY_MIN,

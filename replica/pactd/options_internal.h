@@ -27,8 +27,10 @@ __attribute__((format(printf, 1, 2), noreturn)) void usage_error(const char *for
 /* Reports an invalid value and exits with status 2. The message names the option, the variable or the line. */
 __attribute__((format(printf, 2, 3), noreturn)) void value_error(const char *name, const char *format, ...);
 
-/* Parses a setting that is "yes" or "no", where NULL means "no". Any other value ends the process. */
+/* Parses a switch, where NULL means "no". Any other value ends the process. */
 bool take_flag(const char *name, const char *value);
+/* Parses a time from `low` to `high` ms, in which a number without a unit means milliseconds. */
+bool milliseconds_parse(struct bytes text, uint32_t low, uint32_t high, uint32_t *ms);
 
 /* Returns the id that the setting `id` gives: a number, or "ordinal". Any other value ends the process. */
 uint32_t identity_given(const char *setting);

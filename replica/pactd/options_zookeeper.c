@@ -74,12 +74,12 @@ static void take_tls(const struct raw *raw, struct options *options)
 /* Parses MIN-MAX. */
 static void take_zookeeper_timeouts(const char *spec, struct options *options)
 {
-    char low[16];
     const char *dash = strchr(spec, '-');
-    snprintf(low, sizeof low, "%.*s", dash ? (int)(dash - spec) : 0, spec);
     if (!dash ||
-        !number_parse(low, LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_CLIENT_TIMEOUT_MAX_MS, &options->zookeeper_min_ms) ||
-        !number_parse(dash + 1, options->zookeeper_min_ms, LIMIT_CLIENT_TIMEOUT_MAX_MS, &options->zookeeper_max_ms))
+        !milliseconds_parse((struct bytes){spec, (size_t)(dash - spec)}, LIMIT_SESSION_TIMEOUT_MIN_MS,
+                            LIMIT_CLIENT_TIMEOUT_MAX_MS, &options->zookeeper_min_ms) ||
+        !milliseconds_parse(bytes_of_text(dash + 1), options->zookeeper_min_ms, LIMIT_CLIENT_TIMEOUT_MAX_MS,
+                            &options->zookeeper_max_ms))
         value_error("zookeeper-timeouts", "not MIN-MAX in milliseconds, from %u to %u: %s",
                     LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_CLIENT_TIMEOUT_MAX_MS, spec);
 }

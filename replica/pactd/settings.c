@@ -12,6 +12,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "replica/os/config.h"
+#include "replica/os/report.h"
 #include "replica/os/stderr_line.h"
 #include "replica/pactd/options_internal.h"
 
@@ -204,7 +205,7 @@ static char **field_of(struct raw *raw, const struct setting *setting)
     return (char **)(void *)((char *)raw + setting->at);
 }
 
-/* A flag takes no value on the command line, where it means "yes". */
+/* On the command line, a flag without a value means "yes". */
 static bool is_flag(const struct setting *setting)
 {
     return setting->at == offsetof(struct raw, zookeeper_plain) ||
@@ -215,6 +216,16 @@ static bool is_flag(const struct setting *setting)
 
 /* --- the three sources --- */
 
+/* The last value counts, so that a command line can override the options of a wrapper or a unit. */
+static void take_option(struct raw *raw, const struct setting *setting, char *value)
+{
+    char **field = field_of(raw, setting);
+    if (*field && strcmp(*field, value) != 0)
+        report(REPORT_WARN, "--%s is given twice, and only the last value counts: %s is ignored", setting->name,
+               *field);
+    *field = value;
+}
+
 static void read_command_line(int argc, char **argv, struct raw *raw)
 {
     enum { ACTIONS = 3 }; /* These options are not settings, so only the command line has them. */
@@ -222,7 +233,7 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
         {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {"check", no_argument, NULL, 'c'}};
     for (size_t i = 0; i < SETTINGS; i++)
         options[ACTIONS + i] =
-            (struct option){settings[i].name, is_flag(&settings[i]) ? no_argument : required_argument, NULL, 0};
+            (struct option){settings[i].name, is_flag(&settings[i]) ? optional_argument : required_argument, NULL, 0};
     static char name[] = "pactd", yes[] = "yes";
     int index = 0;
     argv[0] = name; /* getopt uses this name in its messages. */
@@ -240,7 +251,7 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
             raw->check = true;
             break;
         case 0:
-            *field_of(raw, &settings[index - ACTIONS]) = optarg ? optarg : yes;
+            take_option(raw, &settings[index - ACTIONS], optarg ? optarg : yes);
             break;
         default:
             exit(2); /* getopt has printed the error. */

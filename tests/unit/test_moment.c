@@ -71,6 +71,13 @@ static void a_time_without_a_zone_is_local(void **state)
     expect_time("2024-02-29", LEAP_DAY - HOUR);
     expect_time("2024-02-29T18:00", LEAP_DAY + 17 * HOUR);
     expect_time("2024-04-01T18:00", LEAP_DAY + (32 * 24 + 16) * HOUR); /* Summer time has begun. */
+    expect_refusal("2024-03-31T02:30", ERR_INVALID);                   /* The clocks skip this time. */
+    expect_refusal("2024-10-27T02:30", ERR_INVALID);                   /* The clocks show this time twice. */
+    expect_time("2024-10-27T02:30+01", LEAP_DAY + (241 * 24 + 1) * HOUR + HOUR / 2);
+    expect_time("2024-10-27T03:00", LEAP_DAY + (241 * 24 + 2) * HOUR);
+    assert_int_equal(setenv("TZ", "UTC0", 1), 0);
+    tzset();
+    expect_time("2024-02-29T18:00", LEAP_DAY + 18 * HOUR);
 }
 
 static void the_earliest_time_does_not_mean_now(void **state)
@@ -85,6 +92,9 @@ static void other_texts_are_refused(void **state)
     (void)state;
     static const char *const texts[] = {"",
                                         "0",
+                                        "2024",
+                                        "1709164800",
+                                        "4294967295",
                                         "-",
                                         "@",
                                         "@-1",

@@ -118,15 +118,32 @@ static int set_time(int64_t seconds, int64_t fraction_ns, int64_t *ns)
     return *ns > now_ns ? ERR_TOO_LATE : ERR_OK;
 }
 
+/* Counts the moments at which the local clock shows a time. A change of summer time skips or repeats an hour. */
+static int count_local(const struct tm *date)
+{
+    int count = 0;
+    for (int is_summer = 0; is_summer <= 1; is_summer++) {
+        struct tm shown = *date;
+        shown.tm_sec = 0; /* A leap second would carry into the minute. */
+        shown.tm_isdst = is_summer;
+        mktime(&shown);
+        count += (shown.tm_isdst > 0) == is_summer && shown.tm_hour == date->tm_hour && shown.tm_min == date->tm_min;
+    }
+    return count;
+}
+
 static int parse_date(const char *text, int64_t *ns)
 {
     struct tm date = {.tm_isdst = -1};
     int64_t fraction_ns = 0;
     int east_s;
-    if (!take_date(&text, &date) || (take_one_of(&text, "Tt ") && !take_time_of_day(&text, &date, &fraction_ns)))
+    if (!take_date(&text, &date))
+        return ERR_INVALID;
+    const bool has_time = take_one_of(&text, "Tt ");
+    if (has_time && !take_time_of_day(&text, &date, &fraction_ns))
         return ERR_INVALID;
     if (*text == '\0')
-        return set_time(mktime(&date), fraction_ns, ns);
+        return has_time && count_local(&date) != 1 ? ERR_INVALID : set_time(mktime(&date), fraction_ns, ns);
     return parse_zone(text, &east_s) ? set_time((int64_t)timegm(&date) - east_s, fraction_ns, ns) : ERR_INVALID;
 }
 
@@ -141,9 +158,23 @@ static int parse_seconds(const char *text, int64_t *ns)
     return *text == '\0' ? set_time(seconds, fraction_ns, ns) : ERR_INVALID;
 }
 
-int moment_parse(const char *text, struct moment *moment)
+bool moment_is_decimal(const char *text)
+{
+    return is_digit(*text) && text[strspn(text, "0123456789")] == '\0';
+}
+
+/* Epochs count from 1, so a smaller decimal number is no zxid. It is likely to be a year, a date or seconds. */
+static int parse_zxid(const char *text, uint64_t *zxid)
 {
     char *end;
+    const bool is_decimal = moment_is_decimal(text);
+    errno = 0;
+    *zxid = strtoull(text, &end, is_decimal ? 10 : 0);
+    return errno == 0 && *end == '\0' && *zxid > (is_decimal ? UINT32_MAX : 0) ? ERR_OK : ERR_INVALID;
+}
+
+int moment_parse(const char *text, struct moment *moment)
+{
     *moment = (struct moment){0};
     if (moment_is_relative(text))
         return parse_age(text + 1, &moment->ns);
@@ -151,9 +182,5 @@ int moment_parse(const char *text, struct moment *moment)
         return parse_seconds(text + 1, &moment->ns);
     if (!is_digit(*text))
         return ERR_INVALID;
-    if (strchr(text, '-') != NULL)
-        return parse_date(text, &moment->ns);
-    errno = 0;
-    moment->zxid = strtoull(text, &end, 0);
-    return errno == 0 && *end == '\0' && moment->zxid != 0 ? ERR_OK : ERR_INVALID;
+    return strchr(text, '-') != NULL ? parse_date(text, &moment->ns) : parse_zxid(text, &moment->zxid);
 }

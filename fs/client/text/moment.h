@@ -13,8 +13,13 @@
  *     an age              -10m (proto/base/quantity.h)
  *     a date and time     2026-12-24, 2026-12-24T18:00, "2026-12-24 18:00:07.5"; local unless Z or +01:00 follows
  *     seconds since 1970  @1798135200
+ *
+ * A text that can mean two things is invalid: a decimal number below the first zxid, and a local time that a change of
+ * summer time skips or repeats.
  */
 int moment_parse(const char *text, struct moment *moment);
+/* Returns whether the text has only decimal digits, so that its writer may have meant a time. */
+bool moment_is_decimal(const char *text);
 /* Returns whether the text is an age, which means a different moment each time it is parsed. */
 bool moment_is_relative(const char *text);
 

@@ -21,6 +21,7 @@
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
 #include "proto/base/memory.h"
+#include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "replica/os/clock.h"
 
@@ -303,19 +304,19 @@ void control_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
 
 /* --- writing --- */
 
-/* Parses a number after white space and advances past it. Returns false if there is none or it is too large. */
-static bool parse_number(const char **text, uint64_t *value)
+/* Parses the text up to the next limit's name, or to the end, and advances past it. Only a size may have a unit. */
+static bool parse_limit(const char **text, bool is_size, uint64_t *value)
 {
-    char *end;
-    *text += strspn(*text, " \t\r\n");
-    errno = 0;
-    *value = strtoull(*text, &end, 10);
-    bool fine = **text >= '0' && **text <= '9' && !errno;
-    *text = end;
-    return fine;
+    const char *at = *text + strspn(*text, " ");
+    const char *next = strstr(at, is_size ? "nodes" : "bytes");
+    size_t len = next ? (size_t)(next - at) : strlen(at);
+    *text = at + len;
+    while (len > 0 && at[len - 1] == ' ')
+        len--;
+    return (is_size || strspn(at, "0123456789") == len) && size_parse_or_zero((struct bytes){at, len}, value) == ERR_OK;
 }
 
-/* Parses "bytes N" and "nodes N", in any order, each at most once. A limit that is not named is lifted. */
+/* Parses "bytes SIZE" and "nodes N", in any order, each at most once. A limit that is not named is lifted. */
 static int parse_quota(const char *text, struct op_set_quota *quota)
 {
     bool bytes = false, nodes = false;
@@ -324,7 +325,7 @@ static int parse_quota(const char *text, struct op_set_quota *quota)
         uint64_t value;
         bool is_bytes = !strcmp(word, "bytes"), is_nodes = !strcmp(word, "nodes");
         text += used;
-        if (is_bytes == is_nodes || (is_bytes ? bytes : nodes) || !parse_number(&text, &value))
+        if (is_bytes == is_nodes || (is_bytes ? bytes : nodes) || !parse_limit(&text, is_bytes, &value))
             return ERR_INVALID;
         *(is_bytes ? &quota->max_bytes : &quota->max_nodes) = value;
         *(is_bytes ? &bytes : &nodes) = true;
@@ -347,6 +348,22 @@ static struct bytes trim(const char *text)
     return (struct bytes){text + start, len - start};
 }
 
+/* Other mounts read the policy, and those of earlier releases know only a whole number with a short unit. A policy
+ * with a TTL can have no other token than {seq}. */
+static void simplify_ttl(char room[CONTROL_TEXT_BYTES], const struct lifetime *lifetime)
+{
+    const char *unit = strstr(room, "{ttl=");
+    if (!unit)
+        return;
+    unit += strlen("{ttl=");
+    unit += strspn(unit, "0123456789");
+    if (*unit == '}' || !strncmp(unit, "ms}", 3) || (strchr("smhd", *unit) && unit[1] == '}'))
+        return;
+    const bool is_whole = lifetime->ttl_ms % 1000 == 0;
+    snprintf(room, CONTROL_TEXT_BYTES, "{ttl=%llu%s}%s", (unsigned long long)(lifetime->ttl_ms / (is_whole ? 1000 : 1)),
+             is_whole ? "s" : "ms", lifetime->sequential ? "{seq}" : "");
+}
+
 int control_request(enum control kind, uint64_t id, const struct data *text, char room[CONTROL_TEXT_BYTES],
                     struct request *request)
 {
@@ -357,15 +374,16 @@ int control_request(enum control kind, uint64_t id, const struct data *text, cha
     data_read(text, 0, room, len);
     if (text_clean(room, &len) || strlen(room) != len)
         return ERR_INVALID;
-    normalise(room, kind == CONTROL_QUOTA ? ":=,;" : "");
+    normalise(room, kind == CONTROL_QUOTA ? ":=,;\t\r\n\v\f" : "");
     if (kind == CONTROL_QUOTA) {
         *request = (struct request){.kind = OP_SET_QUOTA, .set_quota = {.at = {.id = id}}};
         return parse_quota(room, &request->set_quota);
     }
-    *request = (struct request){.kind = OP_SET_POLICY, .set_policy = {.at = {.id = id}, .policy = trim(room)}};
-    if (request->set_policy.policy.len > LIMIT_POLICY_BYTES)
+    if (trim(room).len > LIMIT_POLICY_BYTES || token_policy(trim(room), &tokens) != ERR_OK)
         return ERR_INVALID;
-    return token_policy(request->set_policy.policy, &tokens);
+    simplify_ttl(room, &tokens.lifetime);
+    *request = (struct request){.kind = OP_SET_POLICY, .set_policy = {.at = {.id = id}, .policy = trim(room)}};
+    return ERR_OK;
 }
 
 /* Checks a new quota against current usage, as the replicas will when they apply it. */

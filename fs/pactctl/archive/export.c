@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/client/text/moment.h"
 #include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
@@ -35,8 +36,17 @@ static int check_whole(const struct state *state)
     return EXIT_DONE;
 }
 
-/* The tree comes from `backup`, or from the replicas if that is NULL. */
-static int write_archive(struct tool *tool, const char *backup, struct tree_load *load, struct output *output)
+/* A zxid in the future means the present. But a decimal number may be a time, such as milliseconds since 1970. */
+static int check_reached(const struct tree_load *load, const char *when)
+{
+    if (when != NULL && moment_is_decimal(when) && load->moment->zxid >> 32 > state_zxid(load->copy) >> 32)
+        return fail("zxid %s is in the future; write a time as @SECONDS or 2026-12-24T18:00", when);
+    return EXIT_DONE;
+}
+
+/* The tree comes from `backup`, or from the replicas if that is NULL. `when` is the value of --at, or NULL. */
+static int write_archive(struct tool *tool, const char *backup, const char *when, struct tree_load *load,
+                         struct output *output)
 {
     struct tar_written written;
     char text[TEXT_BYTES];
@@ -48,7 +58,7 @@ static int write_archive(struct tool *tool, const char *backup, struct tree_load
     }
     struct state *state = load->copy;
     const struct node *top = find_or_fail(state, load->path);
-    if (top == NULL)
+    if (top == NULL || check_reached(load, when) != EXIT_DONE)
         code = EXIT_FAILED;
     else if ((code = check_whole(state)) == EXIT_DONE && !tar_write(top, output->file, &written, text, sizeof text))
         code = fail("%s", text);
@@ -78,7 +88,7 @@ int command_export(struct tool *tool, int count, char **words)
     struct output output;
     struct moment moment = {0};
     struct tree_load load = {0};
-    const char *backup = NULL;
+    const char *backup = NULL, *when = NULL;
     int code = EXIT_DONE;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
         if (c == '?')
@@ -88,8 +98,9 @@ int command_export(struct tool *tool, int count, char **words)
         else if ((code = parse_moment(optarg, &moment)) != EXIT_DONE)
             return code;
         else
-            load.moment = &moment;
+            when = optarg;
     }
+    load.moment = when != NULL ? &moment : NULL;
     if (backup != NULL && load.moment != NULL)
         return usage("export takes either --at or --from");
     if (count - optind != 1 && count - optind != 2)
@@ -100,5 +111,5 @@ int command_export(struct tool *tool, int count, char **words)
     code = check_path(load.path);
     if (code == EXIT_DONE)
         code = output_open(&output, words[count - 1]);
-    return code == EXIT_DONE ? write_archive(tool, backup, &load, &output) : code;
+    return code == EXIT_DONE ? write_archive(tool, backup, when, &load, &output) : code;
 }

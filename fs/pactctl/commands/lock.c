@@ -8,6 +8,7 @@
 #include "fs/pactctl/commands/locked_run.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "proto/base/quantity.h"
 #include "replica/os/clock.h"
 #include "replica/os/stderr_line.h"
 
@@ -23,12 +24,8 @@ struct lock_call {
 
 static bool parse_seconds(const char *text, uint64_t *ms)
 {
-    char *end;
-    double seconds = strtod(text, &end);
-    if (strspn(text, "0123456789.") != strlen(text) || end == text || *end != '\0' || !(seconds < 1e9))
-        return false;
-    *ms = (uint64_t)(seconds * 1000 + 0.5);
-    return true;
+    const uint64_t most_ms = UINT64_C(1000000000000); /* The deadline must not overflow. */
+    return duration_parse_in(bytes_of_text(text), BARE_SECONDS, ms) == ERR_OK && *ms < most_ms;
 }
 
 static bool take_lock_option(struct lock_call *call, int c, uint64_t *wait_ms)

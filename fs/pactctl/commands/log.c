@@ -108,11 +108,11 @@ static void exit_on_signals(void)
             sigaction(number, &(struct sigaction){.sa_handler = on_signal}, NULL);
 }
 
-/* "--since 10m" can only mean ten minutes ago. */
+/* "--since 10m" can only mean ten minutes ago. A number without a unit can mean many things. */
 static int parse_since(const char *text, struct moment *moment)
 {
     char *age = mem_format("-%s", text);
-    const bool is_age = text[strspn(text, "0123456789")] != '\0' && moment_parse(age, moment) == ERR_OK;
+    const bool is_age = text[strspn(text, "0123456789.")] != '\0' && moment_parse(age, moment) == ERR_OK;
     free(age);
     return is_age ? EXIT_DONE : parse_moment(text, moment);
 }

@@ -1,5 +1,6 @@
 /* txn: the lines of a file as one multi. */
 #include <ctype.h>
+#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,25 +22,35 @@ struct txn {
 
 /* --- its lines --- */
 
+/* The value of a create is optional, so "create /colour #fff" would silently make a directory. */
+static bool loses_value(const struct request *op, const char *comment)
+{
+    return op->kind == OP_CREATE && op->create.data.at == NULL && comment != NULL && strcspn(comment, " \t") > 0;
+}
+
 static int add_line(struct txn *txn, char *line, size_t number)
 {
-    char *words[LIMIT_WORDS + 1];
-    int count = words_split(line, words);
-    if (count < 0)
-        return usage("an open quote, or more than %d words", LIMIT_WORDS);
-    if (count == 0)
+    static const struct option options[] = {{"if-version", required_argument, NULL, 'v'}, {0}};
+    struct words words;
+    const char *wrong = words_split(line, &words);
+    if (wrong != NULL)
+        return usage("%s", wrong);
+    if (words.count == 0)
         return EXIT_DONE;
     if (txn->count == LIMIT_MULTI_OPS)
         return usage("more than %u operations", LIMIT_MULTI_OPS);
-    words[count] = NULL;
-    for (char *letter = words[0]; *letter != '\0'; letter++)
+    for (char *letter = words.list[0]; *letter != '\0'; letter++)
         *letter = (char)tolower((unsigned char)*letter);
     size_t at = txn->count;
-    int code = parse_request(count, words, &txn->ops[at], txn->edits[at], NULL);
+    int code = check_repeats(words.count, words.list, "t:", options);
+    if (code == EXIT_DONE)
+        code = parse_request(words.count, words.list, &txn->ops[at], txn->edits[at], NULL);
     if (code != EXIT_DONE)
         return code;
     if (txn->ops[at].kind == OP_CREATE && txn->ops[at].create.lifetime.ephemeral)
         return usage("create -e: it would be gone with this command, so a txn cannot create an ephemeral znode");
+    if (loses_value(&txn->ops[at], words.comment))
+        return usage("#%s may be a value or a comment: put a value in quotes, or a blank after the #", words.comment);
     txn->lines[at] = line;
     txn->line_numbers[at] = number;
     txn->count++;

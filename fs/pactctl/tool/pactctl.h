@@ -140,9 +140,22 @@ bool has_lock_reserve(struct tool *tool);
 /* --- words.c --- */
 
 enum { LIMIT_WORDS = 16 };
-/* Splits a line in place: blanks separate, '…' and "…" quote, a backslash takes the next byte as it is (not within
- * '…'), # begins a comment. Returns how many, or -1: an open quote or too many. */
-int words_split(char *line, char **words);
+struct words {
+    char *list[LIMIT_WORDS + 1]; /* They point into the line, and NULL follows the last. */
+    int count;
+    const char *comment; /* the text after the #, or NULL */
+};
+/* Splits a line in place, with the quotes, backslashes and comments of a shell. Nothing is expanded. A quote or a
+ * backslash that looks like a part of the value is refused, where a shell would drop it. Returns NULL, or a static
+ * error message. */
+const char *words_split(char *line, struct words *words);
+
+/* --- repeats.c --- */
+
+struct option;
+/* Returns EXIT_USAGE, after a message, if an option at the start of a command's words has two different values.
+ * `letters` and `options` are as for getopt_long, which begins anew afterwards. */
+int check_repeats(int count, char **words, const char *letters, const struct option *options);
 
 /* --- path.c: paths of znodes --- */
 

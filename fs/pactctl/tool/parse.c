@@ -184,7 +184,14 @@ int parse_moment(const char *text, struct moment *moment)
     const int code = moment_parse(text, moment);
     if (code == ERR_TOO_LATE)
         return fail("%s is in the future", text);
-    return code == ERR_OK ? EXIT_DONE : usage("not a zxid or a time, such as -10m or 2026-12-24T18:00: %s", text);
+    if (code != ERR_OK && moment_is_decimal(text))
+        return usage(
+            "%s is not a zxid or a time: write seconds since 1970 as @%s, a date as 2026-12-24, and an age as -10m",
+            text, text);
+    return code == ERR_OK ? EXIT_DONE
+                          : usage("not a zxid or a time, such as -10m or 2026-12-24T18:00 (with an offset such as "
+                                  "+01:00 while summer time changes): %s",
+                                  text);
 }
 
 void time_text(int64_t ns, char text[TIME_TEXT_BYTES])

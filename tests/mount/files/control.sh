@@ -107,7 +107,7 @@ for text in 'nodes 4' 'bytes 3999'; do
 done
 said() { (echo "$2" >"$1") 2>&1; }
 check "it is EDQUOT" grep -q 'Disk quota exceeded' <(said d/.pact/quota 'nodes 4')
-for text in 'bytes' 'bytes x' 'bytes 1 bytes 2' 'nodes -1' 'nodes 99999999999999999999' 'other 3'; do
+for text in 'bytes' 'bytes x' 'bytes 1 bytes 2' 'nodes -1' 'nodes 99999999999999999999' 'other 3' 'nodes 1k' 'bytes 1,5M'; do
     (echo "$text" >d/.pact/quota) 2>/dev/null && fail "the quota '$text' is not refused at write"
 done
 check "malformed ones change nothing" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 5000 nodes 5 "
@@ -123,9 +123,13 @@ for text in 'BYTES 5000 Nodes 5' 'bytes=5000 nodes=5' $'nodes: 5\r\nbytes: 5000\
     echo "$text" >d/.pact/quota
     check "typed as '${text@Q}'" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 5000 nodes 5 "
 done
+echo 'bytes 1.5 MiB nodes 5' >d/.pact/quota
+check "a size with a unit" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 1572864 nodes 5 "
 : >d/.pact/quota
 check "as the shell does" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 0 nodes 0 "
 check "lifted" answers OK mkdir d/6
+echo '{seq} {ttl=1h30m}' >d/.pact/children
+check "a time is stored as every release reads it" test "$(<d/.pact/children)" == '{ttl=5400s}{seq}'
 echo '{ttl=1h}' >d/.pact/children
 mkdir d/by-mount && ctl create /d/by-pactctl >/dev/null
 check "a policy is for what mounts make" grep -qx 'ttl  *3600000 ms' <(ctl stat /d/by-mount)

@@ -36,6 +36,11 @@ for option in lost=SIGNONE lost=TERMX lost=0 lost=65 lost=-9 lost=9x lost= nonse
     refuses 2 "${option%%=*}" 127.0.0.1:1 "$mnt" -o "$option"
 done
 refuses 2 'needs ro' 127.0.0.1:1 "$mnt" -o versions
+refuses 2 'needs ro' 127.0.0.1:1 "$mnt" -o versions=true,ro=Off
+refuses 1 'No such file' 127.0.0.1:1 "$WORK/none" -o 'memory=0.5Gi,op_timeout=1min 30sec,commit=0.0,templates=no,versions=0'
+warnings() { "$pactfs" 127.0.0.1:1 "$WORK/none" "$@" 2>&1 | sed -nE 's/.*-o ([^ ]*) is ignored.*/\1/p' | xargs; }
+check "each option without effect is named" test "$(warnings -o root=/a,ro,exec -o root=/b,rw,noexec)" = 'root=/a rw exec'
+check "options that add up are not" test -z "$(warnings -o keep=/a,keep=/b,ro,ro,x-a=1,x-a=2)"
 refuses 2 'must be sequential$' 127.0.0.1:1 "$mnt" -o ro,versions,consistency=open
 refuses 2 'must be sequential$' 127.0.0.1:1 "$mnt" -o ro,versions,consistency=linearizable
 refuses 2 'keep= is missing' 127.0.0.1:1 "$mnt" -o "cache=$WORK/saved"

@@ -51,12 +51,20 @@ done
 refuses 2 '--first-epoch: not a number from 1' --id 1 --data "$DATA" --ensemble $one --first-epoch 0
 refuses 2 '--snapshot-every: not a number of entries from 100' --id 1 --data "$DATA" --ensemble $one --snapshot-every 99
 refuses 2 '--silence: not a number of milliseconds from 50' --id 1 --data "$DATA" --ensemble $one --silence 20
-for time in 0 -1h 1.5h 1w 4000d; do
+for time in 0 -1h 1,5h 1M 1h30 4000d; do
     refuses 2 '--history: not a time' --id 1 --data "$DATA" --ensemble $one --history $time
 done
-for size in 0 1T 1GB 99999999999999999999 17179869184G; do
+for size in 0 1.5 1Gbit 99999999999999999999 17179869184G; do
     refuses 2 '--history-size: not a size' --id 1 --data "$DATA" --ensemble $one --history 1h --history-size $size
 done
+checks() { "$pactd" --check --id 1 --data "$DATA" --ensemble $one "$@" 2>&1; }
+check "times, sizes and switches have their ordinary spellings" checks --history 1h30m --history-size '1.5 GiB' \
+    --silence 0.5s --zookeeper 2181 --zookeeper-timeouts 2s-1min --http 8080 --http-locks=True
+check "a switch can be off" checks --http-locks=off
+refuses 2 '--http-locks: not yes or no' --id 1 --data "$DATA" --ensemble $one --http-locks=maybe
+check "an option that is given twice is named" grep -q -- '--history is given twice.* 1h is ignored' \
+    <(checks --log-level error --history 1h --history 2h)
+check "unless nothing is lost" not grep -q twice <(checks --history 1h --history 1h)
 refuses 2 'it is for --history' --id 1 --data "$DATA" --ensemble $one --history-size 1G
 refuses 2 'there twice' --id 1 --data "$DATA" --ensemble $one,$one
 three() { printf '1=h:1:2,2=%s,3=h:5:6' "$1"; }
@@ -127,14 +135,14 @@ common='id = 1\ndata = /x\n'
 misread 'bad.conf, line 3: ensemble: member 1 is there twice' "${common}ensemble = $one, $one\n"
 misread 'bad.conf, line 3: ensemble: it has no member 1' "${common}ensemble = 2=127.0.0.1:0:0\n"
 misread 'bad.conf, line 4: log-level: not error, warn' "${common}ensemble = $one\nlog_level = loud\n"
-misread 'bad.conf, line 4: silence: not a number of milli' "${common}ensemble = $one\nsilence = 3s\n"
+misread 'bad.conf, line 4: silence: not a number of milli' "${common}ensemble = $one\nsilence = 3m\n"
 misread 'bad.conf, line 4: key: /nowhere' "${common}ensemble = $one\nkey = /nowhere\n"
 misread 'bad.conf, line 2: data: only a shell knows' "id = 1\ndata = ~/pact\nensemble = $one\n"
 misread 'bad.conf, line 1: data: a typographic quote' 'data = \342\200\234/x\342\200\235\n'
 misread 'bad.conf: the text is in UTF-16: save it as UTF-8' '\377\376i\0d\0=\0001\0'
 misread 'bad.conf: the text is in UTF-16: save it as UTF-8' 'i\0d\0=\0001\0'
 misread 'bad.conf: it has a NUL byte' 'id = 1\n\0data = /x\n'
-refuses 2 '--silence: not a number' --config "$WORK/pactd.conf" --silence 3s # the command line's, not the file's
+refuses 2 '--silence: not a number' --config "$WORK/pactd.conf" --silence 3m # the command line's, not the file's
 
 # What administrators write, each in a directory of its own: comments, quotes, blanks, another system's line ends.
 # configured NAME LINE: a replica of a file with this line, after the others and without a line end, has its data in NAME

@@ -19,9 +19,9 @@ valid=("$pactd" --check --id 1 --data "$DATA" --ensemble "$one")
 check "a valid configuration passes" ends_with 0 'valid: replica 1, in an ensemble of 1' "${valid[@]}"
 check "--check makes no data directory" test ! -e "$DATA"
 check "a missing key is found" ends_with 2 "--key: $WORK/none" "${valid[@]}" --key "$WORK/none"
-check "a data path that is a file is found" ends_with 2 'Not a directory' "${valid[@]}" --data /etc/passwd
+check "a data path that is a file is found" ends_with 2 'Not a directory' "$pactd" --check --id 1 --data /etc/passwd --ensemble "$one"
 start_pactd
-check "--check passes beside the running replica" ends_with 0 valid "${valid[@]}" --ensemble "1=127.0.0.1:0:$PORT"
+check "--check passes beside the running replica" ends_with 0 valid "$pactd" --check --id 1 --data "$DATA" --ensemble "1=127.0.0.1:0:$PORT"
 stop_pactd
 chown 718 "$DATA"
 check "--check passes on another user's directory" ends_with 0 valid "${valid[@]}"
@@ -38,7 +38,7 @@ check "an empty variable is not set" ends_with 0 'replica 1,' "${configured[@]}"
 check "the variables of a Kubernetes Service are ignored" ends_with 0 valid \
     "${configured[@]}" PACTD_PORT=tcp://10.0.0.1:7181 PACTD_SERVICE_HOST=10.0.0.1 "$pactd" --check
 check "an error names the variable" ends_with 2 'PACTD_LOG_LEVEL: not error' "${configured[@]}" PACTD_LOG_LEVEL=loud "$pactd"
-check "a flag takes yes or no" ends_with 2 'PACTD_HTTP_LOCKS: not yes or no' "${configured[@]}" PACTD_HTTP_LOCKS=1 "$pactd"
+check "a flag takes yes or no" ends_with 2 'PACTD_HTTP_LOCKS: not yes or no' "${configured[@]}" PACTD_HTTP_LOCKS=2 "$pactd"
 : >"$WORK/pactd.log"
 PACTD_ID=1 PACTD_DATA=$WORK/from-environment PACTD_ENSEMBLE=$one "$pactd" 2>"$WORK/pactd.log" &
 PACTD_PID=$!

@@ -104,7 +104,7 @@ exits 1 "/app/u: no such znode" ctl get /app/u
 # numbered [--json]: a transaction that makes numbered names, one of which it removes again
 numbered() {
     printf '%s\n' 'create -s /app/n- a' 'create /app/plain' 'set /app/plain b' 'create -s /app/plain/' \
-        'create -s "/app/plain/two\ words-"' 'rm /app/plain/0000000000' | ctl "$@" txn - && ctl rm -r /app/plain
+        'create -s /app/plain/two\ words-' 'rm /app/plain/0000000000' | ctl "$@" txn - && ctl rm -r /app/plain
 }
 gives "the names of create -s" $'/app/n-0000000003\n/app/plain/0000000000\n/app/plain/two words-0000000001' \
     sed 1d <(numbered)
@@ -126,6 +126,12 @@ exits_txn 2 "line 3: rm: -r takes a path alone" '\n\nrm -r /app\n'
 exits_txn 2 "line 1: set takes a path and a value" 'set /app/name\n'
 exits_txn 2 "line 1: frobnicate is none of create, set, rm, check" 'frobnicate\n'
 exits_txn 2 "line 2: a NUL byte" 'create /app/u x\ncreate /app/v\0w\n'
+exits_txn 2 "line 1: a backslash outside quotes would be lost" 'create /app/u C:\\Users\n'
+exits_txn 2 "line 1: #fff may be a value or a comment" 'create /app/u #fff\n'
+exits_txn 2 "line 1: rm: --if-version is given twice" 'rm --if-version 1 --if-version=2 /app/name\n'
+exits 2 "create: -t is given twice" ctl create -t 1h -t2h /app/u
+exits 2 "log: --since is given twice" ctl log --since 1h /app --since 2h
+exits 0 "--servers is given twice" "$PACT_BIN/pactctl" -s 127.0.0.1:1 mkdir -p /app -s "$SERVERS"
 exits_txn 2 "has no operation" '# nothing\n'
 exits 1 "/app/u: no such znode" ctl get /app/u
 exits 1 "$WORK: Is a directory" ctl txn "$WORK"

@@ -102,6 +102,10 @@ TZ=WEST+8 lists "a time without a zone is local" ctl log --since "$(TZ=WEST+8 da
 check "an age needs no minus sign" diff <(ctl log /app/config) <(ctl log --since 1h /app/config)
 check "a time in the future is refused" ctl_refuses 'is in the future' 1 log --since 2999-01-01
 check "a zxid in the future is refused" ctl_refuses 'is in the future' 1 log --since 0xffff00000000
+for when in 2024 20240229 1709164800 1709164800.5; do
+    check "the number $when is neither a zxid nor an age" ctl_refuses 'not a zxid or a time' 2 log --since "$when"
+done
+check "nor do milliseconds export the present" ctl_refuses 'is in the future' 1 export --at 1709164800000 /app "$WORK/x.tar"
 check "a day that does not exist is refused" ctl_refuses 'not a zxid or a time' 2 log --since 2024-02-30
 check "two paths are refused" ctl_refuses 'one path at most' 2 log /a /b
 

@@ -1,0 +1,41 @@
+#!/bin/bash
+# A value in a line of pactctl txn arrives as a shell would read it, or the line is refused.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+start_pactd
+ctl create /value x >/dev/null
+
+while IFS= read -r word; do
+    ctl txn - <<<"set /value $word" >/dev/null || fail "$word is refused"
+    check "$word arrives" cmp <(ctl get /value) <(eval "printf %s $word")
+done <<'END'
+"C:\Users\app"
+"^\d+\.\d+$"
+"a \" b \\ c \$ d"
+'{"a": "b\n"}'
+'it'\''s'
+'it'"'"'s'
+two\ words\;\#
+a#b # and a comment
+""
+END
+
+ctl set /value kept
+while IFS= read -r word; do
+    check "$word is refused" ctl_refuses 'line 1' 2 txn - <<<"set /value $word"
+done <<'END'
+C:\Users
+^\d+
+{"a":1}
+"{"a":1}"
+'it''s'
+$'a\n'
+"open\"
+END
+check "and nothing is written" test "$(ctl get /value)" = kept
+
+printf '%s\n' 'create /directory # a comment' 'create /directory/"two words" x #another' | ctl txn - >/dev/null
+check "a comment may follow a path, and a path may quote one name" test "$(ctl get '/directory/two words')" = x
+stop_pactd
+finish
