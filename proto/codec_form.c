@@ -22,7 +22,7 @@ static int check_create(const struct op_create *create)
 
 static int check_delete(const struct op_delete *op)
 {
-    return op->type > DELETE_OWNED ? ERR_CORRUPT : check_where(&op->at);
+    return op->type > DELETE_UNBORN ? ERR_CORRUPT : check_where(&op->at);
 }
 
 static int check_write(const struct op_write *write, struct tally *tally)
@@ -158,6 +158,7 @@ int form_check_request(const struct request *request)
     case OP_SET_CLUSTER:
     case OP_SET_MEMBER:
     case OP_SET_LIMITS:
+    case OP_RESULT:
         return ERR_OK;
     case OP_MULTI:
         return check_multi(&request->multi);

@@ -256,6 +256,16 @@ static Pact__Draft *pack_draft(struct arena *arena, const struct op_draft *from)
     return to;
 }
 
+static Pact__KnownResult *pack_known_result(struct arena *arena, const struct op_result *from)
+{
+    NEW(Pact__KnownResult, known_result);
+    to->code = from->code;
+    to->failed = from->failed;
+    to->id = from->id;
+    to->draft_size = from->draft_size;
+    return to;
+}
+
 static Pact__SetMembers *pack_set_members(struct arena *arena, const struct op_set_members *from)
 {
     NEW(Pact__SetMembers, set_members);
@@ -431,6 +441,9 @@ static Pact__Request__RequestCase pack_session_case(struct arena *arena, const s
     case OP_DRAFT:
         to->draft = pack_draft(arena, &from->draft);
         return PACT__REQUEST__REQUEST_DRAFT;
+    case OP_RESULT:
+        to->result = pack_known_result(arena, &from->result);
+        return PACT__REQUEST__REQUEST_RESULT;
     case OP_LOCK:
         to->lock = pack_lock(arena, &from->lock);
         return PACT__REQUEST__REQUEST_LOCK;

@@ -337,6 +337,11 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
         to->kind = OP_DRAFT;
         to->draft = (struct op_draft){from->draft->size, from->draft->offset, unpack_bytes(from->draft->data)};
         return true;
+    case PACT__REQUEST__REQUEST_RESULT:
+        to->kind = OP_RESULT;
+        to->result =
+            (struct op_result){from->result->code, from->result->failed, from->result->id, from->result->draft_size};
+        return true;
     case PACT__REQUEST__REQUEST_LOCK:
         to->kind = OP_LOCK;
         return unpack_lock(from->lock, &to->lock);

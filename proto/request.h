@@ -82,6 +82,7 @@ enum op_kind {
     OP_SET_MEMBERS = 27, /* changes the list of members (state version 8); not in a multi */
     OP_SET_LIMITS = 28,  /* the limits of the whole tree (state version 12); not in a multi */
     OP_DRAFT = 29,       /* a part of a large request (state version 13); not in a multi */
+    OP_RESULT = 30,      /* in place of a request that changes nothing (state version 14); not in a multi */
 };
 
 /*
@@ -138,7 +139,8 @@ enum delete_type {
     DELETE_ANY = 0,
     DELETE_NOT_DIRECTORY = 1, /* unlink */
     DELETE_DIRECTORY = 2,     /* rmdir */
-    DELETE_OWNED = 3          /* only what the entry's session owns, else NO_NODE; state version 12 */
+    DELETE_OWNED = 3,         /* only what the entry's session owns, else NO_NODE; state version 12 */
+    DELETE_UNBORN = 4         /* only an uncommitted file of the entry's session, else NO_NODE; state version 14 */
 };
 
 /*
@@ -472,6 +474,17 @@ struct op_draft {
     struct bytes data; /* not empty */
 };
 
+/*
+ * The result of a session's request that changes nothing. The leader logs this in place of the request, so that the
+ * request's bytes take no room from the history. A client cannot submit it.
+ */
+struct op_result {
+    uint32_t code;       /* enum error */
+    uint32_t failed;     /* as result.failed */
+    uint64_t id;         /* as result.id */
+    uint32_t draft_size; /* If this is not 0, the request was a part of a draft, and the rest is refused as well. */
+};
+
 /* flock(2) and fcntl(2) locks do not see each other. */
 enum lock_space { LOCK_FLOCK = 1, LOCK_POSIX = 2 };
 
@@ -569,6 +582,7 @@ struct request {
         struct op_set_members set_members;
         struct op_set_limits set_limits;
         struct op_draft draft;
+        struct op_result result;
         struct op_lock lock;
         struct op_unlock unlock;
     };

@@ -321,6 +321,10 @@ bool grant_allows(const struct principal_info *who, const struct node *node, uns
 const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write,
                                struct ancestry *ancestry);
 bool grant_reaches(const struct principal_info *who, const struct node *node, bool write, struct ancestry *ancestry);
+/* Returns whether any grant allows writing. NULL means full access. */
+bool grant_may_write(const struct principal_info *who);
+/* Returns false for a directory whose mode does not let the principal look up a name. */
+bool grant_may_search(const struct principal_info *who, const struct node *node);
 /* Works like grant_reaches to read, but by this name alone. */
 bool grant_reaches_name(const struct principal_info *who, const struct node *name, struct ancestry *ancestry);
 bool grant_is_whole(const struct principal_info *who);
@@ -462,6 +466,8 @@ int apply_unlock(struct apply *apply, const struct op_unlock *op);
 
 /* apply_draft.c */
 int apply_draft(struct apply *apply, const struct op_draft *op);
+/* Replaces the session's draft by one that is refused with `code`. */
+void apply_refuse_draft(struct apply *apply, uint32_t size, int code);
 /* Ends a session's draft, unless the entry continues or uses the draft. */
 void apply_drop_draft(struct apply *apply, struct session *session);
 /* Fills a request with `drafted` in from the draft, ends the draft, and passes the whole request to `handle`. */

@@ -57,6 +57,11 @@ bool principal_may_read(const struct state *state, uint64_t principal, const str
  * names is granted. A name that was found by a path, or that will be shown, must therefore pass this check too.
  */
 bool principal_reaches_name(const struct state *state, uint64_t principal, const struct node *name);
+/* Returns whether a name in this directory would pass principal_reaches_name. A principal may learn that a path leads
+ * nowhere only if the last znode on the path passes this check. That znode may also be a file. */
+bool principal_reaches_below(const struct state *state, uint64_t principal, const struct node *node);
+/* Returns whether any of the principal's grants allows writing. */
+bool principal_may_write_somewhere(const struct state *state, uint64_t principal);
 /* Returns the oldest name of a znode that the principal reaches, or NULL. */
 const struct node *principal_first_name(const struct state *state, uint64_t principal, const struct node *node);
 /* Returns whether the principal may read every znode, regardless of modes. */

@@ -56,6 +56,9 @@ enum {
     STATE_VERSION_REWRITES = 14,        /* node_stat.rewrites */
     STATE_VERSION_WRITE_TIMES = 14,     /* op_write.mtime_ns and .ctime_ns, and op_set_attr.ctime_ns */
     STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
+    STATE_VERSION_CLOSED_NAMES = 14,    /* a directory that may not be searched does not tell which names it lacks */
+    STATE_VERSION_DELETE_UNBORN = 14,
+    STATE_VERSION_RESULTS = 14, /* OP_RESULT */
 };
 
 struct state;
@@ -152,6 +155,10 @@ char *changes_name(struct bytes name); /* a copy, for a change */
  * (cleared first). A refused request is an entry whose result is an error: it changes nothing but zxid, stamp and
  * the session's window. An unusable entry (bad version, name, count …) is such a refusal too: INVALID. */
 void state_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes);
+
+/* Returns whether a session's request would change nothing if it were applied now, and then fills *result. The answer
+ * is false for a request that cannot be tried, such as a lock. The state is the same afterwards. */
+bool state_predict(struct state *state, uint64_t session, const struct request *request, struct op_result *result);
 
 /* Whether a request is well formed by itself: limits, names, enums, nesting. ERR_OK or the error apply would give.
  * Mounts and replicas call it before a request takes a number. */
@@ -277,8 +284,8 @@ bool access_allows_in(const struct state *state, const struct node *node, const 
                       uint64_t session, unsigned perms);
 /* Returns whether the modes let a session into a directory. They hold back only ZooKeeper's clients. */
 bool access_enters(const struct state *state, const struct node *directory, uint64_t session);
-/* Whether a name stands in a directory that the session's principal was granted: else it may not know what is there. */
-bool access_reaches(const struct state *state, const struct node *node, uint64_t session);
+/* Works like principal_reaches_below (principal.h), for the session's principal. */
+bool access_reaches_below(const struct state *state, const struct node *node, uint64_t session);
 /* The same of the znode that a CHANGE_DELETE took away; the changes were made with `for_clients`. */
 bool change_allows(const struct state *state, const struct change *change, uint64_t session, unsigned perms);
 

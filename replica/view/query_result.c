@@ -100,13 +100,29 @@ static const struct node *by_seen_name(const struct query_cursor *cursor, const 
     return name != NULL ? name : node;
 }
 
-/* Turns "not found" into ERR_ACCESS if the principal may not see the directory in which the lookup failed. */
+/* Returns whether an old directory is on the way to the grant through which the principal has asked. */
+static bool is_above_grant(const struct query_cursor *cursor, const struct node *node)
+{
+    const struct node *place = state_node(cursor->now, cursor->place);
+    const struct node *grant = principal_grant(cursor->now, cursor->principal, place, false);
+    return grant != NULL && tree_depth(node) < tree_depth(grant);
+}
+
+/* Returns whether the principal may learn that a path ends at this znode. An existing name would be refused in a
+ * directory that the principal may neither list nor search, so a missing name must be refused too. */
+static bool may_see_end(const struct query_cursor *cursor, const struct node *node)
+{
+    if (cursor->now != NULL)
+        return principal_modes_allow(cursor->now, cursor->principal, node) &&
+               ((may_read(cursor, node) && reaches_name(cursor, node)) || is_above_grant(cursor, node));
+    return may_see(cursor, node) && (!node_is_directory(node) || may_read(cursor, node) ||
+                                     principal_reaches_below(cursor->state, cursor->principal, node));
+}
+
 static int code_for(const struct query_cursor *cursor, struct where at, int code)
 {
     const struct node *node = code == ERR_NO_NODE || code == ERR_NOT_DIR ? tree_nearest(cursor->state, at) : NULL;
-    if (cursor->now != NULL) /* The grants were already checked against the current tree. */
-        return node == NULL || principal_modes_allow(cursor->now, cursor->principal, node) ? code : ERR_ACCESS;
-    return node == NULL || may_see(cursor, node) ? code : ERR_ACCESS;
+    return node == NULL || may_see_end(cursor, node) ? code : ERR_ACCESS;
 }
 
 /* Returns the queried znode, or NULL with the reason in *code. */
@@ -146,7 +162,11 @@ static void write_access(struct query_cursor *cursor, struct where at)
 {
     const struct state *state = cursor->state;
     const struct node *nearest = tree_nearest(state, at);
-    const struct node *node = nearest != NULL && (at.path.len == 0 || reaches_name(cursor, nearest)) ? nearest : NULL;
+    int code;
+    const bool exists = state_find(state, at, &code) != NULL;
+    const bool is_reached = nearest != NULL && (exists ? at.path.len == 0 || reaches_name(cursor, nearest)
+                                                       : principal_reaches_below(state, cursor->principal, nearest));
+    const struct node *node = is_reached ? nearest : NULL;
     struct principal_info info = {0};
     struct item_access may = {.all = principal_may_all(state, cursor->principal)};
     state_principal(state, cursor->principal, &info);
@@ -155,10 +175,9 @@ static void write_access(struct query_cursor *cursor, struct where at)
     may.gid = info.gid;
     may.read = node != NULL && may_read(cursor, node);
     may.write = node != NULL && principal_may(state, cursor->principal, node, ACL_WRITE | ACL_CREATE);
-    int code;
     may.has_room = may.write;
     if (may.has_room)
-        may.room = room_below(state, state_find(state, at, &code) != NULL ? node->parent : node);
+        may.room = room_below(state, exists ? node->parent : node);
     const struct node *grant =
         may.read || may.write ? principal_grant(state, cursor->principal, node, may.write) : NULL;
     struct bytes path = grant != NULL ? path_from_root(grant) : (struct bytes){"", 0};

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "tests/sim/check_internal.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/files/files.h"
@@ -49,6 +51,18 @@ static void check_read(struct cluster *cluster, const struct op *op, const struc
                  LLU(result->zxid), LLU(op->committed));
 }
 
+/* The leader may log only the result of a request that changes nothing. */
+static bool is_logged_result(const struct check *check, uint64_t zxid)
+{
+    return check->result_count > 0 && bsearch(&zxid, check->results, check->result_count, sizeof zxid, number_compare);
+}
+
+static void note_logged_result(struct check *check, uint64_t zxid)
+{
+    check->results = mem_reserve(check->results, &check->result_room, check->result_count + 1, sizeof zxid);
+    check->results[check->result_count++] = zxid;
+}
+
 void check_returned(struct cluster *cluster, struct op *op, bool definite, const struct result *result)
 {
     struct cluster_counts *counts = &cluster->outcome->counts;
@@ -72,6 +86,8 @@ void check_returned(struct cluster *cluster, struct op *op, bool definite, const
                      op->mount, LLU(op->applied_zxid), error_name(op->code));
     } else if (op->type == DO_LOCK && op->applied == 0 && (op->code == ERR_ACCESS || op->code == ERR_BAD_VERSION)) {
         counts->refused++; /* see is_rewritten */
+    } else if (op->applied == 0 && op->code != ERR_OK && is_logged_result(cluster->check, op->zxid)) {
+        counts->refused++;
     } else {
         counts->written++;
         if (op->applied != 1 || op->applied_zxid != op->zxid || op->applied_code != op->code)
@@ -153,11 +169,19 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
                  LLU(entry->zxid), LLU(entry->number), LLU(entry->session));
     if (result->none || result->code == ERR_NO_SESSION)
         return;
+    if (entry->request.kind == OP_RESULT) {
+        note_logged_result(cluster->check, entry->zxid);
+        return;
+    }
     int code = encode_request(&entry->request, &cluster->encoded);
     assert(code == ERR_OK);
     if (!drafts_recognize(cluster, entry, &cluster->encoded))
         return;
     struct op *op = find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
+    if (!op && entry->request.drafted != 0 && result->code == ERR_ACCESS) { /* The log may lack a refused part. */
+        note_logged_result(cluster->check, entry->zxid);
+        return;
+    }
     if (!op) {
         if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request) && !files_have_asked(entry))
             violated(cluster, "Integrity", "entry %llx was asked for by nobody", LLU(entry->zxid));

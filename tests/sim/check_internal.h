@@ -58,6 +58,8 @@ struct check {
     uint64_t last_session[SESSIONS], last_uid[SESSIONS]; /* of each session, the newest that was done */
     struct op **all;
     size_t op_count, op_room;
+    uint64_t *results; /* the zxids of the OP_RESULT entries, in ascending order */
+    size_t result_count, result_room;
 };
 
 /* check_history.c: the reference has applied the entry. */

@@ -43,6 +43,7 @@ void check_free(struct check *check)
     free(check->terms);
     free(check->proposals);
     free(check->all);
+    free(check->results);
     free(check);
 }
 

@@ -121,7 +121,7 @@ static void sample_set_acl(struct sample *sample, struct op_set_acl *to)
 static void sample_delete(struct sample *sample, struct op_delete *to)
 {
     to->at = where(sample);
-    to->type = (enum delete_type)below(sample, DELETE_OWNED + 1);
+    to->type = (enum delete_type)below(sample, DELETE_UNBORN + 1);
     to->version = signed_number(sample);
     to->expect_id = number(sample);
     to->expect_zxid = number(sample);
@@ -287,6 +287,12 @@ static void sample_other_request(struct sample *sample, struct request *to)
         to->set_limits.tree_bytes = number(sample);
         to->set_limits.tree_default_bytes = number(sample);
         to->set_limits.file_bytes = number(sample);
+        break;
+    case OP_RESULT:
+        to->result.code = small(sample);
+        to->result.failed = small(sample);
+        to->result.id = number(sample);
+        to->result.draft_size = small(sample);
         break;
     case OP_DRAFT:
         to->draft.size = small(sample);

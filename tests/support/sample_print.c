@@ -200,6 +200,12 @@ static void print_other_request(FILE *to, const struct request *from)
         PRINT(set_limits.tree_default_bytes);
         PRINT(set_limits.file_bytes);
         break;
+    case OP_RESULT:
+        PRINT(result.code);
+        PRINT(result.failed);
+        PRINT(result.id);
+        PRINT(result.draft_size);
+        break;
     case OP_DRAFT:
         PRINT(draft.size);
         PRINT(draft.offset);

@@ -333,6 +333,25 @@ static void test_unborn_file_out_of_reach(void **unused)
     story_free(story);
 }
 
+static void test_only_an_own_unborn_file_is_abandoned(void **unused)
+{
+    (void)unused;
+    uint64_t sessions[ASKERS];
+    struct story *story = world_new(sessions);
+    const struct op_create create = {
+        .at = story_at("team/in/new"), .kind = KIND_FILE, .unborn = true, .lifetime.ephemeral = true};
+    story->session = sessions[WRITER];
+    assert_int_equal(story_apply(story, (struct request){.kind = OP_CREATE, .create = create}), ERR_OK);
+    story->session = sessions[MOUNT];
+    assert_int_equal(delete_by_id(story, "team/in/new", DELETE_UNBORN), ERR_NO_NODE);
+    story->session = sessions[WRITER];
+    assert_int_equal(delete_by_id(story, "team/in/new", DELETE_UNBORN), ERR_OK);
+    assert_int_equal(story_apply(story, (struct request){.kind = OP_CREATE, .create = create}), ERR_OK);
+    assert_int_equal(story_write(story, "team/in/new", ""), ERR_OK);
+    assert_int_equal(delete_by_id(story, "team/in/new", DELETE_UNBORN), ERR_NO_NODE);
+    story_free(story);
+}
+
 /* Logs of earlier versions must replay as they were applied. */
 static void test_version_11_keeps_its_rules(void **unused)
 {
@@ -361,6 +380,7 @@ int main(void)
         cmocka_unit_test(test_modes_of_the_other_name),
         cmocka_unit_test(test_malformed_groups),
         cmocka_unit_test(test_unborn_file_out_of_reach),
+        cmocka_unit_test(test_only_an_own_unborn_file_is_abandoned),
         cmocka_unit_test(test_version_11_keeps_its_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

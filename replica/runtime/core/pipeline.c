@@ -23,6 +23,7 @@ void pipeline_disk_full(struct replica *replica, const char *cause)
     replica->retry_ms = clock_ms() + FULL_RETRY_MS;
     replica->pending_bytes = 0;
     recent_withdraw(&replica->recent, store_durable_zxid(replica->store));
+    replica->leader.results = (struct result_run){0};
     session_table_withdraw(&replica->session_table, replica->state);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
 }

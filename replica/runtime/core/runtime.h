@@ -225,6 +225,7 @@ struct leader_part {
     uint64_t agreed_ms;      /* since when `agreed` has had this value */
     bool taking_over;        /* It leads, but has not applied the older entries of its log yet. */
     bool turned_down;        /* Requests arrived too early and were dropped, so the mounts must resend them. */
+    struct result_run results;
     struct leader_queries queries;
     uint64_t due_ms; /* when the next scan for expired znodes is due */
 };

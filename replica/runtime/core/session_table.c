@@ -112,6 +112,7 @@ void session_table_number(struct session_table *table, const struct state *state
         bool known = state_session(state, session->id, &info);
         assert(known); /* sessions come and go with apply */
         session->number = info.last_number;
+        session->results = (struct result_run){0};
         session->asked_resend = false;
     }
 }

@@ -14,10 +14,17 @@ struct attachment;
 struct session_info;
 struct state;
 
+/* The newest unbroken run of OP_RESULT entries, by their zxids or by a session's numbers (leader/predict.h). */
+struct result_run {
+    uint64_t before; /* the entry before the first one */
+    uint64_t last;
+};
+
 struct live_session {
     uint64_t id;
     uint64_t number; /* the newest proposed; the next must be one more */
     uint64_t heard;  /* the table's now_ms of the last sign of life */
+    struct result_run results;
     uint32_t timeout_ms;
     bool closing;                  /* Its close is proposed, so heartbeats are no longer acknowledged. */
     bool has_leftovers;            /* The close is applied, and has left znodes for the leader to delete. */

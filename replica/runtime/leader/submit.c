@@ -6,11 +6,12 @@
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/leader/predict.h"
 
 /* Returns whether only the replicas themselves may request this operation. */
 static bool is_internal(enum op_kind kind)
 {
-    return (kind >= OP_CREATE_SESSION && kind <= OP_SET_MEMBER) || kind == OP_TAKE_SESSION;
+    return (kind >= OP_CREATE_SESSION && kind <= OP_SET_MEMBER) || kind == OP_TAKE_SESSION || kind == OP_RESULT;
 }
 
 /* This replaces a request that cannot be logged. It uses up the number, so that the session goes on, and apply refuses
@@ -40,19 +41,34 @@ static void propose(struct replica *replica, const struct peer_forward *from, st
         session->number = from->number;
 }
 
-/* Logs the leader's answer in place of the request, after the member list that the request produced. */
-static void propose_members(struct replica *replica, const struct peer_forward *from, struct live_session *session,
-                            const struct request *asked)
+static void propose_instead(struct replica *replica, const struct peer_forward *from, struct live_session *session,
+                            const struct request *answer)
 {
     struct buffer encoded = {0};
-    struct request answer;
-    members_change(replica, from->session, asked, &answer);
-    int code = encode_request(&answer, &encoded);
+    int code = encode_request(answer, &encoded);
     assert(code == ERR_OK);
     struct peer_forward answered = *from;
     answered.request = (struct bytes){encoded.at, encoded.len};
     propose(replica, &answered, session, true);
     buffer_free(&encoded);
+}
+
+/* Logs the leader's answer in place of the request, after the member list that the request produced. */
+static void propose_members(struct replica *replica, const struct peer_forward *from, struct live_session *session,
+                            const struct request *asked)
+{
+    struct request answer;
+    members_change(replica, from->session, asked, &answer);
+    propose_instead(replica, from, session, &answer);
+}
+
+static void propose_result(struct replica *replica, const struct peer_forward *from, struct live_session *session,
+                           const struct op_result *result)
+{
+    const uint64_t before = store_last_zxid(replica->store);
+    propose_instead(replica, from, session, &(struct request){.kind = OP_RESULT, .result = *result});
+    if (session->number == from->number)
+        predict_note(replica, session, before);
 }
 
 static void ask_resend(struct replica *replica, uint64_t session, struct attachment *attachment, uint32_t peer)
@@ -177,8 +193,11 @@ int submit_request(struct replica *replica, const struct peer_forward *from, str
     if (!is_next(replica, session, from->number, attachment, peer))
         return ERR_OK;
     const bool acceptable = request_check(&request) == ERR_OK && state_knows(replica->state, &request);
+    struct op_result result;
     if (acceptable && request.kind == OP_SET_MEMBERS)
         propose_members(replica, from, session, &request);
+    else if (acceptable && predict_result(replica, session, &request, from->request.len, &result))
+        propose_result(replica, from, session, &result);
     else
         propose(replica, from, session, acceptable);
     return ERR_OK;

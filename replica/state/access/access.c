@@ -162,10 +162,24 @@ bool access_enters(const struct state *state, const struct node *directory, uint
     return !is_plain_client(&actor) || others_may_reach(&actor, directory);
 }
 
-bool access_reaches(const struct state *state, const struct node *node, uint64_t session)
+static bool reaches_below(const struct principal_info *limits, const struct node *node)
 {
-    const struct actor actor = actor_of(state, session);
-    return actor.limits == NULL || grant_reaches_name(actor.limits, node, NULL);
+    return limits == NULL || (grant_reaches_name(limits, node, NULL) && grant_may_search(limits, node));
+}
+
+bool access_reaches_below(const struct state *state, const struct node *node, uint64_t session)
+{
+    return reaches_below(actor_of(state, session).limits, node);
+}
+
+bool principal_reaches_below(const struct state *state, uint64_t principal, const struct node *node)
+{
+    return reaches_below(limits_of(state, principal), node);
+}
+
+bool principal_may_write_somewhere(const struct state *state, uint64_t principal)
+{
+    return grant_may_write(limits_of(state, principal));
 }
 
 bool principal_may(const struct state *state, uint64_t principal, const struct node *node, unsigned perms)

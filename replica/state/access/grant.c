@@ -132,6 +132,14 @@ bool grant_reads_all(const struct principal_info *who)
     return is_granted(who, ROOT_ID, false) && !is_bound_by_modes(who);
 }
 
+bool grant_may_write(const struct principal_info *who)
+{
+    bool may = who == NULL || who->whole;
+    for (uint32_t i = 0; !may && i < who->grant_count; i++)
+        may = who->grants[i].write;
+    return may;
+}
+
 bool grant_knows(const struct state *state, uint64_t id)
 {
     for (size_t i = 0; i < state->principal_count; i++)
@@ -141,6 +149,11 @@ bool grant_knows(const struct state *state, uint64_t id)
 }
 
 /* --- checks that depend only on modes and owners --- */
+
+bool grant_may_search(const struct principal_info *who, const struct node *node)
+{
+    return !node_is_directory(node) || (mode_for(who, node) & MODE_SEARCH) != 0;
+}
 
 bool grant_may_take(const struct principal_info *who, const struct node *name)
 {

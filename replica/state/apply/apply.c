@@ -80,11 +80,12 @@ static bool is_in_reach(const struct apply *apply, const struct node *node, stru
     return actor->limits == NULL || grant_reaches(actor->limits, node, false, actor->ancestry);
 }
 
-/* Of a path that leads nowhere, whether the last znode on it is within reach: else nobody may know that it does. */
+/* Returns whether the actor may learn that a path leads nowhere. A name in its place would have to be within reach. */
 static bool may_know(const struct apply *apply, struct where at)
 {
     const struct node *node = apply->actor.limits == NULL ? NULL : tree_nearest(apply->state, at);
-    return node == NULL || is_in_reach(apply, node, at);
+    return node == NULL || (is_in_reach(apply, node, at) && (apply->state->version < STATE_VERSION_CLOSED_NAMES ||
+                                                             grant_may_search(apply->actor.limits, node)));
 }
 
 struct node *apply_find(struct apply *apply, struct where at, int *code)
@@ -149,6 +150,14 @@ static void begin(struct state *state, const struct entry *entry, struct result 
     changes->number = entry->number;
 }
 
+static void act_for(struct apply *apply, const struct session *session)
+{
+    apply->actor = access_actor(apply->state, session, session->info.principal);
+    apply->actor.ancestry = &apply->state->ancestry;
+    apply->client = apply->actor.client;
+    apply->reshapes = apply->client != NULL;
+}
+
 void state_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
 {
     const int64_t before_ns = state->stamp_ns;
@@ -172,13 +181,61 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
         result->none = true;
         return;
     }
-    apply.actor = access_actor(state, session, session->info.principal);
-    apply.actor.ancestry = &state->ancestry;
-    apply.client = apply.actor.client;
-    apply.reshapes = apply.client != NULL;
+    act_for(&apply, session);
     apply_drop_draft(&apply, session);
     carry_out(&apply);
     session = session_find(state, entry->session); /* it may have closed itself */
     if (session != NULL)
         session_record(state, session, entry, result);
+}
+
+/* --- predictions --- */
+
+static bool only_checks(const struct request *request)
+{
+    bool checks = request->kind == OP_CHECK || request->kind == OP_MULTI;
+    for (size_t i = 0; checks && request->kind == OP_MULTI && i < request->multi.count; i++)
+        checks = request->multi.ops[i].kind == OP_CHECK;
+    return checks;
+}
+
+/* A part does not name its znode, so only the draft of a principal that may write nowhere is known to be refused. */
+static bool predict_draft(const struct apply *apply, const struct session *session, struct op_result *result)
+{
+    const struct request *request = &apply->entry->request;
+    *result = (struct op_result){.code = ERR_ACCESS, .draft_size = request->kind == OP_DRAFT ? request->draft.size : 0};
+    return !grant_may_write(apply->actor.limits) && (session->draft == NULL || session->draft->refusal == ERR_ACCESS);
+}
+
+/* These operations change the state only through the journal, since a multi must be able to undo them. A ZooKeeper
+ * client's successful checks are not predicted, because its reply has an outcome for each. */
+static bool predict_operations(struct apply *apply, struct op_result *result)
+{
+    const struct request *request = &apply->entry->request;
+    const uint64_t next_id = apply->state->next_id;
+    int code = apply_request(apply, request);
+    if (code == ERR_OK)
+        code = tree_limit_check(apply->state, apply->entry, &apply->result->failed);
+    journal_rollback(apply->state);
+    apply->state->next_id = next_id;
+    *result = (struct op_result){(uint32_t)code, apply->result->failed, code == ERR_OK ? apply->result->id : 0, 0};
+    return code != ERR_OK || (only_checks(request) && apply->client == NULL);
+}
+
+bool state_predict(struct state *state, uint64_t session, const struct request *request, struct op_result *result)
+{
+    const struct session *sender = session_find(state, session);
+    const struct entry entry = {.zxid = state->zxid, .session = session, .request = *request};
+    struct result tried = {0};
+    struct apply apply = {.state = state,
+                          .entry = &entry,
+                          .result = &tried,
+                          .now_ns = state_date_ns(state),
+                          .before_ns = state->stamp_ns};
+    if (sender == NULL || sender->info.closing)
+        return false;
+    act_for(&apply, sender);
+    if (request->kind == OP_DRAFT || request->drafted != 0)
+        return predict_draft(&apply, sender, result);
+    return (request->kind == OP_MULTI || request_fits_multi(request->kind)) && predict_operations(&apply, result);
 }

@@ -36,9 +36,10 @@ static int find_removable(struct apply *apply, const struct op_delete *op, struc
 {
     int code;
     *name = find_owned(apply, op->at);
-    if (*name != NULL)
+    if (*name != NULL &&
+        (op->type != DELETE_UNBORN || node_target(*name)->more->attr.unborn_of == apply->entry->session))
         return ERR_OK;
-    if (op->type == DELETE_OWNED)
+    if (op->type == DELETE_OWNED || op->type == DELETE_UNBORN)
         return ERR_NO_NODE;
     *name = apply_find(apply, op->at, &code);
     if (*name == NULL)

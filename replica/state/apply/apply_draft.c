@@ -8,19 +8,11 @@
 
 /* --- parts --- */
 
-static bool may_write_anywhere(const struct principal_info *who)
-{
-    bool may = who == NULL || who->whole;
-    for (uint32_t i = 0; !may && i < who->grant_count; i++)
-        may = who->grants[i].write;
-    return may;
-}
-
 static int admit_draft(const struct apply *apply, const struct session *session, uint64_t size)
 {
     const uint64_t room = LIMIT_DRAFT_BYTES + state_tree_room(apply->state) / 2, own = session->account->draft_bytes;
     const bool is_limited = apply->actor.limits != NULL || apply->client != NULL;
-    if (!may_write_anywhere(apply->actor.limits))
+    if (!grant_may_write(apply->actor.limits))
         return ERR_ACCESS;
     if (apply->state->draft_bytes + size > room || (is_limited && own > 0 && own + size > room / 2))
         return ERR_TREE_FULL;
@@ -67,6 +59,15 @@ void apply_drop_draft(struct apply *apply, struct session *session)
     const struct request *request = &apply->entry->request;
     if (session->draft != NULL && request->kind != OP_DRAFT && request->drafted == 0 && !STATE_BUG(DRAFT_LEFT))
         finish_draft(apply->state, session);
+}
+
+void apply_refuse_draft(struct apply *apply, uint32_t size, int code)
+{
+    struct session *session = session_find(apply->state, apply->entry->session);
+    session_before_change(apply->state, session);
+    draft_end(apply->state, session);
+    draft_begin(apply->state, session, size, code);
+    session_after_change(apply->state, session);
 }
 
 /* --- the last entry --- */

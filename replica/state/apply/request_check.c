@@ -100,7 +100,7 @@ static int restore_check(const struct op_restore *op, uint64_t max_data)
 
 static int delete_check(const struct op_delete *op)
 {
-    return op->type > DELETE_OWNED ? ERR_INVALID : version_check(op->at, op->version);
+    return op->type > DELETE_UNBORN ? ERR_INVALID : version_check(op->at, op->version);
 }
 
 static int write_check(const struct op_write *op, uint64_t max_data)
@@ -298,6 +298,14 @@ static int draft_check(const struct op_draft *op)
     return op->data.len == 0 || op->offset > op->size || op->data.len > op->size - op->offset ? ERR_INVALID : ERR_OK;
 }
 
+static int result_check(const struct op_result *op)
+{
+    const bool is_final = op->code <= INT32_MAX && op->code != ERR_LOCK_WAITS;
+    return is_final && (op->draft_size == 0 || (op->code == ERR_ACCESS && op->draft_size <= LIMIT_DRAFT_BYTES))
+               ? ERR_OK
+               : ERR_INVALID;
+}
+
 static int multi_check(const struct op_multi *op, uint64_t max_data, uint32_t *failed)
 {
     if (op->count > LIMIT_LARGE_MULTI)
@@ -339,6 +347,8 @@ int request_check_all(const struct request *request, uint64_t max_data, uint32_t
         return set_limits_check(&request->set_limits);
     case OP_DRAFT:
         return draft_check(&request->draft);
+    case OP_RESULT:
+        return result_check(&request->result);
     case OP_LOCK:
         return lock_check(&request->lock);
     case OP_UNLOCK:

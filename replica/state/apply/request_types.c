@@ -52,6 +52,8 @@ static uint32_t of_create(const struct request *request)
 
 static uint32_t of_delete(const struct request *request)
 {
+    if (request->delete.type == DELETE_UNBORN)
+        return STATE_VERSION_DELETE_UNBORN;
     return request->delete.type == DELETE_OWNED ? STATE_VERSION_NAME_RIGHTS : 0;
 }
 
@@ -220,6 +222,16 @@ static int on_noop(struct apply *apply, const struct request *request)
     return ERR_OK;
 }
 
+static int on_result(struct apply *apply, const struct request *request)
+{
+    const struct op_result *op = &request->result;
+    if (op->draft_size != 0)
+        apply_refuse_draft(apply, op->draft_size, (int)op->code);
+    apply->result->failed = op->failed;
+    apply->result->id = op->id;
+    return (int)op->code;
+}
+
 static int on_set_state_version(struct apply *apply, const struct request *request)
 {
     if (request->state_version > STATE_VERSION)
@@ -309,6 +321,7 @@ static const struct request_type types[] = {
     [OP_SET_MEMBERS] = {STATE_VERSION_MEMBERSHIP, REPLICA | ADMIN, ALONE, on_set_members, NULL, NULL},
     [OP_SET_LIMITS] = {STATE_VERSION_LIMITS, REPLICA | ADMIN, ALONE, on_set_limits, of_limits, permits_limits},
     [OP_DRAFT] = {STATE_VERSION_DRAFTS, ADMIN | TEAM | CLIENT, ALONE, on_draft, NULL, NULL},
+    [OP_RESULT] = {STATE_VERSION_RESULTS, ADMIN | TEAM | CLIENT, ALONE, on_result, NULL, NULL},
 };
 
 /* An unknown kind gets an empty row, which no sender may use. */

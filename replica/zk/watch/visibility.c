@@ -37,8 +37,8 @@ bool may_see_missing(const struct state *state, const struct viewer *viewer, str
     size_t steps;
     const struct node *above = find_above(state, path, &steps);
     if (above && viewer->is_guest)
-        return viewer->principal == PRINCIPAL_MOUNT || principal_reaches_name(state, viewer->principal, above);
-    return !above || access_reaches(state, above, viewer->session);
+        return viewer->principal == PRINCIPAL_MOUNT || principal_reaches_below(state, viewer->principal, above);
+    return !above || access_reaches_below(state, above, viewer->session);
 }
 
 bool may_see_path(const struct state *state, const struct viewer *viewer, struct jute_bytes path)

@@ -1,0 +1,45 @@
+#include "replica/runtime/leader/predict.h"
+
+#include "replica/state/principal.h"
+
+enum { SMALL_REQUEST_BYTES = 256 }; /* Up to this size, the result would save too little to pay for the trial. */
+
+/* Returns whether everything up to `last` is either applied or a logged result. */
+static bool is_settled(const struct result_run *run, uint64_t applied, uint64_t last)
+{
+    return applied >= (run->last == last ? run->before : last);
+}
+
+static void extend_run(struct result_run *run, uint64_t before, uint64_t last)
+{
+    *run = (struct result_run){run->last == before ? run->before : before, last};
+}
+
+/*
+ * If no change is in flight, the prediction is exact. Otherwise the request takes its place in the order before the
+ * changes in flight, which nobody has seen yet. That is linearizable unless such a change is the session's own, but
+ * the result's zxid does not show that order. So this is done only for a lack of rights, which seldom races.
+ */
+bool predict_result(struct replica *replica, const struct live_session *session, const struct request *request,
+                    size_t len, struct op_result *result)
+{
+    struct state *state = replica->state;
+    struct session_info info;
+    if (len <= SMALL_REQUEST_BYTES || state_version(state) < STATE_VERSION_RESULTS ||
+        !state_session(state, session->id, &info) || (!info.client && principal_may_all(state, info.principal)))
+        return false;
+    const uint64_t applied = state_zxid(state);
+    if (is_settled(&replica->leader.results, applied, store_last_zxid(replica->store)))
+        return state_predict(state, session->id, request, result);
+    if (applied < zab_committed(replica->ensemble.zab) ||
+        !is_settled(&session->results, info.last_number, session->number))
+        return false;
+    return state_predict(state, session->id, request, result) &&
+           (result->code == ERR_ACCESS || (!info.client && !principal_may_write_somewhere(state, info.principal)));
+}
+
+void predict_note(struct replica *replica, struct live_session *session, uint64_t before)
+{
+    extend_run(&replica->leader.results, before, store_last_zxid(replica->store));
+    extend_run(&session->results, session->number - 1, session->number);
+}
