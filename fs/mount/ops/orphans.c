@@ -2,7 +2,9 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <uthash.h>
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/ops.h"
@@ -15,18 +17,48 @@ enum { SWEEP_MS = 500 };
 struct watched {
     uint64_t id;
     bool was_closed; /* The file had no handle at the previous sweep. */
-};
-
-struct watch_list {
-    struct watched *files;
-    size_t count, capacity;
+    UT_hash_handle hh;
 };
 
 struct orphans {
-    pthread_mutex_t lock; /* Protects `list`. No other lock is taken under it. */
-    struct watch_list list;
+    pthread_mutex_t lock; /* Protects `files`. No other lock is taken under it. */
+    struct watched *files;
     uint64_t swept_ms;
 };
+
+static void add_watched(struct orphans *orphans, uint64_t id, bool was_closed)
+{
+    struct watched *file;
+    pthread_mutex_lock(&orphans->lock);
+    HASH_FIND(hh, orphans->files, &id, sizeof id, file);
+    if (!file) {
+        file = mem_new(sizeof *file);
+        *file = (struct watched){.id = id, .was_closed = was_closed};
+        HASH_ADD(hh, orphans->files, id, sizeof file->id, file);
+    }
+    pthread_mutex_unlock(&orphans->lock);
+}
+
+static void forget_watched(struct orphans *orphans, uint64_t id)
+{
+    struct watched *file;
+    pthread_mutex_lock(&orphans->lock);
+    HASH_FIND(hh, orphans->files, &id, sizeof id, file);
+    if (file)
+        HASH_DELETE(hh, orphans->files, file);
+    pthread_mutex_unlock(&orphans->lock);
+    free(file);
+}
+
+/* Empties the table. The files stay chained by hh.next, and the caller frees each. */
+static struct watched *take_files(struct orphans *orphans)
+{
+    pthread_mutex_lock(&orphans->lock);
+    struct watched *files = orphans->files;
+    HASH_CLEAR(hh, orphans->files);
+    pthread_mutex_unlock(&orphans->lock);
+    return files;
+}
 
 struct orphans *orphans_new(void)
 {
@@ -37,33 +69,17 @@ struct orphans *orphans_new(void)
 
 void orphans_free(struct orphans *orphans)
 {
+    for (struct watched *file = take_files(orphans), *next; file; file = next) {
+        next = file->hh.next;
+        free(file);
+    }
     pthread_mutex_destroy(&orphans->lock);
-    free(orphans->list.files);
     free(orphans);
-}
-
-static void add_watched(struct orphans *orphans, struct watched file)
-{
-    struct watch_list *list = &orphans->list;
-    pthread_mutex_lock(&orphans->lock);
-    list->files = mem_reserve(list->files, &list->capacity, list->count + 1, sizeof *list->files);
-    list->files[list->count++] = file;
-    pthread_mutex_unlock(&orphans->lock);
-}
-
-/* Empties the list. The caller frees the files. */
-static struct watch_list take_list(struct orphans *orphans)
-{
-    pthread_mutex_lock(&orphans->lock);
-    const struct watch_list list = orphans->list;
-    orphans->list = (struct watch_list){0};
-    pthread_mutex_unlock(&orphans->lock);
-    return list;
 }
 
 void orphans_watch(struct orphans *orphans, uint64_t id)
 {
-    add_watched(orphans, (struct watched){.id = id});
+    add_watched(orphans, id, false);
 }
 
 /* A file that is still to be watched, and the mount that watches it. */
@@ -71,6 +87,13 @@ struct late_file {
     struct mount *mount;
     uint64_t id;
 };
+
+static struct late_file *late_file_new(struct mount *mount, uint64_t id)
+{
+    struct late_file *file = mem_alloc(sizeof *file);
+    *file = (struct late_file){mount, id};
+    return file;
+}
 
 static void watch_subscribed(void *arg, const struct result *result)
 {
@@ -82,26 +105,26 @@ static void watch_subscribed(void *arg, const struct result *result)
 
 void orphans_created_late(struct mount *mount, uint64_t id)
 {
-    struct late_file *file = mem_alloc(sizeof *file);
-    *file = (struct late_file){mount, id};
-    client_subscribe(mount->client, SUBSCRIBE_NODE, id, watch_subscribed, file);
+    client_subscribe(mount->client, SUBSCRIBE_NODE, id, watch_subscribed, late_file_new(mount, id));
 }
 
 void orphans_changed(struct mount *mount, const struct changes *changes)
 {
-    if (changes->session != atomic_load(&mount->own_session))
-        return;
-    for (size_t i = 0; i < changes->count; i++)
-        if (changes->list[i].kind == CHANGE_CREATE && changes->list[i].unborn)
-            orphans_watch(mount->orphans, changes->list[i].id);
+    const bool is_own = changes->session == atomic_load(&mount->own_session);
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct change *change = &changes->list[i];
+        if (is_own && change->kind == CHANGE_CREATE && change->unborn)
+            orphans_watch(mount->orphans, change->id);
+        else if (change->birth || (change->kind == CHANGE_DELETE && change->unborn && !change->hidden))
+            forget_watched(mount->orphans, change->id);
+    }
 }
 
-/* The list may have files of other sessions, because the mount may not know its session yet. The sweep drops those. */
+/* The table may have files of other sessions, because the mount may not know its session yet. The sweep drops those. */
 void orphans_replaced(struct mount *mount)
 {
     const struct node *node;
     struct node_stat stat;
-    free(take_list(mount->orphans).files);
     const struct state *state = client_lock(mount->client);
     for (uint64_t cursor = 0; (node = state_each_node(state, &cursor));) {
         node_stat(node, &stat);
@@ -111,11 +134,49 @@ void orphans_replaced(struct mount *mount)
     client_unlock(mount->client);
 }
 
-/* The file stays in the list, so a request that fails is repeated at a later sweep. */
-static void ignore_result(void *arg, const struct result *result)
+void orphans_restore(struct mount *mount)
 {
-    (void)arg;
-    (void)result;
+    for (size_t i = 0; i < LIMIT_HANDLES; i++) {
+        const struct handover_handle *left = &mount->handover->handles[i];
+        if (atomic_load(&left->fh) && left->bookmark.creates)
+            orphans_watch(mount->orphans, left->ino);
+    }
+}
+
+/* Returns whether the key may lack rights to a file of this session, and the replicas can remove such a file. */
+static bool may_lose_rights(struct mount *mount)
+{
+    struct client_info info;
+    client_info(mount->client, &info);
+    const uint32_t version = state_version(client_lock(mount->client));
+    client_unlock(mount->client);
+    return info.judged && version >= STATE_VERSION_DELETE_UNBORN;
+}
+
+static void finish_removal(void *arg, const struct result *result)
+{
+    const struct late_file file = *(struct late_file *)arg;
+    free(arg);
+    if (result->code != ERR_OK && result->code != ERR_NO_NODE)
+        orphans_watch(file.mount->orphans, file.id);
+}
+
+/* This needs no rights. The replicas remove the file only if it is still an uncommitted file of this session. */
+static void remove_unborn(struct mount *mount, uint64_t id)
+{
+    const struct op_delete delete = {.at = {.id = id}, .type = DELETE_UNBORN, .version = NO_VERSION_CHECK};
+    if (may_lose_rights(mount))
+        client_submit(mount->client, &(struct request){.kind = OP_DELETE, .delete = delete}, finish_removal,
+                      late_file_new(mount, id));
+}
+
+/* The file stays in the table, so a commit that fails for another reason is repeated at a later sweep. */
+static void finish_empty_commit(void *arg, const struct result *result)
+{
+    const struct late_file file = *(struct late_file *)arg;
+    free(arg);
+    if (result->code == ERR_ACCESS)
+        remove_unborn(file.mount, file.id);
 }
 
 /* A handle of our own removes the file as a killed writer's handle would. That keeps new writers out meanwhile. */
@@ -136,26 +197,43 @@ static void settle_orphan(struct mount *mount, const struct node_stat *stat)
     if (stat->change_zxid == stat->czxid)
         remove_orphan(mount, stat->id);
     else
-        client_submit(mount->client, &commit, ignore_result, NULL);
+        client_submit(mount->client, &commit, finish_empty_commit, late_file_new(mount, stat->id));
+}
+
+/* A file that the view lacks may have left the key's grants. No handle can commit or remove such a file. */
+static void sweep_hidden(struct mount *mount, uint64_t id)
+{
+    if (files_has_writers(mount->files, inode_of(mount, id)))
+        orphans_watch(mount->orphans, id);
+    else
+        remove_unborn(mount, id);
+}
+
+static void sweep_file(struct mount *mount, const struct watched *file, uint64_t session)
+{
+    struct node_stat stat;
+    if (mount_stat(mount, file->id, &stat) != ERR_OK) {
+        sweep_hidden(mount, file->id);
+        return;
+    }
+    if (stat.unborn_of != session)
+        return;
+    const bool closed = !files_is_open(mount->files, inode_of(mount, file->id));
+    if (closed && file->was_closed)
+        settle_orphan(mount, &stat);
+    add_watched(mount->orphans, file->id, closed && !file->was_closed);
 }
 
 void orphans_sweep(struct mount *mount)
 {
     struct orphans *orphans = mount->orphans;
     const uint64_t now_ms = clock_ms(), session = atomic_load(&mount->own_session);
-    struct node_stat stat;
     if (now_ms - orphans->swept_ms < SWEEP_MS || !session || mount_writable(mount) != ERR_OK)
         return;
     orphans->swept_ms = now_ms;
-    const struct watch_list list = take_list(orphans);
-    for (size_t i = 0; i < list.count; i++) {
-        const struct watched file = list.files[i];
-        if (mount_stat(mount, file.id, &stat) != ERR_OK || stat.unborn_of != session)
-            continue;
-        const bool closed = !files_is_open(mount->files, inode_of(mount, file.id));
-        if (closed && file.was_closed)
-            settle_orphan(mount, &stat);
-        add_watched(orphans, (struct watched){file.id, closed && !file.was_closed});
+    for (struct watched *file = take_files(orphans), *next; file; file = next) {
+        next = file->hh.next;
+        sweep_file(mount, file, session);
+        free(file);
     }
-    free(list.files);
 }

@@ -258,6 +258,7 @@ static void take_over(struct mount *mount, uint64_t session)
 {
     bool lives = session && session == atomic_load(&mount->own_session);
     resume_calls(mount);
+    orphans_restore(mount);
     handles_restore(mount, lives, control_reopen);
     if (lives) {
         fence_restore(mount);

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A node that was made with {owner=PID} goes with its process, also after the mount has lost the right to its place.
+# A new file that was never committed goes with its writer likewise.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -90,6 +91,43 @@ mv "$all/team/taken" "$all/team/taken{ephemeral}"
 kill_hard "$owner"
 eventually says owned 0 || fail "the mount does not forget the node"
 check "a node that another session has taken over stays" ctl stat /team/taken
+
+# create DIRECTORY: a process, $writer, creates a file in this new directory of the team, and does not commit the file.
+create() {
+    mkdir "$team/team/$1"
+    (cd / && exec sleep 600 3>"$team/team/$1/new") &
+    writer=$!
+    eventually test -e "$team/team/$1/new" || fail "the file was not made"
+}
+# ends WHAT DIRECTORY: kills the writer, and checks that the directory becomes empty.
+ends() {
+    check "$1: the uncommitted name stays while its writer lives" not rmdir "$all/$2"
+    kill_hard "$writer"
+    check "and ends with it" eventually rmdir "$all/$2"
+}
+
+create moved
+mv "$all/team/moved" "$all/away"
+hidden team/moved
+ends "a directory that was moved away" away/moved
+
+create inherited
+mv "$all/team/inherited" "$all/away"
+hidden team/inherited
+worker=$(worker_of "$(mount_pid "$team")")
+kill -9 "$worker"
+eventually has_other_worker "$worker" || fail "no worker took over"
+ends "a worker that was replaced" away/inherited
+
+create narrowed
+ctl grant team /team r
+ends "a grant that was narrowed" team/narrowed
+ctl grant team /team rw
+
+create revoked
+ctl revoke team /team
+hidden team
+ends "a grant that was revoked" team/revoked
 
 check "all this has happened in one session" says session "$session"
 stop_mount "$team"

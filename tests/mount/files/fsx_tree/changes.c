@@ -257,22 +257,11 @@ static void await_removal(int name)
     }
 }
 
-/* The team's mount cannot remove a name outside its grant, and it forgets the owner of a file that leaves the grant. */
-static bool is_out_of_reach(int host)
-{
-    for (int name = 0; name < NAMES; name++)
-        if (model_now()->at[name] == owners[host].file && !model_file(host, name))
-            return true;
-    return host == TEAM && owners[host].file->left_grant;
-}
-
-/* An owner whose file is out of reach lives until the test ends. */
+/* A file ends with its owner, also outside the grant. */
 static void end_owner(int host)
 {
     const pid_t pid = owners[host].pid;
     owners[host].pid = 0;
-    if (is_out_of_reach(host))
-        return;
     host_sync(FULL);
     tell("%s: the owner ends, whose file has %d names", host_name(host), model_links(owners[host].file));
     kill(pid, SIGKILL);
