@@ -3,9 +3,11 @@
 #include <errno.h>
 
 #include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_path.h"
+#include "fs/mount/files/file.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/retry.h"
@@ -61,13 +63,19 @@ bool close_to_open_checks_writer(fuse_req_t req, const struct node_stat *file, i
            access_check(req, file, access_of_flags(flags)) != ERR_OK;
 }
 
+/* Returns whether the sync has brought another mode or owner than those of call->stat, and sets *now. */
+static bool has_other_access(const struct call *call, struct node_stat *now)
+{
+    const struct node_stat *before = &call->stat;
+    return before->id && mount_stat(call->mount, before->id, now) == ERR_OK &&
+           (now->mode != before->mode || now->uid != before->uid || now->gid != before->gid);
+}
+
 /* Returns whether the sync has brought a mode or an owner that forbids the open. The kernel cannot have seen them. */
 static bool has_lost_rights(const struct call *call, const struct opening *opening)
 {
-    const struct node_stat *before = &call->stat;
     struct node_stat now;
-    return before->id && mount_stat(call->mount, before->id, &now) == ERR_OK &&
-           (now.mode != before->mode || now.uid != before->uid || now.gid != before->gid) &&
+    return has_other_access(call, &now) &&
            access_allowed(call->req, &now, access_of_flags(opening->fi.flags)) != ERR_OK;
 }
 
@@ -105,17 +113,25 @@ void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, vo
 
 /* --- refusals --- */
 
+/* The kernel discards the reply to a GETATTR if a change has invalidated the inode since the request. It would then
+ * judge by the old mode and owner, so it has to repeat the call. */
+static void repeat_call(fuse_req_t req, uint64_t id)
+{
+    retry_expect(req, id);
+    fuse_reply_err(req, ESTALE);
+}
+
 /* After any other error of the sync, the kernel decides by the view's attributes, which is at worst a refusal. */
 static void finish_refusal_sync(struct call *call, const struct result *result)
 {
     const struct trail *trail = call->copy;
+    struct node_stat now;
     close_to_open_gives_up(call->mount, result);
-    if (result->code == ERR_OK && !trail->repeated && routes_have_moved(call->mount, trail)) {
-        retry_expect(call->req, call->awaited);
-        fuse_reply_err(call->req, ESTALE);
-    } else {
+    if (result->code == ERR_OK && !trail->repeated &&
+        (has_other_access(call, &now) || routes_have_moved(call->mount, trail)))
+        repeat_call(call->req, call->awaited);
+    else
         call->again(call);
-    }
 }
 
 /* Returns whether the view's attributes refuse a call with these rights (caller_open_rights). A directory may also be
@@ -135,11 +151,24 @@ static int doubted_rights(const struct mount *mount, const struct node_stat *sta
     return stat->kind == KIND_FILE && !mount->read_only ? W_OK : 0;
 }
 
+/* Returns whether the GETATTR belongs to the first try of an open, and the kernel may have an older mode or owner. */
+static bool may_judge_by_old(fuse_req_t req, const struct node_stat *stat)
+{
+    struct mount *mount = mount_of(req);
+    return mount->kernel_permissions && fuse_req_ctx(req)->uid != 0 && !inodes_told_access(mount->inodes, stat) &&
+           !files_in_flux(mount->files, inode_of(mount, stat->id)) && caller_open_rights(fuse_req_ctx(req)->pid) > 0 &&
+           retry_peek(req, stat->id) == RETRY_NONE;
+}
+
 bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call))
 {
     struct mount *mount = mount_of(req);
     struct node_stat stat;
     const int doubted = mount_stat(mount, id, &stat) == ERR_OK ? doubted_rights(mount, &stat) : 0;
+    if (doubted && may_judge_by_old(req, &stat)) {
+        repeat_call(req, id);
+        return true;
+    }
     if (!doubted || !would_refuse(req, &stat, doubted))
         return false;
     const int rights = caller_open_rights(fuse_req_ctx(req)->pid);
@@ -149,6 +178,7 @@ bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(str
     end_trail(mount, &trail, id);
     struct call *call = call_new(req, finish_refusal_sync);
     call->copy = mem_copy(&trail, sizeof trail);
+    call->stat = stat;
     call->awaited = id;
     call->again = again;
     call_sync_or_give_up(call);

@@ -57,6 +57,7 @@ for call in mkdir file creat 'symlink target' "link $R/live/.anchor"; do
     read -ra words <<<"$call"
     touch "$W"/{live,next}/.anchor && sync "$R" && ls "$R/live" >/dev/null && lagging swap
     check "${words[0]} works in a directory that was just exchanged" answers OK "${words[@]}" "$R/live/.${words[0]}"
+    sync "$W"
     check "it has acted on the new directory" answers OK lstat "$W/live/.${words[0]}"
     swap
 done
