@@ -430,6 +430,46 @@ static void an_overtaken_truncation_waits_for_a_write(void **unused)
     assert_committed("s");
 }
 
+static void a_write_through_another_descriptor_ends_an_overtaken_truncation(void **unused)
+{
+    (void)unused;
+    struct descriptor *slow = open_emptied(PARENT), *quick = open_emptied(STRANGER);
+    put(quick, STRANGER, 0, "quick");
+    flush(quick);
+    answer(ERR_OK);
+    put(open_fd(PARENT, WRITE), PARENT, 1, "U");
+    put(slow, PARENT, 0, "Q");
+    flush(slow);
+    answer(ERR_OK);
+    assert_committed("QUick");
+}
+
+static void a_second_descriptor_of_a_killed_creator_publishes_nothing(void **unused)
+{
+    (void)unused;
+    make_unborn(the_file);
+    struct descriptor *creator = open_fd(PARENT, WRITE | CREATE), *second = open_fd(PARENT, WRITE);
+    const struct actor actor = actor_of(PARENT);
+    assert_true(written_killed(machine, creator) && written_killed(machine, second));
+    assert_false(written_release(machine, creator, &actor));
+    assert_ended(flush(second), ERR_OK);
+    assert_true(written_release(machine, second, &actor));
+    assert_int_equal(world.flight_count, 0);
+}
+
+static void a_commit_does_not_repeat_a_mode_that_was_sent_ahead(void **unused)
+{
+    (void)unused;
+    struct descriptor *fd = open_fd(PARENT, WRITE);
+    const struct actor actor = actor_of(PARENT);
+    put(fd, PARENT, 0, "text");
+    written_set_attr(the_file->written.versions, &actor, &(struct op_set_attr){.mask = ATTR_MODE, .mode = 0666});
+    written_attr_sent(&the_file->written, &actor, &(struct op_set_attr){.mask = ATTR_MODE, .mode = 0640});
+    flush(fd);
+    assert_int_equal(world.flights[0].attr.mask, 0);
+    answer(ERR_OK);
+}
+
 static void an_outage_puts_a_commit_off_unless_a_close_waits(void **unused)
 {
     (void)unused;
@@ -879,6 +919,9 @@ int main(void)
         CASE(a_killed_writer_leaves_the_old_version),
         CASE(an_heir_continues_the_version_of_a_killed_writer),
         CASE(an_overtaken_truncation_waits_for_a_write),
+        CASE(a_write_through_another_descriptor_ends_an_overtaken_truncation),
+        CASE(a_second_descriptor_of_a_killed_creator_publishes_nothing),
+        CASE(a_commit_does_not_repeat_a_mode_that_was_sent_ahead),
         CASE(an_outage_puts_a_commit_off_unless_a_close_waits),
         CASE(a_loss_reaches_each_writer_and_drops_later_writes),
         CASE(a_later_commit_does_not_overtake),
