@@ -54,14 +54,24 @@ struct audit_change {
     struct author author;
 };
 
+/* Changes in this range of entries are left out, although the range is within the time span of the history. */
+struct audit_gap {
+    struct bytes owner;   /* for people: who made the changes, such as "principal web"; empty if it may be anybody */
+    uint64_t after, last; /* zxids */
+    int64_t last_ns;      /* the date of `last` */
+};
+
 struct audit_end {
     /* The page covers the entries up to `zxid`, and the first `skip` changes of the entry after it. */
     uint64_t zxid;
     uint32_t skip;
     uint64_t newest; /* the last entry that the replica had applied when it gathered the page */
-    /* If the history begins later than the query, these are the zxid and the date of its oldest state. Otherwise 0. */
+    /* If the query reaches further back than the page is complete, changes up to this zxid and date are missing.
+     * Otherwise both are 0. */
     uint64_t oldest;
     int64_t oldest_ns;
+    const struct audit_gap *gaps; /* borrowed */
+    size_t gap_count;
 };
 
 struct audit_item {

@@ -25,6 +25,29 @@ static void pack_change(const struct audit_change *from, Pact__AuditChange *to, 
     to->author = pack_author(&from->author, author);
 }
 
+/* The caller frees to->gaps. */
+static void pack_end(const struct audit_end *from, Pact__AuditEnd *to)
+{
+    to->zxid = from->zxid;
+    to->skip = from->skip;
+    to->newest = from->newest;
+    to->oldest = from->oldest;
+    to->oldest_ns = from->oldest_ns;
+    to->n_gaps = from->gap_count;
+    if (to->n_gaps == 0)
+        return;
+    to->gaps = mem_array(to->n_gaps, sizeof(Pact__AuditGap *) + sizeof(Pact__AuditGap));
+    Pact__AuditGap *gaps = (void *)(to->gaps + to->n_gaps);
+    for (size_t i = 0; i < to->n_gaps; i++) {
+        to->gaps[i] = &gaps[i];
+        pact__audit_gap__init(&gaps[i]);
+        gaps[i].owner = pack_bytes(from->gaps[i].owner);
+        gaps[i].after = from->gaps[i].after;
+        gaps[i].last = from->gaps[i].last;
+        gaps[i].last_ns = from->gaps[i].last_ns;
+    }
+}
+
 void encode_audit_item(const struct audit_item *item, struct buffer *to)
 {
     Pact__AuditItem packed = PACT__AUDIT_ITEM__INIT;
@@ -32,11 +55,7 @@ void encode_audit_item(const struct audit_item *item, struct buffer *to)
     Pact__AuditEnd end = PACT__AUDIT_END__INIT;
     Pact__Author author;
     if (item->is_end) {
-        end.zxid = item->end.zxid;
-        end.skip = item->end.skip;
-        end.newest = item->end.newest;
-        end.oldest = item->end.oldest;
-        end.oldest_ns = item->end.oldest_ns;
+        pack_end(&item->end, &end);
         packed.item_case = PACT__AUDIT_ITEM__ITEM_END;
         packed.end = &end;
     } else {
@@ -48,6 +67,7 @@ void encode_audit_item(const struct audit_item *item, struct buffer *to)
     to->at = mem_reserve(to->at, &to->capacity, to->len + LENGTH_BYTES + len, 1);
     le_put(to->at + to->len, len, LENGTH_BYTES);
     to->len += LENGTH_BYTES + protobuf_c_message_pack(&packed.base, to->at + to->len + LENGTH_BYTES);
+    free(end.gaps);
 }
 
 static struct audit_change unpack_change(const Pact__AuditChange *from)
@@ -69,6 +89,21 @@ static struct audit_change unpack_change(const Pact__AuditChange *from)
                                  .author = unpack_author(from->author)};
 }
 
+static int unpack_end(const Pact__AuditEnd *from, struct arena *arena, struct audit_item *item)
+{
+    struct audit_gap *gaps = arena_alloc(arena, from->n_gaps * sizeof *gaps);
+    if (gaps == NULL)
+        return ERR_TOO_BIG;
+    for (size_t i = 0; i < from->n_gaps; i++) {
+        const Pact__AuditGap *gap = from->gaps[i];
+        gaps[i] = (struct audit_gap){unpack_bytes(gap->owner), gap->after, gap->last, gap->last_ns};
+    }
+    *item = (struct audit_item){
+        .is_end = true,
+        .end = {from->zxid, from->skip, from->newest, from->oldest, from->oldest_ns, gaps, from->n_gaps}};
+    return ERR_OK;
+}
+
 int decode_audit_item(struct bytes *from, struct arena *arena, struct audit_item *item)
 {
     const uint8_t *at = from->at;
@@ -76,18 +111,17 @@ int decode_audit_item(struct bytes *from, struct arena *arena, struct audit_item
     if (from->len < LENGTH_BYTES || le_get(at, LENGTH_BYTES) > from->len - LENGTH_BYTES)
         return ERR_CORRUPT;
     const size_t len = (size_t)le_get(at, LENGTH_BYTES);
-    const int code = parse(&pact__audit_item__descriptor, (struct bytes){at + LENGTH_BYTES, len}, arena, &parsed);
+    int code = parse(&pact__audit_item__descriptor, (struct bytes){at + LENGTH_BYTES, len}, arena, &parsed);
     if (code != ERR_OK)
         return code;
     const Pact__AuditItem *in = parsed;
     if (in->item_case == PACT__AUDIT_ITEM__ITEM_CHANGE)
         *item = (struct audit_item){.change = unpack_change(in->change)};
     else if (in->item_case == PACT__AUDIT_ITEM__ITEM_END)
-        *item = (struct audit_item){
-            .is_end = true,
-            .end = {in->end->zxid, in->end->skip, in->end->newest, in->end->oldest, in->end->oldest_ns}};
+        code = unpack_end(in->end, arena, item);
     else
-        return ERR_CORRUPT;
-    *from = (struct bytes){at + LENGTH_BYTES + len, from->len - LENGTH_BYTES - len};
-    return ERR_OK;
+        code = ERR_CORRUPT;
+    if (code == ERR_OK)
+        *from = (struct bytes){at + LENGTH_BYTES + len, from->len - LENGTH_BYTES - len};
+    return code;
 }

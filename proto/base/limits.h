@@ -211,6 +211,12 @@
 #define LIMIT_AUDIT_FOLLOW_BYTES (8u * MIB) /* the changes that wait for all of a replica's followers together */
 #define LIMIT_AUDIT_FOLLOW_STEPS 65536u     /* the directories that they may visit together for one entry */
 
+/* The audit trail, which `pactctl log` reads when the history is cut (replica/runtime/history/trail.h). */
+#define LIMIT_TRAIL_BYTES  (8u * MIB)              /* its memory, and the size of its file */
+#define LIMIT_TRAIL_OWNERS (2u * LIMIT_PRINCIPALS) /* owners with a share of their own, including former ones */
+#define LIMIT_TRAIL_STEPS  131072u                 /* the directories that it may visit for one entry */
+#define LIMIT_TRAIL_NAMES  64u                     /* the names of a file under which a write is listed */
+
 /* The content of a mount's open files that have no name (fs/mount/files/unnamed_room.h). */
 #define LIMIT_UNNAMED_BYTES        (192u * MIB)
 #define LIMIT_UNNAMED_SHARED_BYTES (128u * MIB)

@@ -21,6 +21,7 @@
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/key_file.h"
 #include "replica/runtime/history/audit_follow.h"
+#include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
 #include "replica/runtime/http/http.h"
@@ -105,10 +106,17 @@ static void on_tick(uv_timer_t *timer)
         checkpoint_tick(replica, now_ms);
 }
 
+static void on_applying(struct replica *replica, const struct entry *entry)
+{
+    audit_follow_applying(replica, entry);
+    audit_keep_applying(replica, entry);
+}
+
 /* Notifies every part that depends on the state. */
 static void on_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     audit_follow_applied(replica, entry, result);
+    audit_keep_applied(replica, entry, result);
     compare_applied(replica);
     views_applied(replica, entry, result);
     attach_applied(replica, entry, result);
@@ -233,7 +241,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->id = options->id;
     replica->turn = turn;
     replica->left = attach_left;
-    replica->applying = audit_follow_applying;
+    replica->applying = on_applying;
     replica->applied = on_applied;
     take_members(replica, options);
     members_new(replica, options);
@@ -289,6 +297,7 @@ static int load(struct replica *replica, const struct replica_options *options, 
         return code;
     if (*store_notice(replica->store))
         report(REPORT_WARN, "%s", store_notice(replica->store));
+    audit_keep_open(replica, options->history.span_ms);
     code = take_first_epoch(replica, options->first_epoch, text, text_len);
     if (code == ERR_OK && options->needs_space) /* Writing the epochs again shows that a new epoch would fit. */
         code = write_epochs(replica, store_epochs(replica->store), text, text_len);
@@ -437,6 +446,7 @@ void replica_free(struct replica *replica)
     close_loop(replica);
     zk_free(replica);
     tree_room_close(replica);
+    audit_keep_close(replica);
     retention_free(replica->history.checkpoint.retention);
     subscriptions_free(replica->mounts.subscriptions);
     removed_free(replica);

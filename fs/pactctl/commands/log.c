@@ -20,6 +20,17 @@ struct listing {
     bool is_done;
 };
 
+static void warn_of_gap(const struct audit_gap *gap)
+{
+    char time[TIME_TEXT_BYTES];
+    time_text(gap->last_ns, time);
+    fflush(stdout);
+    fail("the history was cut short: changes%s%.*s may be missing after zxid 0x%" PRIx64 " and up to zxid 0x%" PRIx64
+         " (%s)",
+         gap->owner.len > 0 ? " by " : "", (int)gap->owner.len, gap->owner.len > 0 ? (const char *)gap->owner.at : "",
+         gap->after, gap->last, time);
+}
+
 static void end_page(struct listing *listing, const struct audit_end *end)
 {
     struct query *query = &listing->query;
@@ -33,6 +44,8 @@ static void end_page(struct listing *listing, const struct audit_end *end)
              "pactd(8)",
              end->oldest, time);
     }
+    for (size_t i = 0; i < end->gap_count; i++)
+        warn_of_gap(&end->gaps[i]);
     query->moment = (struct moment){.zxid = end->zxid};
     query->skip = end->skip;
     listing->is_done = !query->follows && end->zxid >= listing->newest;

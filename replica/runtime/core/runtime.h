@@ -171,6 +171,7 @@ struct install_failure {
 struct disk_room {
     uint64_t segment; /* The space was last measured while the log was written to this segment. */
     bool is_short;    /* The space was too little then, even without any history. */
+    bool fits_trail;  /* There was space for the file of the trail too. */
     uint64_t losses;  /* the value of store_history_losses that was last reported */
 };
 
@@ -187,6 +188,7 @@ struct checkpoint {
     uint64_t every_entries; /* the number of entries between two snapshots */
     uint64_t begun_ms, not_before_ms;
     uint64_t awaited_bytes;      /* After a failure, this much free space ends the wait for not_before_ms. */
+    struct buffer trail;         /* The worker saves this image before the first slice (audit_keep.h). */
     struct retention *retention; /* NULL: only what a restart needs is kept */
     uv_work_t work;
 };
@@ -211,6 +213,7 @@ struct history_part {
     char *data_directory;             /* for the scratch file of past.h */
     bool has_past;                    /* an older state is built or sent (past.h) */
     struct audit_follower *followers; /* a utlist: audit_follow.h */
+    struct audit_keeper *keeper;      /* audit_keep.h; NULL without --history */
 };
 
 /* The part of struct replica for replica/runtime/leader: what only a leader does, and the queries that wait for the

@@ -10,6 +10,7 @@
 #include "proto/base/memory.h"
 #include "replica/os/priority.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/mounts/attach.h"
@@ -142,8 +143,10 @@ static int replay_entry(struct replica *replica, struct history *history, uint64
     if (!replica_knows(replica, &entry))
         return ERR_BAD_FORMAT;
     note_change(replica, history, &entry);
+    audit_keep_applying(replica, &entry);
     state_watch(replica->state, subscriptions_touches(replica->mounts.subscriptions));
     state_apply(replica->state, &entry, &result, &replica->changes);
+    audit_keep_replayed(replica, &entry, &result);
     subscriptions_remember(replica->mounts.subscriptions, &replica->changes);
     priority_give_way();
     return ERR_OK;

@@ -8,11 +8,6 @@
 
 enum { DETAIL_BYTES = LIMIT_ENSEMBLE_BYTES };
 
-static bool asks_for_everything(const struct audit_page *page)
-{
-    return page->path.len == 0 && page->depth == QUERY_ALL_BELOW;
-}
-
 /* A grant gives access to the whole subtree, so it concerns the paths below its directory too. */
 static bool set_directory(struct audit_page *page, const struct state *state, struct where at,
                           struct audit_change *change)
@@ -21,12 +16,11 @@ static bool set_directory(struct audit_page *page, const struct state *state, st
     const struct node *node = at.id ? state_find(state, at, &code) : NULL;
     struct audit_name *name = &page->names[0];
     if (!node)
-        return asks_for_everything(page);
+        return audit_page_asks_for_everything(page);
     audit_name_of_node(name, state, node);
     change->path = (struct bytes){name->path.at, name->path.len};
     change->kind = KIND_DIRECTORY;
-    const uint32_t common = audit_name_common(name, page->path);
-    return common == name->depth || (common == page->path_depth && name->depth - common <= page->depth);
+    return audit_page_matches(page, name->depth, audit_name_common(name, page->path), true);
 }
 
 static void describe_grant(const struct op_grant *op, char detail[DETAIL_BYTES])
@@ -89,7 +83,7 @@ static bool describe_principal(struct audit_page *page, const struct state *stat
     change->event = AUDIT_REKEYED;
     change->subject = request->rekey.name;
     snprintf(detail, DETAIL_BYTES, "%s", request->rekey.key.len ? "new key" : "old key ended");
-    return entry->session && asks_for_everything(page);
+    return entry->session && audit_page_asks_for_everything(page);
 }
 
 static void append_limit(const char *name, uint64_t bytes, char detail[DETAIL_BYTES])
@@ -126,8 +120,8 @@ void audit_add_ensemble_change(struct audit_page *page, const struct state *stat
     const enum op_kind kind = entry->request.kind;
     const bool of_principal =
         (kind == OP_GRANT || kind == OP_REVOKE || kind == OP_REKEY) && page->reach != REACH_GRANTS;
-    const bool of_ensemble =
-        (kind == OP_SET_MEMBERS || kind == OP_SET_LIMITS) && page->reach == REACH_FULL && asks_for_everything(page);
+    const bool of_ensemble = (kind == OP_SET_MEMBERS || kind == OP_SET_LIMITS) && page->reach == REACH_FULL &&
+                             audit_page_asks_for_everything(page);
     if (!of_principal && !of_ensemble)
         return;
     char detail[DETAIL_BYTES] = "";

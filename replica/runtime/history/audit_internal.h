@@ -49,7 +49,18 @@ struct audit_page {
     struct buffer items;      /* encoded, and ready to be sent */
     size_t sent;              /* bytes of `items` */
     size_t end_at;            /* where the last item of the answer ends in `items`; 0 if it is not there yet */
+    struct audit_gap *gaps;   /* owned; `end` borrows them */
+    size_t gap_capacity;
 };
+
+/* --- audit_page.c --- */
+
+/* Returns whether the query asks for a path of `depth` components, whose first `known` ones the query's path has too.
+ */
+bool audit_page_matches(const struct audit_page *page, uint32_t depth, uint32_t known, bool affects_subtree);
+bool audit_page_asks_for_everything(const struct audit_page *page);
+/* Adds the change with this index in page->tree, if the query asks for it. */
+void audit_gather_change(struct audit_page *page, const struct entry *entry, size_t index, uint64_t max_steps);
 
 /* --- audit_origin.c --- */
 

@@ -29,6 +29,7 @@ void audit_page_free(struct audit_page *page)
     audit_name_free(&page->names[1]);
     buffer_free(&page->candidates);
     buffer_free(&page->items);
+    free(page->gaps);
     free(page);
 }
 
@@ -80,6 +81,16 @@ static enum audit_event event_at(const struct changes *changes, size_t index)
     return change->kind == CHANGE_DATA ? AUDIT_CHANGED : AUDIT_ATTRIBUTES;
 }
 
+bool audit_page_matches(const struct audit_page *page, uint32_t depth, uint32_t known, bool affects_subtree)
+{
+    return (known == page->path_depth && depth - known <= page->depth) || (affects_subtree && known == depth);
+}
+
+bool audit_page_asks_for_everything(const struct audit_page *page)
+{
+    return page->path.len == 0 && page->depth == QUERY_ALL_BELOW;
+}
+
 /* Matches one of page->names with the query, and makes the first check of rights. The rename of a directory also
  * changes the paths below it. */
 static struct audit_side match_name(struct audit_page *page, size_t which, bool moves_subtree)
@@ -87,8 +98,7 @@ static struct audit_side match_name(struct audit_page *page, size_t which, bool 
     const struct audit_name *name = &page->names[which];
     struct audit_side side = audit_side_of(page, page->tree.state, name);
     page->steps += name->way_count;
-    side.matches = (side.known == page->path_depth && name->depth - side.known <= page->depth) ||
-                   (moves_subtree && side.known == name->depth);
+    side.matches = audit_page_matches(page, name->depth, side.known, moves_subtree);
     return side;
 }
 
@@ -110,7 +120,7 @@ static void try_hard_links(struct audit_page *page, struct audit_candidate *cand
     }
 }
 
-static void gather_change(struct audit_page *page, const struct entry *entry, size_t index, uint64_t max_steps)
+void audit_gather_change(struct audit_page *page, const struct entry *entry, size_t index, uint64_t max_steps)
 {
     const struct change *change = &page->tree.changes->list[index];
     const enum audit_event event = event_at(page->tree.changes, index);
@@ -170,7 +180,7 @@ void audit_page_after(struct audit_page *page, const struct state *state, const 
     for (; page->end.skip < changes->count; page->end.skip++) {
         page->is_full = exceeds(page, budget);
         if (!page->is_full)
-            gather_change(page, entry, page->end.skip, budget.steps);
+            audit_gather_change(page, entry, page->end.skip, budget.steps);
         if (page->is_full)
             return;
     }

@@ -10,6 +10,7 @@
 #include "proto/base/number.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/runtime.h"
+#include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
 
@@ -79,6 +80,7 @@ static void finish(struct replica *replica)
 static void work(uv_work_t *request)
 {
     struct checkpoint *checkpoint = request->data;
+    audit_keep_write(CONTAINER_OF(checkpoint, struct replica, history.checkpoint));
     if (checkpoint->slice_len == 0)
         checkpoint->code = snapshot_writer_commit(checkpoint->writer);
     else
@@ -92,6 +94,7 @@ static void worked(uv_work_t *request, int status)
     bool committed = checkpoint->slice_len == 0;
     assert(status == 0); /* it is never cancelled */
     checkpoint->working = false;
+    audit_keep_end_save(replica);
     bool stopped = replica->history.checkpoint.stopping && !committed;
     if ((checkpoint->code != ERR_OK || stopped) && !committed)
         snapshot_writer_abort(checkpoint->writer);
@@ -165,6 +168,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     if (store_room_bytes(replica->store) >= bytes) /* Otherwise the log makes better use of the space. */
         snapshot_writer_reserve(checkpoint->writer, bytes);
     report(REPORT_DEBUG, "snapshot at zxid %" PRIx64 " begun", snapshot_zxid(checkpoint->cursor));
+    audit_keep_begin_save(replica);
     next_slice(replica);
 }
 
@@ -218,6 +222,7 @@ void checkpoint_last(struct replica *replica)
     assert(cursor); /* nobody reads one any more */
     plan_history(replica);
     disk_room_make(replica);
+    audit_keep_save(replica);
     int code = checkpoint_write(replica->store, cursor);
     if (code != ERR_OK)
         report(REPORT_WARN, "a last snapshot could not be written: %s", store_writer_error(replica->store));

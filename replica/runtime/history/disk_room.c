@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "replica/runtime/history/audit_keep.h"
+
 enum {
     BYTES_PER_NODE = 150,
     /* One segment is being made ahead, one is taken before the next look, and the tree may grow by as much. */
@@ -18,7 +20,10 @@ void disk_room_make(struct replica *replica)
     struct disk_room *room = &replica->history.disk_room;
     const uint64_t bytes = disk_room_snapshot_bytes(replica) + SPARE_SEGMENTS * store_segment_bytes(replica->store);
     room->segment = store_segment_number(replica->store);
-    room->is_short = !store_make_room(replica->store, bytes);
+    room->fits_trail = store_make_room(replica->store, bytes + audit_keep_bytes(replica));
+    room->is_short = !room->fits_trail && !store_make_room(replica->store, bytes);
+    if (room->is_short)
+        audit_keep_yield(replica);
 }
 
 static void report_loss(struct replica *replica)
@@ -37,6 +42,8 @@ bool disk_room_look(struct replica *replica)
     const bool has_grown = room->segment != store_segment_number(replica->store);
     if (has_grown)
         disk_room_make(replica);
+    if (replica->full)
+        audit_keep_yield(replica);
     if (room->losses != store_history_losses(replica->store))
         report_loss(replica);
     return has_grown && room->is_short;

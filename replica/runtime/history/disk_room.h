@@ -10,7 +10,8 @@
 
 /* Estimates the size of a snapshot of the present tree. */
 uint64_t disk_room_snapshot_bytes(const struct replica *replica);
-/* Drops history until a snapshot and a few segments fit, and sets disk_room.is_short if they do not. */
+/* Drops history until a snapshot, a few segments and the trail fit. If they do not fit even without the trail,
+ * sets disk_room.is_short and removes the trail's file. */
 void disk_room_make(struct replica *replica);
 /* Runs in each turn. Makes room if the log has begun a segment, and returns true if that has left too little. Reports
  * lost history to the operator and to Zab. */

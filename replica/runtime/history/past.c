@@ -10,7 +10,8 @@
 #include "replica/os/process_memory.h"
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/history/audit_page.h"
+#include "replica/runtime/history/audit_keep.h"
+#include "replica/runtime/history/audit_trail.h"
 #include "replica/runtime/history/past_scratch.h"
 #include "replica/state/load/excerpt.h"
 
@@ -47,6 +48,7 @@ struct past {
     struct moment since;     /* The page has the entries after since.zxid, from the stamp since.ns on. */
     uint64_t too_new;        /* the last snapshot that was skipped for its stamp; 0: none */
     bool is_cut;             /* The history does not reach back to `since`. */
+    struct buffer trail;     /* an image for the time before the history; empty if the history has its whole span */
     uint32_t gathered;       /* entries */
     struct changes changes;
     struct scratch *scratch;
@@ -87,6 +89,16 @@ static int load_whole(struct past *past)
     return loader_feed(past->loader, past->slice, past->slice_len);
 }
 
+/* The history begins later than the query, so the earlier changes can only come from the trail. */
+static void begin_cut_page(struct past *past)
+{
+    const struct state *oldest = excerpt_state(past->excerpt);
+    audit_page_end(past->page)->oldest = excerpt_zxid(past->excerpt);
+    audit_page_end(past->page)->oldest_ns = state_date_ns(oldest);
+    if (past->trail.len > 0)
+        audit_trail_recall(past->page, (struct bytes){past->trail.at, past->trail.len}, past->since, oldest);
+}
+
 static int load_slice(struct past *past)
 {
     const int code =
@@ -94,10 +106,8 @@ static int load_slice(struct past *past)
     if (past->slice_len > 0 || code != ERR_OK)
         return code;
     past->phase = APPLYING;
-    if (past->is_cut) {
-        audit_page_end(past->page)->oldest = excerpt_zxid(past->excerpt);
-        audit_page_end(past->page)->oldest_ns = state_date_ns(excerpt_state(past->excerpt));
-    }
+    if (past->is_cut)
+        begin_cut_page(past);
     return ERR_OK;
 }
 
@@ -203,6 +213,7 @@ static void work_on_freeing(uv_work_t *request)
                        past->loaded + (past->state ? memory_of(past->state) : 0) > TRIMS_BYTES;
     free_excerpt(past);
     audit_page_free(past->page);
+    buffer_free(&past->trail);
     changes_free(&past->changes);
     loader_free(past->loader);
     state_free(past->state);
@@ -287,6 +298,8 @@ static int seek_snapshot(struct past *past)
         return ERR_CORRUPT;
     if (past->start.ns == 0 || stamp_ns <= past->start.ns) {
         past->phase = LOADING;
+        if (past->is_cut)
+            audit_keep_copy(past->replica, snapshot_reader_zxid(past->snapshot), stamp_ns, &past->trail);
     } else {
         past->too_new = snapshot_reader_zxid(past->snapshot);
         past->start.zxid = past->too_new - 1;

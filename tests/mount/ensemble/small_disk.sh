@@ -45,6 +45,7 @@ ctl create /large >/dev/null
 check "more is written than the disk holds" write_mb 45
 check "the replica says what it gives up" grep -q 'old history is dropped: the disk is short of space' "$WORK/pactd.log"
 check "and counts it" test "$(metric pactfs_history_drops_total)" -gt 0
+check "the audit trail still has the first change" grep -q 'created /large' <(ctl log /large)
 digest=$(ctl digest)
 kill_hard "$PACTD_PID"
 start_pactd
