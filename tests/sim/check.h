@@ -29,6 +29,7 @@
  *   Leftover            a draft ends with its session's next request, or with the session
  *   Linearizable        writes and synced reads
  *   Sync                a sync shows what was committed before it began
+ *   Members             a connected mount, idle or not, knows its replica's list of members within a second
  *   Liveness            with a majority well again, every mount's writes succeed
  * Those of a mount's view are in view.h, and those of open files in files/files.h. */
 #ifndef PACT_SIM_CHECK_H

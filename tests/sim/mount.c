@@ -295,6 +295,27 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     work_begin(mount);
     if (!mount->replays)
         holds_begin(mount);
+    if (cluster->options.members)
+        mount_watch_members(mount);
+    return mount;
+}
+
+struct mount *mount_add_idle(struct cluster *cluster, const char *servers)
+{
+    assert(cluster->mount_count < MOUNTS_MAX);
+    const unsigned index = cluster->mount_count++;
+    const struct client_options options = {.servers = servers, .view = "/"};
+    struct mount *mount = cluster->mounts[index] = mem_new(sizeof *mount);
+    char text[256];
+    mount->process = (struct process){.cluster = cluster, .end = SERVERS_MAX + index, .run = run, .boot_ms = 1000};
+    mount->cluster = cluster;
+    mount->index = index;
+    struct process *before = process_enter(&mount->process);
+    const int code = client_new(&options, &mount->client, text, sizeof text);
+    assert(code == ERR_OK);
+    process_wake(&mount->process, 0);
+    process_leave(before);
+    mount_watch_members(mount);
     return mount;
 }
 

@@ -41,9 +41,13 @@ struct mount {
     bool freezes;            /* with its next heartbeat */
     bool leaving;            /* it closes its session, and then begins anew */
     uint64_t done_called_us; /* when the newest write that succeeded was called */
+    uint64_t owed_zxid;      /* the list of members that its replica has and that it lacks; 0: there is none */
+    uint64_t owed_us;        /* since when the list could have reached it */
 };
 
 struct mount *mount_new(struct cluster *cluster, unsigned index);
+/* Adds a mount of these servers (HOST:PORT,…) that no program uses. The cluster frees it. */
+struct mount *mount_add_idle(struct cluster *cluster, const char *servers);
 void mount_free(struct mount *mount);
 uint64_t mount_stalled_until(const struct mount *mount);
 void mount_stall(struct mount *mount, uint64_t for_us);
@@ -64,6 +68,10 @@ void mount_sync(struct mount *mount, client_done done, void *arg);
 /* --- mount_link.c --- */
 
 bool mount_server(const struct mount *mount, unsigned *server); /* Returns false if no link is up. */
+
+/* --- mount_members.c --- */
+
+void mount_watch_members(struct mount *mount); /* checks the invariant Members from now on */
 
 /* --- mount_subscriptions.c --- */
 

@@ -139,6 +139,14 @@ static bool hears(const struct cluster *cluster, unsigned end, unsigned other)
            !way_of(cluster, other, end)->cut;
 }
 
+bool network_flows(const struct cluster *cluster, unsigned from, unsigned to, uint64_t within_us)
+{
+    const struct way *way = way_of(cluster, from, to);
+    uint64_t until_us;
+    return network_up(cluster, to, from) && hears(cluster, to, from) && !end_stalled(cluster, to, &until_us) &&
+           way->clogged_until_us <= cluster->now_us && way->last_arrival_us <= cluster->now_us + within_us;
+}
+
 /* The end has been silent for long, if it still is. */
 static void run_check(struct cluster *cluster, struct event *event)
 {

@@ -45,6 +45,8 @@ struct network_config *network_config(struct cluster *cluster);
 
 /* Takes the packet over. Nothing if the link is down. */
 void network_send(struct cluster *cluster, unsigned from, unsigned to, struct packet *packet);
+/* Returns whether the link is up at both ends, neither end is stalled, and all that is sent arrives within the time. */
+bool network_flows(const struct cluster *cluster, unsigned from, unsigned to, uint64_t within_us);
 bool network_up(const struct cluster *cluster, unsigned end, unsigned other);
 /* This end resets the link. It is not told; the other end learns it. */
 void network_drop(struct cluster *cluster, unsigned end, unsigned other);

@@ -10,6 +10,7 @@
 #include "replica/backup/backup.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
+#include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"
 #include "tests/sim/wrap.h"
 
@@ -237,6 +238,36 @@ void operator_back_up(struct cluster *cluster)
 void operator_remove_backup(void)
 {
     unlink(backup_path());
+}
+
+/* --- mounts --- */
+
+/* Returns 0 if the mount does not connect. */
+static uint64_t await_session(struct mount *mount)
+{
+    struct client_info info = {0};
+    for (unsigned waited = 0; waited < SETTLE_MS && info.state != CLIENT_CONNECTED; waited += LOOK_MS) {
+        cluster_pass(mount->cluster, LOOK_MS);
+        mount_info(mount, &info);
+    }
+    return info.state == CLIENT_CONNECTED ? info.session : 0;
+}
+
+uint64_t operator_mount(struct cluster *cluster, unsigned machine)
+{
+    char address[32];
+    snprintf(address, sizeof address, SERVER_HOST ":%u", CLIENT_PORTS + machine);
+    const uint64_t session = await_session(mount_add_idle(cluster, address));
+    expect_that(cluster, session != 0, "a new mount connects");
+    return session;
+}
+
+void expect_session(struct cluster *cluster, uint64_t session)
+{
+    bool is_kept = false;
+    for (unsigned i = 0; i < cluster->mount_count; i++)
+        is_kept |= await_session(cluster->mounts[i]) == session;
+    expect_that(cluster, is_kept, "the mount has kept its session");
 }
 
 /* --- expectations --- */

@@ -34,6 +34,11 @@ uint64_t operator_write(struct cluster *cluster, const char *name);
 void operator_back_up(struct cluster *cluster);
 void operator_remove_backup(void);
 
+/* Starts a mount that is given only this machine and that no program uses. Returns the mount's session. */
+uint64_t operator_mount(struct cluster *cluster, unsigned machine);
+
+/* Expects that a mount is soon connected with this session. */
+void expect_session(struct cluster *cluster, uint64_t session);
 /* Expects that these machines, and no others, soon serve as the voters of one ensemble, that they stay so without an
  * election, and that each has the znode `name` unless that is NULL. */
 void expect_ensemble(struct cluster *cluster, const char *machines, const char *name);

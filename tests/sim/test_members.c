@@ -439,6 +439,33 @@ static void restore_stays_while_its_file_changes(struct cluster *cluster)
     expect_ensemble(cluster, "1 2 3", "after");
 }
 
+/* --- mounts: the invariant Members (check.h) is checked all the time --- */
+
+static void idle_mounts_outlive_all_members(struct cluster *cluster)
+{
+    any_three(cluster);
+    const uint64_t sessions[] = {operator_mount(cluster, 1), operator_mount(cluster, 2), operator_mount(cluster, 3)};
+    add(cluster, "4", "1 2 3 4");
+    remove_member(cluster, "1");
+    add(cluster, "5", "2 3 4 5");
+    remove_member(cluster, "2");
+    add(cluster, "6", "3 4 5 6");
+    remove_member(cluster, "3");
+    expect_ensemble(cluster, "4 5 6", "kept");
+    for (size_t i = 0; i < sizeof sessions / sizeof *sessions; i++)
+        expect_session(cluster, sessions[i]);
+}
+
+/* The link to the replaced replica stays for a while, and no further list is logged until the new replica runs. */
+static void idle_mount_learns_of_a_member_that_is_not_running_yet(struct cluster *cluster)
+{
+    any_three(cluster);
+    const uint64_t session = operator_mount(cluster, 1);
+    operator_change(cluster, MEMBER_REPLACE, "3@4");
+    expect_list(cluster, "1 2 3@4");
+    expect_session(cluster, session);
+}
+
 /* --- running --- */
 
 struct script {
@@ -507,6 +534,8 @@ int main(int argc, char **argv)
                                        SCRIPT(copy_that_is_recovered_elsewhere_ends_nobody),
                                        SCRIPT(quick_restarts_leave_epochs_for_the_next_restore),
                                        SCRIPT(restore_stays_while_its_file_changes),
+                                       SCRIPT(idle_mounts_outlive_all_members),
+                                       SCRIPT(idle_mount_learns_of_a_member_that_is_not_running_yet),
                                        cmocka_unit_test(every_step_was_taken)};
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

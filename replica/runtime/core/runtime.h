@@ -244,7 +244,7 @@ struct zookeeper_part {
 struct mounts_part {
     struct port *port;
     struct attachment *attachments;      /* a utlist of those that may have something to be sent */
-    struct attachment *idle;             /* a utlist of idle views, which a turn skips */
+    struct attachment *idle;             /* a utlist of idle views, which a turn skips; see attachment_wake_all */
     struct subscriptions *subscriptions; /* the subscriptions of all views */
     struct removed *removed;             /* the parents of removed znodes (removed.h); NULL: none are known */
     struct stream_cache cache;
@@ -417,6 +417,13 @@ void due_sweep(struct replica *replica);
 
 /* status.c: fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message);
+struct listed_status {
+    struct message message; /* It borrows from the replica and from the other fields. */
+    struct message_member members[LIMIT_ENSEMBLE];
+    char addresses[LIMIT_ENSEMBLE][MEMBER_PLACE_BYTES];
+};
+/* Fills in a status that shows exactly the logged list of members. Returns false if no list is logged. */
+bool status_fill_listed(const struct replica *replica, struct listed_status *to);
 /*
  * Returns whether the tree contains all that the ensemble had committed when this replica last led or followed. That is
  * false for a new data directory, and while the first synchronisation is only partly received or applied. Such a tree

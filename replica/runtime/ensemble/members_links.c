@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <utlist.h>
 
 #include "proto/base/memory.h"
 #include "replica/runtime/ensemble/ensemble.h"
@@ -181,13 +180,6 @@ static void name_self(struct replica *replica, struct membership *members)
     replica->member_address = mem_text(address);
 }
 
-static void notify_mounts(struct replica *replica)
-{
-    struct attachment *attachment;
-    DL_FOREACH(replica->mounts.attachments, attachment)
-    attach_send_members(replica, attachment);
-}
-
 void members_follow(struct replica *replica, uint64_t now_ms)
 {
     uint64_t zxid;
@@ -203,5 +195,5 @@ void members_follow(struct replica *replica, uint64_t now_ms)
     add_members(replica, sources, now_ms);
     free(sources);
     if (news)
-        notify_mounts(replica);
+        attach_new_members(replica);
 }

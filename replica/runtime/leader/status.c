@@ -154,11 +154,40 @@ static size_t members_of(const struct replica *replica, struct message_member *m
     return count;
 }
 
+static struct bytes client_address(const struct listed *listed, char address[MEMBER_PLACE_BYTES])
+{
+    snprintf(address, MEMBER_PLACE_BYTES, "%s:%u", listed->place.host, listed->place.client_port);
+    return bytes_of_text(address);
+}
+
+/* Returns NULL unless the status shows the member at its listed address. */
+static const struct message_member *find_shown(const struct message_status *status, const struct listed *listed)
+{
+    char address[MEMBER_PLACE_BYTES];
+    client_address(listed, address);
+    for (size_t i = 0; i < status->member_count; i++)
+        if (status->members[i].id == listed->id && bytes_are(status->members[i].address, address))
+            return &status->members[i];
+    return NULL;
+}
+
+/* A status shows the links, which follow a new list after a delay. A client takes each list only once, so the status
+ * names the list's zxid only if the status shows all listed members. */
+static uint64_t shown_list_zxid(const struct replica *replica, const struct message_status *status)
+{
+    struct membership list;
+    uint64_t zxid;
+    if (!members_now(replica, &list, &zxid))
+        return 0;
+    for (size_t i = 0; i < list.count; i++)
+        if (!find_shown(status, &list.list[i]))
+            return 0;
+    return zxid;
+}
+
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message)
 {
     const struct state *state = replica->state;
-    uint64_t zxid;
-    members_logged(replica, &zxid);
     *message = (struct message){.kind = MESSAGE_STATUS_REPLY};
     message->status = (struct message_status){
         .replica = replica->id,
@@ -185,9 +214,34 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .zookeeper = ZOOKEEPER_KNOWN | replica->zookeeper.features,
         .members = members,
         .member_count = members_of(replica, members),
-        .members_zxid = zxid,
     };
+    message->status.members_zxid = shown_list_zxid(replica, &message->status);
     memcpy(message->status.cluster, state_cluster(state), CLUSTER_ID_BYTES);
+}
+
+bool status_fill_listed(const struct replica *replica, struct listed_status *to)
+{
+    struct message_member linked[MEMBERS_MAX];
+    struct message_status *status = &to->message.status;
+    struct membership list;
+    uint64_t zxid;
+    if (!members_now(replica, &list, &zxid))
+        return false;
+    status_fill(replica, linked, &to->message);
+    for (size_t i = 0; i < list.count; i++) {
+        const struct listed *listed = &list.list[i];
+        const struct message_member *shown = find_shown(status, listed);
+        const struct message_member absent = {.id = listed->id,
+                                              .role = bytes_of_text("unreachable"),
+                                              .address = client_address(listed, to->addresses[i]),
+                                              .lag = -1,
+                                              .without_vote = listed->vote != MEMBER_VOTES};
+        to->members[i] = shown ? *shown : absent;
+    }
+    status->members = to->members;
+    status->member_count = list.count;
+    status->members_zxid = zxid;
+    return true;
 }
 
 /* Zab stores a current epoch only once the leader's whole history is durable here. The tree has that history if all of

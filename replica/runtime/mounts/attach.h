@@ -49,11 +49,11 @@ void attach_send_past(struct replica *replica, struct attachment *attachment);
 
 /* --- messages.c --- */
 
-/* Sends the answer to STATUS, whether or not the client asked for it. */
-void attach_send_status(struct replica *replica, struct attachment *attachment);
-/* Sends the status if the mount is attached and a member list was logged. The mount then uses that list to find
- * replicas. */
+/* Sends a status with the logged list of members, if there is one and the mount is attached. The mount then uses that
+ * list to find replicas. */
 void attach_send_members(struct replica *replica, struct attachment *attachment);
+/* Does the same for every mount, idle or not. */
+void attach_new_members(struct replica *replica);
 
 /* --- attach_stale.c --- */
 

@@ -55,7 +55,7 @@ static void on_sync(struct replica *replica, struct attachment *attachment, cons
         leader_query_level(replica, attachment, sync->id, answer_sync);
 }
 
-void attach_send_status(struct replica *replica, struct attachment *attachment)
+static void send_status(struct replica *replica, struct attachment *attachment)
 {
     struct message_member members[MEMBERS_MAX];
     struct message reply;
@@ -65,9 +65,17 @@ void attach_send_status(struct replica *replica, struct attachment *attachment)
 
 void attach_send_members(struct replica *replica, struct attachment *attachment)
 {
-    uint64_t zxid;
-    if (attachment->state == ATTACHED && members_logged(replica, &zxid).len > 0)
-        attach_send_status(replica, attachment);
+    struct listed_status listed;
+    if (attachment->state == ATTACHED && status_fill_listed(replica, &listed))
+        attachment_send(replica, attachment, &listed.message);
+}
+
+void attach_new_members(struct replica *replica)
+{
+    struct attachment *attachment;
+    attachment_wake_all(replica);
+    DL_FOREACH(replica->mounts.attachments, attachment)
+    attach_send_members(replica, attachment);
 }
 
 static void dispatch(struct replica *replica, struct attachment *attachment, const struct message *message)
@@ -86,7 +94,7 @@ static void dispatch(struct replica *replica, struct attachment *attachment, con
         on_sync(replica, attachment, &message->sync);
         break;
     case MESSAGE_STATUS:
-        attach_send_status(replica, attachment);
+        send_status(replica, attachment);
         break;
     case MESSAGE_SUBSCRIBE:
         views_subscribe(replica, attachment, &message->subscribe);
