@@ -1,16 +1,14 @@
 #include "fs/client/server_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
+#include "replica/os/replace_file.h"
 
 static const char marker[] = "# pactfs rewrites this file when the members change. Delete this line to stop that.\n";
 
@@ -63,28 +61,6 @@ char *server_file_format(const char *list)
     return content;
 }
 
-/* Returns false and sets errno on failure. The temporary name is unique, because several mounts share one file. */
-static bool replace_file(const char *path, const char *content)
-{
-    struct stat old;
-    const size_t len = strlen(content);
-    char *temporary = mem_format("%s.XXXXXX", path);
-    const int fd = stat(path, &old) == 0 ? mkostemp(temporary, O_CLOEXEC) : -1;
-    if (fd >= 0)
-        errno = ENOSPC; /* A short write sets no errno. */
-    const bool is_replaced = fd >= 0 && write(fd, content, len) == (ssize_t)len &&
-                             fchmod(fd, old.st_mode & ACCESSPERMS) == 0 && fsync(fd) == 0 &&
-                             rename(temporary, path) == 0;
-    const int error = errno;
-    if (fd >= 0 && !is_replaced)
-        unlink(temporary);
-    if (fd >= 0)
-        close(fd);
-    free(temporary);
-    errno = error;
-    return is_replaced;
-}
-
 int server_file_update(const char *path, const char *list, char *text, size_t text_len)
 {
     char old[LIMIT_ENSEMBLE_BYTES] = "";
@@ -92,9 +68,10 @@ int server_file_update(const char *path, const char *list, char *text, size_t te
         strncmp(old, marker, strlen(marker)) != 0)
         return ERR_OK;
     char *content = server_file_format(list);
-    int code = ERR_OK;
-    if (strcmp(old, content) != 0 && !replace_file(path, content))
-        code = error_say(ERR_IO, text, text_len, "cannot update %s: %s", path, strerror(errno));
+    struct stat file;
+    int error = 0;
+    if (strcmp(old, content) != 0)
+        error = stat(path, &file) == 0 ? replace_file(path, content, file.st_mode & ACCESSPERMS) : errno;
     free(content);
-    return code;
+    return error == 0 ? ERR_OK : error_say(ERR_IO, text, text_len, "cannot update %s: %s", path, strerror(error));
 }
