@@ -9,4 +9,10 @@
  */
 const char *config_cut(char *line, char **name, char **value);
 
+/* pactctl init and join write a comment that begins like this. pactd then saves the ensemble's members in the file
+ * CONFIG_SAVED_MEMBERS. Both paths are suffixes for the path of the configuration file. */
+#define CONFIG_SETUP_MARK    "# pactctl has added these lines."
+#define CONFIG_SAVED         ".saved"
+#define CONFIG_SAVED_MEMBERS CONFIG_SAVED "/members"
+
 #endif

@@ -39,6 +39,7 @@ static void take_ensemble(const struct raw *raw, struct options *options)
         snprintf(options->peer_addresses[i], sizeof options->peer_addresses[i], "%s:%u", member->host,
                  member->peer_port);
     }
+    options->saved_members = raw->saved_members;
     if (!options->self)
         value_error("ensemble", "it has no member %u", options->id);
 }

@@ -22,6 +22,7 @@ struct options {
     struct member members[ENSEMBLE_MAX];
     size_t member_count;
     const struct member *self;
+    const char *saved_members; /* the file that keeps the logged list; NULL: none */
     char addresses[ENSEMBLE_MAX][HOST_PORT_BYTES],
         peer_addresses[ENSEMBLE_MAX][HOST_PORT_BYTES];          /* HOST:CLIENTPORT, HOST:PEERPORT */
     char listen[HOST_PORT_BYTES], peer_listen[HOST_PORT_BYTES]; /* where this replica listens, for clients and peers */

@@ -14,6 +14,7 @@ struct raw {
     char *history, *history_size, *adopt, *recover;
     char *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble, *zookeeper_sasl, *zookeeper_keytab;
     char *zookeeper_sasl_remove, *zookeeper_sasl_super, *zookeeper_require_auth;
+    char *saved_members; /* It is no setting: see CONFIG_SETUP_MARK. */
     bool check;
 };
 

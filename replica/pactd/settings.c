@@ -333,12 +333,15 @@ static const char *take_line(struct raw *raw, char *line, unsigned number, char 
 static void read_config(struct raw *raw)
 {
     char *rest = read_text(raw->config), *name;
+    const bool is_from_setup = strstr(rest, CONFIG_SETUP_MARK) != NULL;
     configured.path = raw->config;
     for (unsigned number = 1; rest; number++) {
         const char *wrong = take_line(raw, strsep(&rest, "\n"), number, &name);
         if (wrong)
             usage_error("%s, line %u: %s%s%s", raw->config, number, name ? name : "", name ? ": " : "", wrong);
     }
+    if (is_from_setup && configured.lines[index_of("ensemble")] > 0)
+        raw->saved_members = mem_format("%s" CONFIG_SAVED_MEMBERS, raw->config);
 }
 
 void settings_read(int argc, char **argv, struct raw *raw)

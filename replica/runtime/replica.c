@@ -20,6 +20,7 @@
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/key_file.h"
+#include "replica/runtime/ensemble/saved_members.h"
 #include "replica/runtime/history/audit_follow.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
@@ -100,6 +101,7 @@ static void on_tick(uv_timer_t *timer)
     }
     clocks_look(replica, now_ms);
     ensemble_look(replica, now_ms);
+    saved_members_tick(replica, now_ms);
     tree_room_look(replica);
     turn(replica);
     if (replica->failure == ERR_OK)
@@ -215,8 +217,11 @@ static char *ensemble_text(const struct replica_options *options)
     return text;
 }
 
-static void take_members(struct replica *replica, const struct replica_options *options)
+static void take_members(struct replica *replica, const struct replica_options *configured)
 {
+    struct replica_options given_options = *configured, *options = &given_options;
+    replica->configured_members = ensemble_text(configured);
+    replica->has_saved_members = saved_members_open(replica, options);
     assert(options->member_count <= LIMIT_ENSEMBLE);
     for (size_t i = 0; i < options->member_count; i++) {
         const struct replica_member *given = &options->members[i];
@@ -233,6 +238,7 @@ static void take_members(struct replica *replica, const struct replica_options *
     replica->key_file = options->key_file ? strdup(options->key_file) : NULL;
     replica->given_members = ensemble_text(options);
     peers_untell(replica);
+    members_new(replica, options);
 }
 
 static struct replica *new_replica(const struct replica_options *options)
@@ -244,7 +250,6 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->applying = on_applying;
     replica->applied = on_applied;
     take_members(replica, options);
-    members_new(replica, options);
     replica->state_version_max = options->state_version_max ? options->state_version_max : STATE_VERSION;
     replica->silence_ms = options->silence_ms ? options->silence_ms : ZAB_SILENCE_MS;
     replica->ready = options->ready;
@@ -466,9 +471,11 @@ void replica_free(struct replica *replica)
     buffer_free(&replica->mounts.cache.message);
     buffer_free(&replica->ensemble.follower_cache.message);
     members_free(replica);
+    saved_members_free(replica);
     free(replica->scratch);
     free(replica->member_address);
     free(replica->ensemble.peer_listen);
+    free(replica->configured_members);
     free(replica->given_members);
     free(replica->key_file);
     free(replica->history.data_directory);

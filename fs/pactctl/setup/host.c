@@ -133,8 +133,10 @@ void host_undo(struct host *host)
         fail("a unit could not be stopped, so %s is kept; run the command again to finish", host->dir.path);
         return;
     }
-    if (has_started_replica && !host->replica.is_configured)
+    if (has_started_replica && !host->replica.is_configured) {
         replica_config_delete_new_data(&host->replica);
+        replica_config_delete_saved(&host->dir);
+    }
     config_dir_undo(&host->dir);
 }
 

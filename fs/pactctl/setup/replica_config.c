@@ -92,6 +92,17 @@ int replica_config_read(const struct config_dir *dir, struct replica_config *con
     return code == EXIT_DONE ? inspect_data(config) : code;
 }
 
+int replica_config_delete_saved(const struct config_dir *dir)
+{
+    char *directory = mem_format("%s" CONFIG_SAVED, dir->files[FILE_PACTD_CONF].path);
+    char *file = mem_format("%s" CONFIG_SAVED_MEMBERS, dir->files[FILE_PACTD_CONF].path);
+    const int code = unlink(file) == 0 || errno == ENOENT ? EXIT_DONE : fail("%s: %s", file, strerror(errno));
+    rmdir(directory);
+    free(file);
+    free(directory);
+    return code;
+}
+
 static void print_path_setting(FILE *to, const char *name, const char *path)
 {
     const char *quote = strpbrk(path, " #;'") != NULL ? "\"" : "";
@@ -103,9 +114,11 @@ int replica_config_stage(struct config_dir *dir, const struct replica_config *co
     const char *old = dir->files[FILE_PACTD_CONF].old;
     char *text = NULL;
     size_t len;
+    if (replica_config_delete_saved(dir) != EXIT_DONE)
+        return EXIT_FAILED;
     FILE *to = mem_check(open_memstream(&text, &len));
     fputs(old != NULL ? old : "# The replica of this host. pactd(8) describes each line.\nhistory = 24h\n", to);
-    fprintf(to, "\n# pactctl has added these lines. The ensemble itself records later changes of its members.\n");
+    fprintf(to, "\n" CONFIG_SETUP_MARK " The ensemble itself records later changes of its members.\n");
     fprintf(to, "id = %u\nensemble = ", config->id);
     for (size_t i = 0; i < members->count; i++) {
         const struct listed *member = &members->list[i];

@@ -34,6 +34,7 @@ struct replica_options {
     const char *peer_address;             /* the address to bind for the other replicas; NULL: the one in `members` */
     const struct replica_member *members; /* all members by id, including this one; at most LIMIT_REPLICAS */
     size_t member_count;
+    const char *saved_members; /* the file that keeps the logged list (saved_members.h); NULL: none */
     bool adopt;   /* take over a data directory that another replica wrote, or one of an ensemble of other members */
     bool recover; /* go on as an ensemble of one if the other members do not answer */
     /* If the other members answer, the replica continues as a member instead of exiting. This is set if --recover is in

@@ -266,6 +266,7 @@ struct ensemble_part {
     uint64_t followed_zxid;                 /* the zxid of the list that the links follow */
     bool mesh_failed;                       /* The failure to open the mesh was reported. */
     struct roster *roster;                  /* how it finds its ensemble (members.h); owned */
+    struct saved_members *saved;            /* see saved_members.h; owned; NULL: the list is not saved */
     int64_t lag;                            /* this replica's lag, as the leader last reported it; -1: not known */
     uint64_t low_priority_until_ms;         /* when its lowered priority ends at the latest; 0 if it is not lowered */
     uint64_t alone_ms;                      /* since when it has not been serving */
@@ -285,7 +286,9 @@ struct ensemble_part {
 struct replica {
     uint32_t id;
     char *member_address;
-    char *given_members;        /* all members, as on the command line, in order of id */
+    char *configured_members;   /* all members, as on the command line, in order of id */
+    char *given_members;        /* the same, unless a saved list takes their place (saved_members.h) */
+    bool has_saved_members;     /* given_members is such a list, so the ensemble has existed before. */
     uint32_t state_version_max; /* the newest that this replica applies */
     uint32_t silence_ms;        /* a member that has been silent this long is down */
     void (*ready)(void *arg, uint16_t port);

@@ -98,6 +98,8 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
     }
     if (here <= count / 2)
         explain_silence(replica, to, to_len);
+    if (here <= count / 2 && *to == '\0' && replica->has_saved_members && replica->ensemble.roster->step == STEP_JOIN)
+        snprintf(to, to_len, "replica %u has no data, and waits for the other members that it has saved", replica->id);
     if (here <= count / 2 || votes > count / 2 || (votes == 0 && here == count))
         return;
     const bool lost = votes + count - here <= count / 2;

@@ -4,7 +4,7 @@
 
 uint32_t members_adoption_of(const struct replica *replica)
 {
-    return (uint32_t)hash_bytes(replica->given_members, strlen(replica->given_members), replica->id) | 1;
+    return (uint32_t)hash_bytes(replica->configured_members, strlen(replica->configured_members), replica->id) | 1;
 }
 
 int members_keep_notes(struct replica *replica, struct start_notes notes)

@@ -29,6 +29,9 @@ began=$SECONDS
 check "the README's commands make a cluster" readme_commands || finish
 echo "# that took $((SECONDS - began)) s"
 check "the cluster has three voting members" all_vote 3
+for h in 1 2 3; do
+    check "the unit lets replica $h save the members" eventually on $h grep -q ",3=.*/voter" /etc/pactfs/pactd.conf.saved/members
+done
 
 for host in a b; do ssh $host pactctl invite >/dev/null; done # This brings the lists of servers up to date.
 before=$(for h in 1 2; do state_of $h; done)

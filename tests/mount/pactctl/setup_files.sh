@@ -8,7 +8,7 @@ mkdir "$WORK/hosts" && cd "$WORK/hosts" || exit 1
 
 on() { pactctl --config-dir "$1" "${@:2}"; }
 join_with() { on "$2" join "${@:3}" - <"$WORK/$1"; }
-files() { find . -name data -prune -o -type f -exec md5sum {} + -o -print | sort; }
+files() { find . \( -name data -o -name pactd.conf.saved \) -prune -o -type f -exec md5sum {} + -o -print | sort; }
 # refuses STATUS TEXT COMMAND...: one line, and no file changes
 refuses() {
     local before
