@@ -15,7 +15,7 @@ enum { RETRY_DOUBLINGS = 4 };
 
 static bool may_found(const struct zab *zab)
 {
-    if (!zab_fresh(zab) || zab->now.count % 2 == 0)
+    if (!zab_fresh(zab) || (zab->now.count % 2 == 0 && !zab->may_be_even))
         return false; /* with an even number it would stand no more failures than with one member less */
     FOR_CONST_PEERS (zab, peer)
         if (!peer->linked || !peer->voted || !peer->vote.fresh)

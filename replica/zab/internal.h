@@ -53,7 +53,7 @@ struct zab {
     struct zab_list now, next; /* who votes; next: also, by an entry that is not known to be committed, … */
     uint64_t next_zxid;        /* … this one; 0: there is none */
     uint64_t now_zxid;         /* the entry that made `now` the list; 0: none did */
-    bool joins;                /* as in zab_options */
+    bool joins, may_be_even;   /* as in zab_options */
     bool met;                  /* there has been a peer, who may have what was never committed */
     size_t peer_count;
     struct peer peers[ZAB_PEERS]; /* all that are listed or linked; they move only between two steps */

@@ -207,6 +207,7 @@ struct zab *zab_new(const struct zab_options *options, uint64_t now_ms)
     history_init(&zab->history, options);
     zab->restored = options->restored;
     zab->joins = options->joins;
+    zab->may_be_even = options->may_be_even;
     zab->durable = history_last(&zab->history);
     zab->committed = zab->commit = options->base;
     take_lists(zab, options);

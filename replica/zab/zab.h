@@ -200,6 +200,7 @@ struct zab_options {
     size_t run_count;
     uint64_t restored;   /* the end of a history that was restored from a backup, if this ensemble has not begun yet */
     bool joins;          /* An ensemble may exist already: the replica founds none, even if it is alone in the list. */
+    bool may_be_even;    /* An even number of members may found the ensemble, because they were one before. */
     int64_t stamp_ns;    /* of the newest entry */
     uint64_t running_ns; /* now, as in struct zab_clocks */
     uint64_t seed;       /* spreads the elections' retries */

@@ -243,6 +243,16 @@ uint32_t answers_ahead(const struct replica *replica)
     return 0;
 }
 
+/* Returns whether this replica was given a backup, or a member has written one to its disk. A member that belongs to no
+ * cluster can have entries for no other reason. */
+static bool meets_backup(const struct replica *replica)
+{
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->greeted && replica->ensemble.members[i]->said.last_zxid != 0)
+            return true;
+    return replica->ensemble.roster->restore.path || restored_zxid(replica->state) != 0;
+}
+
 static enum rule_peers sum_for_empty_disk(struct replica *replica)
 {
     const struct roster *roster = replica->ensemble.roster;
@@ -257,7 +267,9 @@ static enum rule_peers sum_for_empty_disk(struct replica *replica)
     uint32_t wait_ms = members_have_port(replica) ? ANSWER_MS : 0;
     if (roster->restore.state)
         wait_ms = RESTORE_WAIT_MS;
-    return roster->quiet_ticks * TICK_MS >= wait_ms ? PEERS_SILENT : PEERS_PENDING;
+    if (roster->quiet_ticks * TICK_MS < wait_ms)
+        return PEERS_PENDING;
+    return replica->has_saved_members && given->count > 1 && !meets_backup(replica) ? PEERS_LOST : PEERS_SILENT;
 }
 
 enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk)

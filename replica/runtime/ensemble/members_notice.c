@@ -53,7 +53,10 @@ static bool explain_founding(const struct replica *replica, char *to, size_t to_
                  "with that "
                  "ensemble's list of members",
                  replica->id, caller);
-    else if (roster->step == STEP_FOUND && roster->given.count % 2 == 0)
+    else if (roster->step == STEP_JOIN && roster->peers == PEERS_LOST)
+        snprintf(to, to_len,
+                 "all members have lost their data, and wait for a backup: see BACKUPS in pactfs-operations(7)");
+    else if (roster->step == STEP_FOUND && roster->given.count % 2 == 0 && !replica->has_saved_members)
         snprintf(
             to, to_len,
             "a new ensemble must have 1, 3, 5 or 7 members, not %zu. With this list a replica can only be added to "

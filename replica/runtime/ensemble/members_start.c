@@ -57,8 +57,9 @@ static enum rule_list list_fact(const struct replica *replica)
 static enum rule_step next_step(struct replica *replica)
 {
     const enum rule_disk disk = disk_fact(replica);
-    return members_rule(
-        (struct rule_facts){disk, list_fact(replica), replica->ensemble.roster->options, answers_sum(replica, disk)});
+    struct roster *roster = replica->ensemble.roster;
+    roster->peers = answers_sum(replica, disk);
+    return members_rule((struct rule_facts){disk, list_fact(replica), roster->options, roster->peers});
 }
 
 bool members_may_found(const struct replica *replica)
@@ -301,7 +302,11 @@ static int take_step(struct replica *replica, enum rule_step step, char *text, s
     struct roster *roster = replica->ensemble.roster;
     switch (step) {
     case STEP_FOUND:
-        return roster->founds ? ERR_OK : found(replica, text, text_len);
+        if (roster->founds)
+            return ERR_OK;
+        if (replica->has_saved_members && roster->restore.state)
+            reset_links(replica); /* The other members wait for a greeting that shows the backup. */
+        return found(replica, text, text_len);
     case STEP_JOIN:
         return roster->quiet_ticks * TICK_MS < RESTORE_WAIT_MS ? ERR_OK
                                                                : restore_check(&roster->restore, text, text_len);

@@ -254,6 +254,7 @@ static void start_zab(struct replica *replica, const struct history *history)
         .purged = store_base_zxid(replica->store),
         .restored = restored_zxid(replica->state),
         .joins = !epochs.voter && !members_may_found(replica),
+        .may_be_even = replica->has_saved_members,
         .runs = history->runs,
         .run_count = history->count,
         .stamp_ns = state_stamp_ns(replica->state),

@@ -41,6 +41,7 @@ struct roster {
     struct restore restore;
 
     /* What the peers answer. */
+    enum rule_peers peers; /* the sum from which the last step followed */
     uint32_t quiet_ticks;  /* the time since the last sign of an ensemble that is worth waiting for */
     uint32_t leader_ticks; /* A peer has named a leader; this counts down. */
     uint32_t successor;    /* a member of the ensemble that has taken this one's place; 0: none is known */

@@ -35,6 +35,7 @@ enum rule_peers {
     PEERS_LEAD = 16,     /* the ensemble has a leader */
     PEERS_WENT_ON = 32,  /* another ensemble has taken the place of this replica's */
     PEERS_LEFT_OUT = 64, /* a member answers that --ensemble lacks, or has at another address */
+    PEERS_LOST = 128,    /* All members of a saved list are connected and empty, and none has a backup. */
 };
 
 struct rule_facts {
