@@ -114,6 +114,7 @@ static void take_recovery(const struct raw *raw, struct options *options)
     options->adopt = take_flag("adopt", raw->adopt);
     options->recover = take_flag("recover", raw->recover);
     options->recover_stays = setting_persists("recover");
+    options->recover_repeats = raw->recover_repeats;
     options->restore = raw->restore;
     if (options->recover && options->state_version_max != 0 && options->state_version_max < STATE_VERSION_MEMBERSHIP)
         value_error("recover", "it needs state version %d, which --state-version rules out", STATE_VERSION_MEMBERSHIP);

@@ -43,7 +43,8 @@ struct options {
     uint32_t first_epoch;                        /* 0 if not given */
     bool listen_given;                           /* --listen was given. */
     bool adopt, recover;
-    bool recover_stays; /* `recover` is not on the command line */
+    bool recover_stays;      /* `recover` is not on the command line */
+    uint8_t recover_repeats; /* as in replica_options */
     struct replica_history history;
     struct link_keys keys;
     const char *key_file; /* NULL: none */

@@ -214,6 +214,13 @@ static bool is_flag(const struct setting *setting)
            setting->at == offsetof(struct raw, recover);
 }
 
+/* Each repair appends one of these settings to the file, so a later line replaces an earlier one. */
+static bool is_repair(const struct setting *setting)
+{
+    return setting->at == offsetof(struct raw, adopt) || setting->at == offsetof(struct raw, recover) ||
+           setting->at == offsetof(struct raw, restore);
+}
+
 /* --- the three sources --- */
 
 /* The last value counts, so that a command line can override the options of a wrapper or a unit. */
@@ -311,7 +318,7 @@ static char *read_text(const char *path)
  */
 static const char *take_line(struct raw *raw, char *line, unsigned number, char **name)
 {
-    static bool seen[SETTINGS];
+    static const char *seen[SETTINGS]; /* the value of each setting's last line */
     char *value;
     const char *wrong = config_cut(line, name, &value);
     if (wrong || !*name)
@@ -319,11 +326,13 @@ static const char *take_line(struct raw *raw, char *line, unsigned number, char 
     const size_t i = index_of(*name);
     if (i == SETTINGS || strcmp(*name, "config") == 0)
         return "there is no such setting";
-    if (seen[i])
-        return "it was there before: a setting may appear only once";
-    seen[i] = true;
+    if (seen[i] && strcmp(seen[i], value) != 0 && !is_repair(&settings[i]))
+        return "it was there before, with another value";
+    seen[i] = value;
     char **field = field_of(raw, &settings[i]);
-    if (!*field) {
+    if (field == &raw->recover && configured.lines[i] > 0 && ++raw->recover_repeats == UINT8_MAX)
+        return "there are too many of these lines: delete the earlier ones";
+    if (!*field || configured.lines[i] > 0) {
         *field = value;
         configured.lines[i] = number;
     }

@@ -40,6 +40,7 @@ struct replica_options {
     /* If the other members answer, the replica continues as a member instead of exiting. This is set if --recover is in
      * a configuration file. */
     bool recover_stays;
+    uint8_t recover_repeats;    /* how often that file repeats `recover`, below UINT8_MAX; each line acts once */
     const char *restore;        /* a backup that a new ensemble begins with (restore.h); NULL: none */
     uint32_t state_version_max; /* the highest state version to move to; 0: no limit */
     uint32_t first_epoch;       /* the epoch of a new ensemble's first zxids; 0 means 1 */

@@ -18,6 +18,7 @@ void members_new(struct replica *replica, const struct replica_options *options)
     for (size_t i = 0; i < options->member_count && i < LIMIT_REPLICAS; i++)
         roster->ids.members[i] = (uint8_t)options->members[i].id;
     roster->recover_stays = options->recover_stays;
+    roster->recover_requests = (uint8_t)(options->recover ? options->recover_repeats + 1 : 0);
     replica->ensemble.roster = roster;
 }
 
@@ -97,13 +98,14 @@ static int take_options(struct replica *replica, const struct replica_options *o
         notes.adopted = 0;
     else if (was_adopted_unnoted(replica, notes))
         notes.adopted = members_adoption_of(replica);
-    notes.recovered &= options->recover;
+    if (notes.recovered > roster->recover_requests)
+        notes.recovered = roster->recover_requests;
     if (options->adopt && notes.adopted != members_adoption_of(replica))
         roster->options |= ASKS_ADOPT;
     else if (options->adopt)
         report(REPORT_INFO,
                "--adopt is ignored: it has already taken effect. To use it again, first start once without it");
-    if (options->recover && !notes.recovered)
+    if (notes.recovered < roster->recover_requests)
         roster->options |= ASKS_RECOVER;
     else if (options->recover)
         report(REPORT_WARN, "--recover is ignored: it acts once. To recover again, first start once without it");

@@ -28,16 +28,17 @@ struct caller {
 
 /* Times are counted in ticks, so that a stall of this process does not count as the peers' silence. */
 struct roster {
-    struct membership given; /* --ensemble; empty in an embedded replica */
-    struct member_ids ids;   /* this replica's id, and those of --ensemble */
-    enum rule_step step;     /* the last one */
-    unsigned options;        /* enum rule_option: those that have yet to act */
-    bool recover_stays;      /* --recover is in the configuration file */
-    bool founds;             /* STEP_FOUND was taken */
-    bool adopts;             /* The list or the address of --ensemble is still to be logged. */
-    bool overrides;          /* Votes are counted by --ensemble, and not by the logged list. */
-    uint32_t served_ticks;   /* since `adopts` */
-    uint64_t warned_zxid;    /* the list whose address of this replica was reported as wrong */
+    struct membership given;  /* --ensemble; empty in an embedded replica */
+    struct member_ids ids;    /* this replica's id, and those of --ensemble */
+    enum rule_step step;      /* the last one */
+    unsigned options;         /* enum rule_option: those that have yet to act */
+    bool recover_stays;       /* --recover is in the configuration file */
+    uint8_t recover_requests; /* how often --recover is given */
+    bool founds;              /* STEP_FOUND was taken */
+    bool adopts;              /* The list or the address of --ensemble is still to be logged. */
+    bool overrides;           /* Votes are counted by --ensemble, and not by the logged list. */
+    uint32_t served_ticks;    /* since `adopts` */
+    uint64_t warned_zxid;     /* the list whose address of this replica was reported as wrong */
     struct restore restore;
 
     /* What the peers answer. */

@@ -20,7 +20,8 @@ int members_spend(struct replica *replica, unsigned options)
     struct start_notes notes = store_start_notes(replica->store);
     if (options & ASKS_ADOPT)
         notes.adopted = members_adoption_of(replica);
-    notes.recovered |= (options & ASKS_RECOVER) != 0;
+    if (options & ASKS_RECOVER)
+        notes.recovered = replica->ensemble.roster->recover_requests;
     replica->ensemble.roster->options &= ~options;
     return members_keep_notes(replica, notes);
 }

@@ -126,6 +126,8 @@ misread 'bad.conf, line 2: colour: there is no such' 'id = 1\ncolour = blue\n'
 misread 'bad.conf, line 2: not .name = value' 'id = 1\n[colours]\nred = 1\n'
 misread 'bad.conf, line 2: not .name = value' 'id = 1\nthis is no setting\n'
 misread 'bad.conf, line 3: id: it was there before' 'id = 1\n\nid = 2\n'
+printf 'id = 1\ndata = /x\nensemble = %s\nhttp = 7381\nhttp = 7381\n' $one >"$WORK/twice.conf"
+check "a line that was appended twice is accepted" "$pactd" --check --config "$WORK/twice.conf"
 misread 'bad.conf, line 2: key: no value' 'id = 1\nkey =\n'
 misread 'bad.conf, line 1: key: no value' 'key = # none yet\n'
 misread 'bad.conf, line 1: data: no closing quote' 'data = "/x\n'
