@@ -103,9 +103,10 @@ bool zk_port_run(struct zk_port *port)
     port->common.now_ms = uv_now(port->tick.loop);
     port->until_ns = uv_hrtime() + PORT_TURN_MS * 1000000ull;
     accept_more(port);
-    while ((port->line || zk_port_has_room_to_give(port)) && requests < PORT_TURN_REQUESTS && bytes < PORT_TURN_BYTES &&
-           turn_goes_on(port)) {
+    while (requests < PORT_TURN_REQUESTS && bytes < PORT_TURN_BYTES && turn_goes_on(port)) {
         struct zk_client *client = zk_port_has_room_to_give(port) ? zk_port_choose_waiting(port) : port->line;
+        if (!client)
+            break;
         if (client->in_line)
             DL_DELETE2(port->line, client, line_prev, line_next);
         client->in_line = false;
