@@ -107,7 +107,7 @@ bool zk_port_run(struct zk_port *port)
         struct zk_client *client = zk_port_has_room_to_give(port) ? zk_port_choose_waiting(port) : port->line;
         if (!client)
             break;
-        if (client->in_line)
+        if (client->in_line) /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the list has the client. */
             DL_DELETE2(port->line, client, line_prev, line_next);
         client->in_line = false;
         if (zk_client_run(client, &requests, &bytes))
