@@ -45,6 +45,15 @@ def sets_quota():
         quota.write(b'bytes %d\n' % choice((0, 0, 5000, 15000)))
 
 
+def sets_times():
+    """The kernel passes no descriptor with this call, so the mount reports lost writes as it does for a path."""
+    try:
+        os.utime(choice((name(), choice(fds))), choice((None, (5, 5))))
+    except OSError as error:
+        error.filename = DIRECTORY
+        raise
+
+
 def maps():
     fd = choice(fds)
     if SEED % 2 and fcntl.fcntl(fd, fcntl.F_GETFL) & O_RDWR:
@@ -64,7 +73,7 @@ OFTEN = (opens, closes, stores, locks,
          lambda: os.pwrite(choice(fds), b'w' * size(), size()),
          lambda: os.truncate(name(), size()),
          lambda: os.ftruncate(choice(fds), size()),
-         lambda: os.utime(choice((name(), choice(fds))), choice((None, (5, 5)))),
+         sets_times,
          lambda: os.fsync(choice(fds)))
 SELDOM = maps, sets_quota, lambda: os.rename(name(), name()), lambda: os.unlink(name())
 
