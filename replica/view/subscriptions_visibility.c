@@ -330,7 +330,9 @@ static void hide_file_name(struct subscriptions *subscriptions, struct subscribe
         subscriber_write_file(subscriptions, subscriber, state, file, NULL);
         return;
     }
-    if (name != file && subscription_find(subscriber, id))
+    /* A file on the shelf does not leave the view with its directory. */
+    const struct subscription *subscription = subscription_find(subscriber, id);
+    if (subscription && (name != file || subscription->prev_indirect))
         view_write_id(subscriber_step(subscriptions, subscriber), VIEW_GONE, id);
     drop_node(subscriptions, subscriber, id);
 }
