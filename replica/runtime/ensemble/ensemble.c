@@ -208,7 +208,8 @@ static void reset(struct replica *replica, struct member *member, int code)
 static void on_peer_action(struct replica *replica, const struct zab_action *action)
 {
     struct member *member = peers_find(replica, action->peer);
-    assert(member);
+    if (!member) /* The member was removed, and its ZAB_LINK_DOWN waits behind the event that Zab has just got. */
+        return;
     switch (action->kind) {
     case ZAB_SEND:
         send_message(replica, member->id, &action->message);
