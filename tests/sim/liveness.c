@@ -11,10 +11,12 @@
 
 enum { PATIENCE_US = 15000 * MS }; /* more than the longest session and the longest request */
 
-/* As many as a majority, of those whose disks hold what they promised; all of them where some may have no vote. */
+/* As many as a majority, of those whose disks hold what they promised; all of them where some may have no vote. A full
+ * disk can keep a founder from getting its vote. */
 static unsigned choose(struct cluster *cluster)
 {
-    unsigned chosen = 0, wanted = cluster->options.members ? cluster->server_count : cluster->server_count / 2 + 1;
+    const bool all = cluster->options.members || cluster->options.small_disks;
+    unsigned chosen = 0, wanted = all ? cluster->server_count : cluster->server_count / 2 + 1;
     unsigned from = (unsigned)pick(cluster, cluster->server_count);
     for (unsigned i = 0; i < cluster->server_count && wanted > 0; i++) {
         unsigned index = (from + i) % cluster->server_count;
