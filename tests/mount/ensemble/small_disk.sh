@@ -33,7 +33,7 @@ start_pactd --history 24h
 check "the replica starts with the last write" test "$(ctl get /mark)" = last
 check "and names the file" grep -q "old history is dropped: ${oldest##*/}: corrupt" "$WORK/pactd.log"
 for snapshot in $(files snapshot | head -n -2); do damage "$snapshot" 600000; done
-check "the changes are listed in spite of damaged snapshots" eval 'ctl log /mark | grep -q /mark'
+check "the changes are listed in spite of damaged snapshots" grep -q /mark <(ctl log /mark)
 check "the replica names them" eventually grep -q 'old history is dropped: snapshot-.*corrupt' "$WORK/pactd.log"
 stop_pactd
 
