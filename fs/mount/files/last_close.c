@@ -22,28 +22,33 @@ static int64_t field(const char *text, const char *name, int base)
     return at ? strtoll(at + strlen(name), NULL, base) : -1;
 }
 
-/* Returns the flags of a descriptor that is open on the inode, and otherwise -1. It avoids stat of /proc/PID/fd/N,
- * which would wait for us while the process closes descriptors in execve. `position` may be NULL. */
-static int64_t flags_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, uint64_t *position)
+enum opened_for { FOR_ANYTHING, FOR_WRITING };
+
+/* Returns whether a descriptor is open on the inode. It avoids stat of /proc/PID/fd/N, which would wait for us while
+ * the process closes descriptors in execve. The mount is checked last, because that reads the whole table of mounts.
+ * `position` may be NULL. */
+static bool is_open_on(struct fdtable *table, int fd, enum opened_for purpose, uint64_t ino, dev_t device,
+                       uint64_t *position)
 {
     char text[1024];
     if (!fdtable_info(table, fd, text, sizeof text))
-        return -1;
+        return false;
     const char *at = strstr(text, "ino:");
     if (!at || strtoull(at + 4, NULL, 10) != ino)
-        return -1;
+        return false;
     const int64_t flags = field(text, "flags:", 8);
-    if (flags < 0 || (flags & O_PATH) || !process_mount_is_on(fdtable_pid(table), field(text, "mnt_id:", 10), device))
-        return -1;
+    if (flags < 0 || (flags & O_PATH) || (purpose == FOR_WRITING && (flags & O_ACCMODE) == O_RDONLY))
+        return false;
+    if (!process_mount_is_on(fdtable_pid(table), field(text, "mnt_id:", 10), device))
+        return false;
     if (position)
         *position = (uint64_t)field(text, "pos:", 10);
-    return flags;
+    return true;
 }
 
 static bool writes_to(struct fdtable *table, int fd, uint64_t ino, dev_t device)
 {
-    const int64_t flags = flags_on(table, fd, ino, device, NULL);
-    return flags >= 0 && (flags & O_ACCMODE) != O_RDONLY;
+    return is_open_on(table, fd, FOR_WRITING, ino, device, NULL);
 }
 
 bool writes_as_stderr(struct fdtable *table, uint64_t ino, dev_t device)
@@ -90,9 +95,9 @@ bool descriptor_describe(pid_t pid, int fd, uint64_t ino, dev_t device, struct n
     struct open_files files = {.pid = pid};
     unsigned looked = 0;
     fdtable_rewind(table);
-    const bool is_open = flags_on(table, fd, ino, device, &numbered->position) >= 0;
+    const bool is_open = is_open_on(table, fd, FOR_ANYTHING, ino, device, &numbered->position);
     for (int each; is_open && looked < LIMIT_RANKED_FILES && (each = fdtable_next(table)) >= 0; looked++) {
-        if (flags_on(table, each, ino, device, NULL) < 0)
+        if (!is_open_on(table, each, FOR_ANYTHING, ino, device, NULL))
             continue;
         const unsigned rank = count_file(&files, each);
         numbered->rank = each == fd ? rank : numbered->rank;
