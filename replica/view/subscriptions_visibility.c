@@ -126,12 +126,15 @@ static bool was_on_way(const struct look *look, uint64_t id, bool before)
 /* Returns whether the entry both creates and removes the old name (`leaves`) or the new name of a change. */
 static bool is_passing_name(const struct look *look, const struct change *change, bool leaves)
 {
-    bool earlier = false, later = false;
+    const bool renames = change->kind == CHANGE_RENAME;
+    bool comes = change->kind == CHANGE_CREATE || (renames && !leaves), goes = renames && leaves;
     for (const struct change *other = look->entry->list; other < look->entry->list + look->entry->count; other++) {
-        earlier |= other->kind == CHANGE_RENAME && other->id == change->id && other < change;
-        later |= other->kind == CHANGE_RENAME && other->id == change->id && other > change;
+        if (other->id != change->id)
+            continue;
+        comes |= other < change && (other->kind == CHANGE_RENAME || other->kind == CHANGE_CREATE);
+        goes |= other > change && other->kind == CHANGE_RENAME;
     }
-    return change->kind == CHANGE_RENAME ? (leaves ? earlier : later) : earlier && later;
+    return comes && goes;
 }
 
 static bool sees_name(const struct look *look, const struct change *change, uint64_t directory, bool leaves)

@@ -329,9 +329,50 @@ static void test_content_brings_a_subscription_to_its_directory(void **unused)
     state_free(run.state);
 }
 
+/* One transaction creates a directory, renames it, and moves the granted directory into it. The key may learn the last
+ * name, because it is on the way to the grant. The first name has never been on that way. */
+static void test_a_name_that_passes_within_a_transaction_stays_secret(void **unused)
+{
+    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
+    struct run run = {.workload.zxid = 1, .state = state_new(), .subscriptions = subscriptions_new(), .begun = 1};
+    struct changes entry = {0}, shown = {0};
+    struct principal_info info;
+    (void)unused;
+    apply(&run, &(struct entry){.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}});
+    const uint64_t granted = make(&run, "granted", KIND_DIRECTORY);
+    must_apply(&run, (struct request){.kind = OP_GRANT,
+                                      .grant = {.name = {"team", 4}, .at.id = granted, .key = {key, sizeof key}}});
+    assert_true(state_next_principal(run.state, &(size_t){0}, &info));
+    const struct request steps[] = {
+        {.kind = OP_CREATE, .create = {.at = story_at("secret"), .kind = KIND_DIRECTORY, .mode = 0755}},
+        {.kind = OP_RENAME, .rename = {.from = story_at("secret"), .to = story_at("way")}},
+        {.kind = OP_RENAME, .rename = {.from = story_at("granted"), .to = story_at("way/granted")}}};
+    struct result result;
+    state_apply(run.state,
+                &(struct entry){.zxid = ++run.workload.zxid, .request = {.kind = OP_MULTI, .multi = {steps, 3}}},
+                &result, &entry);
+    assert_int_equal(result.code, ERR_OK);
+
+    const struct subscriber subscriber = {.limited = true, .principal = info.id};
+    const struct moments moments = {find_present_directory, run.state, run.state};
+    for (size_t i = 0; i < entry.count; i++)
+        subscriber_show_change(&subscriber, run.state, &moments, &entry, i, &shown);
+    assert_true(shown.count > 0);
+    for (size_t i = 0; i < shown.count; i++)
+        assert_string_not_equal(shown.list[i].name, "secret");
+    assert_int_equal(shown.list[0].kind, CHANGE_CREATE);
+    assert_string_equal(shown.list[0].name, "way");
+    changes_free(&entry);
+    changes_free(&shown);
+    changes_free(&run.changes);
+    subscriptions_free(run.subscriptions);
+    state_free(run.state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_nothing_is_told_that_may_not_be_read),
-                                       cmocka_unit_test(test_content_brings_a_subscription_to_its_directory)};
+                                       cmocka_unit_test(test_content_brings_a_subscription_to_its_directory),
+                                       cmocka_unit_test(test_a_name_that_passes_within_a_transaction_stays_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
