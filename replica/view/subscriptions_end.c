@@ -112,11 +112,22 @@ static bool is_passage(const struct state *state, const struct subscriber *subsc
     return above && subscriber_may_not_read(subscriber, state, above) && subscriber_is_on_way(subscriber, state, node);
 }
 
+/* A SUBSCRIBE_UNKEEP waits in the queue of jobs, and an unsubscribe does not. The client has sent the first before the
+ * second, so the second must not find the directory still kept. The job later repeats the step, which does no harm. */
+static void unkeep_early(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state)
+{
+    for (const struct job *job = subscriber->jobs; job; job = job->next)
+        if (job->kind == SUBSCRIBE_UNKEEP)
+            subscriber_unkeep(subscriptions, subscriber, state, job->id);
+}
+
 /* The root, and a directory above another subscribed node, stay known to the mount. */
 void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscriber *subscriber,
                             const struct state *state, uint64_t id)
 {
     const struct node *node = state_node(state, id), *above = node ? node_parent(state, node) : NULL;
+    if (node && !subscriber->must_restart && subscriber_covers(subscriptions, state, subscriber, node))
+        unkeep_early(subscriptions, subscriber, state);
     struct subscription *subscription = subscription_find(subscriber, id);
     size_t count = 0;
     if (!subscription || !node || subscription->keeps || subscriber->must_restart)

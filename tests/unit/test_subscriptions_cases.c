@@ -184,6 +184,20 @@ static void content_stays_dropped_after_a_keep_above_the_grant_has_ended(void **
     assert_false(has_content(rig, id));
 }
 
+/* A busy replica receives both messages before it has done any job. */
+static void an_unsubscribe_does_not_overtake_the_end_of_a_keep(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t directory = id_of(rig, "out/way/team/a"), file = id_of(rig, "out/way/team/a/file");
+    subscribe(rig, SUBSCRIBE_KEEP, "out/way");
+    assert_non_null(state_node(rig->view, file));
+    assert_int_equal(subscriber_ask(rig->subscriber, SUBSCRIBE_UNKEEP, id_of(rig, "out/way"), 0), ERR_OK);
+    view_leave(rig->view, directory);
+    subscriber_unsubscribe(rig->subscriptions, rig->subscriber, rig->story->state, directory);
+    deliver(rig);
+    assert_null(state_node(rig->view, file));
+}
+
 /* --- moves --- */
 
 static void a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry(void **state)
@@ -280,6 +294,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_patch_on_its_way_brings_no_content, set_up, tear_down),
         cmocka_unit_test_setup_teardown(content_comes_back_if_the_file_is_kept_by_now, set_up, tear_down),
         cmocka_unit_test_setup_teardown(content_stays_dropped_after_a_keep_above_the_grant_has_ended, set_up,
+        cmocka_unit_test_setup_teardown(an_unsubscribe_does_not_overtake_the_end_of_a_keep, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended, set_up,
