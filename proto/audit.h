@@ -21,6 +21,10 @@ enum audit_event {
     AUDIT_REKEYED = 9,
     AUDIT_MEMBERS = 10,
     AUDIT_LIMITS = 11,
+    AUDIT_INVITED = 12,
+    AUDIT_WITHDRAWN = 13,
+    AUDIT_JOINED = 14,
+    AUDIT_HOST_REVOKED = 15,
     AUDIT_EVENTS
 };
 
@@ -44,12 +48,13 @@ struct audit_change {
     enum node_kind kind;
     bool exchange;         /* The rename is one half of an exchange. */
     struct bytes path, to; /* from the root, with a leading '/' */
-    struct bytes subject;  /* the principal whose rights or keys have changed */
+    struct bytes subject;  /* the principal whose rights or keys have changed, or a host or an invitation */
     struct bytes detail;   /* for people: the rights of a grant, the change of members, or the new limit */
     enum audit_cause cause;
     uint64_t session;
     struct bytes principal; /* the owner of the key with which the session was created */
-    struct bytes host;      /* the host name that the client has reported */
+    struct bytes host;      /* the name of the client's host */
+    bool is_host_verified;  /* The name is that of the host's own key. Otherwise the client has only reported it. */
     struct bytes ids;       /* the ids of a ZooKeeper client, without secrets; packed as in replica/state/base/acl.h */
     struct author author;
 };

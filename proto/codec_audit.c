@@ -21,6 +21,7 @@ static void pack_change(const struct audit_change *from, Pact__AuditChange *to, 
     to->session = from->session;
     to->principal = pack_bytes(from->principal);
     to->host = pack_bytes(from->host);
+    to->is_host_verified = from->is_host_verified;
     to->ids = pack_bytes(from->ids);
     to->author = pack_author(&from->author, author);
 }
@@ -85,6 +86,7 @@ static struct audit_change unpack_change(const Pact__AuditChange *from)
                                  .session = from->session,
                                  .principal = unpack_bytes(from->principal),
                                  .host = unpack_bytes(from->host),
+                                 .is_host_verified = from->is_host_verified,
                                  .ids = unpack_bytes(from->ids),
                                  .author = unpack_author(from->author)};
 }

@@ -142,6 +142,16 @@ static int check_principal(struct bytes name, struct bytes key, const struct whe
     return name.len > LIMIT_PRINCIPAL_BYTES ? ERR_TOO_BIG : check_where(at);
 }
 
+static int check_credential(const struct op_credential *op)
+{
+    if (op->action < CREDENTIAL_INVITE || op->action > CREDENTIAL_LAST ||
+        (op->seal.len != 0 && op->seal.len != CREDENTIAL_SEAL_BYTES))
+        return ERR_CORRUPT;
+    if (op->address.len > LIMIT_ADDRESS_BYTES || op->release.len > LIMIT_RELEASE_BYTES)
+        return ERR_TOO_BIG;
+    return check_principal(op->name, op->key, &(struct where){0});
+}
+
 static int check_set_members(const struct op_set_members *op)
 {
     if ((unsigned)op->change > MEMBER_REPLACE)
@@ -184,6 +194,8 @@ int form_check_request(const struct request *request)
         return check_principal(request->grant.name, request->grant.key, &request->grant.at);
     case OP_REVOKE:
         return check_principal(request->revoke.name, (struct bytes){0}, &request->revoke.at);
+    case OP_CREDENTIAL:
+        return check_credential(&request->credential);
     case OP_REKEY:
         return check_principal(request->rekey.name, request->rekey.key, &(struct where){0});
     default:
@@ -225,7 +237,9 @@ int form_check_message(const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_ATTACH:
-        return message->attach.host.len > LIMIT_HOST_BYTES ? ERR_TOO_BIG : ERR_OK;
+        return message->attach.host.len > LIMIT_HOST_BYTES || message->attach.release.len > LIMIT_RELEASE_BYTES
+                   ? ERR_TOO_BIG
+                   : ERR_OK;
     case MESSAGE_REFUSED:
         return message->refused.text.len > LIMIT_TEXT_BYTES ? ERR_TOO_BIG : ERR_OK;
     case MESSAGE_SUBSCRIBE:

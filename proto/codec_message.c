@@ -25,6 +25,7 @@ static Pact__Attach *pack_attach(struct arena *arena, const struct message_attac
     to->secret = pack_fixed(from->secret, sizeof from->secret);
     to->timeout_ms = from->timeout_ms;
     to->host = pack_bytes(from->host);
+    to->release = pack_bytes(from->release);
     to->pid = from->pid;
     to->view = from->view;
     to->reads = from->reads;
@@ -89,6 +90,7 @@ static Pact__Refused *pack_refused(struct arena *arena, const struct message_ref
     NEW(Pact__Refused, refused);
     to->code = (uint32_t)from->code;
     to->text = pack_bytes(from->text);
+    to->has_new_key = from->has_new_key;
     return to;
 }
 
@@ -304,6 +306,7 @@ static bool unpack_attach(const Pact__Attach *from, struct message_attach *to)
     to->session = from->session;
     to->timeout_ms = from->timeout_ms;
     to->host = unpack_bytes(from->host);
+    to->release = unpack_bytes(from->release);
     to->pid = from->pid;
     to->view = from->view;
     to->reads = from->reads;
@@ -432,7 +435,8 @@ static bool unpack_case(struct arena *arena, const Pact__Message *from, struct m
     case MESSAGE_ATTACHED:
         return unpack_attached(from->attached, &to->attached);
     case MESSAGE_REFUSED:
-        to->refused = (struct message_refused){(int)from->refused->code, unpack_bytes(from->refused->text)};
+        to->refused = (struct message_refused){(int)from->refused->code, unpack_bytes(from->refused->text),
+                                               from->refused->has_new_key};
         return true;
     case MESSAGE_SNAPSHOT_BEGIN:
         to->snapshot_begin = (struct message_snapshot_begin){from->snapshot_begin->zxid, from->snapshot_begin->nodes};

@@ -208,6 +208,7 @@ static Pact__CreateSession *pack_create_session(struct arena *arena, const struc
     to->pid = from->pid;
     to->ids = pack_bytes(from->ids);
     to->principal = from->principal;
+    to->host_id = from->host_id;
     return to;
 }
 
@@ -263,6 +264,24 @@ static Pact__KnownResult *pack_known_result(struct arena *arena, const struct op
     to->failed = from->failed;
     to->id = from->id;
     to->draft_size = from->draft_size;
+    return to;
+}
+
+static Pact__Credential *pack_credential(struct arena *arena, const struct op_credential *from)
+{
+    NEW(Pact__Credential, credential);
+    to->action = from->action;
+    to->id = from->id;
+    to->name = pack_bytes(from->name);
+    to->key = pack_bytes(from->key);
+    to->seal = pack_bytes(from->seal);
+    to->once = from->once;
+    to->lifetime_ms = from->lifetime_ms;
+    to->exact_name = from->exact_name;
+    to->replica = from->replica;
+    to->session = from->session;
+    to->address = pack_bytes(from->address);
+    to->release = pack_bytes(from->release);
     return to;
 }
 
@@ -482,6 +501,9 @@ static Pact__Request__RequestCase pack_ensemble_case(struct arena *arena, const 
     case OP_REKEY:
         to->rekey = pack_rekey(arena, &from->rekey);
         return PACT__REQUEST__REQUEST_REKEY;
+    case OP_CREDENTIAL:
+        to->credential = pack_credential(arena, &from->credential);
+        return PACT__REQUEST__REQUEST_CREDENTIAL;
     default:
         return PACT__REQUEST__REQUEST__NOT_SET;
     }

@@ -155,6 +155,22 @@ static bool unpack_check(const Pact__Check *from, struct op_check *to)
     return unpack_where(from->at, &to->at);
 }
 
+static struct op_credential unpack_credential(const Pact__Credential *from)
+{
+    return (struct op_credential){.action = from->action,
+                                  .id = from->id,
+                                  .name = unpack_bytes(from->name),
+                                  .key = unpack_bytes(from->key),
+                                  .seal = unpack_bytes(from->seal),
+                                  .once = from->once,
+                                  .lifetime_ms = from->lifetime_ms,
+                                  .exact_name = from->exact_name,
+                                  .replica = from->replica,
+                                  .session = from->session,
+                                  .address = unpack_bytes(from->address),
+                                  .release = unpack_bytes(from->release)};
+}
+
 static bool unpack_create_session(const Pact__CreateSession *from, struct op_create_session *to)
 {
     to->timeout_ms = from->timeout_ms;
@@ -162,6 +178,7 @@ static bool unpack_create_session(const Pact__CreateSession *from, struct op_cre
     to->pid = from->pid;
     to->ids = unpack_bytes(from->ids);
     to->principal = from->principal;
+    to->host_id = from->host_id;
     return unpack_fixed(from->nonce, to->nonce, sizeof to->nonce) &&
            unpack_fixed(from->secret_hash, to->secret_hash, sizeof to->secret_hash);
 }
@@ -304,6 +321,10 @@ static bool unpack_ensemble_request(const Pact__Request *from, struct request *t
     case PACT__REQUEST__REQUEST_REVOKE:
         to->kind = OP_REVOKE;
         return unpack_revoke(from->revoke, &to->revoke);
+    case PACT__REQUEST__REQUEST_CREDENTIAL:
+        to->kind = OP_CREDENTIAL;
+        to->credential = unpack_credential(from->credential);
+        return true;
     case PACT__REQUEST__REQUEST_REKEY:
         to->kind = OP_REKEY;
         to->rekey = (struct op_rekey){unpack_bytes(from->rekey->name),

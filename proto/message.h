@@ -69,6 +69,7 @@ struct message_attach {
     uint8_t secret[SESSION_SECRET_BYTES]; /* the replica checks its hash */
     uint32_t timeout_ms;
     struct bytes host;
+    struct bytes release; /* the version of the client's program; empty if the client is too old to tell */
     uint32_t pid;
     bool knows_withheld;  /* The client understands withheld content. Otherwise such a file appears empty. */
     bool knows_principal; /* The view can receive the permissions of its own principal. */
@@ -118,6 +119,7 @@ struct message_unsubscribe {
 struct message_refused {
     int code; /* SESSION_EXPIRED, OTHER_CLUSTER, BAD_FORMAT, NO_QUORUM … */
     struct bytes text;
+    bool has_new_key; /* The client's host has got a key of its own, so the client reads its key file again. */
 };
 
 struct message_snapshot_begin {

@@ -8,16 +8,18 @@
 #include "proto/request.h"
 
 enum query_kind {
-    QUERY_NODES = 1,      /* the znode at a path, and what is below it */
-    QUERY_SESSIONS = 2,   /* all sessions, in order of id */
-    QUERY_LOCKS = 3,      /* the locks of all znodes, in order of znode id */
-    QUERY_STATE = 4,      /* the state as a whole: its zxid and digest */
-    QUERY_ACCESS = 5,     /* the caller's principal, and its permissions at a path */
-    QUERY_PAST = 6,       /* like QUERY_NODES, for what was at the path at an earlier moment */
-    QUERY_PRINCIPALS = 7, /* all principals in order of id, each followed by its grants */
-    QUERY_MEMBERS = 8,    /* the list of members that was logged last */
-    QUERY_AUDIT = 9,      /* who has changed a path since a moment; the result is that of audit.h */
-    QUERY_LAST = QUERY_AUDIT
+    QUERY_NODES = 1,        /* the znode at a path, and what is below it */
+    QUERY_SESSIONS = 2,     /* all sessions, in order of id */
+    QUERY_LOCKS = 3,        /* the locks of all znodes, in order of znode id */
+    QUERY_STATE = 4,        /* the state as a whole: its zxid and digest */
+    QUERY_ACCESS = 5,       /* the caller's principal, and its permissions at a path */
+    QUERY_PAST = 6,         /* like QUERY_NODES, for what was at the path at an earlier moment */
+    QUERY_PRINCIPALS = 7,   /* all principals in order of id, each followed by its grants */
+    QUERY_MEMBERS = 8,      /* the list of members that was logged last */
+    QUERY_AUDIT = 9,        /* who has changed a path since a moment; the result is that of audit.h */
+    QUERY_CREDENTIALS = 10, /* hosts and invitations in order of id; without full access, those of the own principal */
+    QUERY_OWN_KEY = 11,     /* what the key of this link is */
+    QUERY_LAST = QUERY_OWN_KEY
 };
 
 /* How much the result says about each znode. */

@@ -17,6 +17,7 @@
 #include "proto/base/bytes.h"
 #include "proto/base/limits.h"
 #include "proto/base/little_endian.h"
+#include "proto/request_credential.h"
 
 enum { ROOT_ID = 1 };           /* the root's znode id; others count up from 2 and are never reused */
 enum { NO_VERSION_CHECK = -1 }; /* an expected version that accepts any */
@@ -83,6 +84,7 @@ enum op_kind {
     OP_SET_LIMITS = 28,  /* the limits of the whole tree (state version 12); not in a multi */
     OP_DRAFT = 29,       /* a part of a large request (state version 13); not in a multi */
     OP_RESULT = 30,      /* in place of a request that changes nothing (state version 14); not in a multi */
+    OP_CREDENTIAL = 31,  /* hosts and invitations (state version 14); not in a multi */
 };
 
 /*
@@ -344,6 +346,7 @@ struct op_create_session {
     uint32_t pid;
     struct bytes ids;   /* a ZooKeeper client's ids, or empty for a mount (state version 7) */
     uint64_t principal; /* the owner of the link's key; 0 is PRINCIPAL_MOUNT (state version 8) */
+    uint64_t host_id;   /* the host whose own key that is, or 0; the host's name replaces `host` (state version 14) */
 };
 
 /*
@@ -583,6 +586,7 @@ struct request {
         struct op_set_limits set_limits;
         struct op_draft draft;
         struct op_result result;
+        struct op_credential credential;
         struct op_lock lock;
         struct op_unlock unlock;
     };

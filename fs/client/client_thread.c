@@ -241,7 +241,8 @@ static void on_client_message(struct client *client, struct bytes bytes)
         client_broken(client, code);
         return;
     }
-    if (message.kind == MESSAGE_REFUSED && message.refused.code == ERR_BAD_KEY && take_new_key(client))
+    if (message.kind == MESSAGE_REFUSED && (message.refused.code == ERR_BAD_KEY || message.refused.has_new_key) &&
+        take_new_key(client))
         message.refused.code = ERR_UNREACHABLE; /* a refusal that passes */
     if (message.kind == MESSAGE_STATUS_REPLY) {
         client_members_hear(client, &message.status);

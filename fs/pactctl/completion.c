@@ -9,7 +9,7 @@
  * the backslashes that quote characters. */
 static const char bash[] =
     "_pactctl() {\n"
-    "    local line=${COMP_LINE:0:COMP_POINT} command='' current='' split name i\n"
+    "    local line=${COMP_LINE:0:COMP_POINT} command='' action='' current='' key split name i\n"
     "    local -a typed options=()\n"
     "    IFS=$' \\t\\n' read -a typed <<<\"${line}.\"\n"
     "    typed[-1]=${typed[-1]%.}\n"
@@ -20,7 +20,8 @@ static const char bash[] =
     "\"${typed[++i]}\") ;;\n"
     "        --servers=* | --key=* | --config-dir=*) options+=(\"${typed[i]}\") ;;\n"
     "        -*) ;;\n"
-    "        *) [[ ! $command ]] || return 0; command=${typed[i]} ;;\n"
+    "        *) if [[ $command == host && ! $action ]]; then action=${typed[i]}; continue; fi\n"
+    "           [[ ! $command ]] || return 0; command=${typed[i]} ;;\n"
     "        esac\n"
     "    done\n"
     "    COMPREPLY=()\n"
@@ -28,6 +29,13 @@ static const char bash[] =
     "        for name in $_pactctl_commands; do [[ $name != \"$current\"* ]] || COMPREPLY+=(\"$name \"); done\n"
     "        compopt -o nospace\n"
     "        return 0\n"
+    "    fi\n"
+    "    if [[ $command == host && ! $action ]]; then\n"
+    "        for name in $_pactctl_host_actions; do [[ $name != \"$current\"* ]] || COMPREPLY+=(\"$name\"); done\n"
+    "    elif [[ $action == revoke ]]; then\n"
+    "        while read -r name _ key _; do\n"
+    "            [[ $key != own || $name != \"$current\"* ]] || COMPREPLY+=(\"$name\")\n"
+    "        done < <(timeout 2 pactctl \"${options[@]}\" hosts 2>/dev/null)\n"
     "    fi\n"
     "    [[ $_pactctl_with_path == *\" $command \"* && ($current == /* || ! $current) ]] || return 0\n"
     "    [[ $current ]] || current=/\n"
@@ -44,7 +52,7 @@ static const char bash[] =
 
 static const char zsh[] =
     "_pactctl() {\n"
-    "    local command='' current name i\n"
+    "    local command='' action='' current name role key rest i\n"
     "    local -a typed options names\n"
     "    typed=(\"${(@Q)words[1,CURRENT]}\")\n"
     "    current=$typed[CURRENT]\n"
@@ -54,11 +62,20 @@ static const char zsh[] =
     ";;\n"
     "        --servers=* | --key=* | --config-dir=*) options+=(\"$typed[i]\") ;;\n"
     "        -*) ;;\n"
-    "        *) [[ -z $command ]] || { _default; return }; command=$typed[i] ;;\n"
+    "        *) if [[ $command == host && -z $action ]]; then action=$typed[i]; continue; fi\n"
+    "           [[ -z $command ]] || { _default; return }; command=$typed[i] ;;\n"
     "        esac\n"
     "    done\n"
     "    if [[ -z $command ]]; then\n"
     "        compadd -- ${=_pactctl_commands}\n"
+    "        return\n"
+    "    fi\n"
+    "    if [[ $command == host ]]; then\n"
+    "        [[ -n $action ]] || names=(${=_pactctl_host_actions})\n"
+    "        [[ $action != revoke ]] || while read -r name role key rest; do\n"
+    "            [[ $key != own ]] || names+=($name)\n"
+    "        done < <(timeout 2 pactctl \"${options[@]}\" hosts 2>/dev/null)\n"
+    "        compadd -- \"${names[@]}\"\n"
     "        return\n"
     "    fi\n"
     "    [[ $_pactctl_with_path == *\" $command \"* && ($current == /* || -z $current) ]] || { _default; return }\n"
@@ -82,6 +99,8 @@ int command_completion(struct tool *tool, int count, char **words)
         return usage("completion takes bash or zsh");
     list_commands("", commands, sizeof commands);
     list_commands("PATH", with_path, sizeof with_path);
-    printf("_pactctl_commands='%s help' _pactctl_with_path='%s '\n%s", commands, with_path, script);
+    printf("_pactctl_commands='%s help' _pactctl_with_path='%s '\n"
+           "_pactctl_host_actions='revoke rekey retire-shared-key'\n%s",
+           commands, with_path, script);
     return EXIT_DONE;
 }

@@ -22,17 +22,28 @@ static const struct command commands[] = {
      "Create a cluster: make its keys, start its first replica and mount /mnt/pact.\n"
      "ADDRESS is this host's, as HOST or HOST:PEERPORT:CLIENTPORT.\n"
      "--no-start  only write the files, and print the commands that start the programs"},
-    {"invite", command_invite, "", "[--replica | --grant NAME PATH r|rw]",
-     "Print an invitation with which another host can mount the tree. It contains a key.\n"
-     "--replica  also make the host a member\n"
-     "--grant    give the host the key of the principal NAME, with access to PATH only"},
-    {"join", command_join, "", "[--no-start] [--address ADDRESS] -",
+    {"invite", command_invite, "", "[--once] [--expires DURATION] [--replica | --grant NAME PATH r|rw]",
+     "Print an invitation with which another host can mount the tree. Keep it secret.\n"
+     "--once              admit only one host\n"
+     "--expires DURATION  admit hosts only for this long, such as 1h\n"
+     "--replica           also make the host a member\n"
+     "--grant             let the host act as the principal NAME, with access to PATH only"},
+    {"invitations", command_invitations, "", "[withdraw ID]",
+     "List the invitations that can still admit a host, or withdraw one."},
+    {"join", command_join, "", "[--no-start] [--name NAME] [--address ADDRESS] -",
      "Read an invitation from standard input, join its cluster and mount /mnt/pact.\n"
      "--no-start         only write the files, and print the commands that start the programs\n"
+     "--name NAME        set the name under which the cluster knows this host\n"
      "--address ADDRESS  set the address of a new member; by default it is detected"},
     {"keygen", command_keygen, "", "[--after FILE] DIR",
      "Create replica.key and mount.key in DIR. DIR is created if it is missing.\n"
      "--after FILE  create successors of the replica.key in FILE, which stays valid"},
+    {"hosts", command_hosts, "", "", "List the hosts with their roles, access, addresses, versions and locks."},
+    {"host", command_host, "", "revoke (NAME | --self) | rekey [--name NAME] | retire-shared-key [--force] [PRINCIPAL]",
+     "revoke             refuse a host's key, end its sessions and free its locks\n"
+     "rekey              give this host a key of its own, or adapt that key to a new replica.key\n"
+     "retire-shared-key  refuse the key that the hosts of a principal have shared (default: mount)\n"
+     "--force            retire the key even if a host still uses it"},
     {"status", command_status, "", "", "Show the epoch, and the members with their roles and zxids."},
     {"health", command_health, "", "", "Exit with status 0 if a leader is known and answers, and with 1 otherwise."},
     {"ls", command_ls, "R", "[-R] [PATH]",
@@ -205,6 +216,11 @@ static const struct option options[] = {
     {"address", required_argument, NULL, OF_COMMANDS},
     {"replica", no_argument, NULL, OF_COMMANDS},
     {"grant", no_argument, NULL, OF_COMMANDS},
+    {"once", no_argument, NULL, OF_COMMANDS},
+    {"expires", required_argument, NULL, OF_COMMANDS},
+    {"name", required_argument, NULL, OF_COMMANDS},
+    {"self", no_argument, NULL, OF_COMMANDS},
+    {"force", no_argument, NULL, OF_COMMANDS},
     {0},
 };
 

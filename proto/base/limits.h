@@ -77,9 +77,13 @@
 
 /* Principals and their grants. */
 #define LIMIT_PRINCIPALS      1024u
-#define LIMIT_PRINCIPAL_BYTES 64u /* a name */
-#define LIMIT_PRINCIPAL_KEYS  2u  /* valid at once */
-#define LIMIT_GRANTS          32u /* directories of one principal */
+#define LIMIT_PRINCIPAL_BYTES 64u                    /* a name */
+#define LIMIT_PRINCIPAL_KEYS  2u                     /* valid at once */
+#define LIMIT_GRANTS          32u                    /* directories of one principal */
+#define LIMIT_CREDENTIALS     65536u                 /* hosts and invitations of one principal */
+#define LIMIT_INVITATION_MS   (36500ull * 86400000u) /* the longest time until an invitation expires: 100 years */
+#define LIMIT_ADDRESS_BYTES   46u                    /* the numeric address of a host */
+#define LIMIT_RELEASE_BYTES   32u                    /* the version of a program, as text */
 /* The total for all principals, if each may have `limit`: see replica/state/access/share.h. */
 #define SHARE_TOTAL(limit)    ((limit) + (limit) / 3u + SHARE_RESERVE + SHARE_RESERVE)
 #define SHARE_RESERVE         32u

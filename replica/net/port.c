@@ -318,6 +318,11 @@ int peer_send_urgent(struct peer *peer, const void *message, size_t len, uint64_
     return link_send_urgent(peer->link, message, len, now_ms);
 }
 
+void peer_address(const struct peer *peer, char *to, size_t cap)
+{
+    sp_route_address(peer->port->sp, &peer->route, to, cap);
+}
+
 uint64_t peer_key(const struct peer *peer)
 {
     return link_key(peer->link);

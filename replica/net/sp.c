@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -172,6 +173,20 @@ void sp_count_link(struct sp *sp, const struct route *route, bool up)
     HASH_FIND(hh, sp->connections, route->at, SP_ID_BYTES, connection);
     if (connection != NULL)
         connection->links = up ? connection->links + 1 : connection->links - 1;
+}
+
+void sp_route_address(const struct sp *sp, const struct route *route, char *to, size_t cap)
+{
+    static const char mapped[] = "::ffff:"; /* A listener at [::] sees an IPv4 address in this form. */
+    struct connection *connection;
+    struct sockaddr_storage at;
+    socklen_t len = sizeof at;
+    HASH_FIND(hh, sp->connections, route->at, SP_ID_BYTES, connection);
+    if (connection == NULL || getpeername(connection->fd, (struct sockaddr *)&at, &len) != 0 ||
+        getnameinfo((struct sockaddr *)&at, len, to, (socklen_t)cap, NULL, 0, NI_NUMERICHOST) != 0)
+        *to = '\0';
+    if (strncmp(to, mapped, strlen(mapped)) == 0)
+        memmove(to, to + strlen(mapped), strlen(to) - strlen(mapped) + 1);
 }
 
 /* Uses the spare descriptor to accept and close a connection. Otherwise the listener would stay readable for ever. */

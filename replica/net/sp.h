@@ -48,6 +48,9 @@ int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, 
  */
 void sp_count_link(struct sp *sp, const struct route *route, bool up);
 
+/* Writes the numeric address from which a REP's route comes, without the port. The text is empty if it is not known. */
+void sp_route_address(const struct sp *sp, const struct route *route, char *to, size_t cap);
+
 /* Makes a REQ connect to this address. It reconnects SP_RECONNECT_MS after a failed attempt or a lost connection. */
 enum { SP_RECONNECT_MS = 10 };
 void sp_connect(struct sp *sp, const struct address *address);

@@ -42,7 +42,7 @@ static const char help[] =
     "\n"
     "Monitoring:\n"
     "  --http [HOST:]PORT     serve /metrics, /health, /ready and a status page (default HOST: 127.0.0.1)\n"
-    "  --http-locks           show locks on the status page, with the names of files, hosts and commands\n"
+    "  --http-locks           show locks and hosts on the status page, with the names of files and commands\n"
     "\n"
     "Repair (each option takes effect only once):\n"
     "  --restore FILE         start a new ensemble from this file of `pactctl backup`\n"

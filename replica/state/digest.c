@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "replica/state/base/hash.h"
+#include "replica/state/credential_record.h"
 #include "replica/state/record.h"
 
 enum {
@@ -16,7 +17,8 @@ enum {
     SEED_TIME_BASE,
     SEED_LIMITS,
     SEED_FILE_LIMIT,
-    SEED_DRAFT
+    SEED_DRAFT,
+    SEED_CREDENTIAL
 };
 
 uint64_t digest_node(const struct node *node)
@@ -85,10 +87,16 @@ uint64_t digest_all_principals(const struct state *state)
     return sum;
 }
 
+uint64_t digest_credential(const struct credential *credential)
+{
+    uint8_t record[RECORD_HEAD_MAX_BYTES];
+    return hash_bytes(record, record_credential(credential, record), SEED_CREDENTIAL);
+}
+
 uint64_t state_digest(const struct state *state)
 {
-    return state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum + digest_globals(state) +
-           digest_members(state) + digest_limits(state);
+    return state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum + state->credentials.sum +
+           digest_globals(state) + digest_members(state) + digest_limits(state);
 }
 
 static uint64_t results_sum(const struct session *session)

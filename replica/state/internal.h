@@ -19,6 +19,7 @@
 #ifndef PACT_STATE_INTERNAL_H
 #define PACT_STATE_INTERNAL_H
 
+#include "replica/state/access/credential_table.h"
 #include "replica/state/ancestry.h"
 #include "replica/state/base/blob.h"
 #include "replica/state/base/hook.h"
@@ -129,7 +130,8 @@ struct state {
     size_t member_count;
     struct principal_info *principals; /* by id */
     size_t principal_count;
-    uint64_t principals_sum;  /* of their digests */
+    uint64_t principals_sum; /* of their digests */
+    struct credential_table credentials;
     struct blob *membership;  /* the list of members; NULL: none was logged … */
     uint64_t membership_zxid; /* … by this entry */
     struct lock_table locks;
@@ -309,7 +311,6 @@ const struct principal_info *principal_find(const struct state *state, uint64_t 
 /* Adds it in its place, or replaces that of the same id. False: there are too many. */
 bool principal_put(struct state *state, const struct principal_info *info);
 void principal_drop(struct state *state, uint64_t id); /* The principal must exist. */
-const struct principal_info *principal_find_named(const struct state *state, struct bytes name); /* NULL: none */
 /* Returns the initial record of a built-in principal. */
 struct principal_info principal_built_in(uint64_t id);
 
@@ -355,6 +356,7 @@ uint64_t digest_session(const struct session *session);
 uint64_t digest_result(uint64_t number, const struct kept_result *result, uint64_t session);
 uint64_t digest_all_sessions(const struct state *state);
 uint64_t digest_all_principals(const struct state *state);
+uint64_t digest_credential(const struct credential *credential);
 uint64_t digest_lock(const struct lock *lock);
 
 /* --- access.c --- */
@@ -412,6 +414,8 @@ int timeout_check(uint32_t timeout_ms, bool client); /* A ZooKeeper client may h
 int set_member_check(const struct op_set_member *op);
 int principal_name_check(struct bytes name);
 int principal_key_check(struct bytes key);
+int credential_check(const struct op_credential *op);
+int credential_sighting_check(struct bytes address, struct bytes release);
 int set_members_check(const struct op_set_members *op);
 int command_check(struct bytes command);
 int range_check(enum lock_space space, uint64_t start, uint64_t end);
@@ -459,6 +463,10 @@ int apply_set_member(struct apply *apply, const struct op_set_member *op);
 int apply_grant(struct apply *apply, const struct op_grant *op);
 int apply_revoke(struct apply *apply, const struct op_revoke *op);
 int apply_rekey(struct apply *apply, const struct op_rekey *op);
+int apply_credential(struct apply *apply, const struct op_credential *op);
+void credential_note_seen(struct apply *apply, uint64_t host_id); /* It does nothing if there is no such host. */
+/* Deletes the hosts and invitations of a principal. The sessions of those hosts go on as if they had a shared key. */
+void credential_end_all(struct state *state, uint64_t principal);
 int apply_set_members(struct apply *apply, const struct op_set_members *op);
 /* ERR_LOCK_WAITS is no error: it stands. */
 int apply_lock(struct apply *apply, const struct op_lock *op);

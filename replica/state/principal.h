@@ -22,6 +22,9 @@ enum {
     PRINCIPAL_REPLICA = 1 /* This principal of replica.key always has full access. */
 };
 
+#define PRINCIPAL_NONE            UINT64_MAX /* stands for a key that was revoked */
+#define PRINCIPAL_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
 struct grant {
     uint64_t id; /* the id of a directory, which may have been deleted */
     bool write;  /* false means read-only */
@@ -99,6 +102,12 @@ const struct node *principal_grant(const struct state *state, uint64_t principal
 
 /* Fills *info, or returns false if the principal is unknown. PRINCIPAL_MOUNT and PRINCIPAL_REPLICA always exist. */
 bool state_principal(const struct state *state, uint64_t id, struct principal_info *info);
+/* The same by name. It never finds PRINCIPAL_REPLICA. */
+bool state_principal_named(const struct state *state, struct bytes name, struct principal_info *info);
+/* Returns whether the principal exists, and has full access or a grant. */
+bool principal_has_access(const struct state *state, uint64_t id);
+/* Returns ERR_OK, or ERR_INVALID unless the name has 1 to LIMIT_PRINCIPAL_BYTES of PRINCIPAL_NAME_CHARACTERS. */
+int host_name_check(struct bytes name);
 /*
  * Iterates by id over the principals that a grant, revoke or rekey has stored. Start with *index = 0. Returns false at
  * the end.
@@ -112,8 +121,8 @@ bool state_mount_key_awaits_record(const struct state *state);
 
 /*
  * Looks up a key by its name (principal_key_name), and fills in its principal and the whole key. Returns false if no
- * principal has the key. The names PRINCIPAL_MOUNT and PRINCIPAL_REPLICA are never found, because they are reserved for
- * mount.key and replica.key.
+ * principal and no credential (credential.h) has the key. The names PRINCIPAL_MOUNT and PRINCIPAL_REPLICA are never
+ * found, because they are reserved for mount.key and replica.key.
  */
 bool state_principal_key(const struct state *state, uint64_t key_name, uint64_t *principal,
                          uint8_t key[PRINCIPAL_KEY_BYTES]);

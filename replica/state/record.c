@@ -111,7 +111,9 @@ size_t record_session(const struct session *session, uint8_t to[RECORD_HEAD_MAX_
     put_bytes(&out, info->host, host_len);
     if (session->ids != NULL)
         put_blob(&out, session->ids);
-    put_u32(&out, session->kept);
+    put_u32(&out, session->kept | (info->host_id == 0 ? 0 : RECORD_HOST_SET));
+    if (info->host_id != 0)
+        put_u64(&out, info->host_id);
     return (size_t)(out.at - to);
 }
 

@@ -17,6 +17,8 @@ enum { RECORD_CLIENT = 0x80 };
 /* In a session's record, beside its timeout: it has another principal than PRINCIPAL_MOUNT, which follows. */
 #define RECORD_PRINCIPAL_SET 0x80000000u
 #define RECORD_CLOSING       0x40000000u /* likewise: session_info.closing */
+/* In a session's record, beside its count of results: the id of its host follows (state version 14). */
+#define RECORD_HOST_SET      0x80000000u
 
 /* Each writes and returns how many bytes it wrote. A znode's head names its data and xattrs by size and hash; in a
  * snapshot the bytes of the xattrs, the ACL list and the data follow it. A session's head is followed by its ids and

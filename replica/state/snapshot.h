@@ -26,7 +26,8 @@ enum record_kind {
     RECORD_TIME_BASE = 9, /* from state version 12 on, at most one: record_time_base */
     RECORD_LIMITS = 10,
     RECORD_FILE_LIMIT = 11,
-    RECORD_DRAFT = 12
+    RECORD_DRAFT = 12,
+    RECORD_CREDENTIAL = 13 /* from state version 14 on: record_credential */
 };
 
 #define SNAPSHOT_MAGIC "pactsnap"

@@ -61,6 +61,7 @@ void state_free(struct state *state)
     table_free(&state->sessions_by_nonce);
     blob_unref(state->membership);
     journal_free(&state->journal);
+    credential_free_all(state);
     free(state->principals);
     free(state);
 }

@@ -58,7 +58,8 @@ enum {
     STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
     STATE_VERSION_CLOSED_NAMES = 14,    /* a directory that may not be searched does not tell which names it lacks */
     STATE_VERSION_DELETE_UNBORN = 14,
-    STATE_VERSION_RESULTS = 14, /* OP_RESULT */
+    STATE_VERSION_RESULTS = 14,     /* OP_RESULT */
+    STATE_VERSION_CREDENTIALS = 14, /* hosts and invitations: credential.h */
 };
 
 struct state;
@@ -305,6 +306,7 @@ struct session_info {
     bool client;        /* of ZooKeeper's: it has ids */
     bool closing;       /* it has ended, and its znodes are being deleted: state_each_leftover */
     uint64_t principal; /* whose key its link was made with (principal.h) */
+    uint64_t host_id;   /* the host whose own key that was (credential.h), or 0 if `host` is not verified */
 };
 
 bool state_session(const struct state *state, uint64_t id, struct session_info *info);

@@ -100,7 +100,9 @@ void view_write_session(struct view_bytes *to, const struct state *state, uint64
     struct bytes ids = blob_bytes(session->ids);
     struct writer out = begin_record(to, VIEW_SESSION,
                                      RECORD_HEAD_MAX_BYTES + ids.len + session->kept * (size_t)RECORD_RESULT_MAX_BYTES);
-    out.at += record_session(session, out.at);
+    struct session shown = *session;
+    shown.info.host_id = 0; /* A view has no hosts, and an older mount could not read the id. */
+    out.at += record_session(&shown, out.at);
     put_bytes(&out, ids.at, ids.len);
     for (uint32_t i = 0; i < session->kept; i++)
         out.at += record_known_result(session_kept_number(session, i), *session_kept(session, i), version, out.at);

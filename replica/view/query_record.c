@@ -5,6 +5,7 @@
 
 #include "replica/state/access/acl_mask.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/credential_record.h"
 #include "replica/state/internal.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
@@ -71,7 +72,8 @@ static const struct field way_fields[] = {
 static const struct field session_fields[] = {
     FIELD(session_info, id),         FIELD(session_info, timeout_ms), FIELD(session_info, last_number),
     FIELD(session_info, ephemerals), FIELD(session_info, locks),      FIELD(session_info, opened_ns),
-    FIELD(session_info, pid),        FIELD(session_info, client),
+    FIELD(session_info, pid),        FIELD(session_info, client),     FIELD(session_info, host_id),
+    FIELD(session_info, principal),
 };
 
 static const struct field lock_fields[] = {
@@ -90,8 +92,15 @@ static const struct field access_fields[] = {
 };
 
 static const struct field principal_fields[] = {
-    FIELD(item_principal, granted_keys), FIELD(item_principal, has_mount_key), FIELD(item_principal, whole),
-    FIELD(item_principal, fixed),        FIELD(item_principal, uid),           FIELD(item_principal, gid),
+    FIELD(item_principal, granted_keys), FIELD(item_principal, has_mount_key),
+    FIELD(item_principal, whole),        FIELD(item_principal, fixed),
+    FIELD(item_principal, uid),          FIELD(item_principal, gid),
+    FIELD(item_principal, id),           FIELD(item_principal, has_full_access),
+};
+
+static const struct field credential_fields[] = {
+    FIELD(item_credential, has_full_access),
+    FIELD(item_credential, is_open),
 };
 
 #define COUNT(fields) (sizeof(fields) / sizeof *(fields))
@@ -287,6 +296,18 @@ void query_add_grant(struct record_queue *queue, bool write, struct bytes path)
     add_with_text(queue, ITEM_GRANT, head, &out, path);
 }
 
+void query_add_credential(struct record_queue *queue, enum item_kind kind, const struct item_credential *item)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES], record[RECORD_HEAD_MAX_BYTES];
+    struct writer out = {head};
+    put_fields(&out, item, credential_fields, COUNT(credential_fields));
+    put_text(&out, bytes_of_text(item->principal));
+    put_text(&out, (struct bytes){record, item->is.id == 0 ? 0 : record_credential(&item->is, record)});
+    if (kind == ITEM_OWN_KEY)
+        put_bytes(&out, item->replicas_key, sizeof item->replicas_key);
+    add_head(queue, kind, head, &out);
+}
+
 void query_add_members(struct record_queue *queue, struct bytes list)
 {
     uint8_t head[RECORD_HEAD_MAX_BYTES] = {0};
@@ -332,6 +353,17 @@ static void get_lock(struct reader *in, struct query_item *item)
     in->bad |= item->lock.info.space < LOCK_FLOCK || item->lock.info.space > LOCK_POSIX;
 }
 
+static void get_credential(struct reader *in, enum item_kind kind, struct item_credential *item)
+{
+    get_fields(in, item, credential_fields, COUNT(credential_fields));
+    get_string(in, item->principal, sizeof item->principal);
+    const struct bytes record = get_text(in);
+    if (!in->bad && (record.len > 0 || kind == ITEM_CREDENTIAL))
+        in->bad = !record_parse_credential(record, &item->is);
+    if (kind == ITEM_OWN_KEY)
+        get_copy(in, item->replicas_key, sizeof item->replicas_key);
+}
+
 static void get_item(struct reader *in, struct query_item *item)
 {
     switch (item->kind) {
@@ -364,6 +396,10 @@ static void get_item(struct reader *in, struct query_item *item)
     case ITEM_GRANT:
         item->grant.write = get_u8(in) != 0;
         item->grant.path = get_text(in);
+        break;
+    case ITEM_CREDENTIAL:
+    case ITEM_OWN_KEY:
+        get_credential(in, item->kind, &item->credential);
         break;
     case ITEM_MEMBERS:
         item->members = get_text(in);

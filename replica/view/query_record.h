@@ -14,6 +14,7 @@ void query_add_lock(struct record_queue *queue, const struct lock_info *info, co
 void query_add_access(struct record_queue *queue, const struct item_access *may, const char *name, struct bytes grant);
 void query_add_principal(struct record_queue *queue, const struct item_principal *is, const char *name);
 void query_add_grant(struct record_queue *queue, bool write, struct bytes path);
+void query_add_credential(struct record_queue *queue, enum item_kind kind, const struct item_credential *item);
 void query_add_members(struct record_queue *queue, struct bytes list);
 void query_add_state(struct record_queue *queue, const struct state *state);
 

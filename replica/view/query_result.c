@@ -8,6 +8,7 @@
 #include "replica/state/internal.h"
 #include "replica/state/principal.h"
 #include "replica/state/walk.h"
+#include "replica/view/query_credentials.h"
 #include "replica/view/query_past.h"
 #include "replica/view/query_record.h"
 
@@ -221,6 +222,15 @@ struct query_cursor *query_begin(struct state *state, uint64_t principal, const 
     return begin_answer(&(struct query_cursor){.state = state, .principal = principal}, query, code);
 }
 
+struct query_cursor *query_begin_own_key(struct state *state, uint64_t principal, uint64_t key_name,
+                                         const uint8_t replicas_key[PRINCIPAL_KEY_BYTES])
+{
+    int code;
+    struct query_cursor *cursor = query_begin(state, principal, &(struct query){.kind = QUERY_OWN_KEY}, &code);
+    credentials_write_own(&cursor->queue, state, principal, key_name, replicas_key);
+    return cursor;
+}
+
 /* Only principals with full access get this early check, because subtree sums count znodes that others may not see. */
 static bool is_too_big(const struct query_cursor *cursor)
 {
@@ -379,7 +389,9 @@ static bool write_principal(struct query_cursor *cursor)
                                       .whole = info.whole,
                                       .fixed = info.fixed,
                                       .uid = info.uid,
-                                      .gid = info.gid};
+                                      .gid = info.gid,
+                                      .id = info.id,
+                                      .has_full_access = principal_may_all(cursor->state, info.id)};
     query_add_principal(&cursor->queue, &is, info.name);
     for (uint32_t i = 0; i < info.grant_count; i++) {
         const struct node *node = state_node(cursor->state, info.grants[i].id);
@@ -412,7 +424,10 @@ static bool write_more(struct query_cursor *cursor)
         return write_principal(cursor);
     case QUERY_MEMBERS:
         return write_members(cursor);
-    case QUERY_ACCESS: /* begin_answer has queued the only record. */
+    case QUERY_CREDENTIALS:
+        return credentials_write_next(&cursor->queue, cursor->state, cursor->principal, &cursor->id);
+    case QUERY_ACCESS: /* The only record was queued at the beginning. */
+    case QUERY_OWN_KEY:
         return false;
     default:
         if (cursor->id++ == 0)

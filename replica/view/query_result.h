@@ -13,6 +13,7 @@
 
 #include "proto/query.h"
 #include "replica/state/access/room.h"
+#include "replica/state/credential.h"
 #include "replica/state/principal.h"
 
 struct query_cursor;
@@ -22,6 +23,10 @@ struct query_cursor;
  * *code to an error of state_find or to ERR_ACCESS. Call query_end before the state is freed.
  */
 struct query_cursor *query_begin(struct state *state, uint64_t principal, const struct query *query, int *code);
+/* Begins the result of a QUERY_OWN_KEY for the key with this name. `replicas_key` is the replicas' newest public key.
+ */
+struct query_cursor *query_begin_own_key(struct state *state, uint64_t principal, uint64_t key_name,
+                                         const uint8_t replicas_key[PRINCIPAL_KEY_BYTES]);
 /*
  * Works like query_begin for a QUERY_PAST. The queried znode is looked up in `now`, and the result describes what was
  * at its path in `then`.
@@ -59,6 +64,8 @@ enum item_kind {
     ITEM_PRINCIPAL = 7,
     ITEM_GRANT = 8,
     ITEM_MEMBERS = 9,
+    ITEM_CREDENTIAL = 10,
+    ITEM_OWN_KEY = 11,
     ITEM_WAY = 16
 };
 
@@ -79,6 +86,17 @@ struct item_principal {
     bool whole;            /* The principal may access the whole tree without a grant. */
     bool fixed;            /* The principal acts as the user `uid` and `gid`. */
     uint32_t uid, gid;
+    uint64_t id; /* A replica that does not know QUERY_CREDENTIALS sends neither this field nor the next. */
+    bool has_full_access;
+};
+
+/* A host or an invitation. */
+struct item_credential {
+    struct credential is; /* In an ITEM_OWN_KEY, the id is 0 if the key is a shared one. */
+    char principal[LIMIT_PRINCIPAL_BYTES + 1];
+    bool has_full_access;
+    bool is_open;                              /* The invitation has not expired. */
+    uint8_t replicas_key[PRINCIPAL_KEY_BYTES]; /* only in an ITEM_OWN_KEY */
 };
 
 /* A decoded record. Texts are NUL-terminated. All pointers borrow from the bytes of the result. */
@@ -115,9 +133,10 @@ struct query_item {
         } principal;
         struct {
             bool write;
-            struct bytes path; /* from the root; empty: the directory was removed */
-        } grant;               /* It belongs to the preceding ITEM_PRINCIPAL. */
-        struct bytes members;  /* the text of membership.h; empty: no list was logged */
+            struct bytes path;             /* from the root; empty: the directory was removed */
+        } grant;                           /* It belongs to the preceding ITEM_PRINCIPAL. */
+        struct item_credential credential; /* Only a host's ITEM_OWN_KEY has the seal; other seals are zeros. */
+        struct bytes members;              /* the text of membership.h; empty: no list was logged */
     };
 };
 

@@ -27,8 +27,9 @@ target_link_libraries(sim PRIVATE pact_sim)
 add_executable(judge judge.c)
 target_link_libraries(judge PRIVATE pact_sim)
 
-# The checker of histories judges right, a seed says all of a run, and replicas find their ensemble.
-foreach(name test_history test_sim test_members)
+# The checker of histories judges right, a seed says all of a run, replicas find their ensemble, and a token
+# admits one host.
+foreach(name test_history test_sim test_members test_tokens)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})

@@ -300,23 +300,36 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     return mount;
 }
 
+static void start_idle_client(struct mount *mount, const char *servers)
+{
+    const struct client_options options = {.servers = servers, .view = "/", .keys.name = mount->key_name};
+    char text[256];
+    struct process *before = process_enter(&mount->process);
+    const int code = client_new(&options, &mount->client, text, sizeof text);
+    assert(code == ERR_OK);
+    mount->dead = false;
+    process_wake(&mount->process, 0);
+    process_leave(before);
+}
+
 struct mount *mount_add_idle(struct cluster *cluster, const char *servers)
 {
     assert(cluster->mount_count < MOUNTS_MAX);
     const unsigned index = cluster->mount_count++;
-    const struct client_options options = {.servers = servers, .view = "/"};
     struct mount *mount = cluster->mounts[index] = mem_new(sizeof *mount);
-    char text[256];
     mount->process = (struct process){.cluster = cluster, .end = SERVERS_MAX + index, .run = run, .boot_ms = 1000};
     mount->cluster = cluster;
     mount->index = index;
-    struct process *before = process_enter(&mount->process);
-    const int code = client_new(&options, &mount->client, text, sizeof text);
-    assert(code == ERR_OK);
-    process_wake(&mount->process, 0);
-    process_leave(before);
+    start_idle_client(mount, servers);
     mount_watch_members(mount);
     return mount;
+}
+
+void mount_restart_idle(struct mount *mount, const char *servers, uint64_t key_name)
+{
+    stop_client(mount, false);
+    mount->key_name = key_name;
+    start_idle_client(mount, servers);
 }
 
 void mount_free(struct mount *mount)

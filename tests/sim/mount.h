@@ -48,6 +48,8 @@ struct mount {
 struct mount *mount_new(struct cluster *cluster, unsigned index);
 /* Adds a mount of these servers (HOST:PORT,…) that no program uses. The cluster frees it. */
 struct mount *mount_add_idle(struct cluster *cluster, const char *servers);
+/* Kills the client of such a mount, and starts another with this key. */
+void mount_restart_idle(struct mount *mount, const char *servers, uint64_t key_name);
 void mount_free(struct mount *mount);
 uint64_t mount_stalled_until(const struct mount *mount);
 void mount_stall(struct mount *mount, uint64_t for_us);

@@ -164,6 +164,11 @@ void peer_close(struct peer *peer, uint64_t now_ms)
     peer_ends(peer);
 }
 
+void peer_address(const struct peer *peer, char *to, size_t cap)
+{
+    snprintf(to, cap, "192.0.2.%u", peer->mount);
+}
+
 uint64_t peer_key(const struct peer *peer)
 {
     return peer->key;

@@ -199,6 +199,7 @@ static void sample_create_session(struct sample *sample, struct op_create_sessio
     to->pid = small(sample);
     to->ids = sample_bytes(sample, LIMIT_IDS_BYTES);
     to->principal = number(sample);
+    to->host_id = number(sample);
 }
 
 static void sample_lock(struct sample *sample, struct op_lock *to)
@@ -252,6 +253,22 @@ static void sample_principal(struct sample *sample, struct request *to)
                                   .uid = small(sample),
                                   .gid = small(sample),
                                   .key = some_key(sample)};
+}
+
+static void sample_credential(struct sample *sample, struct op_credential *to)
+{
+    to->action = CREDENTIAL_INVITE + (enum credential_action)below(sample, CREDENTIAL_LAST);
+    to->id = number(sample);
+    to->name = sample_bytes(sample, LIMIT_PRINCIPAL_BYTES);
+    to->key = some_key(sample);
+    to->seal = some_key(sample);
+    to->once = coin(sample);
+    to->lifetime_ms = number(sample);
+    to->exact_name = coin(sample);
+    to->replica = small(sample);
+    to->session = number(sample);
+    to->address = sample_bytes(sample, LIMIT_ADDRESS_BYTES);
+    to->release = sample_bytes(sample, LIMIT_RELEASE_BYTES);
 }
 
 static void sample_other_request(struct sample *sample, struct request *to)
@@ -319,6 +336,9 @@ static void sample_other_request(struct sample *sample, struct request *to)
     case OP_REKEY:
         sample_principal(sample, to);
         break;
+    case OP_CREDENTIAL:
+        sample_credential(sample, &to->credential);
+        break;
     default: /* OP_NOOP */
         break;
     }
@@ -384,6 +404,7 @@ static void sample_attach(struct sample *sample, struct message_attach *to)
     to->view = coin(sample);
     to->knows_withheld = coin(sample);
     to->knows_principal = coin(sample);
+    to->release = sample_bytes(sample, LIMIT_RELEASE_BYTES);
     to->knows_content = coin(sample);
     to->reads = coin(sample);
     to->state_version_min = small(sample);
@@ -515,7 +536,8 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
         sample_attached(sample, &to->attached);
         break;
     case MESSAGE_REFUSED:
-        to->refused = (struct message_refused){(int)below(sample, 100), sample_bytes(sample, LIMIT_TEXT_BYTES)};
+        to->refused = (struct message_refused){(int)below(sample, 100), sample_bytes(sample, LIMIT_TEXT_BYTES), false};
+        to->refused.has_new_key = coin(sample);
         break;
     case MESSAGE_SNAPSHOT_BEGIN:
         to->snapshot_begin = (struct message_snapshot_begin){number(sample), number(sample)};

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { SAMPLE_LAST_OP = OP_RESULT }; /* the kinds of requests are those from 0 on */
+enum { SAMPLE_LAST_OP = OP_CREDENTIAL }; /* the kinds of requests are those from 0 on */
 
 enum { SAMPLE_HOLDS = 8 };
 

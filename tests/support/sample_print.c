@@ -135,6 +135,7 @@ static void print_create_session(FILE *to, const struct op_create_session *from)
     PRINT(pid);
     PRINT_BYTES(ids);
     PRINT(principal);
+    PRINT(host_id);
 }
 
 static void print_grant(FILE *to, const struct op_grant *from)
@@ -172,6 +173,46 @@ static void print_unlock(FILE *to, const struct op_unlock *from)
     PRINT(start);
     PRINT(end);
     PRINT(lock);
+}
+
+static void print_credential(FILE *to, const struct op_credential *from)
+{
+    PRINT(action);
+    PRINT(id);
+    PRINT_BYTES(name);
+    PRINT_BYTES(key);
+    PRINT_BYTES(seal);
+    PRINT(once);
+    PRINT(lifetime_ms);
+    PRINT(exact_name);
+    PRINT(replica);
+    PRINT(session);
+    PRINT_BYTES(address);
+    PRINT_BYTES(release);
+}
+
+static void print_access_request(FILE *to, const struct request *from)
+{
+    switch (from->kind) {
+    case OP_GRANT:
+        print_grant(to, &from->grant);
+        break;
+    case OP_REVOKE:
+        PRINT_BYTES(revoke.name);
+        print_where(to, "at", &from->revoke.at);
+        break;
+    case OP_REKEY:
+        PRINT_BYTES(rekey.name);
+        PRINT_BYTES(rekey.key);
+        PRINT(rekey.ended_under[0]);
+        PRINT(rekey.ended_under[1]);
+        break;
+    case OP_CREDENTIAL:
+        print_credential(to, &from->credential);
+        break;
+    default:
+        break;
+    }
 }
 
 static void print_other_request(FILE *to, const struct request *from)
@@ -234,21 +275,8 @@ static void print_other_request(FILE *to, const struct request *from)
     case OP_ADD_ID:
         PRINT_BYTES(add_id.ids);
         break;
-    case OP_GRANT:
-        print_grant(to, &from->grant);
-        break;
-    case OP_REVOKE:
-        PRINT_BYTES(revoke.name);
-        print_where(to, "at", &from->revoke.at);
-        break;
-    case OP_REKEY:
-        PRINT_BYTES(rekey.name);
-        PRINT_BYTES(rekey.key);
-        PRINT(rekey.ended_under[0]);
-        PRINT(rekey.ended_under[1]);
-        break;
     default:
-        break;
+        print_access_request(to, from);
     }
 }
 
@@ -315,6 +343,7 @@ static void print_attach(FILE *to, const struct message_attach *from)
     PRINT(view);
     PRINT(knows_withheld);
     PRINT(knows_principal);
+    PRINT_BYTES(release);
     PRINT(knows_content);
     PRINT(reads);
     PRINT(state_version_min);
@@ -429,6 +458,7 @@ void sample_print_message(FILE *to, const struct message *from)
     case MESSAGE_REFUSED:
         PRINT(refused.code);
         PRINT_BYTES(refused.text);
+        PRINT(refused.has_new_key);
         break;
     case MESSAGE_SNAPSHOT_BEGIN:
         PRINT(snapshot_begin.zxid);

@@ -147,12 +147,22 @@ static uint64_t all_nodes(const struct state *state)
     return sum;
 }
 
+static uint64_t all_credentials(const struct state *state)
+{
+    uint64_t sum = 0;
+    for (const struct credential *each = state_next_credential(state, 0); each;
+         each = state_next_credential(state, each->id))
+        sum += digest_credential(each);
+    return sum;
+}
+
 /* What the state does not keep as a sum, state_digest computes each time. */
 uint64_t state_digest_recompute(const struct state *state)
 {
-    const uint64_t kept = state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum;
+    const uint64_t kept =
+        state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum + state->credentials.sum;
     return state_digest(state) - kept + all_nodes(state) + digest_all_sessions(state) + digest_all_locks(state) +
-           digest_all_principals(state);
+           digest_all_principals(state) + all_credentials(state);
 }
 
 const char *state_check(const struct state *state)

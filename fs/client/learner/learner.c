@@ -91,6 +91,7 @@ void learner_up(struct learner *learner, uint64_t now_ms, const uint8_t *nonce, 
     memcpy(attach->secret, learner->secret, SESSION_SECRET_BYTES);
     attach->timeout_ms = learner->wanted_timeout_ms;
     attach->host = (struct bytes){learner->host, learner->host_len};
+    attach->release = bytes_of_text(PACT_VERSION);
     attach->pid = learner->pid;
     if (learner->previous.session != 0)
         learner_previous_ask(learner, attach);

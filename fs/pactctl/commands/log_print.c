@@ -10,10 +10,11 @@
 static const char *event_name(enum audit_event event)
 {
     static const char *const names[AUDIT_EVENTS] = {
-        [AUDIT_CREATED] = "created", [AUDIT_CHANGED] = "changed", [AUDIT_ATTRIBUTES] = "attributes",
-        [AUDIT_RENAMED] = "renamed", [AUDIT_DELETED] = "deleted", [AUDIT_LINKED] = "linked",
-        [AUDIT_GRANTED] = "granted", [AUDIT_REVOKED] = "revoked", [AUDIT_REKEYED] = "rekeyed",
-        [AUDIT_MEMBERS] = "members", [AUDIT_LIMITS] = "limits"};
+        [AUDIT_CREATED] = "created",     [AUDIT_CHANGED] = "changed", [AUDIT_ATTRIBUTES] = "attributes",
+        [AUDIT_RENAMED] = "renamed",     [AUDIT_DELETED] = "deleted", [AUDIT_LINKED] = "linked",
+        [AUDIT_GRANTED] = "granted",     [AUDIT_REVOKED] = "revoked", [AUDIT_REKEYED] = "rekeyed",
+        [AUDIT_MEMBERS] = "members",     [AUDIT_LIMITS] = "limits",   [AUDIT_INVITED] = "invited",
+        [AUDIT_WITHDRAWN] = "withdrawn", [AUDIT_JOINED] = "joined",   [AUDIT_HOST_REVOKED] = "host-revoked"};
     return event >= AUDIT_CREATED && event < AUDIT_EVENTS ? names[event] : "unknown";
 }
 
@@ -76,6 +77,8 @@ static void print_author(const struct audit_change *change)
     for (const char *before = " ids="; ids_next(&ids, &id); before = ",")
         print_field(before, id, " ,");
     print_word(" cause=", cause_name(change->cause));
+    if (change->is_host_verified)
+        printf(" host_verified=yes");
 }
 
 void log_print_line(const struct audit_change *change)
@@ -105,6 +108,8 @@ static void add_author(json_t *object, const struct audit_change *change)
     struct bytes ids = change->ids, id;
     add_text(object, "principal", change->principal);
     add_text(object, "host", change->host);
+    if (change->is_host_verified)
+        json_object_set_new(object, "host_verified", json_true());
     if (author->pid != 0)
         json_object_set_new(object, "uid", json_integer(author->uid));
     if (author->pid != 0 && author->pid != AUTHOR_PID_UNKNOWN)

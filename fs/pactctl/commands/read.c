@@ -145,19 +145,19 @@ static void print_session_text(const struct session_info *info)
     char opened[TIME_TEXT_BYTES], host[ESCAPED * LIMIT_HOST_BYTES + 1];
     escape_line(info->host, host, sizeof host);
     time_text(info->opened_ns, opened);
-    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu\n", (unsigned long long)info->id, host, info->pid,
+    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu %s\n", (unsigned long long)info->id, host, info->pid,
            info->timeout_ms / 1000.0, opened, (unsigned long long)info->last_number,
-           (unsigned long long)info->ephemerals, (unsigned long long)info->locks);
+           (unsigned long long)info->ephemerals, (unsigned long long)info->locks, info->host_id != 0 ? "yes" : "no");
 }
 
 static void print_session(const struct tool *tool, const struct session_info *info)
 {
     if (tool->json)
-        json_print(json_pack("{s:I,s:o,s:I,s:I,s:I,s:I,s:I,s:I}", "id", (json_int_t)info->id, "host",
+        json_print(json_pack("{s:I,s:o,s:I,s:I,s:I,s:I,s:I,s:I,s:b}", "id", (json_int_t)info->id, "host",
                              json_text(info->host, strlen(info->host)), "pid", (json_int_t)info->pid, "timeout_ms",
                              (json_int_t)info->timeout_ms, "opened_ns", (json_int_t)info->opened_ns, "requests",
                              (json_int_t)info->last_number, "ephemerals", (json_int_t)info->ephemerals, "locks",
-                             (json_int_t)info->locks));
+                             (json_int_t)info->locks, "host_verified", (int)(info->host_id != 0)));
     else
         print_session_text(info);
 }
@@ -169,8 +169,8 @@ int command_sessions(struct tool *tool, int count, char **words)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_SESSIONS, &reply);
     if (code == EXIT_DONE && !tool->json)
-        printf("%-18s %-24s %8s %8s %-20s %12s %10s %8s\n", "SESSION", "HOST", "PID", "TIMEOUT", "OPENED", "REQUESTS",
-               "EPHEMERALS", "LOCKS");
+        printf("%-18s %-24s %8s %8s %-20s %12s %10s %8s %s\n", "SESSION", "HOST", "PID", "TIMEOUT", "OPENED",
+               "REQUESTS", "EPHEMERALS", "LOCKS", "VERIFIED");
     for (struct query_item item; reply_next(&reply, &item);)
         print_session(tool, &item.session);
     reply_free(&reply);

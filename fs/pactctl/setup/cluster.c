@@ -31,6 +31,7 @@ int cluster_ask(struct tool *tool, struct cluster *cluster, char *text, size_t t
         snprintf(text, text_len, "%s: the cluster has no leader; see pactctl status", tool->address);
     if (code == ERR_OK) {
         take_members(&message.status, cluster);
+        cluster->state_version = message.status.state_version;
         status_list_servers(tool, &message.status, cluster->servers);
     }
     arena_free(arena);

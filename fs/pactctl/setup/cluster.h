@@ -14,6 +14,7 @@ struct cluster_member {
 struct cluster {
     struct cluster_member members[LIMIT_ENSEMBLE];
     size_t count;
+    uint32_t state_version;
     char servers[SERVERS_TEXT_BYTES];    /* the list that a client should use from now on */
     char answered[SERVER_ADDRESS_BYTES]; /* the address of the member that answered */
 };

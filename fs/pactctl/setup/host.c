@@ -105,22 +105,25 @@ void host_report(const struct host *host, const char *summary, bool with_replica
 {
     char *commands[MOST_COMMANDS];
     const size_t count = list_start_commands(host, with_replica, commands);
+    char *sentences =
+        host->name != NULL ? mem_format("%s The host's name is %s.", summary, host->name) : mem_text(summary);
     if (host->tool->json) {
         json_t *list = json_array();
         for (size_t i = 0; i < count; i++)
             json_array_append_new(list, json_text(commands[i], strlen(commands[i])));
-        json_print(json_pack("{s:o,s:o,s:b,s:o}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)), "id",
-                             with_replica ? json_integer(host->replica.id) : json_null(), "started", (int)host->starts,
-                             "commands", list));
+        json_print(json_pack("{s:o,s:o,s:b,s:o,s:s*}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)),
+                             "id", with_replica ? json_integer(host->replica.id) : json_null(), "started",
+                             (int)host->starts, "commands", list, "name", host->name));
     } else if (host->starts) {
-        printf("%s The tree is mounted at " MOUNT_POINT ".\n", summary);
+        printf("%s The tree is mounted at " MOUNT_POINT ".\n", sentences);
     } else { /* The sentence is a comment, so that a shell can run the whole output. */
-        printf("# %s Start it with:\n", summary);
+        printf("# %s Start it with:\n", sentences);
         for (size_t i = 0; i < count; i++)
             puts(commands[i]);
     }
     for (size_t i = 0; i < count; i++)
         free(commands[i]);
+    free(sentences);
 }
 
 /* --- the end --- */

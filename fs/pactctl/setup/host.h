@@ -18,6 +18,7 @@ struct host {
     bool has_systemd; /* systemd runs, and its units read this configuration directory. */
     bool starts;      /* pactctl starts the units. Otherwise it prints the commands. */
     struct unit replica_unit, mount_unit;
+    const char *name; /* borrowed: the name of the host's own key, for the report; or NULL */
 };
 
 /* Locks and reads the configuration directory. From here on, SIGINT, SIGTERM and SIGHUP stay pending until host_close,

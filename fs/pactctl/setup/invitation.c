@@ -5,12 +5,12 @@
 
 #include "proto/base/memory.h"
 
-#define TITLE  "pactfs-invitation-"
-#define PREFIX TITLE "1:"
+#define TITLE "pactfs-invitation-"
 
 enum {
     VARIANT = sodium_base64_VARIANT_URLSAFE_NO_PADDING,
     CHECKSUM_BYTES = crypto_generichash_BYTES_MIN,
+    PREFIX_BYTES = sizeof TITLE "1:" - 1,
     PAYLOAD_BYTES = sizeof(struct invitation) + CHECKSUM_BYTES,
 };
 
@@ -32,7 +32,7 @@ char *invitation_encode(const struct invitation *invitation)
     len += put_string(payload + len, invitation->replica_key);
     crypto_generichash(payload + len, CHECKSUM_BYTES, payload, len, NULL, 0);
     sodium_bin2base64(base64, sizeof base64, payload, len + CHECKSUM_BYTES, VARIANT);
-    return mem_format(PREFIX "%s", base64);
+    return mem_format(TITLE "%d:%s", (int)invitation->format, base64);
 }
 
 static bool take_string(const uint8_t **at, const uint8_t *end, char *to, size_t cap)
@@ -74,9 +74,40 @@ const char *invitation_decode(const char *text, size_t len, struct invitation *i
         return "the input is empty; it must be an invitation from pactctl invite";
     if (!begins_with(text, len, TITLE))
         return "the input is not an invitation from pactctl invite";
-    if (len < strlen(PREFIX))
+    if (len < PREFIX_BYTES)
         return damaged;
-    if (!begins_with(text, len, PREFIX))
+    invitation->format = begins_with(text, len, TITLE "1:") ? INVITATION_WITH_KEYS : INVITATION_WITH_TOKEN;
+    if (invitation->format != INVITATION_WITH_KEYS && !begins_with(text, len, TITLE "2:"))
         return "the invitation comes from a newer pactctl; upgrade pactfs on this host";
-    return read_payload(text + strlen(PREFIX), len - strlen(PREFIX), invitation) ? NULL : damaged;
+    return read_payload(text + PREFIX_BYTES, len - PREFIX_BYTES, invitation) ? NULL : damaged;
+}
+
+/* --- replica.key beside a token --- */
+
+_Static_assert(crypto_secretbox_KEYBYTES == CREDENTIAL_SEAL_BYTES, "a seal is the key of a box");
+enum { BOX_BYTES = KEY_FILE_BYTES + crypto_secretbox_MACBYTES };
+_Static_assert(2 * BOX_BYTES + 1 == INVITATION_SEALED_BYTES, "an invitation has room for a box");
+
+/* A seal encrypts one message only, so the nonce can be fixed. */
+static const uint8_t nonce[crypto_secretbox_NONCEBYTES];
+
+void invitation_seal(struct invitation *invitation, uint8_t seal[CREDENTIAL_SEAL_BYTES])
+{
+    uint8_t box[BOX_BYTES];
+    const size_t len = strnlen(invitation->replica_key, KEY_FILE_BYTES - 1);
+    crypto_secretbox_keygen(seal);
+    crypto_secretbox_easy(box, (const uint8_t *)invitation->replica_key, len, nonce, seal);
+    sodium_bin2hex(invitation->replica_key, sizeof invitation->replica_key, box, len + crypto_secretbox_MACBYTES);
+}
+
+bool invitation_unseal(struct invitation *invitation, const uint8_t seal[CREDENTIAL_SEAL_BYTES])
+{
+    uint8_t box[BOX_BYTES], plain[KEY_FILE_BYTES + 1] = {0};
+    size_t len;
+    if (sodium_hex2bin(box, sizeof box, invitation->replica_key, strlen(invitation->replica_key), NULL, &len, NULL) !=
+            0 ||
+        crypto_secretbox_open_easy(plain, box, len, nonce, seal) != 0)
+        return false;
+    memcpy(invitation->replica_key, plain, sizeof plain);
+    return true;
 }

@@ -1,5 +1,6 @@
 /* invite: prints an invitation with which another host joins this host's cluster. */
 #include <getopt.h>
+#include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -7,11 +8,25 @@
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/invitation.h"
 #include "fs/pactctl/setup/setup.h"
+#include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/credentials.h"
 #include "proto/base/memory.h"
+#include "proto/base/quantity.h"
 
 /* The replicas store only the public half of a granted key. The key is kept in this subdirectory of the configuration,
- * so that a second invitation for the same principal has the same key. */
+ * so that a second invitation without a token has the same key. */
 #define INVITED "invited"
+
+struct invite {
+    struct invitation invitation;
+    bool with_replica;
+    char **grant;                  /* NAME, PATH, and r or rw; or NULL */
+    struct request grant_request;  /* for `grant` */
+    struct op_credential to_store; /* the CREDENTIAL_INVITE */
+    uint64_t id;                   /* of the stored invitation; 0 without a token */
+};
+
+/* --- keys --- */
 
 /* Copies a key file into the invitation, after the cluster has accepted the key. */
 static int attach_key(struct tool *tool, const char *path, bool of_replica, struct invitation *invitation)
@@ -35,7 +50,8 @@ static int attach_key(struct tool *tool, const char *path, bool of_replica, stru
     return EXIT_DONE;
 }
 
-/* Takes the key that the user has named if it is of the right kind, and otherwise that of the configuration. */
+/* Takes the key that the user has named if it is of the right kind, and otherwise that of the configuration. The tool
+ * keeps the key of the mounts, because a token gives the access of that key. */
 static int take_host_keys(struct tool *tool, bool with_replica, struct invitation *invitation)
 {
     char *mount = tool->keys.replica ? mem_format("%s/mount.key", tool->config_dir) : mem_text(tool->key_source);
@@ -63,10 +79,14 @@ static int grant_with_key(struct tool *tool, struct request *request, const char
         code = principal_check_directory(tool, path);
     if (code != EXIT_DONE)
         return code;
+    if (is_known && invitation->format == INVITATION_WITH_TOKEN)
+        return principal_submit(tool, request, name);
     if (!is_known || principal.granted_keys == 0) {
         unlink(key_path); /* The principal was revoked, or an earlier invite was killed before the grant. */
         code = principal_submit_with_key(tool, request, &request->grant.key, name, key_path);
-        return code == EXIT_DONE ? attach_key(tool, key_path, false, invitation) : code;
+        return code == EXIT_DONE && invitation->format == INVITATION_WITH_KEYS
+                   ? attach_key(tool, key_path, false, invitation)
+                   : code;
     }
     if (access(key_path, F_OK) != 0)
         return fail("%s already has a key, which is not in %s; run pactctl invite on a host that uses the key", name,
@@ -94,6 +114,44 @@ static int take_granted_key(struct tool *tool, char **words, struct request *req
     return code;
 }
 
+/* --- the token --- */
+
+/* Replaces the keys of the invitation by a token, and stores the token in the cluster. */
+static int add_token(struct tool *tool, struct invite *invite)
+{
+    struct invitation *invitation = &invite->invitation;
+    struct op_credential op = invite->to_store;
+    uint8_t public_key[LINK_KEY_BYTES], seal[CREDENTIAL_SEAL_BYTES];
+    struct result result;
+    if (keys_make_content(NULL, tool->keys.public_key, invitation->mount_key, public_key) != ERR_OK)
+        return fail("no source of random numbers is available");
+    op.key = (struct bytes){public_key, sizeof public_key};
+    if (invite->with_replica) {
+        invitation_seal(invitation, seal);
+        op.seal = (struct bytes){seal, sizeof seal};
+    }
+    int code = credentials_open_session(tool);
+    if (code == EXIT_DONE)
+        code = credentials_submit(tool, &op, "cannot invite", "no such principal", &result);
+    invite->id = code == EXIT_DONE ? result.id : 0;
+    return code;
+}
+
+/* An ensemble in the middle of an upgrade cannot store a token yet. */
+static int choose_format(struct tool *tool, struct invite *invite)
+{
+    char text[SERVERS_TEXT_BYTES];
+    struct cluster cluster;
+    if (cluster_ask(tool, &cluster, text, sizeof text) != ERR_OK)
+        return fail("cannot invite with %s: %s", tool->key_source, text);
+    const bool has_tokens = cluster.state_version >= STATE_VERSION_CREDENTIALS;
+    invite->invitation.format = has_tokens ? INVITATION_WITH_TOKEN : INVITATION_WITH_KEYS;
+    snprintf(invite->invitation.servers, sizeof invite->invitation.servers, "%s", cluster.servers);
+    return has_tokens || (!invite->to_store.once && invite->to_store.lifetime_ms == 0) ? EXIT_DONE : fail_as_too_old();
+}
+
+/* --- the command --- */
+
 static int find_cluster(struct tool *tool)
 {
     char text[PATH_MAX];
@@ -109,17 +167,17 @@ static int find_cluster(struct tool *tool)
     return fail("this host has no key of a cluster in %s; run pactctl init or pactctl join first", tool->config_dir);
 }
 
-static void print_invitation(const struct tool *tool, const struct invitation *invitation)
+static void print_invitation(const struct tool *tool, const struct invite *invite)
 {
-    char *line = invitation_encode(invitation);
+    char *line = invitation_encode(&invite->invitation), *id = mem_format("%" PRIx64, invite->id);
     if (tool->json)
-        json_print(json_pack("{s:s}", "invitation", line));
+        json_print(json_pack("{s:s,s:s*}", "invitation", line, "id", invite->id != 0 ? id : NULL));
     else
         puts(line);
     free(line);
+    free(id);
     if (isatty(STDOUT_FILENO))
-        fputs("This line contains a key: keep it secret. On the other host, run pactctl join - and paste it.\n",
-              stderr);
+        fputs("This line admits a host: keep it secret. On the other host, run pactctl join - and paste it.\n", stderr);
 }
 
 static int parse_grant(int count, char **words, struct request *request)
@@ -134,30 +192,52 @@ static int parse_grant(int count, char **words, struct request *request)
     return fits ? EXIT_DONE : principal_refuse_name(words[0]);
 }
 
-int command_invite(struct tool *tool, int count, char **words)
+static int parse_invite(int count, char **words, struct invite *invite)
 {
-    static const struct option options[] = {
-        {"replica", no_argument, NULL, 'r'}, {"grant", no_argument, NULL, 'g'}, {0}};
-    struct invitation invitation = {0};
-    struct request request = {.kind = OP_GRANT};
-    bool replica = false, grant = false;
+    static const struct option options[] = {{"replica", no_argument, NULL, 'r'},
+                                            {"grant", no_argument, NULL, 'g'},
+                                            {"once", no_argument, NULL, 'o'},
+                                            {"expires", required_argument, NULL, 'e'},
+                                            {0}};
+    uint64_t *lifetime_ms = &invite->to_store.lifetime_ms;
+    bool grants = false;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
         if (c == '?')
             return usage("invite: bad option or value: %s", words[optind - 1]);
-        replica |= c == 'r';
-        grant |= c == 'g';
+        if (c == 'e' &&
+            (duration_parse(optarg, strlen(optarg), lifetime_ms) != ERR_OK || *lifetime_ms > LIMIT_INVITATION_MS))
+            return usage("invite: --expires takes a duration of at most 100 years, such as 1h");
+        invite->with_replica |= c == 'r';
+        invite->to_store.once |= c == 'o';
+        grants |= c == 'g';
     }
-    if (grant ? replica : count != optind)
+    if (grants ? invite->with_replica : count != optind)
         return usage("invite takes either --replica, or --grant NAME PATH r|rw, or nothing");
-    int code = grant ? parse_grant(count - optind, words + optind, &request) : EXIT_DONE;
+    if (!grants)
+        return EXIT_DONE;
+    invite->grant = words + optind;
+    const int code = parse_grant(count - optind, invite->grant, &invite->grant_request);
+    invite->to_store.name = invite->grant_request.grant.name;
+    return code;
+}
+
+int command_invite(struct tool *tool, int count, char **words)
+{
+    struct invite invite = {.grant_request.kind = OP_GRANT, .to_store.action = CREDENTIAL_INVITE};
+    struct invitation *invitation = &invite.invitation;
+    int code = parse_invite(count, words, &invite);
     if (code == EXIT_DONE)
         code = find_cluster(tool);
     if (code == EXIT_DONE)
-        code = grant ? take_granted_key(tool, words + optind, &request, &invitation)
-                     : take_host_keys(tool, replica, &invitation);
+        code = choose_format(tool, &invite);
+    if (code == EXIT_DONE)
+        code = invite.grant != NULL ? take_granted_key(tool, invite.grant, &invite.grant_request, invitation)
+                                    : take_host_keys(tool, invite.with_replica, invitation);
+    if (code == EXIT_DONE && invitation->format == INVITATION_WITH_TOKEN)
+        code = add_token(tool, &invite);
     if (code != EXIT_DONE)
         return code;
-    tool_update_servers(tool, invitation.servers);
-    print_invitation(tool, &invitation);
+    tool_update_servers(tool, invitation->servers);
+    print_invitation(tool, &invite);
     return EXIT_DONE;
 }

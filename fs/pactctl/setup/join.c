@@ -12,6 +12,7 @@
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/invitation.h"
 #include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/setup/redeem.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/runner.h"
@@ -23,12 +24,34 @@ struct join {
     struct invitation invitation;
     struct link_keys mount_keys, replica_keys; /* replica_keys is present if the host is invited as a replica. */
     struct member_place place;                 /* from --address; the host is empty without that option */
+    const char *name;                          /* from --name, or NULL */
+    struct redemption redemption;              /* only for an invitation with a token */
     struct cluster cluster;
     struct membership members; /* the logged list, if the host is invited as a replica */
     bool has_added_member;
 };
 
 /* --- the invitation --- */
+
+static bool has_token(const struct join *join)
+{
+    return join->invitation.format == INVITATION_WITH_TOKEN;
+}
+
+static bool is_for_replica(const struct join *join)
+{
+    return *join->invitation.replica_key != '\0';
+}
+
+static int parse_keys(struct join *join, bool with_replica)
+{
+    const struct invitation *invitation = &join->invitation;
+    if (keys_parse(invitation->mount_key, &join->mount_keys) != ERR_OK || join->mount_keys.replica ||
+        (with_replica &&
+         (keys_parse(invitation->replica_key, &join->replica_keys) != ERR_OK || !join->replica_keys.replica)))
+        return fail("the invitation has an invalid key");
+    return EXIT_DONE;
+}
 
 static int read_invitation(struct join *join)
 {
@@ -45,14 +68,11 @@ static int read_invitation(struct join *join)
     const char *wrong = invitation_decode(input, len, invitation);
     if (wrong != NULL)
         return fail("%s", wrong);
-    const bool as_replica = *invitation->replica_key != '\0';
-    if (keys_parse(invitation->mount_key, &join->mount_keys) != ERR_OK || join->mount_keys.replica ||
-        (as_replica &&
-         (keys_parse(invitation->replica_key, &join->replica_keys) != ERR_OK || !join->replica_keys.replica)))
-        return fail("the invitation has an invalid key");
     if (servers_parse(&servers, invitation->servers, 0, input, sizeof input) != ERR_OK)
         return fail("the servers of the invitation cannot be used: %s", input);
-    return EXIT_DONE;
+    if (join->name != NULL && !has_token(join))
+        return fail("--name needs an invitation with a token; upgrade the cluster, and ask for a new invitation");
+    return parse_keys(join, is_for_replica(join) && !has_token(join));
 }
 
 /* Asks the cluster with each key. The tool keeps the stronger one. */
@@ -83,7 +103,8 @@ static int check_key(const struct join *join, enum config_file file, const struc
     const uint8_t *cluster_key = (invited->present ? invited : &join->mount_keys)->public_key;
     if (memcmp(own.public_key, cluster_key, LINK_KEY_BYTES) != 0)
         return fail("%s belongs to another cluster; join does not overwrite it", path);
-    if (invited->present && !keys_equal(&own, invited))
+    const bool is_final = invited->present && !(file == FILE_MOUNT_KEY && has_token(join)); /* `redeem` checks that. */
+    if (is_final && !keys_equal(&own, invited))
         return fail("%s is another key of this cluster; delete it first to use the key of the invitation", path);
     return EXIT_DONE;
 }
@@ -225,6 +246,27 @@ static int enter_replica(struct join *join)
 
 /* --- the steps --- */
 
+/* A mistake in the address must not use up an invitation. If the cluster does not answer, a later step says why. */
+static int check_place_early(struct join *join)
+{
+    char text[SERVERS_TEXT_BYTES];
+    if (!is_for_replica(join) || join->host.replica.is_configured)
+        return EXIT_DONE;
+    tool_use(join->host.tool, join->invitation.servers, &join->mount_keys);
+    return cluster_ask(join->host.tool, &join->cluster, text, sizeof text) == ERR_OK ? choose_place(join) : EXIT_DONE;
+}
+
+/* Afterwards the invitation has the keys that the host will use. */
+static int redeem_token(struct join *join)
+{
+    int code = check_place_early(join);
+    if (code == EXIT_DONE)
+        code = redeem(&join->redemption, &join->host.dir, &join->invitation, join->name);
+    if (code == EXIT_DONE)
+        code = parse_keys(join, is_for_replica(join));
+    return code == EXIT_DONE ? check_key(join, FILE_REPLICA_KEY, &join->replica_keys) : code;
+}
+
 static int stage_key(struct host *host, enum config_file file, const char *content)
 {
     return *content == '\0' || host_has(host, file) ? EXIT_DONE : config_dir_stage(&host->dir, file, content);
@@ -233,7 +275,9 @@ static int stage_key(struct host *host, enum config_file file, const char *conte
 static int write_files(struct join *join)
 {
     struct host *host = &join->host;
-    int code = stage_key(host, FILE_MOUNT_KEY, join->invitation.mount_key);
+    const bool has_new_key = has_token(join) && join->redemption.key.state != HOST_KEY_INSTALLED;
+    int code = has_new_key ? config_dir_stage(&host->dir, FILE_MOUNT_KEY, join->invitation.mount_key)
+                           : stage_key(host, FILE_MOUNT_KEY, join->invitation.mount_key);
     if (code == EXIT_DONE)
         code = stage_key(host, FILE_REPLICA_KEY, join->invitation.replica_key);
     if (code == EXIT_DONE && join->replica_keys.present)
@@ -262,11 +306,13 @@ static void undo(struct join *join)
     struct host *host = &join->host;
     const int code =
         join->has_added_member ? member_request(host->tool, MEMBER_REMOVE, host->replica.id, NULL) : ERR_OK;
-    if (code == ERR_OK || code == ERR_NO_NODE)
-        host_undo(host);
-    else
+    if (code != ERR_OK && code != ERR_NO_NODE) {
         fail("replica %u stays in the list of members (%s); run the command again to finish", host->replica.id,
              member_error_text(MEMBER_REMOVE, code));
+        return;
+    }
+    host_undo(host);
+    redeem_undo(&join->redemption);
 }
 
 static void report(const struct join *join)
@@ -288,7 +334,9 @@ static int run_join(struct join *join)
     char text[PATH_MAX];
     int code = check_same_cluster(join);
     if (code == EXIT_DONE)
-        code = host_check_units(host, join->replica_keys.present && !host->replica.is_configured);
+        code = host_check_units(host, is_for_replica(join) && !host->replica.is_configured);
+    if (code == EXIT_DONE && has_token(join))
+        code = redeem_token(join);
     if (code == EXIT_DONE)
         code = ask_cluster(join);
     if (code == EXIT_DONE)
@@ -296,20 +344,29 @@ static int run_join(struct join *join)
     if (code == EXIT_DONE &&
         server_file_update(host->dir.files[FILE_SERVERS].path, join->cluster.servers, text, sizeof text) != ERR_OK)
         code = fail("%s", text);
+    if (code == EXIT_DONE && has_token(join))
+        code = host_key_announce(&join->redemption.key, host->replica.id);
     if (code == EXIT_DONE && host->starts)
         code = start(join);
-    if (code == EXIT_DONE)
-        report(join);
-    else
+    if (code != EXIT_DONE) {
         undo(join);
-    return code;
+        return code;
+    }
+    if (has_token(join)) {
+        host_key_finish(&join->redemption.key);
+        host->name = join->redemption.key.known.is.name;
+    }
+    report(join);
+    return EXIT_DONE;
 }
 
 /* No message quotes an argument that could be a misplaced invitation, because error output often ends up in logs. */
 int command_join(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"no-start", no_argument, NULL, 'n'}, {"address", required_argument, NULL, 'a'}, {0}};
+    static const struct option options[] = {{"no-start", no_argument, NULL, 'n'},
+                                            {"address", required_argument, NULL, 'a'},
+                                            {"name", required_argument, NULL, 'N'},
+                                            {0}};
     struct join join = {0};
     bool no_start = false;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1; no_start |= c == 'n') {
@@ -317,13 +374,16 @@ int command_join(struct tool *tool, int count, char **words)
             return usage("join: bad option or value; see pactctl help join");
         if (c == 'a' && place_parse(optarg, &join.place) != EXIT_DONE)
             return EXIT_USAGE;
+        join.name = c == 'N' ? optarg : join.name;
     }
+    if (join.name != NULL && host_key_check_name(join.name) != EXIT_DONE)
+        return EXIT_USAGE;
     if (count - optind != 1 || strcmp(words[optind], "-") != 0)
         return usage("join takes - and reads the invitation from standard input, because others can see arguments");
     int code = read_invitation(&join);
     if (code != EXIT_DONE)
         return code;
-    if (*join.place.host != '\0' && !join.replica_keys.present)
+    if (*join.place.host != '\0' && !is_for_replica(&join))
         return usage("join: --address needs an invitation from pactctl invite --replica");
     code = host_open(&join.host, tool, no_start);
     return host_close(&join.host, code == EXIT_DONE ? run_join(&join) : code);

@@ -51,8 +51,11 @@ void tool_use(struct tool *tool, const char *servers, const struct link_keys *ke
 
 int need_version(const struct state *state, uint32_t version)
 {
-    if (state_version(state) >= version)
-        return EXIT_DONE;
+    return state_version(state) >= version ? EXIT_DONE : fail_as_too_old();
+}
+
+int fail_as_too_old(void)
+{
     return fail("some replicas or mounts are too old for this command; upgrade them first (see pactctl status)");
 }
 
@@ -76,17 +79,22 @@ static int wait_ready(struct tool *tool)
     return error;
 }
 
-/* Opens the client, after tool_find. */
-static int attach(struct tool *tool, const struct client_options *wanted)
+static int open_client(struct tool *tool, const struct client_options *wanted, char *text, size_t text_len)
 {
-    char text[256] = "";
     struct client_options options = *wanted;
     options.servers = tool->address;
     options.author = (struct author){.uid = getuid(), .pid = (uint32_t)getpid(), .command = "pactctl"};
     options.keys = tool->keys;
     options.key_file = tool->key_file;
     options.events.progress = on_loading;
-    int code = client_open(&options, &tool->client, text, sizeof text);
+    return client_open(&options, &tool->client, text, text_len);
+}
+
+/* Opens the client, after tool_find. */
+static int attach(struct tool *tool, const struct client_options *wanted)
+{
+    char text[256] = "";
+    int code = open_client(tool, wanted, text, sizeof text);
     if (code != ERR_OK) {
         fail("%s", text);
         return code == ERR_INVALID || code == ERR_UNREACHABLE ? EXIT_USAGE : EXIT_FAILED;
@@ -102,10 +110,23 @@ static int attach(struct tool *tool, const struct client_options *wanted)
     return fail("%s: %s", tool->address, refusal_text(tool, error));
 }
 
+static struct client_options options_for(enum purpose purpose)
+{
+    return (struct client_options){.asks_only = purpose == FOR_QUERIES, .view = purpose == FOR_WRITES ? "" : NULL};
+}
+
+int connect_quietly(struct tool *tool, enum purpose purpose)
+{
+    char text[256];
+    const struct client_options options = options_for(purpose);
+    const int code = open_client(tool, &options, text, sizeof text);
+    return code == ERR_OK ? wait_ready(tool) : code;
+}
+
 int connect_without_tree(struct tool *tool, enum purpose purpose, const struct client_events *events)
 {
     struct client_info info;
-    struct client_options options = {.asks_only = purpose == FOR_QUERIES, .view = purpose == FOR_WRITES ? "" : NULL};
+    struct client_options options = options_for(purpose);
     if (events != NULL)
         options.events = *events;
     int code = tool_find(tool);

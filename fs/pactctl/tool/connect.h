@@ -15,6 +15,9 @@ enum purpose {
 /* Sets tool->client. `events` may be NULL. A replica that is too old for queries or views sends the whole tree. */
 int connect_without_tree(struct tool *tool, enum purpose purpose, const struct client_events *events);
 
+/* Works like connect_without_tree after tool_use, but prints nothing and returns ERR_OK or an error code. */
+int connect_quietly(struct tool *tool, enum purpose purpose);
+
 struct tree_load {
     /* The znode that the caller needs, with everything below it. The key must be able to read it. Afterwards `path`
      * is its path in the loaded tree, which may have another root. NULL means the complete state, including sessions

@@ -137,8 +137,8 @@ int find_key(struct tool *tool)
     char text[256] = "";
     const char *path = tool->key_path != NULL ? tool->key_path : getenv("PACTFS_KEY");
     snprintf(tool->default_key, sizeof tool->default_key, "%s/mount.key", tool->config_dir);
-    snprintf(tool->default_key_refusal, sizeof tool->default_key_refusal, "the key does not match: %s",
-             tool->default_key);
+    snprintf(tool->default_key_refusal, sizeof tool->default_key_refusal,
+             "the key does not match: %s (or it was revoked)", tool->default_key);
     tool->key_is_default = path == NULL && access(tool->default_key, R_OK) == 0;
     if (tool->key_is_default)
         path = tool->default_key;

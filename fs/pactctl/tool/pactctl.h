@@ -31,7 +31,7 @@ struct tool {
     const char *key_source;     /* the file that tool_find has read the key from, or NULL */
     const char *key_file;       /* `key_source`, if the client may read a new key from that file; otherwise NULL */
     char default_key[PATH_MAX]; /* the path of mount.key in config_dir */
-    char default_key_refusal[PATH_MAX + 32]; /* the message if the replicas refuse that key */
+    char default_key_refusal[PATH_MAX + 64]; /* the message if the replicas refuse that key */
     bool key_is_default;                     /* No option or variable has named the key. */
     char listed[SERVERS_TEXT_BYTES];         /* the servers that a file in config_dir names */
     bool uses_server_file;                   /* That file is `servers`. */
@@ -62,6 +62,7 @@ int tool_call(struct tool *tool, const struct request *request, const char *what
 
 /* Fails with a message if the ensemble has not reached this state version. Returns an exit code. */
 int need_version(const struct state *state, uint32_t version);
+int fail_as_too_old(void); /* Prints that message, and returns EXIT_FAILED. */
 
 /* --- defaults.c --- */
 
@@ -264,6 +265,8 @@ int command_revoke(struct tool *tool, int count, char **words);
 int command_rekey(struct tool *tool, int count, char **words);
 int command_whoami(struct tool *tool, int count, char **words);
 int command_principals(struct tool *tool, int count, char **words);
+int command_hosts(struct tool *tool, int count, char **words);
+int command_invitations(struct tool *tool, int count, char **words);
 int command_limits(struct tool *tool, int count, char **words);
 int command_member(struct tool *tool, int count, char **words);
 

@@ -20,7 +20,7 @@ static const char replica_title[] = "pactfs replica key 1";
 static const char mount_title[] = "pactfs mount key 1";
 static const char principal_title[] = "pactfs principal key 1";
 
-enum { HEX_BYTES = 2 * LINK_KEY_BYTES, FILE_BYTES = 256 };
+enum { HEX_BYTES = 2 * LINK_KEY_BYTES };
 enum { DERIVE_PSK = 1, DERIVE_STATIC };
 
 static int fail_key(int err, const char *path, const char *why, char *text, size_t text_len)
@@ -162,7 +162,7 @@ static int write_file(const char *path, const char *content, char *text, size_t 
 /* `older`: the seed of the key before, in hex and with its line's end; or empty. */
 static int generate(const char *directory, const char *older, char *text, size_t text_len)
 {
-    char replica[4096], mount[4096], content[FILE_BYTES], first[HEX_BYTES + 1], second[HEX_BYTES + 1];
+    char replica[4096], mount[4096], content[KEY_FILE_BYTES], first[HEX_BYTES + 1], second[HEX_BYTES + 1];
     uint8_t seed[LINK_KEY_BYTES];
     struct link_keys keys;
     if (sodium_init() < 0)
@@ -200,19 +200,11 @@ int keys_generate(const char *directory, char *text, size_t text_len)
 int keys_make(const char *path, const struct link_keys *known, uint8_t public_key[LINK_KEY_BYTES], char *text,
               size_t text_len)
 {
-    char content[FILE_BYTES], first[HEX_BYTES + 1], second[HEX_BYTES + 1];
-    uint8_t secret[LINK_KEY_BYTES];
-    if (sodium_init() < 0)
+    char content[KEY_FILE_BYTES];
+    if (keys_make_content(NULL, known->public_key, content, public_key) != ERR_OK)
         return fail_key(ERR_IO, path, "no source of random numbers is available", text, text_len);
-    randombytes_buf(secret, sizeof secret);
-    crypto_scalarmult_base(public_key, secret);
-    sodium_bin2hex(first, sizeof first, secret, sizeof secret);
-    sodium_bin2hex(second, sizeof second, known->public_key, sizeof known->public_key);
-    snprintf(content, sizeof content, "%s\n%s\n%s\n", principal_title, first, second);
     const int err = write_file(path, content, text, text_len);
-    sodium_memzero(secret, sizeof secret);
     sodium_memzero(content, sizeof content);
-    sodium_memzero(first, sizeof first);
     return err;
 }
 
@@ -226,7 +218,7 @@ static bool is_private(const struct stat *stat)
 }
 
 /* Reads the file's content as a string. */
-static int read_file(const char *path, char content[FILE_BYTES], char *text, size_t text_len)
+static int read_file(const char *path, char content[KEY_FILE_BYTES], char *text, size_t text_len)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
@@ -240,7 +232,7 @@ static int read_file(const char *path, char content[FILE_BYTES], char *text, siz
     else if (has_stat && !is_private(&stat))
         err = fail_key(ERR_ACCESS, path, "others can read this key: chmod 600 it (640 is allowed if root owns it)",
                        text, text_len);
-    else if (!has_stat || (len = read(fd, content, FILE_BYTES - 1)) < 0)
+    else if (!has_stat || (len = read(fd, content, KEY_FILE_BYTES - 1)) < 0)
         err = fail_errno(path, text, text_len);
     close(fd);
     size_t text_bytes = len > 0 ? (size_t)len : 0;
@@ -322,7 +314,7 @@ int keys_parse(const char *content, struct link_keys *keys)
 
 int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len)
 {
-    char content[FILE_BYTES];
+    char content[KEY_FILE_BYTES];
     if (sodium_init() < 0)
         return fail_key(ERR_IO, path, "no source of random numbers is available", text, text_len);
     int err = read_file(path, content, text, text_len);
@@ -334,9 +326,27 @@ int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_
     return err;
 }
 
+int keys_make_content(const char *old, const uint8_t replicas_key[LINK_KEY_BYTES], char content[KEY_FILE_BYTES],
+                      uint8_t public_key[LINK_KEY_BYTES])
+{
+    char first[HEX_BYTES + 1], second[HEX_BYTES + 1];
+    uint8_t secret[LINK_KEY_BYTES];
+    if (sodium_init() < 0)
+        return ERR_IO;
+    if (old == NULL || !take_text(&old, principal_title) || !take_key(&old, secret))
+        randombytes_buf(secret, sizeof secret);
+    crypto_scalarmult_base(public_key, secret);
+    sodium_bin2hex(first, sizeof first, secret, sizeof secret);
+    sodium_bin2hex(second, sizeof second, replicas_key, LINK_KEY_BYTES);
+    snprintf(content, KEY_FILE_BYTES, "%s\n%s\n%s\n", principal_title, first, second);
+    sodium_memzero(secret, sizeof secret);
+    sodium_memzero(first, sizeof first);
+    return ERR_OK;
+}
+
 int keys_generate_after(const char *before, const char *directory, char *text, size_t text_len)
 {
-    char content[FILE_BYTES], older[HEX_BYTES + 2];
+    char content[KEY_FILE_BYTES], older[HEX_BYTES + 2];
     uint8_t seed[LINK_KEY_BYTES];
     const char *at = content;
     int err = sodium_init() < 0 ? fail_key(ERR_IO, before, "no source of random numbers is available", text, text_len)

@@ -21,6 +21,7 @@
 #include "proto/request.h"
 
 enum { LINK_KEY_BYTES = 32 };
+enum { KEY_FILE_BYTES = 256 }; /* the longest content of a key file, including a NUL */
 
 /* The names by which a client's HELLO tells with which key it comes; any other is that of a principal's own key. */
 enum { KEY_OF_MOUNT = 0, KEY_OF_REPLICA = 1 };
@@ -59,6 +60,11 @@ bool keys_have(const struct link_keys *keys, uint64_t static_name);
  * of the same ensemble, with the replicas' public key. */
 int keys_make(const char *path, const struct link_keys *known, uint8_t public_key[LINK_KEY_BYTES], char *text,
               size_t text_len);
+/* Writes the content of such a key file, for the replicas with this public key. The secret is taken from `old` if that
+ * is the content of such a file too, and is new otherwise. `old` may be NULL or `content`. Returns ERR_OK, or ERR_IO if
+ * libsodium does not start. */
+int keys_make_content(const char *old, const uint8_t replicas_key[LINK_KEY_BYTES], char content[KEY_FILE_BYTES],
+                      uint8_t public_key[LINK_KEY_BYTES]);
 /* A client with replica.key comes as if it had mount.key. To replicas that know principals it can come as their own:
  * with these keys. False: they are another file's. */
 bool keys_come_as_replica(const struct link_keys *keys, struct link_keys *to);

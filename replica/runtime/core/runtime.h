@@ -65,10 +65,11 @@ struct attachment {
     enum attachment_state state;
     uint64_t key;                /* the name of the key that the link was made with */
     uint64_t principal;          /* the owner of that key (replica/state/principal.h) */
+    uint64_t host_id;            /* the host whose own key that is (replica/state/credential.h), or 0 */
     bool judged;                 /* the value of `judged` in its ATTACHED message */
     uint64_t session;            /* 0: an observer */
-    struct message_attach asked; /* its ATTACH message; asked.host borrows from `host` */
-    char host[LIMIT_HOST_BYTES];
+    struct message_attach asked; /* its ATTACH message, which borrows from `host` and `release` */
+    char host[LIMIT_HOST_BYTES], release[LIMIT_RELEASE_BYTES];
     uint64_t awaited_zxid; /* In ASKING, the zxid that must be applied before the answer; 0: not known yet */
     uint64_t applied;      /* the zxid that the mount had applied at its last heartbeat */
     struct stream stream;

@@ -1,10 +1,11 @@
-/* Describes the changes of principals, members and limits. */
+/* Describes the changes of principals, hosts, invitations, members and limits. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "proto/base/quantity.h"
 #include "replica/runtime/history/audit_internal.h"
 #include "replica/state/base/membership.h"
+#include "replica/state/credential.h"
 
 enum { DETAIL_BYTES = LIMIT_ENSEMBLE_BYTES };
 
@@ -86,6 +87,41 @@ static bool describe_principal(struct audit_page *page, const struct state *stat
     return entry->session && audit_page_asks_for_everything(page);
 }
 
+static void describe_owner(const struct state *state, const struct credential *credential, char detail[DETAIL_BYTES])
+{
+    struct principal_info info = {0};
+    state_principal(state, credential->principal, &info);
+    snprintf(detail, DETAIL_BYTES, "for %s%s%s", info.name, credential->has_seal ? ", as a member" : "",
+             credential->once ? ", once" : "");
+}
+
+enum { ID_TEXT_BYTES = 17 };
+
+/* Returns whether the request changes who can connect. An invitation's id is written to `id`. */
+static bool describe_credential(const struct state *state, const struct op_credential *op, struct audit_change *change,
+                                char id[ID_TEXT_BYTES], char detail[DETAIL_BYTES])
+{
+    static const enum audit_event events[CREDENTIAL_LAST + 1] = {[CREDENTIAL_INVITE] = AUDIT_INVITED,
+                                                                 [CREDENTIAL_WITHDRAW] = AUDIT_WITHDRAWN,
+                                                                 [CREDENTIAL_ADD_HOST] = AUDIT_JOINED,
+                                                                 [CREDENTIAL_REVOKE] = AUDIT_HOST_REVOKED,
+                                                                 [CREDENTIAL_RETIRE_SHARED] = AUDIT_REKEYED};
+    const struct credential *added = op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_ADD_HOST
+                                         ? state_credential_of_key(state, principal_key_name(op->key.at))
+                                         : NULL;
+    change->event = events[op->action];
+    change->subject = added ? bytes_of_text(added->name) : op->name;
+    if (added)
+        describe_owner(state, added, detail);
+    if (op->action == CREDENTIAL_RETIRE_SHARED)
+        snprintf(detail, DETAIL_BYTES, "shared key retired");
+    if (op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_WITHDRAW) {
+        snprintf(id, ID_TEXT_BYTES, "%" PRIx64, added ? added->id : op->id);
+        change->subject = bytes_of_text(id);
+    }
+    return change->event != 0;
+}
+
 static void append_limit(const char *name, uint64_t bytes, char detail[DETAIL_BYTES])
 {
     char size[SIZE_TEXT_BYTES];
@@ -120,14 +156,15 @@ void audit_add_ensemble_change(struct audit_page *page, const struct state *stat
     const enum op_kind kind = entry->request.kind;
     const bool of_principal =
         (kind == OP_GRANT || kind == OP_REVOKE || kind == OP_REKEY) && page->reach != REACH_GRANTS;
-    const bool of_ensemble = (kind == OP_SET_MEMBERS || kind == OP_SET_LIMITS) && page->reach == REACH_FULL &&
-                             audit_page_asks_for_everything(page);
+    const bool of_ensemble = (kind == OP_SET_MEMBERS || kind == OP_SET_LIMITS || kind == OP_CREDENTIAL) &&
+                             page->reach == REACH_FULL && audit_page_asks_for_everything(page);
     if (!of_principal && !of_ensemble)
         return;
-    char detail[DETAIL_BYTES] = "";
+    char detail[DETAIL_BYTES] = "", id[ID_TEXT_BYTES];
     struct audit_item item = {.change = audit_origin_change(&page->origin, state, entry)};
-    if (!(of_principal ? describe_principal(page, state, entry, &item.change, detail)
-                       : describe_ensemble(state, entry, &item.change, detail)))
+    if (!(of_principal            ? describe_principal(page, state, entry, &item.change, detail)
+          : kind == OP_CREDENTIAL ? describe_credential(state, &entry->request.credential, &item.change, id, detail)
+                                  : describe_ensemble(state, entry, &item.change, detail)))
         return;
     item.change.detail = bytes_of_text(detail);
     encode_audit_item(&item, &page->items);

@@ -75,6 +75,7 @@ struct audit_change audit_origin_change(struct audit_origin *origin, const struc
                                  .session = origin->session.id,
                                  .principal = bytes_of_text(origin->principal),
                                  .host = bytes_of_text(origin->session.client ? "" : origin->session.host),
+                                 .is_host_verified = origin->session.host_id != 0,
                                  .ids = origin->public_ids,
                                  .author = entry->author};
 }

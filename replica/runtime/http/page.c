@@ -5,6 +5,7 @@
 
 #include "replica/runtime/http/html.h"
 #include "replica/runtime/http/metrics.h"
+#include "replica/runtime/http/page_hosts.h"
 #include "replica/runtime/http/page_locks.h"
 #include "replica/runtime/http/usage.h"
 #include "replica/runtime/leader/members.h"
@@ -270,6 +271,7 @@ void page_print(struct page *page, const struct replica *replica, FILE *to)
         fputs("<p>This replica has not received the ensemble's tree yet, so it serves no clients.</p>\n", to);
     else if (page->locks)
         page_print_locks(replica->state, now_ns, to);
+    page_print_hosts(replica->state, status, page->locks, now_ns, to);
     print_rates(page, replica, to);
     print_sizes(replica, status, to);
     print_end(to, now_ns);

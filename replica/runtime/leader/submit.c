@@ -142,7 +142,8 @@ static int submit_own(struct replica *replica, const struct peer_forward *from, 
     const struct op_close_session *close = &request->close_session;
     bool closes = request->kind == OP_CLOSE_SESSION && close->reason == CLOSE_BY_OWNER;
     struct live_session *session = closes ? session_table_find(&replica->session_table, close->session) : NULL;
-    if (request->kind != OP_CREATE_SESSION && !closes && !opens_root(request))
+    const bool has_seen = request->kind == OP_CREDENTIAL && request->credential.action == CREDENTIAL_SEEN;
+    if (request->kind != OP_CREATE_SESSION && !closes && !has_seen && !opens_root(request))
         return ERR_BAD_FORMAT;
     if (closes && !session && !pipeline_lags(replica))
         return ERR_OK;

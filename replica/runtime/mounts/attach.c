@@ -12,10 +12,12 @@
 #include "replica/runtime/history/past.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/queries.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/runtime/zookeeper/zk.h"
+#include "replica/state/credential.h"
 #include "replica/state/principal.h"
 
 static const char *no_quorum(const struct replica *replica)
@@ -70,6 +72,7 @@ static void take_session(struct replica *replica, struct attachment *attachment,
     attachment->session = id;
     session_table_heard(&replica->session_table, session);
     start_stream(replica, attachment, session->timeout_ms);
+    hosts_report(replica, attachment);
 }
 
 static void resume_session(struct replica *replica, struct attachment *attachment, const struct session_info *info)
@@ -78,7 +81,8 @@ static void resume_session(struct replica *replica, struct attachment *attachmen
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session's secret does not match");
     else if (info->principal != attachment->principal && !principal_may_all(replica->state, attachment->principal))
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session is another principal's");
-    else if (session_table_find(&replica->session_table, info->id)->closing)
+    else if (session_table_find(&replica->session_table, info->id)->closing ||
+             state_host_is_revoked(replica->state, info))
         attachment_refuse(replica, attachment, ERR_SESSION_EXPIRED, "the session is being closed");
     else
         take_session(replica, attachment, info->id);
@@ -104,6 +108,7 @@ static void create_session(struct replica *replica, struct attachment *attachmen
     create->timeout_ms = clamp_timeout(asked->timeout_ms);
     create->host = asked->host;
     create->pid = asked->pid;
+    create->host_id = attachment->host_id;
     if (state_version(replica->state) >= STATE_VERSION_PRINCIPALS)
         create->principal = attachment->principal;
     attachment->state = CREATING;
@@ -229,6 +234,9 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
     if (attach->host.len > 0)
         memcpy(attachment->host, attach->host.at, attach->host.len);
     attachment->asked.host.at = attachment->host;
+    if (attach->release.len > 0)
+        memcpy(attachment->release, attach->release.at, attach->release.len);
+    attachment->asked.release.at = attachment->release;
     attachment->state = ASKING;
     leader_query_level(replica, attachment, 0, on_commit_point);
 }
@@ -349,6 +357,9 @@ void attach_new_leader(struct replica *replica)
         else if (attachment->state == DETACHING)
             close_session(replica, attachment);
     }
+    attachment_wake_all(replica);
+    DL_FOREACH(replica->mounts.attachments, attachment)
+    hosts_report(replica, attachment);
     attach_resend(replica);
 }
 

@@ -7,7 +7,9 @@
 
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/views.h"
+#include "replica/state/credential.h"
 #include "replica/state/principal.h"
 
 /* --- keys --- */
@@ -40,7 +42,9 @@ void principals_welcome(const struct replica *replica, struct attachment *attach
 {
     attachment->key = peer_key(attachment->peer);
     if (!owner_of_key(replica, attachment->key, &attachment->principal))
-        attachment->principal = UINT64_MAX; /* The key was revoked since the link's HELLO. */
+        attachment->principal = PRINCIPAL_NONE; /* The key was revoked since the link's HELLO. */
+    const struct credential *credential = state_credential_of_key(replica->state, attachment->key);
+    attachment->host_id = credential && credential->kind == CREDENTIAL_HOST ? credential->id : 0;
 }
 
 /*
@@ -75,7 +79,8 @@ bool principals_admit(struct replica *replica, struct attachment *attachment, bo
 {
     char text[LIMIT_PRINCIPAL_BYTES + 64];
     struct principal_info info;
-    if (principals_may_have(replica, attachment, view))
+    if (principals_may_have(replica, attachment, view) ||
+        (view && state_invitation_is_open(replica->state, attachment->principal)))
         return true;
     if (!state_principal(replica->state, attachment->principal, &info))
         snprintf(text, sizeof text, "the key was revoked");
@@ -117,10 +122,12 @@ static void look_at_links(struct replica *replica, struct bytes name)
 
 /* --- sessions --- */
 
-static bool may_nothing(const struct state *state, uint64_t principal)
+static bool may_nothing(const struct state *state, const struct session_info *session)
 {
-    struct principal_info info;
-    return !state_principal(state, principal, &info) || (!info.whole && info.grant_count == 0);
+    if (session->client && session->principal == PRINCIPAL_MOUNT)
+        return false;
+    return state_host_is_revoked(state, session) ||
+           (!principal_has_access(state, session->principal) && !state_invitation_is_open(state, session->principal));
 }
 
 static void end_session(struct replica *replica, struct live_session *session)
@@ -131,7 +138,7 @@ static void end_session(struct replica *replica, struct live_session *session)
         return;
     }
     session->closing = true;
-    report(REPORT_INFO, "session %" PRIu64 ": ended, as its principal has no permissions left", session->id);
+    report(REPORT_INFO, "session %" PRIu64 ": ended, as its key has no permissions left", session->id);
 }
 
 void principals_settle(struct replica *replica)
@@ -143,7 +150,7 @@ void principals_settle(struct replica *replica)
     for (struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         struct session_info info;
         if (!session->closing && state_session(replica->state, session->id, &info) &&
-            (!info.client || info.principal != PRINCIPAL_MOUNT) && may_nothing(replica->state, info.principal))
+            may_nothing(replica->state, &info))
             end_session(replica, session);
     }
 }
@@ -166,6 +173,25 @@ static void note_denied(struct replica *replica, uint64_t id)
     replica_denied(replica, who, "a request that it may not make");
 }
 
+static bool has_ended_a_key(const struct state *state, const struct entry *entry)
+{
+    const enum credential_action action = entry->request.credential.action;
+    struct session_info sender;
+    if (action == CREDENTIAL_ADD_HOST) /* A one-time invitation is used up. */
+        return state_session(state, entry->session, &sender) && may_nothing(state, &sender);
+    return action == CREDENTIAL_WITHDRAW || action == CREDENTIAL_REVOKE || action == CREDENTIAL_RETIRE_SHARED;
+}
+
+static void credential_applied(struct replica *replica, const struct entry *entry)
+{
+    if (entry->request.credential.action == CREDENTIAL_ANNOUNCE)
+        hosts_announced(replica, entry);
+    if (!has_ended_a_key(replica->state, entry))
+        return;
+    replica->mounts.principals_changed = true;
+    look_at_links(replica, (struct bytes){0});
+}
+
 void principals_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     enum op_kind kind = entry->request.kind;
@@ -173,6 +199,8 @@ void principals_applied(struct replica *replica, const struct entry *entry, cons
         note_denied(replica, entry->session);
     if (kind == OP_SET_STATE_VERSION) /* mount.key may have ended under an older version. */
         replica->mounts.principals_changed = true;
+    if (result->code == ERR_OK && entry->session != 0 && kind == OP_CREDENTIAL)
+        credential_applied(replica, entry);
     if (result->code != ERR_OK || entry->session == 0 || (kind != OP_GRANT && kind != OP_REVOKE && kind != OP_REKEY))
         return;
     replica->mounts.principals_changed = true;

@@ -229,6 +229,8 @@ static struct query_cursor *begin_cursor(struct replica *replica, const struct a
                                          const struct pending_query *pending, int *code)
 {
     const struct query *query = &pending->query;
+    if (query->kind == QUERY_OWN_KEY)
+        return query_begin_own_key(replica->state, attachment->principal, attachment->key, replica->keys.public_key);
     if (!pending->past)
         return query_begin(replica->state, attachment->principal, query, code);
     return query_begin_past(past_state(pending->past), replica->state, attachment->principal, query, code);

@@ -39,7 +39,7 @@ bool room_for_link(struct replica *replica, uint64_t key)
     struct principal_info info;
     if (key != KEY_OF_MOUNT && key != KEY_OF_REPLICA &&
         !state_principal_key(replica->state, key, &principal, public_key))
-        principal = UINT64_MAX; /* The key was revoked, or the replica has no keys. */
+        principal = PRINCIPAL_NONE; /* The key was revoked, or the replica has no keys. */
     count_links(replica->mounts.attachments, principal, &count);
     count_links(replica->mounts.idle, principal, &count);
     const enum share_rank rank = share_rank_of(replica->state, principal);

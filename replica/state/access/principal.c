@@ -52,12 +52,12 @@ void principal_drop(struct state *state, uint64_t id)
     state->principals_sum = digest_all_principals(state);
 }
 
-const struct principal_info *principal_find_named(const struct state *state, struct bytes name)
+bool state_principal_named(const struct state *state, struct bytes name, struct principal_info *info)
 {
     for (size_t i = 0; i < state->principal_count; i++)
         if (bytes_are(name, state->principals[i].name))
-            return &state->principals[i];
-    return NULL;
+            return state_principal(state, state->principals[i].id, info);
+    return bytes_are(name, mount_name) && state_principal(state, PRINCIPAL_MOUNT, info);
 }
 
 /* --- reading the table --- */
@@ -81,6 +81,12 @@ bool state_principal(const struct state *state, uint64_t id, struct principal_in
     return known != NULL || built_in;
 }
 
+bool principal_has_access(const struct state *state, uint64_t id)
+{
+    struct principal_info info;
+    return state_principal(state, id, &info) && (info.whole || info.grant_count > 0);
+}
+
 bool state_next_principal(const struct state *state, size_t *index, struct principal_info *info)
 {
     if (*index >= state->principal_count)
@@ -92,6 +98,12 @@ bool state_next_principal(const struct state *state, size_t *index, struct princ
 bool state_principal_key(const struct state *state, uint64_t key_name, uint64_t *principal,
                          uint8_t key[PRINCIPAL_KEY_BYTES])
 {
+    const struct credential *credential = state_credential_of_key(state, key_name);
+    if (credential != NULL) {
+        *principal = credential->kind == CREDENTIAL_HOST ? credential->principal : credential->id;
+        memcpy(key, credential->key, PRINCIPAL_KEY_BYTES);
+        return true;
+    }
     for (size_t i = 0; i < state->principal_count; i++) {
         const struct principal_info *info = &state->principals[i];
         for (uint32_t k = 0; k < info->key_count; k++) {
@@ -123,15 +135,20 @@ bool state_mount_key_awaits_record(const struct state *state)
 
 /* --- checks of names and keys --- */
 
-int principal_name_check(struct bytes name)
+int host_name_check(struct bytes name)
 {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    static const char allowed[] = PRINCIPAL_NAME_CHARACTERS;
     if (name.len == 0 || name.len > LIMIT_PRINCIPAL_BYTES)
         return ERR_INVALID;
     for (size_t i = 0; i < name.len; i++)
         if (memchr(allowed, ((const char *)name.at)[i], sizeof allowed - 1) == NULL)
             return ERR_INVALID;
-    return bytes_equal(name, (struct bytes){replica_name, sizeof replica_name - 1}) ? ERR_INVALID : ERR_OK;
+    return ERR_OK;
+}
+
+int principal_name_check(struct bytes name)
+{
+    return bytes_are(name, replica_name) ? ERR_INVALID : host_name_check(name);
 }
 
 int principal_key_check(struct bytes key)

@@ -152,7 +152,9 @@ static void begin(struct state *state, const struct entry *entry, struct result 
 
 static void act_for(struct apply *apply, const struct session *session)
 {
-    apply->actor = access_actor(apply->state, session, session->info.principal);
+    apply->actor =
+        access_actor(apply->state, session,
+                     state_host_is_revoked(apply->state, &session->info) ? PRINCIPAL_NONE : session->info.principal);
     apply->actor.ancestry = &apply->state->ancestry;
     apply->client = apply->actor.client;
     apply->reshapes = apply->client != NULL;

@@ -121,6 +121,7 @@ int apply_close_session(struct apply *apply, const struct op_close_session *op)
     }
     delete_owned(apply, session);
     apply_drop_locks(apply, session);
+    credential_note_seen(apply, session->info.host_id);
     session_remove(apply->state, session);
     changes_add_nameless(apply->changes, CHANGE_SESSION_CLOSE, op->session);
     return ERR_OK;

@@ -7,20 +7,6 @@
 #include "replica/state/internal.h"
 #include "replica/state/record.h"
 
-/* Copies the named principal to *info for editing. Returns false if it does not exist. "mount" always exists. */
-static bool begin_change(const struct apply *apply, struct bytes name, struct principal_info *info)
-{
-    const struct principal_info mount = principal_built_in(PRINCIPAL_MOUNT);
-    const struct principal_info *known = principal_find_named(apply->state, name);
-    if (known != NULL)
-        *info = *known;
-    else if (bytes_are(name, mount.name))
-        *info = mount;
-    else
-        return false;
-    return true;
-}
-
 /*
  * Returns whether the request comes from this principal. A principal may not change its own permissions, because it
  * could not restore those that it removed.
@@ -61,7 +47,7 @@ static bool drop_grant(const struct state *state, struct principal_info *info, u
 
 static int begin_grant(const struct apply *apply, const struct op_grant *op, struct principal_info *info)
 {
-    if (begin_change(apply, op->name, info)) {
+    if (state_principal_named(apply->state, op->name, info)) {
         if (is_own(apply, info))
             return ERR_BUSY;
         if (op->key.len == 0)
@@ -105,20 +91,24 @@ int apply_grant(struct apply *apply, const struct op_grant *op)
 static int end_principal(struct state *state, const struct principal_info *info)
 {
     if (info->id != PRINCIPAL_MOUNT) {
+        credential_end_all(state, info->id);
         principal_drop(state, info->id);
         return ERR_OK;
     }
     struct principal_info none = principal_built_in(PRINCIPAL_MOUNT);
     none.whole = false;
     none.ended = true;
-    return principal_put(state, &none) ? ERR_OK : ERR_TOO_MANY;
+    if (!principal_put(state, &none))
+        return ERR_TOO_MANY;
+    credential_end_all(state, PRINCIPAL_MOUNT);
+    return ERR_OK;
 }
 
 int apply_revoke(struct apply *apply, const struct op_revoke *op)
 {
     struct principal_info info;
     int code;
-    if (!begin_change(apply, op->name, &info))
+    if (!state_principal_named(apply->state, op->name, &info))
         return ERR_NO_NODE;
     if (is_own(apply, &info))
         return ERR_BUSY;
@@ -146,7 +136,7 @@ int apply_rekey(struct apply *apply, const struct op_rekey *op)
     struct principal_info info;
     if (apply->entry->session == 0)
         return record_end_of_mount_key(apply->state, op);
-    if (!begin_change(apply, op->name, &info))
+    if (!state_principal_named(apply->state, op->name, &info))
         return ERR_NO_NODE;
     if (op->key.len > 0) {
         int code = add_key(apply->state, &info, op->key);
@@ -162,6 +152,7 @@ int apply_rekey(struct apply *apply, const struct op_rekey *op)
         memset(info.keys[1], 0, sizeof info.keys - sizeof info.keys[0]);
         info.key_count = 1;
         info.ended = info.id == PRINCIPAL_MOUNT;
+        credential_end_all(apply->state, info.id);
     }
     return principal_put(apply->state, &info) ? ERR_OK : ERR_TOO_MANY;
 }

@@ -15,6 +15,15 @@ static bool admits_session(const struct state *state, const struct session_info 
                         account == NULL ? 0 : account->sessions, state->sessions_by_id.count, LIMIT_SESSIONS);
 }
 
+/* The key may have been revoked since the replica accepted the link. */
+static bool is_key_valid(const struct state *state, const struct op_create_session *op, const struct credential *host)
+{
+    if (op->host_id != 0)
+        return host != NULL && host->kind == CREDENTIAL_HOST && host->principal == op->principal;
+    return op->principal <= PRINCIPAL_REPLICA || principal_find(state, op->principal) != NULL ||
+           state_invitation_is_open(state, op->principal);
+}
+
 int apply_create_session(struct apply *apply, const struct op_create_session *op)
 {
     struct state *state = apply->state;
@@ -29,21 +38,25 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
         apply->result->id = session->info.id;
         return ERR_OK;
     }
-    if (op->principal > PRINCIPAL_REPLICA && principal_find(state, op->principal) == NULL)
-        return ERR_ACCESS; /* The principal was revoked meanwhile. */
+    const struct credential *host = state_credential(state, op->host_id);
+    if (!is_key_valid(state, op, host))
+        return ERR_ACCESS;
     struct session_info info = {.id = state->next_session,
                                 .timeout_ms = op->timeout_ms,
                                 .opened_ns = apply->now_ns,
                                 .pid = op->pid,
                                 .client = op->ids.len > 0,
-                                .principal = op->principal};
+                                .principal = op->principal,
+                                .host_id = op->host_id};
     if (!admits_session(state, &info))
         return ERR_TOO_MANY;
     state->next_session++;
     memcpy(info.nonce, op->nonce, sizeof info.nonce);
     memcpy(info.secret_hash, op->secret_hash, sizeof info.secret_hash);
-    if (op->host.len > 0)
-        memcpy(info.host, op->host.at, op->host.len);
+    const struct bytes name = host != NULL ? bytes_of_text(host->name) : op->host;
+    if (name.len > 0)
+        memcpy(info.host, name.at, name.len);
+    credential_note_seen(apply, op->host_id);
     session = session_new(state, &info);
     session->ids = ids_blob_new(op->ids);
     session_after_change(state, session);

@@ -186,7 +186,7 @@ static int create_session_check(const struct op_create_session *op)
 {
     int code = timeout_check(op->timeout_ms, op->ids.len > 0);
     if (code == ERR_OK)
-        code = host_check(op->host);
+        code = op->host_id != 0 && op->ids.len > 0 ? ERR_INVALID : host_check(op->host);
     return code == ERR_OK ? ids_check(op->ids) : code;
 }
 
@@ -361,6 +361,8 @@ int request_check_all(const struct request *request, uint64_t max_data, uint32_t
         return grant_check(&request->grant);
     case OP_REVOKE:
         return revoke_check(&request->revoke);
+    case OP_CREDENTIAL:
+        return credential_check(&request->credential);
     case OP_REKEY:
         return rekey_check(&request->rekey);
     case OP_CREATE:

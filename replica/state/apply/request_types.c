@@ -92,6 +92,8 @@ static uint32_t of_restore(const struct request *request)
 static uint32_t of_session(const struct request *request)
 {
     const struct op_create_session *op = &request->create_session;
+    if (op->host_id != 0)
+        return STATE_VERSION_CREDENTIALS;
     if (op->timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS)
         return STATE_VERSION_CLIENT_SESSIONS;
     if (op->principal != PRINCIPAL_MOUNT)
@@ -214,6 +216,7 @@ HANDLER(revoke, revoke)
 HANDLER(rekey, rekey)
 HANDLER(set_members, set_members)
 HANDLER(draft, draft)
+HANDLER(credential, credential)
 
 static int on_noop(struct apply *apply, const struct request *request)
 {
@@ -322,6 +325,7 @@ static const struct request_type types[] = {
     [OP_SET_LIMITS] = {STATE_VERSION_LIMITS, REPLICA | ADMIN, ALONE, on_set_limits, of_limits, permits_limits},
     [OP_DRAFT] = {STATE_VERSION_DRAFTS, ADMIN | TEAM | CLIENT, ALONE, on_draft, NULL, NULL},
     [OP_RESULT] = {STATE_VERSION_RESULTS, ADMIN | TEAM | CLIENT, ALONE, on_result, NULL, NULL},
+    [OP_CREDENTIAL] = {STATE_VERSION_CREDENTIALS, NATIVE, ALONE, on_credential, NULL, NULL},
 };
 
 /* An unknown kind gets an empty row, which no sender may use. */

@@ -111,4 +111,11 @@ static inline int64_t get_i64(struct reader *reader)
 
 enum { RECORD_FRAME_BYTES = 5 }; /* a record's kind and length, as replica/state/snapshot.h describes them */
 
+static inline bool get_bool(struct reader *in)
+{
+    uint8_t value = get_u8(in);
+    in->bad |= value > 1;
+    return value == 1;
+}
+
 #endif

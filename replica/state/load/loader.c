@@ -5,6 +5,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/credential_record.h"
 #include "replica/state/load/pager.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
@@ -160,6 +161,8 @@ static int read_record(struct snapshot_loader *loader, uint8_t kind, struct byte
         return record_read_lock(payload, loader->state);
     case RECORD_PRINCIPAL:
         return record_read_principal(payload, loader->state);
+    case RECORD_CREDENTIAL:
+        return record_read_credential(payload, loader->state);
     case RECORD_LIMITS:
         return tree_limit_read(payload, loader->state);
     case RECORD_FILE_LIMIT:

@@ -46,13 +46,6 @@ static void get_rewrites(struct reader *in, struct node_attr *attr)
     attr->rewrites = rewrites & LIMIT_REWRITES;
 }
 
-static bool get_bool(struct reader *in)
-{
-    uint8_t value = get_u8(in);
-    in->bad |= value > 1;
-    return value == 1;
-}
-
 static void get_more(struct reader *in, struct more_attr *more, struct tail *tail, unsigned parts)
 {
     bool name = (parts & RECORD_MORE_MASK) == RECORD_MORE_NAME;
@@ -301,6 +294,11 @@ int record_read_session(struct bytes from, struct state *state)
     uint32_t ids_len = client ? get_u32(&in) : 0;
     uint64_t ids_hash = client ? get_u64(&in) : 0;
     uint32_t results = get_u32(&in);
+    if (state->version >= STATE_VERSION_CREDENTIALS && (results & RECORD_HOST_SET) != 0) {
+        results &= ~RECORD_HOST_SET;
+        info.host_id = get_u64(&in);
+        in.bad |= info.host_id == 0 || client;
+    }
     ids = get_bytes(&in, ids_len);
     bool bad = in.bad || client != (ids.len > 0) || ids_check(ids) != ERR_OK || host_check(host) != ERR_OK ||
                timeout_check(info.timeout_ms, client && state->version >= STATE_VERSION_CLIENT_SESSIONS) != ERR_OK;

@@ -74,7 +74,7 @@ for length in 19 20 60 -4 -2; do
 done
 sed -E 's/^(.{40}).{8}/\1AAAAAAAA/' "$WORK/mount" >"$WORK/mistyped"
 refuses 1 "incomplete or damaged" join_with mistyped b
-sed 's/-1:/-2:/' "$WORK/mount" >"$WORK/newer"
+sed 's/-2:/-3:/' "$WORK/mount" >"$WORK/newer"
 refuses 1 "newer pactctl" join_with newer b
 on b join "$(<"$WORK/mount")" 2>"$WORK/out"
 check "an invitation as an argument is refused, and is not repeated" \
@@ -108,8 +108,7 @@ refuses 2 "a name has at most" on a invite --grant ../web /web rw
 refuses 2 "choose another name" on a invite --grant mount /web rw
 refuses 2 "either --replica" on a invite --replica --grant web /web rw
 on a invite --grant web /web rw >"$WORK/web"
-gives "a second invitation is the same" "$(<"$WORK/web")" on a invite --grant web /web rw
-refuses 1 "web already has a key" on b invite --grant web /web rw
+status_is 0 on b invite --grant web /web rw
 check "join with a granted key" join_with web web
 check "the key may write its directory" on web create /web/f x
 exits 1 "denied" on web create /other/f x

@@ -1,0 +1,51 @@
+/* host_key.h - gets this host a key of its own (replica/state/credential.h), for `join` and `host rekey`.
+ *
+ * The host makes the key, and the cluster learns only its public half. The key is saved as joining.key before the
+ * cluster is asked, and that file stays until the key is installed as mount.key. A command that was interrupted
+ * therefore finds its key again, even if a one-time invitation is used up by then.
+ *
+ * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
+#ifndef PACT_HOST_KEY_H
+#define PACT_HOST_KEY_H
+
+#include "fs/pactctl/setup/config_dir.h"
+#include "fs/pactctl/tool/ask.h"
+
+enum host_key_state {
+    HOST_KEY_NONE,      /* The cluster accepts no key of this host. */
+    HOST_KEY_SHARED,    /* mount.key is a shared key. */
+    HOST_KEY_PENDING,   /* The cluster knows the host by joining.key, from an earlier command. */
+    HOST_KEY_NEW,       /* The same, from this command. */
+    HOST_KEY_INSTALLED, /* The cluster knows the host by mount.key. */
+};
+
+struct host_key {
+    const struct config_dir *dir; /* borrowed, like `servers` */
+    const char *servers;
+    enum host_key_state state;
+    bool replaces_shared;         /* mount.key was a shared key, which a mount may be using. */
+    char content[KEY_FILE_BYTES]; /* of the key's file */
+    struct link_keys keys;
+    struct item_credential known; /* what the cluster says about the key, unless the state is HOST_KEY_NONE */
+};
+
+/* Asks the servers what a key is. Returns ERR_OK; ERR_BAD_KEY if they refuse the key; or another error code. */
+int host_key_ask(const char *servers, const struct link_keys *keys, struct item_credential *known);
+
+/* Finds out which key of the configuration directory the servers accept. Returns an exit code. */
+int host_key_find(struct host_key *key, const struct config_dir *dir, const char *servers);
+/* Has the cluster store the host's key, which is made unless the host has one of its own. `sponsor` is a token or a
+ * shared key. `name` is the host's name, or NULL for a free name like the host name. Returns an exit code. */
+int host_key_register(struct host_key *key, const struct link_keys *sponsor, const char *name);
+/* Call it when mount.key has the key. It tells the cluster the host's member (0 for none), and has running mounts
+ * change to the key. Returns an exit code. */
+int host_key_announce(struct host_key *key, uint32_t replica);
+/* Deletes joining.key. */
+void host_key_finish(const struct host_key *key);
+/* Revokes a key that was never installed, and deletes joining.key. The file stays if the cluster does not answer. */
+void host_key_abandon(const struct host_key *key);
+
+/* Returns EXIT_USAGE, after a message, unless a host can have this name. */
+int host_key_check_name(const char *name);
+
+#endif

@@ -1,0 +1,16 @@
+/* credentials.h - what the commands about hosts and invitations share. Each function returns EXIT_DONE, or prints a
+ * message and returns another exit code. */
+#ifndef PACT_PACTCTL_CREDENTIALS_H
+#define PACT_PACTCTL_CREDENTIALS_H
+
+#include "fs/pactctl/tool/ask.h"
+
+/* Runs a query that takes no path, with a client that is connected. `what` names the job in a message. */
+int credentials_ask(struct tool *tool, enum query_kind kind, const char *what, struct reply *reply);
+/* Opens a session in place of any other connection. Fails if the ensemble is too old for hosts and invitations. */
+int credentials_open_session(struct tool *tool);
+/* Submits the operation. ERR_NO_NODE is reported as `missing`, and every refusal with `what`. */
+int credentials_submit(struct tool *tool, const struct op_credential *op, const char *what, const char *missing,
+                       struct result *result);
+
+#endif

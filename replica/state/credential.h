@@ -1,0 +1,55 @@
+/*
+ * credential.h - hosts and invitations (state version 14).
+ *
+ * A credential is a key that can be ended alone. It belongs to a principal, and ends with that principal.
+ *
+ * A host's key has all the permissions of its principal. The sessions that use the key carry the host's name.
+ *
+ * An invitation's key is called a token. A token has no permissions in the tree: its sessions have the invitation's id
+ * in place of a principal. Such a session can only add a host (CREDENTIAL_ADD_HOST).
+ */
+#ifndef PACT_CREDENTIAL_H
+#define PACT_CREDENTIAL_H
+
+#include "replica/state/state.h"
+
+enum credential_kind { CREDENTIAL_HOST = 1, CREDENTIAL_INVITATION = 2 };
+
+/* Times are dates, in nanoseconds since 1970. */
+struct credential {
+    uint64_t id; /* the zxid of the entry that made it */
+    enum credential_kind kind;
+    uint64_t principal;
+    uint8_t key[PRINCIPAL_KEY_BYTES]; /* public */
+    int64_t created_ns;
+    /* An invitation for a member carries replica.key, encrypted with `seal`. A host that the invitation admits gets a
+     * copy of the seal, and only that host is told the copy. */
+    bool has_seal;
+    uint8_t seal[CREDENTIAL_SEAL_BYTES];
+    /* A host's unique name. For an invitation, the name of the host that has made it, or empty. */
+    char name[LIMIT_PRINCIPAL_BYTES + 1];
+
+    /* Only for an invitation: */
+    bool once;
+    int64_t expires_ns; /* 0: never */
+    uint64_t inviter;   /* the id of the host that has made it, or 0 */
+
+    /* Only for a host: */
+    uint32_t replica; /* the member that runs on the host, or 0 */
+    int64_t seen_ns;  /* when a session of the host last began or ended */
+    char address[LIMIT_ADDRESS_BYTES + 1], release[LIMIT_RELEASE_BYTES + 1]; /* as last seen, or empty */
+};
+
+/* These return NULL if there is no such credential. The result is borrowed until the next entry is applied. */
+const struct credential *state_credential(const struct state *state, uint64_t id);
+const struct credential *state_credential_of_key(const struct state *state, uint64_t key_name); /* principal_key_name */
+const struct credential *state_host_named(const struct state *state, struct bytes name);
+/* Returns the credential with the lowest id above `id`. Start with 0. */
+const struct credential *state_next_credential(const struct state *state, uint64_t id);
+
+/* Returns whether the id is that of an invitation that can admit a host now. */
+bool state_invitation_is_open(const struct state *state, uint64_t id);
+/* Returns whether a session belongs to a host that was revoked. Such a session may do nothing until it is closed. */
+bool state_host_is_revoked(const struct state *state, const struct session_info *session);
+
+#endif

@@ -1,0 +1,93 @@
+#include "replica/state/credential_record.h"
+
+#include <string.h>
+
+#include "replica/state/base/wire.h"
+#include "replica/state/internal.h"
+
+static void put_short_text(struct writer *out, const char *text)
+{
+    const size_t len = strlen(text);
+    put_u8(out, (uint8_t)len);
+    put_bytes(out, text, len);
+}
+
+size_t record_credential(const struct credential *credential, uint8_t to[RECORD_HEAD_MAX_BYTES])
+{
+    struct writer out = {to};
+    put_u64(&out, credential->id);
+    put_u8(&out, (uint8_t)credential->kind);
+    put_u64(&out, credential->principal);
+    put_bytes(&out, credential->key, sizeof credential->key);
+    put_i64(&out, credential->created_ns);
+    put_u8(&out, credential->has_seal);
+    put_bytes(&out, credential->seal, credential->has_seal ? sizeof credential->seal : 0);
+    put_short_text(&out, credential->name);
+    if (credential->kind == CREDENTIAL_INVITATION) {
+        put_u8(&out, credential->once);
+        put_i64(&out, credential->expires_ns);
+        put_u64(&out, credential->inviter);
+    } else {
+        put_u32(&out, credential->replica);
+        put_i64(&out, credential->seen_ns);
+        put_short_text(&out, credential->address);
+        put_short_text(&out, credential->release);
+    }
+    return (size_t)(out.at - to);
+}
+
+/* `to` is filled with zeros already. */
+static struct bytes get_short_text(struct reader *in, char *to, size_t cap)
+{
+    const struct bytes text = get_bytes(in, get_u8(in));
+    in->bad |= text.len >= cap;
+    if (!in->bad && text.len > 0)
+        memcpy(to, text.at, text.len);
+    return text;
+}
+
+static void get_host_fields(struct reader *in, struct credential *host)
+{
+    host->replica = get_u32(in);
+    host->seen_ns = get_i64(in);
+    const struct bytes address = get_short_text(in, host->address, sizeof host->address);
+    const struct bytes release = get_short_text(in, host->release, sizeof host->release);
+    in->bad = in->bad || host->replica > LIMIT_REPLICA_ID || credential_sighting_check(address, release) != ERR_OK;
+}
+
+bool record_parse_credential(struct bytes from, struct credential *credential)
+{
+    struct reader in = {from.at, from.len, false};
+    *credential = (struct credential){.id = get_u64(&in)};
+    credential->kind = get_u8(&in);
+    credential->principal = get_u64(&in);
+    get_copy(&in, credential->key, sizeof credential->key);
+    credential->created_ns = get_i64(&in);
+    credential->has_seal = get_bool(&in);
+    if (credential->has_seal)
+        get_copy(&in, credential->seal, sizeof credential->seal);
+    const struct bytes name = get_short_text(&in, credential->name, sizeof credential->name);
+    if (credential->kind == CREDENTIAL_INVITATION) {
+        credential->once = get_bool(&in);
+        credential->expires_ns = get_i64(&in);
+        credential->inviter = get_u64(&in);
+    } else {
+        get_host_fields(&in, credential);
+    }
+    const bool has_name = credential->kind == CREDENTIAL_HOST || name.len > 0;
+    return !in.bad && in.left == 0 && (!has_name || host_name_check(name) == ERR_OK) && credential->expires_ns >= 0 &&
+           (credential->kind == CREDENTIAL_HOST || credential->kind == CREDENTIAL_INVITATION);
+}
+
+int record_read_credential(struct bytes from, struct state *state)
+{
+    struct credential credential;
+    if (state->version < STATE_VERSION_CREDENTIALS || !record_parse_credential(from, &credential) ||
+        credential.id <= PRINCIPAL_REPLICA || credential.id > state->zxid ||
+        credential.principal == PRINCIPAL_REPLICA ||
+        principal_key_check((struct bytes){credential.key, sizeof credential.key}) != ERR_OK ||
+        state->credentials.by_id.count >= SHARE_TOTAL(LIMIT_CREDENTIALS) ||
+        state_credential(state, credential.id) != NULL)
+        return ERR_CORRUPT;
+    return credential_put(state, &credential) ? ERR_OK : ERR_CORRUPT;
+}
