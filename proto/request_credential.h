@@ -1,8 +1,8 @@
 /*
  * request_credential.h - the request that changes hosts and invitations (state version 14).
  *
- * A credential is a key that acts for a principal and can be ended alone: replica/state/credential.h. A session without
- * full access may touch only the credentials of its own principal, and gets NOT_PERMITTED otherwise.
+ * A credential is a key that acts for a principal and can be ended alone: replica/state/credential/credential.h. A
+ * session without full access may touch only the credentials of its own principal, and gets NOT_PERMITTED otherwise.
  */
 #ifndef PACT_REQUEST_CREDENTIAL_H
 #define PACT_REQUEST_CREDENTIAL_H

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "replica/state/base/hash.h"
-#include "replica/state/credential_record.h"
 #include "replica/state/record.h"
 
 enum {
@@ -17,8 +16,7 @@ enum {
     SEED_TIME_BASE,
     SEED_LIMITS,
     SEED_FILE_LIMIT,
-    SEED_DRAFT,
-    SEED_CREDENTIAL
+    SEED_DRAFT
 };
 
 uint64_t digest_node(const struct node *node)
@@ -85,12 +83,6 @@ uint64_t digest_all_principals(const struct state *state)
     for (size_t i = 0; i < state->principal_count; i++)
         sum += hash_bytes(record, record_principal(&state->principals[i], record), SEED_PRINCIPAL);
     return sum;
-}
-
-uint64_t digest_credential(const struct credential *credential)
-{
-    uint8_t record[RECORD_HEAD_MAX_BYTES];
-    return hash_bytes(record, record_credential(credential, record), SEED_CREDENTIAL);
 }
 
 uint64_t state_digest(const struct state *state)

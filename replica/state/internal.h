@@ -19,13 +19,13 @@
 #ifndef PACT_STATE_INTERNAL_H
 #define PACT_STATE_INTERNAL_H
 
-#include "replica/state/access/credential_table.h"
 #include "replica/state/ancestry.h"
 #include "replica/state/base/blob.h"
 #include "replica/state/base/hook.h"
 #include "replica/state/base/path.h"
 #include "replica/state/base/table.h"
 #include "replica/state/base/treap.h"
+#include "replica/state/credential/table.h"
 #include "replica/state/node/node.h"
 #include "replica/state/node/times.h"
 #include "replica/state/principal.h"
@@ -356,7 +356,6 @@ uint64_t digest_session(const struct session *session);
 uint64_t digest_result(uint64_t number, const struct kept_result *result, uint64_t session);
 uint64_t digest_all_sessions(const struct state *state);
 uint64_t digest_all_principals(const struct state *state);
-uint64_t digest_credential(const struct credential *credential);
 uint64_t digest_lock(const struct lock *lock);
 
 /* --- access.c --- */
@@ -414,8 +413,6 @@ int timeout_check(uint32_t timeout_ms, bool client); /* A ZooKeeper client may h
 int set_member_check(const struct op_set_member *op);
 int principal_name_check(struct bytes name);
 int principal_key_check(struct bytes key);
-int credential_check(const struct op_credential *op);
-int credential_sighting_check(struct bytes address, struct bytes release);
 int set_members_check(const struct op_set_members *op);
 int command_check(struct bytes command);
 int range_check(enum lock_space space, uint64_t start, uint64_t end);

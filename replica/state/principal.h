@@ -12,6 +12,7 @@
 #ifndef PACT_PRINCIPAL_H
 #define PACT_PRINCIPAL_H
 
+#include "replica/state/credential/credential.h"
 #include "replica/state/state.h"
 
 enum {
@@ -22,8 +23,7 @@ enum {
     PRINCIPAL_REPLICA = 1 /* This principal of replica.key always has full access. */
 };
 
-#define PRINCIPAL_NONE            UINT64_MAX /* stands for a key that was revoked */
-#define PRINCIPAL_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+#define PRINCIPAL_NONE UINT64_MAX /* stands for a key that was revoked */
 
 struct grant {
     uint64_t id; /* the id of a directory, which may have been deleted */
@@ -106,8 +106,6 @@ bool state_principal(const struct state *state, uint64_t id, struct principal_in
 bool state_principal_named(const struct state *state, struct bytes name, struct principal_info *info);
 /* Returns whether the principal exists, and has full access or a grant. */
 bool principal_has_access(const struct state *state, uint64_t id);
-/* Returns ERR_OK, or ERR_INVALID unless the name has 1 to LIMIT_PRINCIPAL_BYTES of PRINCIPAL_NAME_CHARACTERS. */
-int host_name_check(struct bytes name);
 /*
  * Iterates by id over the principals that a grant, revoke or rekey has stored. Start with *index = 0. Returns false at
  * the end.

@@ -49,6 +49,7 @@ int record_read_globals(struct bytes from, struct state *state);
 int record_read_time_base(struct bytes from, struct state *state);
 int record_read_member(struct bytes from, struct state *state);
 int record_read_principal(struct bytes from, struct state *state);
+int record_read_credential(struct bytes from, struct state *state);
 int record_read_membership(struct bytes from, struct state *state);
 int record_read_file_limit(struct bytes from, struct state *state);
 int record_read_draft(struct bytes from, struct state *state); /* Its session must have been read. */

@@ -22,7 +22,7 @@
 #include "proto/base/memory.h"
 #include "replica/state/base/record_queue.h"
 #include "replica/state/base/wire.h"
-#include "replica/state/credential_record.h"
+#include "replica/state/credential/record.h"
 #include "replica/state/record.h"
 
 struct snapshot_cursor {
@@ -116,8 +116,8 @@ static void write_principals(struct snapshot_cursor *cursor)
     for (size_t i = 0; i < state->principal_count; i++)
         record_queue_add(&cursor->queue, RECORD_PRINCIPAL,
                          &(struct payload){.head = {head, record_principal(&state->principals[i], head)}});
-    for (const struct credential *each = state_next_credential(state, 0); each != NULL;
-         each = state_next_credential(state, each->id))
+    for (const struct credential *each = credential_next(&state->credentials, 0); each != NULL;
+         each = credential_next(&state->credentials, each->id))
         record_queue_add(&cursor->queue, RECORD_CREDENTIAL,
                          &(struct payload){.head = {head, record_credential(each, head)}});
 }

@@ -61,7 +61,7 @@ void state_free(struct state *state)
     table_free(&state->sessions_by_nonce);
     blob_unref(state->membership);
     journal_free(&state->journal);
-    credential_free_all(state);
+    credential_free_all(&state->credentials);
     free(state->principals);
     free(state);
 }

@@ -5,7 +5,7 @@
 
 #include "replica/state/access/acl_mask.h"
 #include "replica/state/base/wire.h"
-#include "replica/state/credential_record.h"
+#include "replica/state/credential/record.h"
 #include "replica/state/internal.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"

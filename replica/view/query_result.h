@@ -12,8 +12,8 @@
 #define PACT_QUERY_RESULT_H
 
 #include "proto/query.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/access/room.h"
-#include "replica/state/credential.h"
 #include "replica/state/principal.h"
 
 struct query_cursor;

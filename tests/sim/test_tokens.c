@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "replica/state/credential.h"
+#include "replica/state/access/credentials.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/server_internal.h"

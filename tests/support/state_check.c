@@ -1,6 +1,8 @@
 #include "tests/support/state_check.h"
 
 #include "proto/base/memory.h"
+#include "replica/state/access/credentials.h"
+#include "replica/state/credential/record.h"
 #include "replica/state/lock.h"
 
 struct sums {

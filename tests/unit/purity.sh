@@ -47,7 +47,7 @@ plant getenv '#include <stdlib.h>
 #include <string.h>
 unsigned long f(void) { return strlen(getenv("TZ")); }'
 
-libraries=("$build"/libpact_{state_base,node,state,access,apply,load,view,zab,learner,written,jute,zk_convert,zk_watch,zk}.a)
+libraries=("$build"/libpact_{state_base,node,credential,state,access,apply,load,view,zab,learner,written,jute,zk_convert,zk_watch,zk}.a)
 # Of proto/base they may use the files that are pure too.
 ar rc "$planted/libbase.a" "$build"/CMakeFiles/pact_base.dir/proto/base/{errors,text}.c.o
 libraries+=("$planted/libbase.a")

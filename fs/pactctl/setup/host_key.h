@@ -1,4 +1,4 @@
-/* host_key.h - gets this host a key of its own (replica/state/credential.h), for `join` and `host rekey`.
+/* host_key.h - gets this host a key of its own (replica/state/credential/credential.h), for `join` and `host rekey`.
  *
  * The host makes the key, and the cluster learns only its public half. The key is saved as joining.key before the
  * cluster is asked, and that file stays until the key is installed as mount.key. A command that was interrupted

@@ -143,7 +143,7 @@ static void add_members(struct listing *listing)
     }
 }
 
-static int gather(struct tool *tool, struct listing *listing)
+static int gather_listing(struct tool *tool, struct listing *listing)
 {
     const struct {
         enum query_kind kind;
@@ -246,7 +246,7 @@ int command_hosts(struct tool *tool, int count, char **words)
     struct listing listing = {0};
     if (count != 1)
         return usage("%s takes nothing", words[0]);
-    const int code = gather(tool, &listing);
+    const int code = gather_listing(tool, &listing);
     if (code == EXIT_DONE && !tool->json)
         printf(HOST_ROW "LOCKS\n", "NAME", "ROLE", "KEY", "ACCESS", "ADDRESS", "VERSION", "SEEN");
     for (const struct row *row = listing.rows; row != NULL; row = row->hh.next) {

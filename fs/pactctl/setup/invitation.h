@@ -26,7 +26,7 @@ struct invitation {
     char servers[INVITATION_SERVERS_BYTES]; /* HOST:PORT,… */
     char mount_key[INVITATION_KEY_BYTES];   /* a token; or else mount.key or a granted key */
     /* Empty unless the host is to become a member. Beside a token it is encrypted with the invitation's seal
-     * (replica/state/credential.h). */
+     * (replica/state/credential/credential.h). */
     char replica_key[INVITATION_SEALED_BYTES];
 };
 

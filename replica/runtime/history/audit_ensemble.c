@@ -4,8 +4,8 @@
 
 #include "proto/base/quantity.h"
 #include "replica/runtime/history/audit_internal.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/base/membership.h"
-#include "replica/state/credential.h"
 
 enum { DETAIL_BYTES = LIMIT_ENSEMBLE_BYTES };
 

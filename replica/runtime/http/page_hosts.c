@@ -5,7 +5,7 @@
 
 #include "proto/base/number.h"
 #include "replica/runtime/http/html.h"
-#include "replica/state/credential.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/principal.h"
 
 enum { NS_PER_SECOND = 1000000000 };

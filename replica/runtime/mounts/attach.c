@@ -17,7 +17,7 @@
 #include "replica/runtime/mounts/queries.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/runtime/zookeeper/zk.h"
-#include "replica/state/credential.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/principal.h"
 
 static const char *no_quorum(const struct replica *replica)

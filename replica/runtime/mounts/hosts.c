@@ -4,7 +4,7 @@
 
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
-#include "replica/state/credential.h"
+#include "replica/state/access/credentials.h"
 
 void hosts_report(struct replica *replica, const struct attachment *attachment)
 {

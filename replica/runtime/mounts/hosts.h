@@ -1,4 +1,5 @@
-/* hosts.h - keeps the state's hosts (replica/state/credential.h) in step with the links that use their keys. */
+/* hosts.h - keeps the state's hosts (replica/state/credential/credential.h) in step with the links that use their keys.
+ */
 #ifndef PACT_RUNTIME_HOSTS_H
 #define PACT_RUNTIME_HOSTS_H
 

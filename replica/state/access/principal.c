@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/internal.h"
 #include "replica/state/record.h"
 
@@ -134,17 +135,6 @@ bool state_mount_key_awaits_record(const struct state *state)
 }
 
 /* --- checks of names and keys --- */
-
-int host_name_check(struct bytes name)
-{
-    static const char allowed[] = PRINCIPAL_NAME_CHARACTERS;
-    if (name.len == 0 || name.len > LIMIT_PRINCIPAL_BYTES)
-        return ERR_INVALID;
-    for (size_t i = 0; i < name.len; i++)
-        if (memchr(allowed, ((const char *)name.at)[i], sizeof allowed - 1) == NULL)
-            return ERR_INVALID;
-    return ERR_OK;
-}
 
 int principal_name_check(struct bytes name)
 {

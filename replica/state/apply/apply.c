@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "replica/state/access/credentials.h"
 #include "replica/state/internal.h"
 
 /* --- what the operations share --- */

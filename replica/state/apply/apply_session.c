@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "replica/state/access/credentials.h"
 #include "replica/state/access/share.h"
 #include "replica/state/base/acl_index.h"
 #include "replica/state/base/plant.h"

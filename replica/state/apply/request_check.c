@@ -291,6 +291,31 @@ static int rekey_check(const struct op_rekey *op)
     return code == ERR_OK && op->key.len > 0 ? principal_key_check(op->key) : code;
 }
 
+static int credential_check(const struct op_credential *op)
+{
+    switch (op->action) {
+    case CREDENTIAL_INVITE:
+        if (op->lifetime_ms > LIMIT_INVITATION_MS || (op->seal.len != 0 && op->seal.len != CREDENTIAL_SEAL_BYTES) ||
+            (op->name.len > 0 && principal_name_check(op->name) != ERR_OK))
+            return ERR_INVALID;
+        return principal_key_check(op->key);
+    case CREDENTIAL_WITHDRAW:
+        return ERR_OK;
+    case CREDENTIAL_ADD_HOST:
+        return host_name_check(op->name) == ERR_OK ? principal_key_check(op->key) : ERR_INVALID;
+    case CREDENTIAL_ANNOUNCE:
+        return op->replica <= LIMIT_REPLICA_ID ? host_check(op->name) : ERR_INVALID;
+    case CREDENTIAL_REVOKE:
+        return host_name_check(op->name);
+    case CREDENTIAL_RETIRE_SHARED:
+        return principal_name_check(op->name);
+    case CREDENTIAL_SEEN:
+        return credential_sighting_check(op->address, op->release);
+    default:
+        return ERR_INVALID;
+    }
+}
+
 static int draft_check(const struct op_draft *op)
 {
     if (op->size > LIMIT_DRAFT_BYTES)

@@ -5,7 +5,6 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/base/wire.h"
-#include "replica/state/credential_record.h"
 #include "replica/state/load/pager.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"

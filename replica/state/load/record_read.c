@@ -5,8 +5,10 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/base/membership.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/credential/record.h"
 
 #define COUNTER_MAX ((uint64_t)INT64_MAX) /* counting on from here never runs over */
 
@@ -393,6 +395,19 @@ int record_read_principal(struct bytes from, struct state *state)
         principal_find(state, info.id) != NULL)
         return ERR_CORRUPT;
     return principal_put(state, &info) ? ERR_OK : ERR_CORRUPT;
+}
+
+int record_read_credential(struct bytes from, struct state *state)
+{
+    struct credential credential;
+    if (state->version < STATE_VERSION_CREDENTIALS || !record_parse_credential(from, &credential) ||
+        credential.id <= PRINCIPAL_REPLICA || credential.id > state->zxid ||
+        credential.principal == PRINCIPAL_REPLICA ||
+        principal_key_check((struct bytes){credential.key, sizeof credential.key}) != ERR_OK ||
+        state->credentials.by_id.count >= SHARE_TOTAL(LIMIT_CREDENTIALS) ||
+        state_credential(state, credential.id) != NULL)
+        return ERR_CORRUPT;
+    return credential_put(&state->credentials, &credential) ? ERR_OK : ERR_CORRUPT;
 }
 
 int record_read_membership(struct bytes from, struct state *state)

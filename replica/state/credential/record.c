@@ -1,9 +1,9 @@
-#include "replica/state/credential_record.h"
+#include "replica/state/credential/record.h"
 
 #include <string.h>
 
+#include "replica/state/base/hash.h"
 #include "replica/state/base/wire.h"
-#include "replica/state/internal.h"
 
 static void put_short_text(struct writer *out, const char *text)
 {
@@ -12,7 +12,7 @@ static void put_short_text(struct writer *out, const char *text)
     put_bytes(out, text, len);
 }
 
-size_t record_credential(const struct credential *credential, uint8_t to[RECORD_HEAD_MAX_BYTES])
+size_t record_credential(const struct credential *credential, uint8_t to[CREDENTIAL_RECORD_BYTES])
 {
     struct writer out = {to};
     put_u64(&out, credential->id);
@@ -34,6 +34,13 @@ size_t record_credential(const struct credential *credential, uint8_t to[RECORD_
         put_short_text(&out, credential->release);
     }
     return (size_t)(out.at - to);
+}
+
+uint64_t digest_credential(const struct credential *credential)
+{
+    enum { SEED_CREDENTIAL = 64 }; /* apart from the seeds of replica/state/digest.c */
+    uint8_t record[CREDENTIAL_RECORD_BYTES];
+    return hash_bytes(record, record_credential(credential, record), SEED_CREDENTIAL);
 }
 
 /* `to` is filled with zeros already. */
@@ -77,17 +84,4 @@ bool record_parse_credential(struct bytes from, struct credential *credential)
     const bool has_name = credential->kind == CREDENTIAL_HOST || name.len > 0;
     return !in.bad && in.left == 0 && (!has_name || host_name_check(name) == ERR_OK) && credential->expires_ns >= 0 &&
            (credential->kind == CREDENTIAL_HOST || credential->kind == CREDENTIAL_INVITATION);
-}
-
-int record_read_credential(struct bytes from, struct state *state)
-{
-    struct credential credential;
-    if (state->version < STATE_VERSION_CREDENTIALS || !record_parse_credential(from, &credential) ||
-        credential.id <= PRINCIPAL_REPLICA || credential.id > state->zxid ||
-        credential.principal == PRINCIPAL_REPLICA ||
-        principal_key_check((struct bytes){credential.key, sizeof credential.key}) != ERR_OK ||
-        state->credentials.by_id.count >= SHARE_TOTAL(LIMIT_CREDENTIALS) ||
-        state_credential(state, credential.id) != NULL)
-        return ERR_CORRUPT;
-    return credential_put(state, &credential) ? ERR_OK : ERR_CORRUPT;
 }

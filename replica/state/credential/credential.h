@@ -11,7 +11,11 @@
 #ifndef PACT_CREDENTIAL_H
 #define PACT_CREDENTIAL_H
 
-#include "replica/state/state.h"
+#include "proto/base/errors.h"
+#include "proto/base/limits.h"
+#include "proto/request.h"
+
+#define PRINCIPAL_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 enum credential_kind { CREDENTIAL_HOST = 1, CREDENTIAL_INVITATION = 2 };
 
@@ -40,16 +44,9 @@ struct credential {
     char address[LIMIT_ADDRESS_BYTES + 1], release[LIMIT_RELEASE_BYTES + 1]; /* as last seen, or empty */
 };
 
-/* These return NULL if there is no such credential. The result is borrowed until the next entry is applied. */
-const struct credential *state_credential(const struct state *state, uint64_t id);
-const struct credential *state_credential_of_key(const struct state *state, uint64_t key_name); /* principal_key_name */
-const struct credential *state_host_named(const struct state *state, struct bytes name);
-/* Returns the credential with the lowest id above `id`. Start with 0. */
-const struct credential *state_next_credential(const struct state *state, uint64_t id);
-
-/* Returns whether the id is that of an invitation that can admit a host now. */
-bool state_invitation_is_open(const struct state *state, uint64_t id);
-/* Returns whether a session belongs to a host that was revoked. Such a session may do nothing until it is closed. */
-bool state_host_is_revoked(const struct state *state, const struct session_info *session);
+/* Returns ERR_OK, or ERR_INVALID unless the name has 1 to LIMIT_PRINCIPAL_BYTES of PRINCIPAL_NAME_CHARACTERS. */
+int host_name_check(struct bytes name);
+/* Returns ERR_OK, or ERR_INVALID unless both texts fit their fields and have only visible ASCII characters. */
+int credential_sighting_check(struct bytes address, struct bytes release);
 
 #endif

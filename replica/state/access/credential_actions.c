@@ -1,11 +1,12 @@
 /*
- * apply_credential.c - the operation that changes hosts and invitations (proto/request_credential.h). The journal
+ * credential_actions.c - the operation that changes hosts and invitations (proto/request_credential.h). The journal
  * cannot undo changes to their table, so each action makes all its checks before it changes anything.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/state/access/credentials.h"
 #include "replica/state/access/share.h"
 #include "replica/state/internal.h"
 
@@ -13,48 +14,6 @@ enum {
     NS_PER_MS = 1000000,
     NUMBERED_NAMES = 99, /* A name that is taken gets the suffixes -2 to -99, and after those the host's id. */
 };
-
-/* --- checks --- */
-
-static bool is_printable(struct bytes text, size_t most)
-{
-    const uint8_t *at = text.at;
-    for (size_t i = 0; i < text.len; i++)
-        if (at[i] <= ' ' || at[i] > '~')
-            return false;
-    return text.len <= most;
-}
-
-int credential_sighting_check(struct bytes address, struct bytes release)
-{
-    return is_printable(address, LIMIT_ADDRESS_BYTES) && is_printable(release, LIMIT_RELEASE_BYTES) ? ERR_OK
-                                                                                                    : ERR_INVALID;
-}
-
-int credential_check(const struct op_credential *op)
-{
-    switch (op->action) {
-    case CREDENTIAL_INVITE:
-        if (op->lifetime_ms > LIMIT_INVITATION_MS || (op->seal.len != 0 && op->seal.len != CREDENTIAL_SEAL_BYTES) ||
-            (op->name.len > 0 && principal_name_check(op->name) != ERR_OK))
-            return ERR_INVALID;
-        return principal_key_check(op->key);
-    case CREDENTIAL_WITHDRAW:
-        return ERR_OK;
-    case CREDENTIAL_ADD_HOST:
-        return host_name_check(op->name) == ERR_OK ? principal_key_check(op->key) : ERR_INVALID;
-    case CREDENTIAL_ANNOUNCE:
-        return op->replica <= LIMIT_REPLICA_ID ? host_check(op->name) : ERR_INVALID;
-    case CREDENTIAL_REVOKE:
-        return host_name_check(op->name);
-    case CREDENTIAL_RETIRE_SHARED:
-        return principal_name_check(op->name);
-    case CREDENTIAL_SEEN:
-        return credential_sighting_check(op->address, op->release);
-    default:
-        return ERR_INVALID;
-    }
-}
 
 /* --- what the actions share --- */
 
@@ -92,7 +51,7 @@ static int begin_credential(const struct apply *apply, uint64_t principal, struc
         return ERR_ACCESS;
     if (state_principal_key(state, principal_key_name(key.at), &owner, known))
         return ERR_EXISTS;
-    if (!share_allows(share_rank_of(state, principal), credential_count(state, principal),
+    if (!share_allows(share_rank_of(state, principal), credential_count(&state->credentials, principal),
                       state->credentials.by_id.count, LIMIT_CREDENTIALS))
         return ERR_TOO_MANY;
     new->id = state->zxid;
@@ -110,7 +69,7 @@ static void drop_all(struct state *state, bool (*matches)(const struct credentia
     for (const struct credential *each; (each = state_next_credential(state, id)) != NULL;) {
         id = each->id;
         if (matches(each, value))
-            credential_drop(state, id);
+            credential_drop(&state->credentials, id);
     }
 }
 
@@ -119,8 +78,9 @@ static void drop_all(struct state *state, bool (*matches)(const struct credentia
 static void drop_expired(struct state *state)
 {
     const struct credential *first;
-    while ((first = credential_first_to_expire(state)) != NULL && !state_invitation_is_open(state, first->id))
-        credential_drop(state, first->id);
+    while ((first = credential_first_to_expire(&state->credentials)) != NULL &&
+           !state_invitation_is_open(state, first->id))
+        credential_drop(&state->credentials, first->id);
 }
 
 static int invite(struct apply *apply, const struct op_credential *op)
@@ -142,23 +102,23 @@ static int invite(struct apply *apply, const struct op_credential *op)
         const uint64_t expires_ns = (uint64_t)apply->now_ns + op->lifetime_ms * NS_PER_MS;
         if (apply->now_ns < 0 || expires_ns > INT64_MAX - SHARE_TOTAL(LIMIT_CREDENTIALS))
             return ERR_INVALID;
-        invitation.expires_ns = credential_free_expiry(state, (int64_t)expires_ns);
+        invitation.expires_ns = credential_free_expiry(&state->credentials, (int64_t)expires_ns);
     }
     invitation.inviter = sender(apply)->host_id;
     if (invitation.inviter != 0)
         set_text(invitation.name, bytes_of_text(sender(apply)->host));
     apply->result->id = invitation.id;
-    return credential_put(state, &invitation) ? ERR_OK : ERR_EXISTS;
+    return credential_put(&state->credentials, &invitation) ? ERR_OK : ERR_EXISTS;
 }
 
-static int withdraw(struct apply *apply, const struct op_credential *op)
+static int withdraw_token(struct apply *apply, const struct op_credential *op)
 {
     const struct credential *invitation = state_credential(apply->state, op->id);
     if (invitation == NULL || invitation->kind != CREDENTIAL_INVITATION)
         return ERR_NO_NODE;
     if (invitation->principal != own_principal(apply) && !has_full_access(apply))
         return ERR_NOT_PERMITTED;
-    credential_drop(apply->state, op->id);
+    credential_drop(&apply->state->credentials, op->id);
     return ERR_OK;
 }
 
@@ -176,8 +136,8 @@ static void choose_name(const struct state *state, const struct op_credential *o
 {
     char suffix[sizeof "-ffffffffffffffff"];
     set_text(host->name, op->name);
-    for (unsigned i = 2; i <= NUMBERED_NAMES + 1 && !op->exact_name && !credential_name_is_free(state, host->name);
-         i++) {
+    for (unsigned i = 2;
+         i <= NUMBERED_NAMES + 1 && !op->exact_name && !credential_name_is_free(&state->credentials, host->name); i++) {
         if (i <= NUMBERED_NAMES)
             snprintf(suffix, sizeof suffix, "-%u", i);
         else
@@ -217,10 +177,10 @@ static int add_host(struct apply *apply, const struct op_credential *op)
         host.has_seal = true;
         memcpy(host.seal, invitation->seal, sizeof host.seal);
     }
-    if (!credential_put(state, &host))
+    if (!credential_put(&state->credentials, &host))
         return ERR_EXISTS;
     if (invitation != NULL && invitation->once)
-        credential_drop(state, id);
+        credential_drop(&state->credentials, id);
     apply->result->id = host.id;
     apply->result->name_len = (uint32_t)strlen(host.name);
     set_text(apply->result->name, bytes_of_text(host.name));
@@ -231,11 +191,11 @@ static void set_replica(struct state *state, const struct credential *host, uint
 {
     struct credential changed = *host;
     changed.replica = replica;
-    credential_put(state, &changed);
+    credential_put(&state->credentials, &changed);
 }
 
 /* A member's id passes to the host that has announced it last. Only a host with full access is believed. */
-static int announce(struct apply *apply, const struct op_credential *op)
+static int announce_host(struct apply *apply, const struct op_credential *op)
 {
     struct state *state = apply->state;
     const struct credential *host = state_credential(state, sender(apply)->host_id), *other = NULL;
@@ -264,7 +224,7 @@ static int revoke_host(struct apply *apply, const struct op_credential *op)
     if (host == NULL)
         return ERR_NO_NODE;
     apply->result->id = host->id;
-    credential_drop(apply->state, host->id);
+    credential_drop(&apply->state->credentials, host->id);
     if (!is_own)
         drop_all(apply->state, was_invited_by, apply->result->id);
     return ERR_OK;
@@ -288,7 +248,7 @@ void credential_note_seen(struct apply *apply, uint64_t host_id)
         return;
     struct credential host = *known;
     host.seen_ns = apply->now_ns;
-    credential_put(apply->state, &host);
+    credential_put(&apply->state->credentials, &host);
 }
 
 static int note_sighting(struct apply *apply, const struct op_credential *op)
@@ -306,7 +266,7 @@ static int note_sighting(struct apply *apply, const struct op_credential *op)
     host.seen_ns = apply->now_ns;
     set_text(host.address, op->address);
     set_text(host.release, op->release);
-    credential_put(apply->state, &host);
+    credential_put(&apply->state->credentials, &host);
     return ERR_OK;
 }
 
@@ -319,7 +279,7 @@ static bool belongs_to(const struct credential *credential, uint64_t principal)
 
 void credential_end_all(struct state *state, uint64_t principal)
 {
-    if (credential_count(state, principal) == 0)
+    if (credential_count(&state->credentials, principal) == 0)
         return;
     for (struct session *session = session_first(state); session != NULL; session = session_next(state, session)) {
         const struct credential *host = state_credential(state, session->info.host_id);
@@ -346,8 +306,9 @@ static int retire_shared(struct apply *apply, const struct op_credential *op)
 int apply_credential(struct apply *apply, const struct op_credential *op)
 {
     static int (*const actions[])(struct apply * apply, const struct op_credential *op) = {
-        [CREDENTIAL_INVITE] = invite,     [CREDENTIAL_WITHDRAW] = withdraw,  [CREDENTIAL_ADD_HOST] = add_host,
-        [CREDENTIAL_ANNOUNCE] = announce, [CREDENTIAL_REVOKE] = revoke_host, [CREDENTIAL_RETIRE_SHARED] = retire_shared,
+        [CREDENTIAL_INVITE] = invite,      [CREDENTIAL_WITHDRAW] = withdraw_token,
+        [CREDENTIAL_ADD_HOST] = add_host,  [CREDENTIAL_ANNOUNCE] = announce_host,
+        [CREDENTIAL_REVOKE] = revoke_host, [CREDENTIAL_RETIRE_SHARED] = retire_shared,
         [CREDENTIAL_SEEN] = note_sighting};
     if ((apply->entry->session == 0) != (op->action == CREDENTIAL_SEEN))
         return ERR_NOT_PERMITTED;
