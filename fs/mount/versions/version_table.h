@@ -7,6 +7,7 @@
 #include <uthash.h>
 
 #include "fs/mount/versions/versions.h"
+#include "replica/state/principal.h"
 
 /* A NAME is the cached name of a znode that has no versions. */
 enum entry_state { ENTRY_CACHED, ENTRY_NAME, ENTRY_LEAVING, ENTRY_OLD, ENTRY_STATES };
@@ -34,6 +35,8 @@ struct version_node {
     UT_hash_handle hh;
 };
 
+enum { KNOWN_PLACES = 64 };
+
 struct versions {
     struct mount *mount;
     struct version_inodes inodes;
@@ -48,6 +51,8 @@ struct versions {
     struct entry_list old_content, large_content;
     uint64_t round; /* How often versions_settle has begun to wait. */
     bool is_started;
+    /* The directories whose attributes have changed last, so that a new time need not count as a new mode. */
+    struct directory_place places[KNOWN_PLACES];
 };
 
 /* Makes the entries for the records of the previous worker. */

@@ -137,26 +137,51 @@ static void check_node(struct versions *versions, const struct state *state, uin
 
 /* --- changes --- */
 
-/* Returns whether a change of a directory may have changed what the key sees below it. */
-static bool changes_sight(const struct versions *versions, const struct changes *changes)
+/* Modes count only for a key that acts as a user. An older replica does not tell whether the key does. */
+static bool may_be_bound_by_modes(const struct state *state)
 {
-    struct client_info info;
-    bool of_directory = false;
-    for (const struct change *change = changes->list; change < changes->list + changes->count; change++)
-        of_directory |= change->node_kind == KIND_DIRECTORY &&
-                        (change->hidden || change->kind == CHANGE_ATTR || change->kind == CHANGE_RENAME);
-    if (of_directory)
-        client_info(versions->mount->client, &info);
-    return of_directory && info.judged;
+    struct principal_info principal;
+    return !state_next_principal(state, &(size_t){0}, &principal) || principal.fixed;
+}
+
+/* Notes a directory's mode and owner. Returns whether they may differ from those before the change. */
+static bool note_place(struct versions *versions, const struct state *state, uint64_t id)
+{
+    struct directory_place *known = &versions->places[id % KNOWN_PLACES], now = {0};
+    const struct node *directory = state_node(state, id);
+    if (directory)
+        directory_place_of(directory, &now);
+    const bool is_same =
+        known->id == id && now.id == id && known->mode == now.mode && known->uid == now.uid && known->gid == now.gid;
+    *known = now;
+    return !is_same;
+}
+
+/* Returns whether a change of a directory may have changed what a limited key sees below it. */
+static bool changes_sight(struct versions *versions, const struct state *state, const struct changes *changes)
+{
+    bool may_differ = false;
+    for (const struct change *change = changes->list; change < changes->list + changes->count; change++) {
+        if (change->node_kind != KIND_DIRECTORY)
+            continue;
+        const bool has_moved = change->kind == CHANGE_RENAME && change->parent != change->to_parent;
+        const bool has_new_mode = change->kind == CHANGE_ATTR && note_place(versions, state, change->id);
+        may_differ |= change->hidden || has_moved || (has_new_mode && may_be_bound_by_modes(state));
+    }
+    return may_differ;
 }
 
 void versions_changed(struct versions *versions, const struct changes *changes)
 {
     if (!versions)
         return;
-    const bool all = !changes || changes_sight(versions, changes);
+    struct client_info info;
+    client_info(versions->mount->client, &info);
     const struct state *state = client_lock(versions->mount->client);
     pthread_mutex_lock(&versions->lock);
+    const bool all = !changes || (info.judged && changes_sight(versions, state, changes));
+    if (!changes)
+        memset(versions->places, 0, sizeof versions->places);
     if (all) {
         check_list(versions, state, ENTRY_CACHED);
         check_list(versions, state, ENTRY_NAME);
