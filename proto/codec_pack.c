@@ -95,6 +95,8 @@ static Pact__Write *pack_write(struct arena *arena, const struct op_write *from)
     to->end = from->end;
     to->mtime_ns = from->mtime_ns;
     to->ctime_ns = from->ctime_ns;
+    to->base_id = from->base.id;
+    to->base_zxid = from->base.mzxid;
     return to;
 }
 

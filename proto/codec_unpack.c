@@ -75,6 +75,7 @@ static bool unpack_write(struct arena *arena, const Pact__Write *from, struct op
     to->end = from->end;
     to->mtime_ns = from->mtime_ns;
     to->ctime_ns = from->ctime_ns;
+    to->base = (struct write_base){from->base_id, from->base_zxid};
     return unpack_where(from->at, &to->at);
 }
 

@@ -184,6 +184,11 @@ enum write_end {
                              State version 11 */
 };
 
+/* One content of one znode. */
+struct write_base {
+    uint64_t id, mzxid;
+};
+
 /*
  * Edits the data of a file or directory. TRUNCATE 0 followed by PUT 0 replaces all data. Edits advance `version` and
  * mtime. A write without edits commits an uncommitted file, and otherwise only checks the version.
@@ -201,6 +206,11 @@ struct op_write {
      * LIMIT_TIME_AGE_MS before that date or more than LIMIT_TIME_AHEAD_MS after it. State version 14.
      */
     int64_t mtime_ns, ctime_ns;
+    /*
+     * Unless its id is 0, the edits are a rewrite of the whole file that leaves out what this content has already. The
+     * write then fails with BASE_CHANGED if the file has any other content. State version 14.
+     */
+    struct write_base base;
 };
 
 enum attr_mask {

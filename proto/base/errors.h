@@ -50,7 +50,8 @@
     X(TOO_MANY_NAMES, 38, EMLINK, "the file has too many names")                                                       \
     X(TOO_EARLY, 39, ENOENT, "before the beginning of the log")                                                        \
     X(TOO_LATE, 40, ENOENT, "in the future")                                                                           \
-    X(TREE_FULL, 41, ENOSPC, "no space: the tree is at its memory limit (see pactctl limits)")
+    X(TREE_FULL, 41, ENOSPC, "no space: the tree is at its memory limit (see pactctl limits)")                         \
+    X(BASE_CHANGED, 42, ESTALE, "the file no longer has the content that the write builds on")
 
 enum error {
 #define X(name, code, number, text) ERR_##name = code,

@@ -53,7 +53,7 @@ enum {
     STATE_VERSION_INHERITED_TTL = 13,   /* an inherited TTL runs from the entry's stamp */
     STATE_VERSION_MULTI_LIMIT = 13,     /* only ZooKeeper's clients may exceed LIMIT_MULTI_OPS */
     STATE_VERSION_DRAFTS = 13,          /* files and requests that are larger than an entry */
-    STATE_VERSION_REWRITES = 14,        /* node_stat.rewrites */
+    STATE_VERSION_REWRITES = 14,        /* node_stat.rewrites and op_write.base */
     STATE_VERSION_WRITE_TIMES = 14,     /* op_write.mtime_ns and .ctime_ns, and op_set_attr.ctime_ns */
     STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
     STATE_VERSION_CLOSED_NAMES = 14,    /* a directory that may not be searched does not tell which names it lacks */

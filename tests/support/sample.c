@@ -136,6 +136,8 @@ static void sample_write(struct sample *sample, struct op_write *to)
     to->end = (enum write_end)below(sample, WRITE_CLOSES + 1);
     to->mtime_ns = signed_number(sample);
     to->ctime_ns = signed_number(sample);
+    to->base.id = number(sample);
+    to->base.mzxid = number(sample);
     for (size_t i = 0; i < to->count; i++) {
         struct edit *edit = &sample->edits[sample->used_edits++];
         edit->kind = (enum edit_kind)(EDIT_PUT + below(sample, EDIT_DROP));

@@ -83,6 +83,7 @@ static void print_write(FILE *to, const struct op_write *write)
     print_where(to, "at", &write->at);
     fprintf(to, " version=%" PRId64 " end=%d", write->version, (int)write->end);
     fprintf(to, " mtime_ns=%" PRId64 " ctime_ns=%" PRId64, write->mtime_ns, write->ctime_ns);
+    fprintf(to, " base=%" PRIu64 "@%" PRIu64, write->base.id, write->base.mzxid);
     for (size_t i = 0; i < write->count; i++) {
         const struct edit *from = &write->edits[i];
         PRINT(kind);

@@ -220,6 +220,37 @@ static void changes_move_to_another_base(void **unused)
     data_unref(after);
 }
 
+/* Rewrites a file of random size with few or many changes, and perhaps another size. */
+static void a_reduced_rewrite_gives_the_same_file(void **unused)
+{
+    enum { MOST = 300 * LIMIT_BLOCK_BYTES, ROUNDS = 200 };
+    static uint8_t bytes[MOST], got[MOST];
+    unsigned seed = 1, reduced = 0;
+    (void)unused;
+    for (size_t i = 0; i < MOST; i++)
+        bytes[i] = (uint8_t)rand_r(&seed);
+    for (int round = 0; round < ROUNDS; round++) {
+        const size_t old_size = 1 + (size_t)rand_r(&seed) % MOST;
+        const size_t size = round % 2 ? old_size : 1 + (size_t)rand_r(&seed) % MOST;
+        const size_t changes = round % 3 ? (size_t)round % 4 : (size_t)rand_r(&seed) % 200;
+        struct data *file = data_new(bytes, old_size);
+        struct stage stage = {0};
+        for (size_t i = 0; i < changes; i++)
+            bytes[(size_t)rand_r(&seed) % size]++;
+        assert_int_equal(stage_truncate(&stage, file, 0), ERR_OK);
+        assert_int_equal(stage_write(&stage, file, 0, bytes, size), ERR_OK);
+        reduced += stage_reduce(&stage, file);
+        if (size == old_size && changes < 4 && size > (size_t)8 * LIMIT_BLOCK_BYTES)
+            assert_true(stage.bytes <= changes * LIMIT_BLOCK_BYTES);
+        stage_apply(&stage, &file);
+        assert_int_equal(data_read(file, 0, got, MOST), size);
+        assert_memory_equal(got, bytes, size);
+        stage_clear(&stage);
+        data_unref(file);
+    }
+    assert_in_range(reduced, ROUNDS / 2, ROUNDS - 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +261,7 @@ int main(void)
         cmocka_unit_test(many_holes_are_bounded),
         cmocka_unit_test(random_writers_agree_with_plain_bytes),
         cmocka_unit_test(changes_move_to_another_base),
+        cmocka_unit_test(a_reduced_rewrite_gives_the_same_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -195,8 +195,9 @@ static struct committed committed_of(const struct state *state, uint64_t id, str
     if (!node)
         return missing;
     node_stat(node, &stat);
-    return (struct committed){stat.unborn_of ? FILE_UNBORN : FILE_NAMED, node_data(node), stat.mtime_ns, stat.rewrites,
-                              state_version(state) >= STATE_VERSION_REWRITES};
+    return (struct committed){
+        stat.unborn_of ? FILE_UNBORN : FILE_NAMED,      node_data(node), stat.mtime_ns, stat.rewrites,
+        state_version(state) >= STATE_VERSION_REWRITES, stat.mzxid};
 }
 
 static bool is_unnamed(const struct file *file)

@@ -152,6 +152,9 @@ void written_answered(struct written *written, struct pending_version *version, 
         pending_requeue(written, version);
         put_off(written, file, code, now_ms);
         return;
+    } else if (code == ERR_BASE_CHANGED && version->session == written->session) {
+        version->missed_base = true;
+        pending_requeue(written, version);
     } else if (outlives_append(version) && version->session == written->session) {
         refuse_append(written, version, code);
     } else {

@@ -294,6 +294,15 @@ static void mark_unclosed(const struct pending_version *version)
         version->subject->bookmark->unclosed = true;
 }
 
+/* A rewrite of a large file often changes little of it. */
+static void leave_out_known_blocks(const struct pending_version *version, struct written_commit *commit)
+{
+    const struct committed *base = &version->file->committed;
+    if (pending_is_whole(version) && !version->missed_base && base->state == FILE_NAMED && base->counted &&
+        base->mzxid && stage_reduce(&commit->stage, base->data))
+        commit->base_zxid = base->mzxid;
+}
+
 bool written_next_commit(struct written *written, struct written_commit *commit)
 {
     struct pending_version *version = written->to_send;
@@ -315,6 +324,7 @@ bool written_next_commit(struct written *written, struct written_commit *commit)
                                       .clears_set_id = version->clears_set_id};
     commit->alone = pending_is_alone(version, commit->descriptor);
     stage_copy(&version->stage, &commit->stage);
+    leave_out_known_blocks(version, commit);
     return true;
 }
 

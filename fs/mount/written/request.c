@@ -33,6 +33,8 @@ static void build_write(struct commit_ops *ops, const struct written_commit *com
                                             .edits = ops->edits,
                                             .count = count,
                                             .end = end_of(commit, count, state_version)}};
+    if (commit->base_zxid)
+        ops->write.write.base = (struct write_base){id, commit->base_zxid};
     /* No process has seen a time for an append, so the leader's clock orders the appends of all hosts. */
     if (!appends && state_version >= STATE_VERSION_WRITE_TIMES) {
         ops->write.write.mtime_ns = commit->mtime_ns;

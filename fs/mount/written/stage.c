@@ -123,6 +123,37 @@ size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
     return count;
 }
 
+/* Returns the block of the view at this offset if `base` has other bytes there, and otherwise an empty range. */
+static struct range differing_block(const struct data *view, const struct data *base, uint64_t offset)
+{
+    uint8_t new[LIMIT_BLOCK_BYTES], old[LIMIT_BLOCK_BYTES];
+    const size_t len = data_read(view, offset, new, sizeof new);
+    const bool is_same = data_read(base, offset, old, len) == len && memcmp(new, old, len) == 0;
+    return (struct range){offset, is_same ? offset : offset + len};
+}
+
+bool stage_reduce(struct stage *stage, const struct data *base)
+{
+    assert(stage->truncated && !stage->low);
+    const uint64_t size = data_size(stage->view), most = stage->bytes / 2;
+    struct stage reduced = {.open = true, .truncated = true, .low = number_min(size, data_size(base))};
+    if (reduced.low <= LIMIT_BLOCK_BYTES || data_is_absent(base))
+        return false;
+    for (uint64_t offset = 0; offset < size && reduced.bytes <= most; offset += LIMIT_BLOCK_BYTES) {
+        const struct range block = differing_block(stage->view, base, offset);
+        if (block.end > block.offset)
+            mark(&reduced, block);
+    }
+    if (reduced.bytes > most) {
+        stage_clear(&reduced);
+        return false;
+    }
+    reduced.view = data_ref(stage->view);
+    stage_clear(stage);
+    *stage = reduced;
+    return true;
+}
+
 void stage_copy(const struct stage *stage, struct stage *to)
 {
     *to = *stage;

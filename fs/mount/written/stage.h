@@ -44,6 +44,11 @@ int stage_truncate(struct stage *stage, struct data *base, uint64_t size);
  * borrow from *bytes, which the caller frees. */
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes);
 
+/* For a stage that replaces the whole file: leaves out the blocks that `base` has already. The stage is then right only
+ * on top of exactly that content. Returns false, and changes nothing, unless that saves half of a file of several
+ * blocks. */
+bool stage_reduce(struct stage *stage, const struct data *base);
+
 /* Copies the ranges and the view to *to (zero-initialised). */
 void stage_copy(const struct stage *stage, struct stage *to);
 

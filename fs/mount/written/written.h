@@ -18,7 +18,8 @@
  *                                               (gone)   its descriptors are closed
  *   QUEUED   sealed: takes no more writes       SENT     no other version of the file is SENT
  *   SENT     its transaction is in flight       (gone)   committed, or lost with an error for each of its descriptors
- *                                               QUEUED   an outage, unless a close, fsync or unlock waits for it
+ *                                               QUEUED   an outage, unless a close, fsync or unlock waits for it;
+ *                                                        another host has changed the blocks that it left out
  *
  * A *generation* is a series of contents that differ by appends and changes in place. Each whole version begins a new
  * one. A descriptor reads one generation. If the file leaves that generation, the descriptor is *behind*, and keeps the
@@ -114,6 +115,7 @@ struct pending_version {
     struct waiter **waiters;
     size_t waiter_count, waiter_room;
     uint32_t rewrites; /* The file's count when the version was sent. */
+    bool missed_base;  /* A commit of only the changed blocks has failed, so all bytes are sent from now on. */
 
     struct written_timer timer;
     struct pending_version *prev, *next;           /* in the file */
@@ -142,6 +144,7 @@ struct committed {
     int64_t mtime_ns;
     uint32_t rewrites; /* node_stat.rewrites */
     bool counted;      /* False if the replicas are too old to count rewrites. */
+    uint64_t mzxid;    /* node_stat.mzxid */
 };
 
 /* Zero-initialise it, and begin with written_changed. */
@@ -309,6 +312,7 @@ struct written_commit {
     uint64_t session;       /* It must not be submitted under another session. */
     struct author author;
     struct stage stage; /* A copy, which the caller clears. */
+    uint64_t base_zxid; /* Unless it is 0, the stage leaves out what the content with this mzxid has. */
     struct op_set_attr attr;
     int64_t mtime_ns, ctime_ns;
     bool clears_set_id;

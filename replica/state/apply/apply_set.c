@@ -50,7 +50,7 @@ static bool discards_data(const struct op_write *op)
     for (const struct edit *edit = op->edits; edit < op->edits + op->count; edit++)
         if (edit->kind == EDIT_DROP || (edit->kind == EDIT_TRUNCATE && edit->offset == 0))
             return true;
-    return false;
+    return op->base.id != 0;
 }
 
 static void set_data(struct apply *apply, struct node *node, struct data *data, const struct op_write *op)
@@ -101,6 +101,8 @@ static int replace_data(struct apply *apply, struct node *node, struct data *dat
 
 static int write_data(struct apply *apply, struct node *node, const struct op_write *op)
 {
+    if (op->base.id != 0 && (op->base.id != node->id || op->base.mzxid != node->attr.mzxid))
+        return ERR_BASE_CHANGED;
     if (op->count == 0 && node_is_unborn(node)) {
         give_birth(apply, node);
         times_set_written(apply_date(apply), node, op);

@@ -30,8 +30,8 @@ static void follow_file(struct host *host, struct host_file *file, enum file_sta
     struct node_stat stat;
     if (node) {
         node_stat(node, &stat);
-        now = (struct committed){stat.unborn_of ? FILE_UNBORN : FILE_NAMED, node_data(node), stat.mtime_ns,
-                                 stat.rewrites, true};
+        now = (struct committed){
+            stat.unborn_of ? FILE_UNBORN : FILE_NAMED, node_data(node), stat.mtime_ns, stat.rewrites, true, stat.mzxid};
     }
     written_changed(&host->written, &file->written, now);
     written_check(&host->written);

@@ -249,6 +249,8 @@ static void finish_check(struct call *step, const struct result *result)
     first->rest = first->origin->route.path;
     if (origin_is_moot(step->mount, first->origin) || !origin_came_late(&times))
         write_settled(first);
+    else if (first->ops[1].write.base.id) /* Another file needs all the bytes, which the next attempt has. */
+        end_commit(first, ERR_BASE_CHANGED, false);
     else if (is_portable(first))
         follow_path(first);
     else
