@@ -200,7 +200,7 @@ pact_library(pact_tar fs/pactctl/tar pact_load PkgConfig::ARCHIVE PkgConfig::ZLI
 pact_library(pact_tool fs/pactctl/tool pact_client pact_replica PkgConfig::JANSSON)
 pact_library(pact_archive fs/pactctl/archive pact_tool pact_import pact_tar)
 pact_library(pact_commands fs/pactctl/commands pact_tool)
-pact_library(pact_setup fs/pactctl/setup pact_commands)
+pact_library(pact_setup fs/pactctl/setup pact_commands pact_archive)
 
 function(pact_program name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c)

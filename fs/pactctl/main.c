@@ -35,6 +35,10 @@ static const struct command commands[] = {
      "--no-start         only write the files, and print the commands that start the programs\n"
      "--name NAME        set the name under which the cluster knows this host\n"
      "--address ADDRESS  set the address of a new member; by default it is detected"},
+    {"leave", command_leave, "", "[--delete-data] [--force]",
+     "Take this host out of its cluster: remove its member, unmount, and revoke its key.\n"
+     "--delete-data  also delete the data of its replica\n"
+     "--force        leave even if the cluster does not answer, or cannot do without this member"},
     {"keygen", command_keygen, "", "[--after FILE] DIR",
      "Create replica.key and mount.key in DIR. DIR is created if it is missing.\n"
      "--after FILE  create successors of the replica.key in FILE, which stays valid"},
@@ -90,10 +94,15 @@ static const struct command commands[] = {
      "-l DIR   read ZooKeeper's transaction logs from DIR, its dataLogDir\n"
      "-a FILE  authenticate to ZooKeeper with the first line of FILE"},
     {"backup", command_backup, "", "[--check | --stale] FILE",
-     "Write the whole state to FILE, for use with pactd --restore.\n"
+     "Write the whole state to FILE, for use with restore or pactd --restore.\n"
      "If FILE is -, write to standard output.\n"
      "--check  only read and verify FILE\n"
      "--stale  if no majority is left, back up a surviving replica"},
+    {"restore", command_restore, "", "[--force | --again] FILE",
+     "Restart this host's replica from a backup. Run the command on each member.\n"
+     "If FILE is -, read the backup from standard input.\n"
+     "--force  replace a cluster that still has its data; all writes since the backup are given up\n"
+     "--again  do so even if that cluster was restored from the same backup"},
     {"watch", command_watch, "r", "[-r] [PATH] [-- COMMAND…]",
      "Print a line, or run COMMAND, for each change to PATH or its children.\n"
      "Stop when PATH itself is deleted or replaced.\n"
@@ -212,6 +221,8 @@ static const struct option options[] = {
     {"since", required_argument, NULL, OF_COMMANDS},
     {"follow", no_argument, NULL, OF_COMMANDS},
     {"from", required_argument, NULL, OF_COMMANDS},
+    {"again", no_argument, NULL, OF_COMMANDS},
+    {"delete-data", no_argument, NULL, OF_COMMANDS},
     {"no-start", no_argument, NULL, OF_COMMANDS},
     {"address", required_argument, NULL, OF_COMMANDS},
     {"replica", no_argument, NULL, OF_COMMANDS},

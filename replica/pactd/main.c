@@ -1,10 +1,12 @@
 /* pactd: a replica as a daemon. */
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/backup/restored.h"
 #include "replica/os/descriptors.h"
 #include "replica/os/log_queue.h"
 #include "replica/os/privileges.h"
@@ -86,6 +88,8 @@ static int serve_again(const struct replica_options *options)
 struct lists {
     const char *address;
     struct replica_member members[ENSEMBLE_MAX];
+    struct staged_backup staged;
+    char staged_path[PATH_MAX];
 };
 
 /* The result borrows from both arguments. */
@@ -95,6 +99,9 @@ static struct replica_options to_replica_options(const struct options *options, 
     for (size_t i = 0; i < options->member_count; i++)
         lists->members[i] =
             (struct replica_member){options->members[i].id, options->addresses[i], options->peer_addresses[i]};
+    const bool is_staged = staged_backup_find(options->data, &lists->staged);
+    if (is_staged)
+        snprintf(lists->staged_path, sizeof lists->staged_path, "%s/%s", options->data, lists->staged.name);
     return (struct replica_options){
         .id = options->id,
         .data = options->data,
@@ -111,7 +118,8 @@ static struct replica_options to_replica_options(const struct options *options, 
         .recover = options->recover,
         .recover_stays = options->recover_stays,
         .recover_repeats = options->recover_repeats,
-        .restore = options->restore,
+        .restore = is_staged ? lists->staged_path : options->restore,
+        .replaces = is_staged ? lists->staged.replaces : NULL,
         .snapshot_every_entries = options->snapshot_every,
         .history = options->history,
         .keys = options->keys,

@@ -148,6 +148,19 @@ static int await_settled(struct tool *tool, const struct requested_change *chang
     return fail("member %s: the change is made, but not all members know it yet: %s", change->spec, error_text(code));
 }
 
+int member_await_settled(struct tool *tool, uint32_t id)
+{
+    const int code = probe_settled(tool, id);
+    return code == ERR_OK ? EXIT_DONE : fail("not all members know the last change yet: %s", error_text(code));
+}
+
+void member_advise_rotation(void)
+{
+    fail("note: the former member knew replica.key. If you do not trust that host, change the key: run "
+         "pactctl keygen --after " DEFAULT_CONFIG_DIR "/replica.key next on a member, and follow "
+         "\"Changing replica.key\" in pactfs-operations(7)");
+}
+
 static char *place_format(const struct member_place *place)
 {
     return mem_format("%s:%u:%u", place->host, place->peer_port, place->client_port);
@@ -317,5 +330,7 @@ int command_member(struct tool *tool, int count, char **words)
         code = await_settled(tool, &change);
     if (code == EXIT_DONE && tool->uses_server_file)
         update_server_file(tool);
+    if (code == EXIT_DONE && change.op.change == MEMBER_REMOVE && tool->keys.present)
+        member_advise_rotation();
     return code;
 }

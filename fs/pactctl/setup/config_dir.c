@@ -1,5 +1,6 @@
 #include "fs/pactctl/setup/config_dir.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <pwd.h>
 #include <sys/file.h>
@@ -127,7 +128,7 @@ int config_dir_open(struct config_dir *dir, const char *path)
         return fail_errno(dir->path);
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         close(fd);
-        return fail("%s: another pactctl init or join is running", dir->path);
+        return fail("%s: another pactctl init or join is running, or a leave or a restore", dir->path);
     }
     dir->fd = fd;
     if (faccessat(fd, ".", W_OK, 0) != 0)
@@ -225,4 +226,18 @@ void config_dir_undo(struct config_dir *dir)
             free(staged);
         }
     }
+}
+
+int config_dir_delete_invited(const struct config_dir *dir)
+{
+    const int fd = open_subdirectory(dir, CONFIG_INVITED);
+    if (fd >= 0) {
+        DIR *list = mem_check(fdopendir(fd));
+        for (const struct dirent *entry; (entry = readdir(list)) != NULL;)
+            unlinkat(fd, entry->d_name, 0);
+        closedir(list);
+    }
+    if (unlinkat(dir->fd, CONFIG_INVITED, AT_REMOVEDIR) == 0 || errno == ENOENT)
+        return EXIT_DONE;
+    return fail("%s/" CONFIG_INVITED ": %s", dir->path, strerror(errno));
 }

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+#define CONFIG_INVITED "invited" /* the subdirectory with the keys of `invite --grant` */
+
 enum config_file { FILE_REPLICA_KEY, FILE_MOUNT_KEY, FILE_PACTD_CONF, FILE_SERVERS, CONFIG_FILES };
 
 struct config_dir {
@@ -37,6 +39,8 @@ int config_dir_stage(struct config_dir *dir, enum config_file file, const char *
 int config_dir_commit(struct config_dir *dir);
 /* Puts back what the commit has replaced. */
 void config_dir_undo(struct config_dir *dir);
+/* Deletes CONFIG_INVITED with its keys. */
+int config_dir_delete_invited(const struct config_dir *dir);
 /* Discards uncommitted files, and removes the directories that config_dir_open created if they are empty. */
 void config_dir_close(struct config_dir *dir);
 

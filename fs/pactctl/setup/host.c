@@ -10,8 +10,6 @@
 #define MOUNT_UNIT   "pactfs@mnt-pact.service"
 #define FIXED_UNIT   "pactfs.service" /* It also mounts MOUNT_POINT. A host that was set up by hand may use it. */
 
-enum { MOST_COMMANDS = 3 };
-
 int host_open(struct host *host, struct tool *tool, bool no_start)
 {
     *host = (struct host){.tool = tool, .replica_unit.name = REPLICA_UNIT, .mount_unit.name = MOUNT_UNIT};
@@ -31,6 +29,23 @@ int host_open(struct host *host, struct tool *tool, bool no_start)
 bool host_has(const struct host *host, enum config_file file)
 {
     return host->dir.files[file].old != NULL;
+}
+
+const char *host_admin_key(const struct host *host)
+{
+    return host->dir.files[host_has(host, FILE_REPLICA_KEY) ? FILE_REPLICA_KEY : FILE_MOUNT_KEY].path;
+}
+
+int host_use_key(struct host *host, const char *path)
+{
+    char text[PATH_MAX];
+    struct link_keys keys;
+    if (keys_read(path, &keys, text, sizeof text) != ERR_OK)
+        return fail("%s", text);
+    const int code = find_servers(host->tool);
+    if (code == EXIT_DONE)
+        tool_use(host->tool, host->tool->servers, &keys);
+    return code;
 }
 
 /* Reads the table of mounts, because a stat of the directory could wait for a mount that does not answer. */
@@ -80,49 +95,54 @@ static char *quote_for_shell(const char *path)
     return quoted;
 }
 
-/* Returns the number of commands. The caller frees each. */
-static size_t list_start_commands(const struct host *host, bool with_replica, char *commands[MOST_COMMANDS])
+/* Takes over the text. */
+static void add_command(json_t *commands, char *text)
 {
-    size_t count = 0;
+    json_array_append_new(commands, json_text(text, strlen(text)));
+    free(text);
+}
+
+json_t *host_start_commands(const struct host *host, bool with_replica, bool with_mount)
+{
+    json_t *commands = json_array();
     if (host->starts)
-        return 0;
-    if (host->has_systemd) {
-        if (with_replica)
-            commands[count++] = mem_text("systemctl enable --now " REPLICA_UNIT);
-        commands[count++] = mem_text("systemctl enable --now " MOUNT_UNIT);
-        return count;
-    }
+        return commands;
     char *dir = quote_for_shell(host->dir.path);
     if (with_replica)
-        commands[count++] = mem_format("pactd --config %s/pactd.conf &", dir);
-    commands[count++] = mem_text("mkdir -p " MOUNT_POINT);
-    commands[count++] = mem_format("pactfs -o key=%s/mount.key file:%s/servers " MOUNT_POINT, dir, dir);
+        add_command(commands, host->has_systemd ? mem_text("systemctl enable --now " REPLICA_UNIT)
+                                                : mem_format("pactd --config %s/pactd.conf &", dir));
+    if (with_mount && host->has_systemd) {
+        add_command(commands, mem_text("systemctl enable --now " MOUNT_UNIT));
+    } else if (with_mount) {
+        add_command(commands, mem_text("mkdir -p " MOUNT_POINT));
+        add_command(commands, mem_format("pactfs -o key=%s/mount.key file:%s/servers " MOUNT_POINT, dir, dir));
+    }
     free(dir);
-    return count;
+    return commands;
+}
+
+/* Before commands, the summary is a comment, so that a shell can run the whole output. */
+void host_print(const char *summary, const json_t *commands)
+{
+    printf(json_array_size(commands) > 0 ? "# %s Start it with:\n" : "%s\n", summary);
+    for (size_t i = 0; i < json_array_size(commands); i++)
+        puts(json_string_value(json_array_get(commands, i)));
 }
 
 void host_report(const struct host *host, const char *summary, bool with_replica)
 {
-    char *commands[MOST_COMMANDS];
-    const size_t count = list_start_commands(host, with_replica, commands);
+    json_t *commands = host_start_commands(host, with_replica, true);
     char *sentences =
         host->name != NULL ? mem_format("%s The host's name is %s.", summary, host->name) : mem_text(summary);
-    if (host->tool->json) {
-        json_t *list = json_array();
-        for (size_t i = 0; i < count; i++)
-            json_array_append_new(list, json_text(commands[i], strlen(commands[i])));
-        json_print(json_pack("{s:o,s:o,s:b,s:o,s:s*}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)),
+    if (host->tool->json)
+        json_print(json_pack("{s:o,s:o,s:b,s:O,s:s*}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)),
                              "id", with_replica ? json_integer(host->replica.id) : json_null(), "started",
-                             (int)host->starts, "commands", list, "name", host->name));
-    } else if (host->starts) {
+                             (int)host->starts, "commands", commands, "name", host->name));
+    else if (host->starts)
         printf("%s The tree is mounted at " MOUNT_POINT ".\n", sentences);
-    } else { /* The sentence is a comment, so that a shell can run the whole output. */
-        printf("# %s Start it with:\n", sentences);
-        for (size_t i = 0; i < count; i++)
-            puts(commands[i]);
-    }
-    for (size_t i = 0; i < count; i++)
-        free(commands[i]);
+    else
+        host_print(sentences, commands);
+    json_decref(commands);
     free(sentences);
 }
 

@@ -1,5 +1,5 @@
-/* host.h - the steps that init and join share: inspecting this host, starting its programs, and undoing a setup that
- * has failed.
+/* host.h - the steps that init, join, leave and restore share: inspecting this host, starting its programs, and undoing
+ * a setup that has failed.
  *
  * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
 #ifndef PACT_HOST_H
@@ -26,6 +26,10 @@ struct host {
 int host_open(struct host *host, struct tool *tool, bool no_start);
 /* Returns whether the configuration directory had this file when it was opened. */
 bool host_has(const struct host *host, enum config_file file);
+/* Returns the path of replica.key, or that of mount.key if the host has no replica.key. */
+const char *host_admin_key(const struct host *host);
+/* Makes the tool use this key file and the host's servers. The option -s can name other servers. */
+int host_use_key(struct host *host, const char *path);
 /* Fails if a unit that is about to be started cannot take over its job. */
 int host_check_units(const struct host *host, bool with_new_replica);
 /* Stages the file `servers` with this comma-separated list. */
@@ -33,6 +37,10 @@ int host_stage_servers(struct host *host, const char *list);
 /* Prints the result: `summary` is one sentence. Unless host->starts, it also prints the commands that start the mount
  * and, if `with_replica`, the replica. */
 void host_report(const struct host *host, const char *summary, bool with_replica);
+/* Returns an array of the commands that start these programs, which is empty if host->starts. The caller owns it. */
+json_t *host_start_commands(const struct host *host, bool with_replica, bool with_mount);
+/* Prints a line with `summary`, and then the commands. */
+void host_print(const char *summary, const json_t *commands);
 /* Stops what was started, and restores the files. */
 void host_undo(struct host *host);
 /* Releases the directory and returns `code`. If a signal is pending after a failure, the process ends with it. */

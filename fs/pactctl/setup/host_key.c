@@ -101,6 +101,23 @@ int host_key_find(struct host_key *key, const struct config_dir *dir, const char
     return code;
 }
 
+int host_key_find_own(struct host_key *key, const struct config_dir *dir, const char *servers)
+{
+    *key = (struct host_key){.dir = dir, .servers = servers};
+    char *pending = pending_path(key);
+    const char *paths[] = {dir->files[FILE_MOUNT_KEY].path, pending};
+    int code = ERR_OK;
+    for (size_t i = 0; i < sizeof paths / sizeof *paths && code == ERR_OK && key->state == HOST_KEY_NONE; i++) {
+        code = load_key(key, paths[i]) ? host_key_ask(servers, &key->keys, &key->known) : ERR_BAD_KEY;
+        if (code == ERR_OK && key->known.is.kind == CREDENTIAL_HOST)
+            key->state = paths[i] == pending ? HOST_KEY_PENDING : HOST_KEY_INSTALLED;
+        if (code == ERR_BAD_KEY || code == ERR_NOT_SUPPORTED)
+            code = ERR_OK;
+    }
+    free(pending);
+    return code;
+}
+
 /* --- registering --- */
 
 static void read_host_name(char name[LIMIT_HOST_BYTES + 1])
@@ -202,10 +219,15 @@ void host_key_finish(const struct host_key *key)
     free(path);
 }
 
-void host_key_abandon(const struct host_key *key)
+int host_key_revoke(const struct host_key *key)
 {
     const struct op_credential op = {.action = CREDENTIAL_REVOKE, .name = bytes_of_text(key->known.is.name)};
-    if (submit_with(key->servers, &key->keys, &op) == ERR_OK)
+    return submit_with(key->servers, &key->keys, &op);
+}
+
+void host_key_abandon(const struct host_key *key)
+{
+    if (host_key_revoke(key) == ERR_OK)
         host_key_finish(key);
 }
 

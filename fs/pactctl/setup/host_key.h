@@ -34,6 +34,9 @@ int host_key_ask(const char *servers, const struct link_keys *keys, struct item_
 
 /* Finds out which key of the configuration directory the servers accept. Returns an exit code. */
 int host_key_find(struct host_key *key, const struct config_dir *dir, const char *servers);
+/* Like host_key_find, but the state is HOST_KEY_NONE for a shared key, and for a cluster that is too old to know hosts.
+ * Returns ERR_OK or an error code, and prints nothing. */
+int host_key_find_own(struct host_key *key, const struct config_dir *dir, const char *servers);
 /* Has the cluster store the host's key, which is made unless the host has one of its own. `sponsor` is a token or a
  * shared key. `name` is the host's name, or NULL for a free name like the host name. Returns an exit code. */
 int host_key_register(struct host_key *key, const struct link_keys *sponsor, const char *name);
@@ -42,6 +45,8 @@ int host_key_register(struct host_key *key, const struct link_keys *sponsor, con
 int host_key_announce(struct host_key *key, uint32_t replica);
 /* Deletes joining.key. */
 void host_key_finish(const struct host_key *key);
+/* Revokes the host's own key. Returns ERR_OK or an error code, and prints nothing. */
+int host_key_revoke(const struct host_key *key);
 /* Revokes a key that was never installed, and deletes joining.key. The file stays if the cluster does not answer. */
 void host_key_abandon(const struct host_key *key);
 

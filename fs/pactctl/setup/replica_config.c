@@ -3,25 +3,17 @@
 #include <dirent.h>
 #include <unistd.h>
 
+#include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "replica/os/config.h"
 
-#define DEFAULT_DATA "/var/lib/pactfs"
+#define DEFAULT_DATA    "/var/lib/pactfs"
+#define LISTEN_ANYWHERE "listen = 0.0.0.0"
 
 /* --- the data directory --- */
-
-/* Other names are not the replica's: the quickstart, for example, has a subdirectory there. */
-static bool is_replica_file(const char *name)
-{
-    static const char *const prefixes[] = {"meta", "log-", "snapshot-"};
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
-            return true;
-    return false;
-}
 
 static int inspect_data(struct replica_config *config)
 {
@@ -129,9 +121,45 @@ int replica_config_stage(struct config_dir *dir, const struct replica_config *co
     if (!config->sets_data)
         print_path_setting(to, "data", config->data);
     if (*config->listen == '\0' && place_is_aliased_to_loopback(&config->place))
-        fputs("listen = 0.0.0.0\n", to);
+        fputs(LISTEN_ANYWHERE "\n", to);
     fclose(to);
     const int code = config_dir_stage(dir, FILE_PACTD_CONF, mem_check(text));
     free(text);
+    return code;
+}
+
+/* A repair of the former cluster must not act on the next one. */
+static bool is_about_member(const char *line)
+{
+    static const char *const names[] = {"id", "ensemble", "key", "adopt", "recover", "restore"};
+    char *copy = mem_text(line), *name, *value;
+    size_t len = strlen(copy);
+    bool found = false;
+    if (text_clean(copy, &len) == NULL && config_cut(copy, &name, &value) == NULL && name != NULL)
+        for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+            found |= strcmp(name, names[i]) == 0;
+    free(copy);
+    return found;
+}
+
+int replica_config_stage_without_member(struct config_dir *dir)
+{
+    char *old = mem_text(dir->files[FILE_PACTD_CONF].old), *rest = old, *text = NULL;
+    size_t len;
+    bool is_after_mark = false;
+    FILE *to = mem_check(open_memstream(&text, &len));
+    for (const char *line; rest != NULL && *rest != '\0';) {
+        line = strsep(&rest, "\n");
+        const bool is_mark = strstr(line, CONFIG_SETUP_MARK) == line;
+        const bool precedes_mark = *line == '\0' && rest != NULL && strstr(rest, CONFIG_SETUP_MARK) == rest;
+        is_after_mark |= is_mark;
+        if (!is_mark && !precedes_mark && !is_about_member(line) &&
+            !(is_after_mark && strcmp(line, LISTEN_ANYWHERE) == 0))
+            fprintf(to, "%s\n", line);
+    }
+    fclose(to);
+    const int code = config_dir_stage(dir, FILE_PACTD_CONF, mem_check(text));
+    free(text);
+    free(old);
     return code;
 }

@@ -22,6 +22,9 @@ int replica_config_read(const struct config_dir *dir, struct replica_config *con
 /* Stages pactd.conf: its old text, followed by the settings for config->id in this list of members. Returns an exit
  * code, as above. */
 int replica_config_stage(struct config_dir *dir, const struct replica_config *config, const struct membership *members);
+/* Stages the existing pactd.conf without the lines that make this host a member. The operator's other settings and the
+ * data directory stay. Returns an exit code, as above. */
+int replica_config_stage_without_member(struct config_dir *dir);
 /* Deletes the members that an earlier replica has saved beside pactd.conf, as replica_config_stage does. A new replica
  * would wait for those members. Returns an exit code, as above. */
 int replica_config_delete_saved(const struct config_dir *dir);

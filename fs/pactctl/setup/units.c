@@ -9,15 +9,17 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/runner.h"
+#include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
 enum { SYSTEMCTL_MS = 120000, POLL_MS = 50, OUTPUT_BYTES = 512 };
 
 struct call {
     const char *verb, *unit;
-    bool now;                  /* Pass --now. */
-    bool is_interruptible;     /* A signal that asks pactctl to exit ends the wait. */
-    char output[OUTPUT_BYTES]; /* After a failure: the first line that systemctl printed, or the reason. */
+    const char *const *command; /* If this is set, it runs in place of systemctl. */
+    bool now;                   /* Pass --now. */
+    bool is_interruptible;      /* A signal that asks pactctl to exit ends the wait. */
+    char output[OUTPUT_BYTES];  /* After a failure: the first line that systemctl printed, or the reason. */
 };
 
 bool systemd_is_running(void)
@@ -28,8 +30,9 @@ bool systemd_is_running(void)
 /* Starts systemctl with its output on `output`. Returns 0 or an errno. */
 static int spawn(const struct call *call, int output, pid_t *pid)
 {
-    const char *arguments[] = {
+    const char *usual[] = {
         "systemctl", call->verb, "--quiet", call->now ? "--now" : call->unit, call->now ? call->unit : NULL, NULL};
+    const char *const *arguments = call->command != NULL ? call->command : usual;
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     sigset_t none;
@@ -121,4 +124,36 @@ bool unit_undo(struct unit *unit)
         systemctl(&(struct call){.verb = "disable", .unit = unit->name});
     unit->is_enabled_by_us = unit->is_started_by_us = false;
     return is_stopped;
+}
+
+/* systemctl fails for a unit that does not exist. */
+int unit_stop(const char *name)
+{
+    struct call call = {.verb = "stop", .unit = name};
+    if (!systemctl(&call) && unit_is_active(name))
+        return fail("cannot stop %s: %s", name, call.output);
+    systemctl(&(struct call){.verb = "reset-failed", .unit = name});
+    return EXIT_DONE;
+}
+
+int unit_end(const char *name)
+{
+    struct call call = {.verb = "disable", .unit = name};
+    if (!systemctl(&call) && unit_is_enabled(name))
+        return fail("cannot disable %s: %s", name, call.output);
+    return unit_stop(name);
+}
+
+int unit_run(const char *name, const char *const *command)
+{
+    const char *first[] = {"systemd-run", "--quiet", "--collect", "--unit", name};
+    size_t count = 0;
+    while (command[count] != NULL)
+        count++;
+    const char **all = mem_new(sizeof first + (count + 1) * sizeof *all);
+    memcpy(mempcpy(all, first, sizeof first), command, count * sizeof *all);
+    struct call call = {.command = all};
+    const bool is_started = systemctl(&call);
+    free(all);
+    return is_started ? EXIT_DONE : fail("cannot start %s: %s", name, call.output);
 }

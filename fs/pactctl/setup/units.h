@@ -18,4 +18,13 @@ int unit_start(struct unit *unit);
 /* Reverses what unit_start did, even if that failed. Returns false if the unit may still be running. */
 bool unit_undo(struct unit *unit);
 
+/* These three return EXIT_DONE, or print one line and return EXIT_FAILED. */
+
+/* Stops the unit if it exists and runs. */
+int unit_stop(const char *name);
+/* Disables and stops the unit. */
+int unit_end(const char *name);
+/* Starts a command, which ends with NULL, as a transient unit. It does not wait for the command. */
+int unit_run(const char *name, const char *const *command);
+
 #endif

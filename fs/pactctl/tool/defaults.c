@@ -38,8 +38,7 @@ char *read_config_file(const char *path, char *text, size_t text_len)
     return NULL;
 }
 
-/* Copies the last value of a `name = value` line. Returns false if there is none, or if the file cannot be read. */
-static bool read_setting(const char *config_dir, const char *file, const char *wanted, char *to, size_t cap)
+bool read_setting(const char *config_dir, const char *file, const char *wanted, char *to, size_t cap)
 {
     char text[PATH_MAX], *name, *value;
     char *path = mem_format("%s/%s", config_dir, file);

@@ -71,6 +71,8 @@ int find_servers(struct tool *tool);
 int find_key(struct tool *tool);
 /* Returns the text of a small file, which the caller frees. On failure returns NULL, with the reason in `text`. */
 char *read_config_file(const char *path, char *text, size_t text_len);
+/* Copies the last value of a `name = value` line. Returns false if there is none, or if the file cannot be read. */
+bool read_setting(const char *config_dir, const char *file, const char *wanted, char *to, size_t cap);
 /* Reads PACTFS_SERVERS from the units' environment file, CONFIG_DIR/mount. Returns false if it is not set there. */
 bool read_unit_servers(const char *config_dir, char list[SERVERS_TEXT_BYTES]);
 struct member_place;

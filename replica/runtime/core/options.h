@@ -40,8 +40,10 @@ struct replica_options {
     /* If the other members answer, the replica continues as a member instead of exiting. This is set if --recover is in
      * a configuration file. */
     bool recover_stays;
-    uint8_t recover_repeats;    /* how often that file repeats `recover`, below UINT8_MAX; each line acts once */
-    const char *restore;        /* a backup that a new ensemble begins with (restore.h); NULL: none */
+    uint8_t recover_repeats; /* how often that file repeats `recover`, below UINT8_MAX; each line acts once */
+    const char *restore;     /* a backup that a new ensemble begins with (restore.h); NULL: none */
+    /* If `restore` is a staged backup (replica/backup/restored.h), the cluster that it replaces; otherwise NULL. */
+    const uint8_t *replaces;
     uint32_t state_version_max; /* the highest state version to move to; 0: no limit */
     uint32_t first_epoch;       /* the epoch of a new ensemble's first zxids; 0 means 1 */
     uint32_t silence_ms;        /* a member that has been silent this long is down; 0: ZAB_SILENCE_MS */

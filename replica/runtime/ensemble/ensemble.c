@@ -1,4 +1,5 @@
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/backup/restored.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -31,6 +32,8 @@ static void name_cluster(struct replica *replica)
         return;
     struct request request = {.kind = OP_SET_CLUSTER};
     randombytes_buf(request.set_cluster.id, sizeof request.set_cluster.id);
+    if (restored_zxid(replica->state) != 0)
+        restored_mark(request.set_cluster.id, replica->state);
     pipeline_propose_own(replica, &request);
 }
 

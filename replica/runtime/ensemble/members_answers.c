@@ -27,9 +27,16 @@ static bool is_own(const struct replica *replica, const uint8_t *cluster)
     return is_named(cluster) && memcmp(cluster, state_cluster(replica->state), CLUSTER_ID_BYTES) == 0;
 }
 
+bool members_replace(const struct replica *replica, const uint8_t *cluster)
+{
+    return !cluster_is_named(replica->state) && is_named(cluster) &&
+           memcmp(cluster, replica->ensemble.roster->replaced, CLUSTER_ID_BYTES) == 0;
+}
+
 static bool is_other(const struct replica *replica, const uint8_t *cluster)
 {
-    return is_named(cluster) && cluster_is_named(replica->state) && !is_own(replica, cluster);
+    return members_replace(replica, cluster) ||
+           (is_named(cluster) && cluster_is_named(replica->state) && !is_own(replica, cluster));
 }
 
 /* --- hearing --- */
@@ -111,7 +118,7 @@ void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len)
         return;
     struct caller *caller = hear_caller(replica->ensemble.roster, id);
     const bool other = is_other(replica, hello->cluster);
-    caller->is_new = !is_named(hello->cluster);
+    caller->is_new = !is_named(hello->cluster) || members_replace(replica, hello->cluster);
     if (!other)
         hear_list(replica, hello);
     /* Over a link, one of two ensembles learns that the other has taken its place. */
@@ -269,7 +276,7 @@ static enum rule_peers sum_for_empty_disk(struct replica *replica)
         wait_ms = RESTORE_WAIT_MS;
     if (roster->quiet_ticks * TICK_MS < wait_ms)
         return PEERS_PENDING;
-    return replica->has_saved_members && given->count > 1 && !meets_backup(replica) ? PEERS_LOST : PEERS_SILENT;
+    return replica->has_saved_members && !meets_backup(replica) ? PEERS_LOST : PEERS_SILENT;
 }
 
 enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk)

@@ -53,6 +53,10 @@ static bool explain_founding(const struct replica *replica, char *to, size_t to_
                  "with that "
                  "ensemble's list of members",
                  replica->id, caller);
+    else if (roster->step == STEP_JOIN && roster->peers == PEERS_LOST && roster->given.count == 1)
+        snprintf(to, to_len,
+                 "the only member has lost its data, and founds no second cluster. Put the data back, or run "
+                 "pactctl restore FILE. For an empty cluster, run pactctl leave --force and pactctl init");
     else if (roster->step == STEP_JOIN && roster->peers == PEERS_LOST)
         snprintf(to, to_len,
                  "all members have lost their data, and wait for a backup: see BACKUPS in pactfs-operations(7)");

@@ -19,12 +19,17 @@ void members_new(struct replica *replica, const struct replica_options *options)
         roster->ids.members[i] = (uint8_t)options->members[i].id;
     roster->recover_stays = options->recover_stays;
     roster->recover_requests = (uint8_t)(options->recover ? options->recover_repeats + 1 : 0);
+    if (options->replaces) {
+        roster->staged_backup = mem_text(options->restore);
+        memcpy(roster->replaced, options->replaces, CLUSTER_ID_BYTES);
+    }
     replica->ensemble.roster = roster;
 }
 
 void members_free(struct replica *replica)
 {
     restore_free(&replica->ensemble.roster->restore);
+    free(replica->ensemble.roster->staged_backup);
     free(replica->ensemble.roster);
 }
 
@@ -349,6 +354,10 @@ void members_tick(struct replica *replica, uint64_t now_ms)
     members_decide(replica);
     if (replica->failure != ERR_OK)
         return;
+    if (replica->ensemble.roster->staged_backup && replica->serving && cluster_is_named(replica->state)) {
+        restore_delete_file(replica, replica->ensemble.roster->staged_backup);
+        replica->ensemble.roster->staged_backup = NULL;
+    }
     adopt_tick(replica);
     members_follow(replica, now_ms);
 }

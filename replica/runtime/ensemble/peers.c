@@ -41,6 +41,10 @@ static int other_cluster(const struct replica *replica, const struct peer_hello 
     static const uint8_t none[CLUSTER_ID_BYTES];
     const uint8_t *ours = state_cluster(replica->state);
     char our_name[2 * CLUSTER_ID_BYTES + 1], their_name[2 * CLUSTER_ID_BYTES + 1];
+    if (members_replace(replica, hello->cluster))
+        return error_say(ERR_OTHER_CLUSTER, text, text_len,
+                         "replica %u has a backup to restore, and waits for pactctl restore on replica %u", replica->id,
+                         hello->id);
     if (memcmp(ours, none, sizeof none) == 0 || memcmp(hello->cluster, none, sizeof none) == 0 ||
         memcmp(ours, hello->cluster, CLUSTER_ID_BYTES) == 0)
         return ERR_OK;

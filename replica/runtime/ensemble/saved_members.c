@@ -137,11 +137,14 @@ static bool has_current_list(const struct replica *replica)
 void saved_members_tick(struct replica *replica, uint64_t now_ms)
 {
     struct saved_members *saved = replica->ensemble.saved;
+    struct membership members;
+    char list[LIMIT_ENSEMBLE_BYTES];
     uint64_t zxid;
-    const struct bytes list = members_logged(replica, &zxid);
-    if (!saved || saved->pending || now_ms < saved->retry_ms || list.len == 0 || !has_current_list(replica))
+    if (!saved || saved->pending || now_ms < saved->retry_ms || !has_current_list(replica))
         return;
-    char *content = mem_format("%s%s%.*s\n", heading, saved->key, (int)list.len, (const char *)list.at);
+    members_now(replica, &members, &zxid); /* The founders are saved too, as proof that the cluster has existed. */
+    const size_t len = membership_write(&members, list);
+    char *content = mem_format("%s%s%.*s\n", heading, saved->key, (int)len, list);
     if (saved->content && strcmp(content, saved->content) == 0) {
         free(content);
         return;

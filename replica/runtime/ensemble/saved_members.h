@@ -1,4 +1,4 @@
-/* saved_members.h - keeps a copy of the logged list of members outside the data directory.
+/* saved_members.h - keeps a copy of the list of members outside the data directory.
  *
  * --ensemble may still be the list of the replica's first day. For a first member that list has no other replica, so
  * with an empty data directory the replica would found a second cluster. The copy therefore takes the place of

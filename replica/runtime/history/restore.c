@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -152,6 +153,26 @@ void restore_drop(struct restore *restore)
         return;
     report(REPORT_WARN, "the ensemble exists already: the backup %s is passed over", restore->path);
     restore_free(restore);
+}
+
+static void on_delete(uv_work_t *work)
+{
+    unlink(work->data); /* After a failure, the next start passes the file over and tries again. */
+}
+
+static void on_deleted(uv_work_t *work, int status)
+{
+    (void)status;
+    free(work->data);
+    free(work);
+}
+
+void restore_delete_file(struct replica *replica, char *path)
+{
+    uv_work_t *work = mem_new(sizeof *work);
+    work->data = path;
+    const int failed = uv_queue_work(&replica->loop, work, on_delete, on_deleted);
+    assert(!failed);
 }
 
 void restore_free(struct restore *restore)

@@ -31,6 +31,8 @@ int restore_check(const struct restore *restore, char *text, size_t text_len);
 int restore_write(struct replica *replica, struct restore *restore, char *text, size_t text_len);
 /* Frees the backup, and reports that it is not needed, since the replica has joined an ensemble. */
 void restore_drop(struct restore *restore);
+/* Deletes a staged backup in the background, because freeing a large file is slow. Takes over `path`. */
+void restore_delete_file(struct replica *replica, char *path);
 void restore_free(struct restore *restore);
 
 /* Returns an epoch above any that the ensemble can have reached by now_ns, and above those of its earlier restores. The

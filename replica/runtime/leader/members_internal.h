@@ -40,6 +40,8 @@ struct roster {
     uint32_t served_ticks;    /* since `adopts` */
     uint64_t warned_zxid;     /* the list whose address of this replica was reported as wrong */
     struct restore restore;
+    char *staged_backup;                /* the file to delete once this replica serves; owned; NULL: none */
+    uint8_t replaced[CLUSTER_ID_BYTES]; /* the cluster that this backup replaces, or zeros */
 
     /* What the peers answer. */
     enum rule_peers peers; /* the sum from which the last step followed */

@@ -1,0 +1,246 @@
+/* leave: the reverse of init and join.
+ *
+ * Each step finds out by itself whether it is still needed, and the files that tell so are deleted last. After an
+ * interruption, the same command therefore finishes the work. */
+#include <getopt.h>
+#include <unistd.h>
+
+#include "fs/pactctl/commands/member.h"
+#include "fs/pactctl/setup/cluster.h"
+#include "fs/pactctl/setup/data_dir.h"
+#include "fs/pactctl/setup/host_key.h"
+#include "fs/pactctl/setup/mounts.h"
+#include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/setup/setup.h"
+#include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/runner.h"
+#include "proto/base/memory.h"
+
+#define WITH_FORCE "; --force leaves all the same"
+
+struct leave {
+    struct host host;
+    struct data_dir data;
+    bool force, deletes_data;
+    bool is_cluster_down; /* The ensemble has not answered, so it is not asked again. */
+    struct host_key key;
+};
+
+/* --- the ensemble --- */
+
+/* Until the first change of members, no list is logged, and the status has the founders. */
+static bool is_listed_here(const struct replica_config *replica, const struct cluster *cluster,
+                           struct membership *members)
+{
+    const struct listed *listed = membership_find(members, replica->id);
+    if (members->count > 0)
+        return listed != NULL && member_is_same_place(&listed->place, &replica->place);
+    for (size_t i = 0; i < cluster->count; i++)
+        if (cluster->members[i].id == replica->id)
+            return strcmp(cluster->members[i].address, place_client_address(&replica->place).text) == 0;
+    return false;
+}
+
+static bool has_other_voter(uint32_t id, const struct cluster *cluster, const struct membership *members)
+{
+    for (size_t i = 0; i < members->count; i++)
+        if (members->list[i].id != id && members->list[i].vote == MEMBER_VOTES)
+            return true;
+    return members->count == 0 && cluster->count > 1;
+}
+
+/* The id at another address usually belongs to a successor, which must stay. But if this host's replica still has a
+ * leader, the address is only another name for this host. */
+static int check_replaced(const struct host *host)
+{
+    char text[PATH_MAX];
+    struct cluster own;
+    struct tool local = {0};
+    tool_use(&local, place_client_address(&host->replica.place).text, &host->tool->less_keys);
+    if (cluster_ask(&local, &own, text, sizeof text) != ERR_OK)
+        return EXIT_DONE;
+    return fail("the cluster has replica %u at another address than pactd.conf; run pactctl member remove %u first",
+                host->replica.id, host->replica.id);
+}
+
+/* The leader refuses the removal unless a majority of the remaining members has the data and runs. */
+static int remove_listed(struct host *host, const struct cluster *cluster)
+{
+    const uint32_t id = host->replica.id;
+    struct membership members;
+    if (member_list(host->tool, &members) != EXIT_DONE)
+        return EXIT_FAILED;
+    if (members.count > 0 && membership_find(&members, id) == NULL)
+        return member_await_settled(host->tool, id);
+    if (!is_listed_here(&host->replica, cluster, &members))
+        return check_replaced(host);
+    if (!has_other_voter(id, cluster, &members))
+        return fail("replica %u is the last member, so the cluster would end with it" WITH_FORCE, id);
+    const int code = member_request(host->tool, MEMBER_REMOVE, id, NULL);
+    if (code == ERR_OK || code == ERR_NO_NODE)
+        return EXIT_DONE;
+    return fail("cannot remove replica %u: %s", id, member_error_text(MEMBER_REMOVE, code));
+}
+
+/* The file `servers` is updated first, because this host's replica is of no use to the later steps. */
+static int leave_ensemble(struct leave *leave)
+{
+    struct host *host = &leave->host;
+    char text[PATH_MAX];
+    struct cluster cluster;
+    if (host->replica.id == 0)
+        return fail("%s does not say which member this host is" WITH_FORCE, host->dir.files[FILE_PACTD_CONF].path);
+    int code = host_use_key(host, host_admin_key(host));
+    if (code != EXIT_DONE)
+        return code;
+    leave->is_cluster_down = cluster_ask(host->tool, &cluster, text, sizeof text) != ERR_OK;
+    if (leave->is_cluster_down)
+        return fail("cannot remove replica %u: %s" WITH_FORCE, host->replica.id, text);
+    tool_update_servers(host->tool, cluster.servers);
+    snprintf(host->tool->address, sizeof host->tool->address, "%s", cluster.servers);
+    code = connect_without_tree(host->tool, FOR_WRITES, NULL);
+    if (code == EXIT_DONE)
+        code = remove_listed(host, &cluster);
+    tool_close(host->tool);
+    return code;
+}
+
+/* --- the host's own key --- */
+
+static int find_own_key(struct leave *leave)
+{
+    struct tool *tool = leave->host.tool;
+    if (!tool->is_given && find_servers(tool) != EXIT_DONE)
+        return EXIT_FAILED;
+    const char *servers = tool->is_given ? tool->address : tool->servers;
+    const int code = host_key_find_own(&leave->key, &leave->host.dir, servers);
+    return code == ERR_OK ? EXIT_DONE : fail("cannot ask %s about this host: %s" WITH_FORCE, servers, error_text(code));
+}
+
+/* The revocation ends the connection that asks for it, so the answer can be lost. */
+static int revoke_own_key(const struct host_key *key)
+{
+    struct item_credential known;
+    const int code = key->state != HOST_KEY_NONE ? host_key_revoke(key) : ERR_OK;
+    if (code == ERR_OK || host_key_ask(key->servers, &key->keys, &known) == ERR_BAD_KEY)
+        return EXIT_DONE;
+    return fail("cannot revoke the key of %s: %s; run the command again to finish", key->known.is.name,
+                error_text(code));
+}
+
+/* --- this host --- */
+
+static int end_replica(struct leave *leave)
+{
+    const struct host *host = &leave->host;
+    int code = host->has_systemd ? unit_end(host->replica_unit.name) : EXIT_DONE;
+    if (code == EXIT_DONE)
+        code = data_dir_lock(&leave->data);
+    return code == EXIT_DONE ? data_dir_set_aside(&leave->data) : code;
+}
+
+static int delete_file(const char *path)
+{
+    return unlink(path) == 0 || errno == ENOENT ? EXIT_DONE : fail("%s: %s", path, strerror(errno));
+}
+
+/* pactd.conf changes first. Without its saved members, the old configuration could found another cluster. */
+static int delete_configuration(struct host *host)
+{
+    static const enum config_file files[] = {FILE_REPLICA_KEY, FILE_MOUNT_KEY, FILE_SERVERS};
+    int code = host->replica.is_configured ? replica_config_stage_without_member(&host->dir) : EXIT_DONE;
+    if (code == EXIT_DONE)
+        code = config_dir_commit(&host->dir);
+    if (code == EXIT_DONE)
+        code = replica_config_delete_saved(&host->dir);
+    if (code == EXIT_DONE)
+        code = config_dir_delete_invited(&host->dir);
+    if (code == EXIT_DONE)
+        host_key_finish(&(struct host_key){.dir = &host->dir});
+    for (size_t i = 0; i < sizeof files / sizeof *files && code == EXIT_DONE; i++)
+        code = delete_file(host->dir.files[files[i]].path);
+    if (code == EXIT_DONE && fsync(host->dir.fd) != 0)
+        code = fail("%s: %s", host->dir.path, strerror(errno));
+    return code;
+}
+
+/* --- the steps --- */
+
+static bool belongs_to_cluster(const struct host *host)
+{
+    return host->replica.is_configured || host_has(host, FILE_REPLICA_KEY) || host_has(host, FILE_MOUNT_KEY) ||
+           host_has(host, FILE_SERVERS);
+}
+
+static int unless_forced(const struct leave *leave, int code)
+{
+    if (code == EXIT_DONE || !leave->force)
+        return code;
+    fail("warning: because of --force, this host leaves although the cluster may still count on it");
+    return EXIT_DONE;
+}
+
+static int leave_cluster(struct leave *leave)
+{
+    struct host *host = &leave->host;
+    int code = host->replica.is_configured ? unless_forced(leave, leave_ensemble(leave)) : EXIT_DONE;
+    if (code == EXIT_DONE && !leave->is_cluster_down)
+        code = unless_forced(leave, find_own_key(leave));
+    if (code == EXIT_DONE && is_interrupted())
+        code = fail("interrupted; run the command again to finish");
+    if (code == EXIT_DONE)
+        code = mounts_end(host, leave->force);
+    if (code == EXIT_DONE) /* The mounts have needed the key for their last writes. */
+        code = unless_forced(leave, revoke_own_key(&leave->key));
+    if (code == EXIT_DONE && host->replica.is_configured)
+        code = end_replica(leave);
+    return code == EXIT_DONE ? delete_configuration(host) : code;
+}
+
+static void report(const struct leave *leave)
+{
+    const struct host *host = &leave->host;
+    const char *former = leave->data.former;
+    if (host->tool->json) {
+        json_print(json_pack("{s:o,s:b,s:o,s:o}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)),
+                             "left", (int)belongs_to_cluster(host), "id",
+                             host->replica.id != 0 ? json_integer(host->replica.id) : json_null(), "kept_data",
+                             former != NULL ? json_text(former, strlen(former)) : json_null()));
+    } else {
+        puts(belongs_to_cluster(host) ? "This host has left its cluster." : "This host belongs to no cluster.");
+        if (former != NULL)
+            printf("Its data is kept in %s. To delete the data, run pactctl leave --delete-data.\n", former);
+    }
+    if (host_has(host, FILE_REPLICA_KEY))
+        member_advise_rotation();
+}
+
+static int run_leave(struct leave *leave)
+{
+    int code = data_dir_open(&leave->data, leave->host.replica.data);
+    if (code == EXIT_DONE && belongs_to_cluster(&leave->host))
+        code = leave_cluster(leave);
+    if (code == EXIT_DONE && leave->deletes_data)
+        code = data_dir_delete_former(&leave->data);
+    if (code == EXIT_DONE)
+        report(leave);
+    data_dir_close(&leave->data);
+    return code;
+}
+
+int command_leave(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {
+        {"force", no_argument, NULL, 'f'}, {"delete-data", no_argument, NULL, 'd'}, {0}};
+    struct leave leave = {0};
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+        if (c == '?')
+            return usage("leave: bad option or value: %s", words[optind - 1]);
+        leave.force |= c == 'f';
+        leave.deletes_data |= c == 'd';
+    }
+    if (count != optind)
+        return usage("leave takes only options; it acts on this host");
+    const int code = host_open(&leave.host, tool, false);
+    return host_close(&leave.host, code == EXIT_DONE ? run_leave(&leave) : code);
+}

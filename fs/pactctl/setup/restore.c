@@ -1,0 +1,248 @@
+/* restore: gives this host's replica a backup to begin with (replica/backup/restored.h).
+ *
+ * The operator runs the command on one member after another, so it does not wait for the other members. Those may still
+ * run the old cluster. The replica is therefore told which cluster it must not rejoin. */
+#include <fcntl.h>
+#include <getopt.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "fs/pactctl/setup/data_dir.h"
+#include "fs/pactctl/setup/mounts.h"
+#include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/setup/setup.h"
+#include "fs/pactctl/tool/runner.h"
+#include "proto/base/memory.h"
+#include "proto/codec.h"
+#include "replica/backup/backup.h"
+#include "replica/backup/restored.h"
+#include "replica/os/clock.h"
+
+#define COPY "restore.tmp"
+
+enum { ANSWER_MS = 3000 };
+
+struct restore_command {
+    struct host host;
+    struct data_dir data;
+    bool force, again;
+    struct state *backup;
+    bool is_own_running;                /* This host's replica answers. */
+    uint8_t own[CLUSTER_ID_BYTES];      /* the cluster of its data; zeros: it has none, or does not answer */
+    uint8_t running[CLUSTER_ID_BYTES];  /* the same, or else the cluster of another member that answers */
+    uint8_t replaces[CLUSTER_ID_BYTES]; /* zeros: the replica joins any cluster that it meets */
+};
+
+static bool is_named(const uint8_t *cluster)
+{
+    return !sodium_is_zero(cluster, CLUSTER_ID_BYTES);
+}
+
+/* --- what is there --- */
+
+struct inquiry {
+    const char *server;
+    const struct link_keys *keys;
+    pthread_t thread;
+    bool has_answered;
+    uint8_t cluster[CLUSTER_ID_BYTES];
+};
+
+static void *ask_server(void *arg)
+{
+    struct inquiry *inquiry = arg;
+    char text[PATH_MAX];
+    struct buffer reply = {0};
+    struct message message;
+    struct arena *arena = arena_new();
+    inquiry->has_answered =
+        client_status(inquiry->server, inquiry->keys, ANSWER_MS, &reply, text, sizeof text) == ERR_OK &&
+        decode_message((struct bytes){reply.at, reply.len}, arena, &message) == ERR_OK &&
+        message.kind == MESSAGE_STATUS_REPLY;
+    if (inquiry->has_answered)
+        memcpy(inquiry->cluster, message.status.cluster, CLUSTER_ID_BYTES);
+    arena_free(arena);
+    buffer_free(&reply);
+    return NULL;
+}
+
+/* Asks all servers at once, because each one that is down costs the whole timeout. This host's replica is the first. */
+static int survey(struct restore_command *restore)
+{
+    struct host *host = &restore->host;
+    struct inquiry inquiries[1 + LIMIT_ENSEMBLE] = {0};
+    size_t count = 0;
+    int code = host_use_key(host, host_admin_key(host));
+    char *servers = mem_format("%s,%s", place_client_address(&host->replica.place).text, host->tool->address);
+    for (char *rest = servers; code == EXIT_DONE && rest != NULL && count <= LIMIT_ENSEMBLE;) {
+        inquiries[count] = (struct inquiry){.server = strsep(&rest, ","), .keys = &host->tool->keys};
+        const int error = pthread_create(&inquiries[count].thread, NULL, ask_server, &inquiries[count]);
+        if (error != 0)
+            code = fail("cannot ask the members: %s", strerror(error));
+        else
+            count++;
+    }
+    for (size_t i = 0; i < count; i++) {
+        pthread_join(inquiries[i].thread, NULL);
+        if (!is_named(restore->running))
+            memcpy(restore->running, inquiries[i].cluster, CLUSTER_ID_BYTES);
+    }
+    restore->is_own_running = inquiries[0].has_answered;
+    memcpy(restore->own, inquiries[0].cluster, CLUSTER_ID_BYTES);
+    free(servers);
+    return code;
+}
+
+/* An earlier run has already set the data aside if it has staged a backup. */
+static int choose_replaced(struct restore_command *restore)
+{
+    const struct replica_config *replica = &restore->host.replica;
+    struct staged_backup staged = {0};
+    const bool is_staged = staged_backup_find(replica->data, &staged);
+    if (is_named(restore->running) && !restore->force)
+        return fail("%s still has the data of the cluster; --force gives up all writes since the backup",
+                    is_named(restore->own) ? "this member" : "another member");
+    if (replica->has_data && !restore->is_own_running && !is_staged && !restore->force)
+        return fail("%s has the data of a replica; --force gives up all writes since the backup", replica->data);
+    const uint8_t *replaces = is_named(restore->running)                     ? restore->running
+                              : is_named(staged.replaces) || !restore->force ? staged.replaces
+                                                                             : state_cluster(restore->backup);
+    memcpy(restore->replaces, replaces, CLUSTER_ID_BYTES);
+    return EXIT_DONE;
+}
+
+/* --- staging the backup --- */
+
+/* The owner of the replica's key is the user who runs the replica. */
+static int open_data(struct restore_command *restore)
+{
+    const char *path = restore->host.replica.data;
+    struct stat key;
+    const bool is_new = mkdir(path, 0700) == 0;
+    if (!is_new && errno != EEXIST)
+        return fail("%s: %s", path, strerror(errno));
+    if (is_new && stat(host_admin_key(&restore->host), &key) == 0 && lchown(path, key.st_uid, key.st_gid) != 0)
+        return fail("%s: %s", path, strerror(errno));
+    return data_dir_open(&restore->data, path);
+}
+
+static int write_copy(const struct restore_command *restore)
+{
+    const struct data_dir *data = &restore->data;
+    struct stat owner;
+    unlinkat(data->fd, COPY, 0);
+    const int fd = openat(data->fd, COPY, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return fail("%s/" COPY ": %s", data->path, strerror(errno));
+    FILE *file = mem_check(fdopen(fd, "w"));
+    const bool is_written = fstat(data->fd, &owner) == 0 && fchown(fd, owner.st_uid, (gid_t)-1) == 0 &&
+                            backup_write(restore->backup, clock_wall_ns(), file) == ERR_OK && fsync(fd) == 0;
+    const int code = is_written ? EXIT_DONE : fail("%s/" COPY ": %s", data->path, strerror(errno));
+    fclose(file);
+    return code;
+}
+
+/* The replica runs on until the copy is on the disk. */
+static int stage(struct restore_command *restore)
+{
+    struct data_dir *data = &restore->data;
+    const struct staged_backup staged = staged_backup_for(restore->replaces);
+    int code = write_copy(restore);
+    if (code == EXIT_DONE && is_interrupted())
+        code = fail("interrupted");
+    if (code == EXIT_DONE && restore->host.has_systemd)
+        code = unit_stop(restore->host.replica_unit.name);
+    if (code == EXIT_DONE)
+        code = data_dir_lock(data);
+    if (code == EXIT_DONE)
+        code = data_dir_set_aside(data);
+    if (code == EXIT_DONE && (renameat(data->fd, COPY, data->fd, staged.name) != 0 || fsync(data->fd) != 0))
+        code = fail("%s/%s: %s", data->path, staged.name, strerror(errno));
+    unlinkat(data->fd, COPY, 0);
+    data_dir_unlock(data);
+    return code;
+}
+
+/* --- the steps --- */
+
+static int start(struct host *host, bool remounts)
+{
+    if (!host->starts)
+        return remounts ? mounts_end(host, true) : EXIT_DONE;
+    const int code = unit_start(&host->replica_unit);
+    return code == EXIT_DONE && remounts ? mounts_restart_with_leader(host) : code;
+}
+
+static void report(const struct restore_command *restore, const char *summary, bool starts_replica, bool remounts)
+{
+    const struct host *host = &restore->host;
+    const char *former = restore->data.former;
+    json_t *commands = host_start_commands(host, starts_replica, remounts);
+    if (host->tool->json) {
+        json_print(json_pack("{s:I,s:o,s:b,s:o}", "id", (json_int_t)host->replica.id, "kept_data",
+                             former != NULL ? json_text(former, strlen(former)) : json_null(), "started",
+                             (int)host->starts, "commands", commands));
+        return;
+    }
+    char *text = former != NULL ? mem_format("%s Its former data is in %s.", summary, former) : mem_text(summary);
+    host_print(text, commands);
+    free(text);
+    json_decref(commands);
+}
+
+/* A member without data gets the backup from the leader, perhaps before the operator comes to that member. */
+static int confirm_restored(struct restore_command *restore)
+{
+    const bool remounts = !mounts_belong_to(&restore->host, restore->running);
+    const int code = start(&restore->host, remounts);
+    if (code == EXIT_DONE)
+        report(restore, "The cluster has already been restored from this backup.", !restore->is_own_running, remounts);
+    return code;
+}
+
+static int run_restore(struct restore_command *restore)
+{
+    struct host *host = &restore->host;
+    if (host->replica.id == 0)
+        return fail("%s configures no member; run pactctl restore on each member, or pactctl init first",
+                    host->dir.files[FILE_PACTD_CONF].path);
+    int code = survey(restore);
+    if (code == EXIT_DONE && !restore->again && restored_from(restore->running, restore->backup))
+        return confirm_restored(restore);
+    if (code == EXIT_DONE)
+        code = choose_replaced(restore);
+    if (code == EXIT_DONE)
+        code = open_data(restore);
+    if (code == EXIT_DONE)
+        code = stage(restore);
+    if (code == EXIT_DONE)
+        code = start(host, true);
+    if (code == EXIT_DONE)
+        report(restore, "This member has the backup. The cluster begins when no member has its old data.", true, true);
+    return code;
+}
+
+int command_restore(struct tool *tool, int count, char **words)
+{
+    static const struct option options[] = {{"force", no_argument, NULL, 'f'}, {"again", no_argument, NULL, 'a'}, {0}};
+    struct restore_command restore = {.data = {.fd = -1, .lock = -1}};
+    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+        if (c == '?')
+            return usage("restore: bad option or value: %s", words[optind - 1]);
+        restore.force = true;
+        restore.again |= c == 'a';
+    }
+    if (count - optind != 1)
+        return usage("restore takes a file of pactctl backup, or - for standard input");
+    int code = backup_load(words[optind], &restore.backup);
+    if (code != EXIT_DONE)
+        return code;
+    code = host_open(&restore.host, tool, false);
+    if (code == EXIT_DONE)
+        code = run_restore(&restore);
+    data_dir_close(&restore.data);
+    state_free(restore.backup);
+    return host_close(&restore.host, code);
+}
