@@ -8,6 +8,8 @@
  * 3. Anyone can forge a knock, so it proves nothing. A client that is not UP only sends the HELLO it waits to send. One
  *    that is UP sends a probe, an empty message, which a peer that still has the link acknowledges by a sealed frame
  *    within LINK_ACK_MS; if nothing genuine comes within MESH_DOUBT_MS, the link is given up and opened again.
+ *    Knocks before the link's first frame are ignored. The peer sent them while the CONFIRM was on its way, and its
+ *    first frame takes a whole round trip.
  * 4. A host that is gone or cut off ends no connection: the link's silence does, or the caller (mesh_drop). Then TCP's
  *    own retries may be seconds apart: a connection over which no link opens is made anew every MESH_RECONNECT_MS. */
 #include "replica/net/mesh_internal.h"
@@ -153,7 +155,7 @@ static void heed(struct member *member)
     member->heeded_ms = now_ms;
     if (link_state(member->link) != LINK_UP) {
         link_carrier_lost(member->link, now_ms);
-    } else if (!member->doubted) {
+    } else if (!member->doubted && link_received(member->link) > 0) {
         member->doubted = true;
         member->doubt_received = link_received(member->link);
         member->doubt_ms = 0;
@@ -197,10 +199,12 @@ static void judge_doubt(struct member *member)
     }
 }
 
+/* A peer that accepts connections may be far away. Both connections and the handshake then take three round trips. */
 static void connect_anew(struct member *member)
 {
+    const uint64_t limit_ms = member->unanswered > 0 ? MESH_FAR_MS : MESH_RECONNECT_MS;
     member->idle_ms = member->up ? 0 : member->idle_ms + member->mesh->passed_ms;
-    if (member->idle_ms < MESH_RECONNECT_MS) {
+    if (member->idle_ms < limit_ms) {
         endpoint_tend(&member->endpoint);
         return;
     }
