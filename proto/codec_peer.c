@@ -119,6 +119,8 @@ static Pact__Zab *pack_zab(struct arena *arena, const struct zab_message *from)
     to->first = from->first;
     to->last = from->last;
     to->count = from->count;
+    to->sent_ms = from->sent_ms;
+    to->echo_ms = from->echo_ms;
     return to;
 }
 
@@ -266,6 +268,8 @@ static bool unpack_zab(const Pact__Zab *from, struct zab_message *to)
         .first = from->first,
         .last = from->last,
         .count = from->count,
+        .sent_ms = from->sent_ms,
+        .echo_ms = from->echo_ms,
     };
     return true;
 }

@@ -251,7 +251,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->applied = on_applied;
     take_members(replica, options);
     replica->state_version_max = options->state_version_max ? options->state_version_max : STATE_VERSION;
-    replica->silence_ms = options->silence_ms ? options->silence_ms : ZAB_SILENCE_MS;
+    replica->silence_ms = options->silence_ms;
     replica->ready = options->ready;
     replica->ready_arg = options->ready_arg;
     replica->history.checkpoint.none_at_end = options->ends_quickly;

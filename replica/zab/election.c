@@ -47,7 +47,7 @@ static bool same(const struct zab_vote *a, const struct zab_vote *b)
     return a->leader == b->leader && a->epoch == b->epoch && a->zxid == b->zxid;
 }
 
-void election_tell(struct zab *zab, const struct peer *peer)
+void election_tell(struct zab *zab, struct peer *peer)
 {
     struct zab_message message = {.kind = ZAB_VOTE,
                                   .epoch = zab->epochs.current,

@@ -299,7 +299,7 @@ void follower_snapshot(struct zab *zab)
 void follower_tick(struct zab *zab)
 {
     struct peer *leader = peer_of(zab, zab->leader);
-    bool silent = zab->run_ms - leader->heard_ms >= patience_silence_ms(zab);
+    bool silent = patience_is_silent(zab, leader);
     /* Once it has acknowledged it only waits for the others, and the leader's pings say that there is sense in it. */
     bool stuck = !zab->acknowledged && zab->run_ms - zab->progress_ms >= patience_phase_ms(zab);
     if (silent) { /* most likely it is dead: do not wait for its vote either */
@@ -313,7 +313,7 @@ uint64_t follower_deadline(const struct zab *zab)
 {
     uint64_t deadline = zab->progress_ms + patience_phase_ms(zab);
     for (size_t i = 0; i < zab->peer_count; i++) {
-        uint64_t silence = zab->peers[i].heard_ms + patience_silence_ms(zab);
+        uint64_t silence = zab->peers[i].heard_ms + patience_silence_ms(zab, &zab->peers[i]);
         if (zab->peers[i].id == zab->leader && (zab->acknowledged || silence < deadline))
             deadline = silence;
     }

@@ -4,6 +4,7 @@
 
 #include "replica/zab/history.h"
 #include "replica/zab/plant.h"
+#include "replica/zab/round_trip.h"
 
 /* How far a peer has come in following this leader. */
 enum stage {
@@ -29,6 +30,7 @@ struct peer {
     uint64_t heard_ms;       /* running time of the last message */
     bool suspected, wronged; /* of being down, since suspected_ms; wrongly so, lately at wronged_ms (patience.c) */
     uint64_t suspected_ms, wronged_ms;
+    struct round_trip round_trip;
 
     /* The rest is the leader's. */
     enum stage stage;
@@ -67,6 +69,7 @@ struct zab {
     uint64_t random;
     uint32_t counter_last;
     struct zab_timing timing;
+    bool adapts; /* No silence was given, so the silence follows the round trips. */
 
     enum zab_role role;
     enum zab_phase phase;
@@ -108,7 +111,7 @@ struct zab {
 /* --- update.c: what is to be done --- */
 
 struct zab_action *emit(struct zab *zab, enum zab_action_kind kind);
-void emit_send(struct zab *zab, const struct peer *peer, const struct zab_message *message); /* adds voter */
+void emit_send(struct zab *zab, struct peer *peer, const struct zab_message *message); /* adds voter */
 void emit_epochs(struct zab *zab, struct zab_epochs epochs);
 void emit_role(struct zab *zab);
 void emit_drop(struct zab *zab, struct peer *peer, int code); /* the link counts as down from here */
@@ -140,7 +143,9 @@ uint64_t quorum_durable(const struct zab *zab);          /* durable on a quorum 
 
 /* --- patience.c --- */
 
-uint64_t patience_silence_ms(const struct zab *zab);       /* until a silent peer counts as down */
+uint64_t patience_silence_ms(const struct zab *zab, const struct peer *peer); /* until that peer counts as down */
+bool patience_is_silent(const struct zab *zab, const struct peer *peer);
+uint64_t patience_longest_ms(const struct zab *zab);       /* the longest silence of any peer */
 uint64_t patience_phase_ms(const struct zab *zab);         /* without progress */
 void patience_suspect(struct zab *zab, struct peer *peer); /* it has been silent for too long */
 void patience_heard(struct zab *zab, struct peer *peer);   /* a sign of life: sets heard_ms */
@@ -150,7 +155,7 @@ void patience_tick(struct zab *zab);
 
 void election_start(struct zab *zab); /* → LOOKING, a new round */
 void election_receive(struct zab *zab, struct peer *peer, const struct zab_message *message);
-void election_tell(struct zab *zab, const struct peer *peer); /* this replica's notification to one peer */
+void election_tell(struct zab *zab, struct peer *peer); /* this replica's notification to one peer */
 void election_tell_all(struct zab *zab);
 void election_linked(struct zab *zab, struct peer *peer);
 void election_unlinked(struct zab *zab, struct peer *peer);

@@ -4,7 +4,10 @@
  * slowly, a leader that lives is deserted again and again. So a replica learns: a peer that was found silent and is
  * back at once was suspected wrongly, and if that happens to the same peer a second time before long, silence has to
  * last twice as long; four times, if even then it happens twice within a short while. In calm times it becomes short
- * again. Safety never depends on it. Times are one's own running time. */
+ * again. Safety never depends on it. Times are one's own running time.
+ *
+ * A distant peer may be silent for longer, because each lost packet stops its link for a round trip or more. */
+#include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
 enum {
@@ -14,14 +17,38 @@ enum {
     CALM_MS = 60000,  /* so long without a wrong suspicion: half the patience is enough */
 };
 
-uint64_t patience_silence_ms(const struct zab *zab)
+static uint64_t measured_ms(const struct zab *zab, const struct peer *peer)
 {
-    return (uint64_t)zab->timing.silence_ms * zab->patience;
+    return zab->adapts ? round_trip_timeout_ms(&peer->round_trip) : 0;
+}
+
+uint64_t zab_silence_ms(const struct zab *zab)
+{
+    uint64_t silence_ms = zab->timing.silence_ms;
+    FOR_CONST_PEERS (zab, peer)
+        if (peer->linked)
+            silence_ms = number_max(silence_ms, measured_ms(zab, peer));
+    return silence_ms;
+}
+
+uint64_t patience_silence_ms(const struct zab *zab, const struct peer *peer)
+{
+    return number_max((uint64_t)zab->timing.silence_ms * zab->patience, measured_ms(zab, peer));
+}
+
+bool patience_is_silent(const struct zab *zab, const struct peer *peer)
+{
+    return zab->run_ms - peer->heard_ms >= patience_silence_ms(zab, peer);
+}
+
+uint64_t patience_longest_ms(const struct zab *zab)
+{
+    return number_max((uint64_t)zab->timing.silence_ms * zab->patience, zab_silence_ms(zab));
 }
 
 uint64_t patience_phase_ms(const struct zab *zab)
 {
-    return (uint64_t)zab->timing.phase_ms * zab->patience;
+    return number_max((uint64_t)zab->timing.phase_ms * zab->patience, zab->adapts ? zab_silence_ms(zab) : 0);
 }
 
 void patience_suspect(struct zab *zab, struct peer *peer)

@@ -105,7 +105,7 @@ bool quorum_responds(const struct zab *zab)
     struct tally tally = {.self = self_counts(zab)};
     FOR_CONST_PEERS (zab, peer)
         tally.peers[peer - zab->peers] =
-            peer_counts(zab, peer) && peer->stage >= INVITED && zab->run_ms - peer->heard_ms < patience_silence_ms(zab);
+            peer_counts(zab, peer) && peer->stage >= INVITED && !patience_is_silent(zab, peer);
     return quorum_reached(zab, &tally) > 0;
 }
 

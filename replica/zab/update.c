@@ -22,7 +22,7 @@ struct zab_action *emit(struct zab *zab, enum zab_action_kind kind)
     return action;
 }
 
-void emit_send(struct zab *zab, const struct peer *peer, const struct zab_message *message)
+void emit_send(struct zab *zab, struct peer *peer, const struct zab_message *message)
 {
     if (!peer->linked)
         return; /* nothing is queued for a link that is down: it begins anew when it comes up */
@@ -32,6 +32,7 @@ void emit_send(struct zab *zab, const struct peer *peer, const struct zab_messag
     action->message.voter = zab->epochs.voter;
     action->message.last = zab->now_zxid;
     action->message.first = zab_newest_list(zab);
+    round_trip_send(&peer->round_trip, zab->now_ms, &action->message);
 }
 
 void emit_epochs(struct zab *zab, struct zab_epochs epochs)

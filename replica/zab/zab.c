@@ -219,6 +219,7 @@ struct zab *zab_new(const struct zab_options *options, uint64_t now_ms)
     zab->random = options->seed;
     zab->counter_last = options->counter_last != 0 ? options->counter_last : UINT32_MAX;
     zab->timing = timing_of(options->timing);
+    zab->adapts = options->timing.silence_ms == 0;
     zab->patience = 1;
     zab->role = ZAB_LOOKING;
     zab->now_ms = now_ms;
@@ -313,6 +314,7 @@ static void link_up(struct zab *zab, struct peer *peer, uint64_t tag)
     peer->linked = true;
     peer->spoke = false;
     peer->tag = tag;
+    round_trip_new_link(&peer->round_trip);
     patience_heard(zab, peer);
     election_linked(zab, peer);
 }
@@ -323,6 +325,7 @@ static void receive(struct zab *zab, struct peer *peer, const struct zab_message
     if (!peer->linked || !zab->started)
         return; /* what a link that was dropped has left */
     patience_heard(zab, peer);
+    round_trip_receive(&peer->round_trip, zab->now_ms, message);
     peer->voter = message->voter;
     peer->spoke = true;
     if (message->kind != ZAB_ENTRIES && message->last != 0 && message->last == zab->next_zxid)

@@ -99,6 +99,9 @@ struct zab_message {
      * voters, `first`: the last such entry in its history; 0: none did. */
     uint64_t previous, first, last;
     uint32_t count;
+    /* VOTE, PING, PONG: the sender's clock, and the receiver's last sent_ms plus the time since that arrived. 0: none.
+     */
+    uint64_t sent_ms, echo_ms;
 };
 
 /* --- events --- */
@@ -172,7 +175,7 @@ void zab_update_free(struct zab_update *update);
 struct zab_timing {      /* 0: the defaults of limits.h */
     uint32_t ping_ms;    /* how often the leader pings: 30 */
     uint32_t silence_ms; /* of own running time, until a peer counts as down: 150; longer, up to ZAB_PATIENCE times,
-                            where that was found to be wrong */
+                            where that was found to be wrong. Only the default also grows with the round trip */
     uint32_t vote_ms;    /* wait for better votes, unless all reachable have voted: 20 */
     uint32_t phase_ms;   /* discovery and synchronisation without progress are given up after this: 1000 */
 };
@@ -258,6 +261,8 @@ bool zab_voter(const struct zab *zab);
 bool zab_listed(const struct zab *zab); /* the list of voters has this replica, with its data directory */
 /* Of a follower that has not acknowledged its leader yet: how many entries it lacks for that, at least. */
 uint64_t zab_lacks(const struct zab *zab);
+/* Returns the silence after which the farthest peer counts as down, if there have been no false alarms. */
+uint64_t zab_silence_ms(const struct zab *zab);
 
 struct zab_peer_status {
     uint32_t id;

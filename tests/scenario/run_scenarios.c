@@ -222,6 +222,10 @@ static bool play_general(struct script *script, const struct words *words)
         script->tale->trace_messages = strcmp(value, "on") == 0;
     else if (strcmp(word, "counters") == 0)
         script->tale->counter_last = (uint32_t)strtoul(value, NULL, 10);
+    else if (strcmp(word, "distance") == 0)
+        script->tale->distance_ms = (uint32_t)strtoul(value, NULL, 10);
+    else if (strcmp(word, "silence") == 0)
+        script->tale->silence_ms = (uint32_t)strtoul(value, NULL, 10);
     else if (strcmp(word, "partition") == 0)
         partition(script, words);
     else if (strcmp(word, "heal") == 0)

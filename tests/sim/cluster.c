@@ -48,6 +48,11 @@ uint64_t spread(struct cluster *cluster, uint64_t mean)
     return pick(cluster, 2 * doubled + 1);
 }
 
+uint64_t cluster_pause_us(struct cluster *cluster, uint64_t from_ms, uint64_t to_ms)
+{
+    return pick_between(cluster, from_ms, to_ms) * MS * (cluster->options.regions ? 10 : 1);
+}
+
 /* --- the trace --- */
 
 uint64_t fingerprint(const void *at, size_t len, uint64_t seed)
@@ -238,7 +243,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     cluster->large_files = (chance(cluster, 10) && !options->small_disks) || options->large_files;
     cluster->has_drafts = !options->grants && (options->drafts || cluster->large_files || mix(~options->seed) % 4 == 0);
     cluster->narrowness = cluster->large_files ? 1 : 1u << 4 * pick(cluster, 3);
-    if (chance(cluster, 300)) /* a wide network's times */
+    if (chance(cluster, 300) && !options->regions) /* a wide network's times */
         cluster->timing = (struct zab_timing){.ping_ms = (uint32_t)pick_between(cluster, 15, 100),
                                               .silence_ms = (uint32_t)pick_between(cluster, 200, 600),
                                               .vote_ms = (uint32_t)pick_between(cluster, 1, 60),

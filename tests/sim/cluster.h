@@ -52,6 +52,7 @@ struct cluster_options {
     bool drafts;             /* requests are sent in parts, whatever the seed says */
     bool small_disks;        /* the replicas keep all history, on disks that it soon fills */
     bool files;              /* programs use open files on the mounts that may write to the root */
+    bool regions;            /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
@@ -146,6 +147,8 @@ uint64_t pick(struct cluster *cluster, uint64_t below);                     /* 0
 uint64_t pick_between(struct cluster *cluster, uint64_t from, uint64_t to); /* both included */
 bool chance(struct cluster *cluster, unsigned per_mille);
 uint64_t spread(struct cluster *cluster, uint64_t mean); /* roughly exponential, at most 8 × mean */
+/* Picks a pause between two actions of a client. Between regions it is longer, which keeps a long run cheap. */
+uint64_t cluster_pause_us(struct cluster *cluster, uint64_t from_ms, uint64_t to_ms);
 
 void event_add(struct cluster *cluster, struct event event, uint64_t delay_us);
 /* What waits for a stalled end comes at this time instead. */

@@ -405,7 +405,7 @@ struct faults *faults_new(struct cluster *cluster)
         faults->pace_us = 300 * MS + faults->pace_us / 4;
     faults->heal_us = pick_between(cluster, 200, 3000) * MS;
     faults->on_leader = (unsigned)pick(cluster, 700);
-    if (chance(cluster, 500))
+    if (chance(cluster, 500) && !cluster->options.regions) /* A duplicate would arrive before the original. */
         network_config(cluster)->duplicate_per_mille = (unsigned)pick_between(cluster, 1, 30);
     for (unsigned i = 0; i < cluster->server_count; i++)
         later(cluster, run_start, i, 0, 0, pick(cluster, 400 * MS));

@@ -24,6 +24,7 @@ static const char usage[] =
     "  --large         one directory has many megabytes\n"
     "  --small-disks   history soon fills the disks, and some are too small for the tree; a third of all seeds have "
     "this\n"
+    "  --regions       the replicas are 160 ms apart, and lose 1 % of their packets\n"
     "  --no-files      no program uses open files\n"
     "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
     "  --duration MS\n"
@@ -179,6 +180,9 @@ static bool parse_option(struct run *run, int option)
     case 'D':
         run->options.small_disks = true;
         return true;
+    case 'R':
+        run->options.regions = true;
+        return true;
     case 'n':
         run->options.files = false;
         return true;
@@ -198,23 +202,16 @@ static bool parse_option(struct run *run, int option)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-                                            {"seeds", required_argument, NULL, 'S'},
-                                            {"fresh", required_argument, NULL, 'f'},
-                                            {"replicas", required_argument, NULL, 'r'},
-                                            {"liveness", no_argument, NULL, 'l'},
-                                            {"calm", no_argument, NULL, 'c'},
-                                            {"duration", required_argument, NULL, 'd'},
-                                            {"jobs", required_argument, NULL, 'j'},
-                                            {"members", no_argument, NULL, 'm'},
-                                            {"grants", no_argument, NULL, 'g'},
-                                            {"faults", required_argument, NULL, 'F'},
-                                            {"session", required_argument, NULL, 'T'},
-                                            {"large", no_argument, NULL, 'L'},
-                                            {"no-files", no_argument, NULL, 'n'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"small-disks", no_argument, NULL, 'D'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
+        {"no-files", no_argument, NULL, 'n'},       {"trace", no_argument, NULL, 't'},
+        {"small-disks", no_argument, NULL, 'D'},    {NULL, 0, NULL, 0}};
     struct run run = {.options.files = true, .jobs = 1};
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1)

@@ -191,6 +191,10 @@ static void start_client(struct mount *mount)
     if (options.session_timeout_ms == 0)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
     options.op_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
+    if (cluster->options.regions) {
+        options.session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS;
+        options.op_timeout_ms = DEFAULT_OP_TIMEOUT_MS;
+    }
     options.events = (struct client_events){.arg = mount,
                                             .changed = on_changed,
                                             .replaced = on_replaced,
@@ -269,7 +273,8 @@ static void run(struct process *process)
 static void choose_kind(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
-    mount->has_programs = mount->index < 2 || cluster->options.grants || chance(cluster, 350);
+    mount->has_programs =
+        mount->index < 2 || cluster->options.grants || cluster->options.regions || chance(cluster, 350);
     if (cluster->files && mount->index == 2 && !cluster->options.grants) {
         mount->has_programs = false;
         return;
@@ -289,7 +294,7 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     mount->process.boot_ms = pick_between(cluster, 1000, 1000000);
     mount->cluster = cluster;
     mount->index = index;
-    mount->think_us = pick_between(cluster, 80, 500) * MS;
+    mount->think_us = cluster_pause_us(cluster, 80, 500);
     choose_kind(mount);
     begin(mount);
     work_begin(mount);

@@ -91,7 +91,7 @@ static void run_probe(struct cluster *cluster, struct event *event)
 void holds_begin(struct mount *mount)
 {
     struct event event = {.run = run_look, .end = mount->process.end, .other = ENDS_MAX};
-    mount->look_us = pick_between(mount->cluster, 100, 1500) * MS;
+    mount->look_us = cluster_pause_us(mount->cluster, 100, 1500);
     event_add(mount->cluster, event, pick(mount->cluster, 1000 * MS));
     event.run = run_probe;
     event_add(mount->cluster, event, PROBE_US);

@@ -3,7 +3,14 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { REDIAL_US = 40 * MS };
+#include "proto/base/number.h"
+
+enum {
+    REDIAL_US = 40 * MS,
+    REGIONS_TRIP_US = 160 * MS,
+    REGIONS_LOSS_PER_MILLE = 10,
+    TCP_TIMEOUT_MIN_US = 200 * MS, /* Linux adds at least this to the round trip before it sends a segment again. */
+};
 
 /* One end's view of the link with another. */
 struct side {
@@ -14,6 +21,7 @@ struct side {
 struct way {
     bool cut;
     uint64_t clogged_until_us, last_arrival_us;
+    uint64_t resent_us; /* A segment that TCP has sent again arrives then, and nothing overtakes it. */
 };
 
 struct wire {
@@ -51,6 +59,8 @@ struct network *network_new(struct cluster *cluster)
     network->config = (struct network_config){.delay_us = pick_between(cluster, 50, 1500),
                                               .jitter_us = pick_between(cluster, 20, 3 * MS),
                                               .silence_us = pick_between(cluster, 200, 800) * MS};
+    if (cluster->options.regions)
+        network->config.silence_us = LINK_SILENCE_MS * MS;
     return network;
 }
 
@@ -70,11 +80,27 @@ static uint64_t delay(struct cluster *cluster)
     return config->delay_us + pick(cluster, config->jitter_us + 1);
 }
 
+/* Returns the time that a packet takes. Between regions, TCP notices a lost segment when the next ping is acknowledged,
+ * and waits a quarter of a round trip more. Each further loss of that segment costs a timeout, which doubles. */
+static uint64_t transit(struct cluster *cluster, unsigned from, unsigned to)
+{
+    struct way *way = way_of(cluster, from, to);
+    if (!cluster->options.regions || from >= SERVERS_MAX || to >= SERVERS_MAX)
+        return delay(cluster);
+    uint64_t at_us = cluster->now_us + REGIONS_TRIP_US / 2 + delay(cluster);
+    for (unsigned losses = 0; chance(cluster, REGIONS_LOSS_PER_MILLE); losses++) {
+        at_us += losses == 0 ? ZAB_PING_MS * MS + REGIONS_TRIP_US * 5 / 4
+                             : (uint64_t)(REGIONS_TRIP_US + TCP_TIMEOUT_MIN_US) << (losses - 1);
+        way->resent_us = number_max(way->resent_us, at_us);
+    }
+    return number_max(at_us, way->resent_us) - cluster->now_us;
+}
+
 /* When what is sent now arrives: after all that was sent before it. */
 static uint64_t arrival(struct cluster *cluster, unsigned from, unsigned to)
 {
     struct way *way = way_of(cluster, from, to);
-    uint64_t at_us = cluster->now_us + delay(cluster), stalled_us;
+    uint64_t at_us = cluster->now_us + transit(cluster, from, to), stalled_us;
     if (end_stalled(cluster, from, &stalled_us)) /* its disk holds it up: what it does now is done then */
         at_us += stalled_us - cluster->now_us;
     if (at_us < way->clogged_until_us)
@@ -354,7 +380,7 @@ void network_send(struct cluster *cluster, unsigned from, unsigned to, struct pa
         return;
     }
     if (packet->urgent) {
-        event_add(cluster, event, delay(cluster));
+        event_add(cluster, event, transit(cluster, from, to));
         return;
     }
     if (config->duplicate_per_mille != 0 && chance(cluster, config->duplicate_per_mille)) {

@@ -49,6 +49,21 @@ static void without_faults_all_is_done(void **state)
     }
 }
 
+static void regions_keep_their_leader_for_ten_minutes(void **state)
+{
+    const struct cluster_options options = {
+        .seed = 1, .servers = 3, .duration_ms = 10 * 60 * 1000, .calm = true, .regions = true};
+    struct outcome outcome;
+    (void)state;
+    cluster_run(&options, &outcome);
+    if (outcome.failed)
+        fail_msg("%s: %s", outcome.checker, outcome.text);
+    print_message("%d writes\n", (int)outcome.counts.written);
+    assert_int_equal(outcome.counts.leaders, 1);
+    assert_int_equal(outcome.counts.unknown + outcome.counts.refused + outcome.counts.expiries, 0);
+    assert_true(outcome.counts.written > 500);
+}
+
 /* What waits for an end that stands still comes when that end's last stop says, be it earlier or later; in its order,
  * and nothing else with it. */
 static void what_waits_moves_with_the_stop(void **state)
@@ -183,6 +198,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {cmocka_unit_test(same_seed_same_trace),
                                        cmocka_unit_test(without_faults_all_is_done),
                                        cmocka_unit_test(what_waits_moves_with_the_stop),
+                                       cmocka_unit_test(regions_keep_their_leader_for_ten_minutes),
                                        cmocka_unit_test(views_are_used),
                                        cmocka_unit_test(drafts_are_used_and_cut),
                                        cmocka_unit_test(open_files_are_used),

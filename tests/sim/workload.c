@@ -280,6 +280,7 @@ static void run_work(struct cluster *cluster, struct event *event)
 
 void work_begin(struct mount *mount)
 {
+    enum { FOUNDING_US = 8000 * MS }; /* Between regions, the first election takes seconds. */
     event_add(mount->cluster, (struct event){.run = run_work, .end = SERVERS_MAX + mount->index, .other = ENDS_MAX},
-              pick(mount->cluster, 1000 * MS));
+              pick(mount->cluster, 1000 * MS) + (mount->cluster->options.regions ? FOUNDING_US : 0));
 }

@@ -447,7 +447,10 @@ struct zk_clients *zk_clients_new(struct cluster *cluster)
     struct zk_clients *zk = calloc(1, sizeof *zk);
     assert(zk);
     zk->cluster = cluster;
-    for (unsigned i = 0; i < ZK_CLIENTS && !cluster->options.script; i++) {
+    /* These clients leave requests unanswered on purpose. A calm run between regions shows that every write succeeds.
+     */
+    const bool runs = !cluster->options.script && !(cluster->options.regions && cluster->options.calm);
+    for (unsigned i = 0; i < ZK_CLIENTS && runs; i++) {
         zk->clients[i].index = i;
         event_add(cluster, (struct event){.run = run_client, .end = ENDS_MAX, .other = ENDS_MAX, .tag = i},
                   pick(cluster, 2000 * MS));

@@ -37,6 +37,8 @@ void sample_zab(struct peer_sample *sample, enum zab_message_kind kind, struct z
         .first = random_number(sample),
         .last = random_number(sample),
         .count = (uint32_t)random_number(sample),
+        .sent_ms = random_number(sample),
+        .echo_ms = random_number(sample),
     };
 }
 
@@ -150,6 +152,7 @@ static void print_zab(FILE *to, const struct zab_message *zab)
             zab->role);
     fprintf(to, " vote %u %u %" PRIu64 " %d %d", zab->vote.leader, zab->vote.epoch, zab->vote.zxid, zab->fresh,
             zab->sync);
+    fprintf(to, " at %" PRIu64 " %" PRIu64, zab->sent_ms, zab->echo_ms);
     fprintf(to, " of %" PRIu64 " %" PRIu64 " %" PRIu64 " %u\n", zab->previous, zab->first, zab->last, zab->count);
 }
 

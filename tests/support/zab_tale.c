@@ -16,7 +16,7 @@ uint64_t tale_draw(struct tale *tale, uint64_t below)
 uint64_t tale_delay(struct tale *tale)
 {
     if (tale->fixed)
-        return 1;
+        return 1 + tale->distance_ms;
     return tale_draw(tale, 30) == 0 ? tale_draw(tale, 60) : tale_draw(tale, 4);
 }
 
@@ -102,7 +102,8 @@ void tale_start(struct tale *tale, uint32_t id)
                                   .runs = runs,
                                   .restored = node->restored,
                                   .seed = tale->random + id,
-                                  .counter_last = tale->counter_last};
+                                  .counter_last = tale->counter_last,
+                                  .timing.silence_ms = tale->silence_ms};
     options.run_count = read_runs(node, all ? node->purged : node->base, runs);
     node->durable = node->log.count;
     node->applied = node->base;

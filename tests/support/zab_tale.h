@@ -104,6 +104,8 @@ struct tale {
     struct tale_pipe pipes[TALE_MEMBERS + 1][TALE_MEMBERS + 1]; /* from, to */
     struct tale_link links[TALE_MEMBERS + 1][TALE_MEMBERS + 1]; /* lower, higher */
     uint32_t sync_ms[TALE_MEMBERS + 1];                         /* how long a sync takes */
+    uint32_t distance_ms;                                       /* With `fixed`, each message takes so much longer. */
+    uint32_t silence_ms; /* as in struct zab_timing, for the replicas that start from now on */
     uint32_t counter_last;
 
     struct tale_value *values;

@@ -46,7 +46,7 @@ struct replica_options {
     const uint8_t *replaces;
     uint32_t state_version_max; /* the highest state version to move to; 0: no limit */
     uint32_t first_epoch;       /* the epoch of a new ensemble's first zxids; 0 means 1 */
-    uint32_t silence_ms;        /* a member that has been silent this long is down; 0: ZAB_SILENCE_MS */
+    uint32_t silence_ms;        /* a member that has been silent this long is down; 0: by the round trips */
     struct link_keys keys;
     const char *key_file; /* the file of `keys`, which is reloaded when it changes (key_file.h); NULL: none */
     struct replica_zookeeper zookeeper;

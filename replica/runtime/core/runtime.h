@@ -291,7 +291,7 @@ struct replica {
     char *given_members;        /* the same, unless a saved list takes their place (saved_members.h) */
     bool has_saved_members;     /* given_members is such a list, so the ensemble has existed before. */
     uint32_t state_version_max; /* the newest that this replica applies */
-    uint32_t silence_ms;        /* a member that has been silent this long is down */
+    uint32_t silence_ms;        /* as in struct replica_options; zab_silence_ms has the value in effect */
     void (*ready)(void *arg, uint16_t port);
     void *ready_arg;
 

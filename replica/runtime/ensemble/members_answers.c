@@ -290,7 +290,8 @@ enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk)
     if (disk == HAS_NOTHING)
         return sum_for_empty_disk(replica);
     if (roster->options & ASKS_RECOVER)
-        wait_ms = RECOVER_MS + (meets_data(replica) ? RECOVER_SILENCES * replica->silence_ms : 0);
+        wait_ms =
+            RECOVER_MS + (meets_data(replica) ? RECOVER_SILENCES * (uint32_t)zab_silence_ms(replica->ensemble.zab) : 0);
     if (roster->quiet_ticks * TICK_MS < wait_ms)
         return PEERS_PENDING;
     if (roster->options & ASKS_RECOVER)

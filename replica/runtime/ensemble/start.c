@@ -233,7 +233,7 @@ void start_over(struct replica *replica)
         zab_stamped(replica->ensemble.zab, state_stamp_ns(replica->state), clocks().running_ns);
 }
 
-/* Scales all of Zab's default timeouts in proportion to silence_ms. */
+/* Scales all of Zab's default timeouts in proportion to silence_ms. A silence of 0 leaves all of them to Zab. */
 static struct zab_timing timing_for(uint32_t silence_ms)
 {
     return (struct zab_timing){.ping_ms = ZAB_PING_MS * silence_ms / ZAB_SILENCE_MS,

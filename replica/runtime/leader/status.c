@@ -12,7 +12,8 @@ enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at 
 /* Returns whether something that a member said at at_ms still counts as its present state. */
 static bool is_recent(const struct replica *replica, uint64_t at_ms)
 {
-    return at_ms != 0 && clock_ms() - at_ms <= REPORT_LASTS_MS + replica->silence_ms;
+    const uint32_t silence_ms = replica->silence_ms ? replica->silence_ms : ZAB_SILENCE_MS;
+    return at_ms != 0 && clock_ms() - at_ms <= REPORT_LASTS_MS + silence_ms;
 }
 
 /* Returns the role of a synchronised member. One without a vote is an observer, which never votes, or a learner, which
