@@ -55,6 +55,7 @@ enum {
     STATE_VERSION_DRAFTS = 13,          /* files and requests that are larger than an entry */
     STATE_VERSION_REWRITES = 14,        /* node_stat.rewrites and op_write.base */
     STATE_VERSION_WRITE_TIMES = 14,     /* op_write.mtime_ns and .ctime_ns, and op_set_attr.ctime_ns */
+    STATE_VERSION_EARLY_COMMIT = 14,    /* a follower may apply an entry before its leader: replica/zab/early.c */
     STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
     STATE_VERSION_CLOSED_NAMES = 14,    /* a directory that may not be searched does not tell which names it lacks */
     STATE_VERSION_DELETE_UNBORN = 14,

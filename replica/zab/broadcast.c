@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
 /* Trap: this commit point is the latest, not the one from before the synchronisation: the follower serves from it. */
 void broadcast_welcome(struct zab *zab, struct peer *peer)
 {
     peer->welcomed = true;
+    peer->commit = zab->commit;
     emit_send(zab, peer,
               &(struct zab_message){.kind = ZAB_UP_TO_DATE,
                                     .epoch = zab->term,
@@ -29,6 +31,14 @@ void broadcast_start(struct zab *zab)
             broadcast_welcome(zab, peer);
 }
 
+static void tell_commit(struct zab *zab, struct peer *peer, uint64_t zxid)
+{
+    if (zxid <= peer->commit)
+        return;
+    peer->commit = zxid;
+    emit_send(zab, peer, &(struct zab_message){.kind = ZAB_COMMIT, .epoch = zab->term, .zxid = zxid});
+}
+
 void broadcast_commit(struct zab *zab)
 {
     if (zab->role != ZAB_LEADING || zab->phase != ZAB_BROADCAST)
@@ -39,8 +49,20 @@ void broadcast_commit(struct zab *zab)
     zab->commit = durable;
     FOR_PEERS (zab, peer)
         if (peer->welcomed)
-            emit_send(zab, peer, &(struct zab_message){.kind = ZAB_COMMIT, .epoch = zab->term, .zxid = zab->commit});
+            tell_commit(zab, peer, zab->commit);
     zab_deliver(zab);
+}
+
+void broadcast_commit_early(struct zab *zab)
+{
+    if (zab->role != ZAB_LEADING || zab->phase != ZAB_BROADCAST)
+        return;
+    FOR_PEERS (zab, peer) {
+        if (!early_may_commit(zab, peer))
+            continue;
+        zab->early = zab->durable;
+        tell_commit(zab, peer, zab->durable);
+    }
 }
 
 void broadcast_ping(struct zab *zab)
@@ -75,14 +97,20 @@ void broadcast_pong(struct zab *zab)
         broadcast_ping(zab);
 }
 
+uint64_t zab_shown(const struct zab *zab)
+{
+    return number_max(zab->commit, zab->early);
+}
+
 void broadcast_barrier(struct zab *zab, uint64_t token)
 {
+    const uint64_t zxid = ZAB_BUG(BARRIER_AT_COMMIT) ? zab->commit : zab_shown(zab);
     bool first = zab->barrier_count == 0;
     if (zab->phase != ZAB_BROADCAST)
         return; /* it does not lead: the caller asks again when it knows who does */
     assert(zab->barrier_count < ZAB_BARRIERS);
     zab->barriers = mem_reserve(zab->barriers, &zab->barrier_capacity, zab->barrier_count + 1, sizeof *zab->barriers);
-    zab->barriers[zab->barrier_count++] = (struct barrier){.token = token, .zxid = zab->commit, .ping = zab->ping + 1};
+    zab->barriers[zab->barrier_count++] = (struct barrier){.token = token, .zxid = zxid, .ping = zab->ping + 1};
     if (first)
         broadcast_ping(zab);
     if (first || ZAB_BUG(LONELY_BARRIER))
@@ -131,7 +159,7 @@ struct zab_message zab_entries(const struct zab *zab, uint64_t previous, uint64_
     return (struct zab_message){.kind = ZAB_ENTRIES,
                                 .voter = zab->epochs.voter,
                                 .epoch = zab->term,
-                                .zxid = zab->commit,
+                                .zxid = ZAB_BUG(EARLY_BEFORE_FSYNC) ? first + count - 1 : zab->commit,
                                 .previous = previous,
                                 .first = first,
                                 .last = first + count - 1,

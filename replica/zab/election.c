@@ -118,7 +118,7 @@ void election_start(struct zab *zab)
     zab->role = ZAB_LOOKING;
     zab->phase = ZAB_ELECTION;
     zab->leader = zab->term = 0;
-    zab->commit = zab->committed;
+    zab->commit = zab->committed; /* An early COMMIT holds only for what becomes durable within its term. */
     zab->retry_wait_ms = zab->timing.vote_ms;
     FOR_PEERS (zab, peer)
         peer->spoke = false;

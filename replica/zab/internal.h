@@ -39,6 +39,7 @@ struct peer {
     uint64_t last;      /* of its history, as of ACK_EPOCH */
     uint64_t target;    /* what it must have durable to acknowledge NEW_LEADER */
     uint64_t durable;   /* as it last said */
+    uint64_t commit;    /* the zxid of the last UP_TO_DATE or COMMIT that it was sent */
     uint64_t pong;      /* the last ping it answered */
     bool promised;      /* its ACK_EPOCH counts: it accepted this epoch from this leader first */
     bool told;          /* NEW_LEADER was sent */
@@ -101,6 +102,7 @@ struct zab {
     /* Leader. */
     uint32_t highest; /* accepted epoch ever heard of */
     bool synced;      /* has acknowledged its own NEW_LEADER */
+    uint64_t early;   /* the zxid of this term's last early COMMIT; 0: none */
     uint64_t ping, ping_ms;
     struct barrier *barriers;
     size_t barrier_count, barrier_capacity;
@@ -134,6 +136,8 @@ bool peer_counts(const struct zab *zab, const struct peer *peer);
 bool self_counts(const struct zab *zab);
 /* The largest value that a quorum has reached: a majority of each list that counts; to found an ensemble: all. */
 uint64_t quorum_reached(const struct zab *zab, const struct tally *tally);
+/* The same for the committed list alone. */
+uint64_t quorum_in_force(const struct zab *zab, const struct tally *tally);
 bool quorum_linked(const struct zab *zab);
 bool quorum_at(const struct zab *zab, enum stage stage); /* this replica, and those at this stage or further */
 bool quorum_promised(const struct zab *zab);             /* ACK_EPOCH of a quorum */
@@ -178,9 +182,15 @@ void leader_remember(struct zab *zab, struct peer *peer, const struct zab_messag
 void broadcast_start(struct zab *zab);
 void broadcast_welcome(struct zab *zab, struct peer *peer); /* UP_TO_DATE */
 void broadcast_commit(struct zab *zab);                     /* what a quorum has is committed */
+void broadcast_commit_early(struct zab *zab); /* COMMIT of all that is durable here, where early.c allows that */
 void broadcast_ping(struct zab *zab);
 void broadcast_pong(struct zab *zab);
 void broadcast_barrier(struct zab *zab, uint64_t token);
+
+/* --- early.c --- */
+
+/* Returns whether this leader may send the peer a COMMIT for entries that only the leader has synced so far. */
+bool early_may_commit(const struct zab *zab, const struct peer *peer);
 
 /* --- follower.c --- */
 

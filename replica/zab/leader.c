@@ -242,6 +242,7 @@ void leader_step_down(struct zab *zab)
         peer->durable = peer->pong = 0;
     }
     zab->barrier_count = 0;
+    zab->early = 0;
     zab->synced = false;
     zab->role = ZAB_LOOKING;
     zab->leader = zab->term = 0;

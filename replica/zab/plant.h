@@ -24,6 +24,11 @@ enum zab_bug {
     BUG_LONELY_BARRIER,       /* a barrier is answered without a round to the quorum */
     BUG_NEW_LIST_ALONE,       /* an entry that changes who votes is committed by the new list's majority alone */
     BUG_SECOND_CHANGE,        /* a second change of who votes is proposed before the first is committed */
+    BUG_EARLY_BEFORE_FSYNC,   /* an early COMMIT names what is not durable at the leader */
+    BUG_EARLY_WITHOUT_VOTE,   /* an observer, or a replica that lost its disk, gets an early COMMIT */
+    BUG_EARLY_IN_MINORITY,    /* a follower gets an early COMMIT although it is no quorum with the leader */
+    BUG_EARLY_IN_CHANGE,      /* an early COMMIT is sent while the list of voters changes */
+    BUG_BARRIER_AT_COMMIT,    /* a barrier leaves out what only a follower knows to be committed */
     BUG_COUNT,
 };
 extern enum zab_bug zab_planted;

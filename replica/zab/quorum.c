@@ -8,6 +8,7 @@
  * with every quorum formed here; and once the entry is committed nobody without it can be elected. */
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
 struct peer *peer_of(struct zab *zab, uint32_t id)
@@ -67,9 +68,14 @@ static uint64_t reached_in(const struct zab *zab, const struct zab_list *list, c
     return quorum > 0 && count >= quorum ? values[quorum - 1] : 0;
 }
 
+uint64_t quorum_in_force(const struct zab *zab, const struct tally *tally)
+{
+    return reached_in(zab, &zab->now, tally);
+}
+
 uint64_t quorum_reached(const struct zab *zab, const struct tally *tally)
 {
-    uint64_t now = reached_in(zab, &zab->now, tally);
+    uint64_t now = quorum_in_force(zab, tally);
     if (zab->next_zxid == 0)
         return now;
     uint64_t next = reached_in(zab, &zab->next, tally);
@@ -126,5 +132,6 @@ uint64_t quorum_durable(const struct zab *zab)
     FOR_CONST_PEERS (zab, peer)
         if (peer_counts(zab, peer) && peer->stage >= SYNCED)
             tally.peers[peer - zab->peers] = peer->durable;
-    return quorum_reached(zab, &tally);
+    /* An early COMMIT precedes any change of the list that is under way, so the new list has no say in it. */
+    return number_max(quorum_reached(zab, &tally), number_min(quorum_in_force(zab, &tally), zab->early));
 }

@@ -1,5 +1,5 @@
 /* zab.c - the core's steps: what an event means in each state. The protocol itself is in election.c, leader.c,
- * broadcast.c and follower.c; what a history is in history.c, what a quorum is in quorum.c.
+ * broadcast.c, early.c and follower.c; what a history is in history.c, what a quorum is in quorum.c.
  *
  * Invariants
  *   1. committed ≤ durable ≤ last, each a zxid of this replica's history.
@@ -342,13 +342,15 @@ static void receive(struct zab *zab, struct peer *peer, const struct zab_message
         broadcast_commit(zab);
 }
 
-static void durable(struct zab *zab, uint64_t zxid)
+static void durable(struct zab *zab, uint64_t zxid, bool commits_early)
 {
     uint64_t last = history_last(&zab->history);
     zxid = zxid < last ? zxid : last; /* what was cut since counts for nothing */
     if (zxid <= zab->durable)
         return;
     zab->durable = zxid;
+    if (commits_early)
+        broadcast_commit_early(zab);
     if (zab->role == ZAB_LEADING)
         leader_durable(zab);
     else if (zab->role == ZAB_FOLLOWING)
@@ -460,7 +462,7 @@ static void take_event(struct zab *zab, const struct zab_event *event)
         about_peer(zab, event);
         break;
     case ZAB_DURABLE:
-        durable(zab, event->zxid);
+        durable(zab, event->zxid, event->commits_early);
         break;
     case ZAB_SNAPSHOT_DONE:
         snapshot_done(zab, event->zxid);

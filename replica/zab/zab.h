@@ -15,7 +15,8 @@
  *    as it is appended (also before it is durable here), until ZAB_UNFEED or the link's end;
  *  - appended entries are synced in batches, then ZAB_DURABLE (never for something withdrawn since);
  *  - only what ZAB_COMMITTED named is applied. It is durable here then. It may come before ZAB_ROLE (a follower that
- *    catches up applies as it goes), and nothing applied is ever undone;
+ *    catches up applies as it goes), and nothing applied is ever undone.
+ *    A follower may apply an entry before its leader does (early.c);
  *  - a snapshot on its way to a follower: each chunk that comes there, and each step of writing it, is a ZAB_HEARD.
  *    What the leader sent after the snapshot is received after ZAB_SNAPSHOT_DONE (PING at once: the leader waits for
  *    its PONG). On ZAB_ROLE LOOKING and on the link's end what there is of a snapshot is thrown away.
@@ -72,7 +73,7 @@ enum zab_message_kind {
     ZAB_UP_TO_DATE = 8,     /* leader → follower: a quorum has acknowledged; serve, from commit point `zxid` */
     ZAB_ENTRIES = 9,        /* leader → follower: entries; here only the header */
     ZAB_ACK = 10,           /* follower → leader: durable up to zxid */
-    ZAB_COMMIT = 11,        /* leader → follower: committed up to zxid */
+    ZAB_COMMIT = 11,        /* leader → follower: committed up to zxid, as far as it is durable at that follower */
     ZAB_PING = 12,          /* leader → follower */
     ZAB_PONG = 13,
 };
@@ -114,7 +115,7 @@ enum zab_event_kind {
                               it follows without a vote */
     ZAB_LINK_DOWN = 3,     /* peer */
     ZAB_RECEIVE = 4,       /* peer, message */
-    ZAB_DURABLE = 5,       /* zxid: the log is durable up to there */
+    ZAB_DURABLE = 5,       /* zxid: the log is durable up to there; commits_early */
     ZAB_SNAPSHOT_DONE = 6, /* zxid: the snapshot the leader sent is durable, and loaded; the history ends there */
     ZAB_WITHDRAWN = 7,     /* zxid: the disk is full; the log ends there now, what was appended after it is gone */
     ZAB_SPACE = 8,         /* the disk has space again */
@@ -132,6 +133,7 @@ struct zab_event {
     uint32_t peer;
     uint64_t zxid, token;
     const struct zab_message *message;
+    bool commits_early; /* A leader may let followers apply these entries before it has their ACK (early.c). */
 };
 
 /* --- actions --- */
@@ -148,7 +150,8 @@ enum zab_action_kind {
     ZAB_COMMITTED = 8,  /* zxid: apply up to here */
     ZAB_ROLE = 9, /* role, leader, epoch: this replica now leads or follows in ZAB_BROADCAST, or is LOOKING (again,
                      perhaps without having got that far): then nothing it queued for proposal may survive */
-    ZAB_BARRIER_DONE = 10, /* token, zxid: it led after the question; the commit point */
+    ZAB_BARRIER_DONE = 10, /* token, zxid: it led after the question; zab_shown at the question. That zxid may not be
+                              committed yet, and may be lost with the term. A reader must wait for ZAB_COMMITTED here */
     ZAB_FOLLOWER_NEW = 11, /* leader only. peer: synchronised, but not a voter: name its incarnation by an entry */
     ZAB_FATAL = 12,        /* code: histories contradict each other; the replica must end */
 };
@@ -257,6 +260,8 @@ uint32_t zab_epoch(const struct zab *zab);  /* of the term; LOOKING: the current
 uint64_t zab_last(const struct zab *zab);   /* appended */
 uint64_t zab_durable(const struct zab *zab);
 uint64_t zab_committed(const struct zab *zab); /* ≤ durable: what ZAB_COMMITTED named */
+/* Of the leader: no replica has applied more than this. It may be ahead of zab_committed (early.c). */
+uint64_t zab_shown(const struct zab *zab);
 bool zab_voter(const struct zab *zab);
 bool zab_listed(const struct zab *zab); /* the list of voters has this replica, with its data directory */
 /* Of a follower that has not acknowledged its leader yet: how many entries it lacks for that, at least. */

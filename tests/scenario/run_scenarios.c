@@ -202,6 +202,8 @@ static bool play_pair(struct script *script, const struct words *words)
         script->tale->pipes[from][to].clogged = false;
     else if (strcmp(words->at[0], "reset") == 0)
         tale_reset(script->tale, from, to);
+    else if (strcmp(words->at[0], "voters") == 0) /* The leader `from` proposes that replicas 1 to `to` vote. */
+        tale_propose_voters(script->tale, from, to);
     else if (strcmp(words->at[0], "replay") == 0)
         tale_replay(script->tale, from, to);
     else
@@ -222,6 +224,8 @@ static bool play_general(struct script *script, const struct words *words)
         script->tale->trace_messages = strcmp(value, "on") == 0;
     else if (strcmp(word, "counters") == 0)
         script->tale->counter_last = (uint32_t)strtoul(value, NULL, 10);
+    else if (strcmp(word, "early") == 0)
+        script->tale->commits_early = strcmp(value, "on") == 0;
     else if (strcmp(word, "distance") == 0)
         script->tale->distance_ms = (uint32_t)strtoul(value, NULL, 10);
     else if (strcmp(word, "silence") == 0)

@@ -28,7 +28,8 @@
  *   Whole               a file that is written in parts has the whole content of one request
  *   Leftover            a draft ends with its session's next request, or with the session
  *   Linearizable        writes and synced reads
- *   Sync                a sync shows what was committed before it began
+ *   Sync                a sync shows what was committed before it began, and waits for nothing that may be lost
+ *   Predicted           a leader that logs only a request's result has tried it on all that any replica has shown
  *   Members             a connected mount, idle or not, knows its replica's list of members within a second
  *   Liveness            with a majority well again, every mount's writes succeed
  * Those of a mount's view are in view.h, and those of open files in files/files.h. */
@@ -48,6 +49,8 @@ void check_leads(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t 
 /* It follows in an epoch, and has delivered so much. */
 void check_follows(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t delivered);
 void check_proposes(struct cluster *cluster, uint32_t id, const struct item *item, uint64_t delivered);
+/* The leader of an epoch has tried a request on its tree at the zxid `applied`, and logs only the result. */
+void check_predicts(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t applied);
 /* It is about to apply the item, having applied all up to `after`. */
 void check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct item *item);
 

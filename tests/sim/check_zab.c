@@ -171,6 +171,19 @@ void check_proposes(struct cluster *cluster, uint32_t id, const struct item *ite
     *proposal = (struct proposal){item->zxid, item->hash};
 }
 
+/* Results change nothing. What a later leader has delivered does not count, because the result is then lost. */
+void check_predicts(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t applied)
+{
+    const struct check *check = cluster->check;
+    struct entry entry;
+    for (size_t i = place(check, applied + 1); i < check->count && epoch_of(check->order[i].item->zxid) == epoch; i++) {
+        item_decode(cluster, check->order[i].item, &entry);
+        if (entry.request.kind != OP_RESULT)
+            violated(cluster, "Predicted", "replica %u tries a request at " X ", but " X " is delivered", id, applied,
+                     entry.zxid);
+    }
+}
+
 /* --- deliveries --- */
 
 static void check_primaries(struct cluster *cluster, uint32_t id, const struct item *item)

@@ -69,6 +69,7 @@ struct cluster_counts {
     uint64_t changes;                                /* of who votes */
     uint64_t moves;                                  /* of ZooKeeper's clients, to another connection */
     uint64_t denied;                                 /* requests of who might only read by then */
+    uint64_t postponed;                              /* requests that the leader could not try yet */
     uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
     uint64_t steps, reloads, told, holds, let_go;    /* of views: installed; replaced; changes; answered; asked for */
     uint64_t history_drops, full_disks, failed_installs; /* by stores; times out of space; snapshots not stored */

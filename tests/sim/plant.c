@@ -23,6 +23,7 @@ WRAP(session_table_heard);
 WRAP(leader_query_heartbeat);
 WRAP(leader_query_level);
 WRAP(leader_queries_ask);
+WRAP(zab_shown);
 WRAP(attach_send_away);
 WRAP(attach_request);
 WRAP(attach_stream);
@@ -106,6 +107,11 @@ void __wrap_leader_queries_ask(struct replica *replica)
     __real_leader_queries_ask(replica);
     if (PLANTED(BARRIER_WITHOUT_QUORUM) && replica_leads(replica))
         leader_queries_led(replica, replica->leader.queries.last_token, zab_committed(replica->ensemble.zab));
+}
+
+uint64_t __wrap_zab_shown(const struct zab *zab)
+{
+    return PLANTED(PREDICTED_BEHIND) ? zab_committed(zab) : __real_zab_shown(zab);
 }
 
 void __wrap_leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,

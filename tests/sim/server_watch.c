@@ -5,12 +5,16 @@
 
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/leader/predict.h"
+#include "replica/runtime/mounts/views.h"
 #include "tests/sim/wrap.h"
 
 WRAP(zab_new);
 WRAP(zab_step);
 WRAP(start_over);
 WRAP(peers_untell);
+WRAP(predict_result);
+WRAP(views_await);
 
 static void deliver_up_to(struct server *server, uint64_t zxid)
 {
@@ -95,6 +99,27 @@ void __wrap_peers_untell(struct replica *replica)
         check_leads(server->cluster, server->id, role->epoch, role->last, role->committed);
     else
         check_follows(server->cluster, server->id, role->epoch, role->committed);
+}
+
+enum prediction __wrap_predict_result(struct replica *replica, const struct live_session *session,
+                                      const struct request *request, size_t len, struct op_result *result)
+{
+    const struct server *server = server_running();
+    const enum prediction prediction = __real_predict_result(replica, session, request, len, result);
+    server->cluster->outcome->counts.postponed += prediction == PREDICT_LATER;
+    if (prediction == PREDICT_RESULT && !server->dead)
+        check_predicts(server->cluster, server->id, zab_epoch(replica->ensemble.zab), state_zxid(replica->state));
+    return prediction;
+}
+
+/* If the entry were lost with the term, the mount would wait until somebody writes again. */
+void __wrap_views_await(struct replica *replica, struct attachment *attachment, uint64_t zxid)
+{
+    const struct server *server = server_running();
+    if (!server->dead && replica_leads(replica) && zxid > zab_committed(replica->ensemble.zab))
+        violated(server->cluster, "Sync", "replica %u makes a mount wait for %llx, which is not committed", server->id,
+                 (unsigned long long)zxid);
+    __real_views_await(replica, attachment, zxid);
 }
 
 static void see_action(struct server *server, const struct zab *zab, const struct zab_action *action)

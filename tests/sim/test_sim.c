@@ -135,6 +135,24 @@ static void grants_change_while_requests_are_under_way(void **state)
     assert_true(denied > 50);
 }
 
+/* The leader of three postpones a refused write while a follower may be ahead. Each write still gets its answer. */
+static void postponed_requests_are_answered(void **state)
+{
+    uint64_t postponed = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 25 * SEEDS && postponed < SEEDS; seed++) {
+        const struct cluster_options options = {
+            .seed = seed, .servers = 3, .duration_ms = 6 * DURATION_MS, .grants = true, .calm = true, .regions = true};
+        struct outcome outcome;
+        cluster_run(&options, &outcome);
+        if (outcome.failed)
+            fail_msg("seed %d: %s: %s", (int)seed, outcome.checker, outcome.text);
+        assert_int_equal(outcome.counts.unknown, 0);
+        postponed += outcome.counts.postponed;
+    }
+    assert_true(postponed >= SEEDS);
+}
+
 /* Crashes and changes of the leader cut requests between their parts. */
 static void drafts_are_used_and_cut(void **state)
 {
@@ -199,6 +217,7 @@ int main(int argc, char **argv)
                                        cmocka_unit_test(without_faults_all_is_done),
                                        cmocka_unit_test(what_waits_moves_with_the_stop),
                                        cmocka_unit_test(regions_keep_their_leader_for_ten_minutes),
+                                       cmocka_unit_test(postponed_requests_are_answered),
                                        cmocka_unit_test(views_are_used),
                                        cmocka_unit_test(drafts_are_used_and_cut),
                                        cmocka_unit_test(open_files_are_used),

@@ -11,6 +11,8 @@
 #include "tests/sim/mount.h"
 #include "tests/sim/tree.h"
 
+enum { PREDICTED_WORDS = 40 }; /* The leader tries a write of this size before it logs it (predict.h). */
+
 /* --- the tree --- */
 
 static struct where below_root(const char *name)
@@ -186,7 +188,9 @@ static void put_or_swap(struct mount *mount, bool swap)
     char name[3];
     key_name(key, name);
     struct op op = {.type = swap && node ? DO_SWAP : DO_PUT, .key = key, .value = check_next_uid(mount->cluster)};
-    const struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = {&op.value, sizeof op.value}}};
+    const uint64_t content[PREDICTED_WORDS] = {op.value};
+    const struct bytes data = {content, mount->cluster->options.grants ? sizeof content : sizeof op.value};
+    const struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = data}};
     struct request ops[2] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
     ops[0].create = (struct op_create){.at = below_root(name), .kind = KIND_FILE, .mode = 0644, .open_existing = true};
     ops[1].write = (struct op_write){.at = below_root(name), .version = NO_VERSION_CHECK, .edits = edits, .count = 2};

@@ -162,7 +162,7 @@ void tale_found(struct tale *tale, uint32_t id, uint64_t zxid)
     node->durable = node->log.count;
 }
 
-int tale_propose(struct tale *tale, uint32_t id, const char *text)
+static int propose(struct tale *tale, uint32_t id, const char *text, uint32_t voters)
 {
     struct tale_node *node = &tale->nodes[id];
     uint64_t zxid = 0;
@@ -170,10 +170,22 @@ int tale_propose(struct tale *tale, uint32_t id, const char *text)
     int code = zab_propose(node->zab, (struct zab_clocks){0}, &zxid, &stamp);
     if (code != ERR_OK)
         return code;
-    tale_list_add(&node->log, (struct tale_entry){.zxid = zxid, .value = new_value(tale, text, zxid, id)});
+    const uint32_t value = new_value(tale, text, zxid, id);
+    tale->values[value].voters = voters;
+    tale_append(tale, node, (struct tale_entry){.zxid = zxid, .value = value});
     tale_step(tale, node, (struct zab_event){.kind = ZAB_HEARD, .peer = id == 1 ? 2 : 1}); /* feeds it to all */
     tale_sync(tale, node);
     return ERR_OK;
+}
+
+int tale_propose(struct tale *tale, uint32_t id, const char *text)
+{
+    return propose(tale, id, text, 0);
+}
+
+int tale_propose_voters(struct tale *tale, uint32_t id, uint32_t voters)
+{
+    return propose(tale, id, "voters", voters);
 }
 
 void tale_barrier(struct tale *tale, uint32_t id)

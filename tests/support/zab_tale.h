@@ -35,6 +35,7 @@ struct tale_value { /* something proposed */
     uint32_t by;    /* replica */
     uint32_t named; /* names this replica's incarnation; 0: an ordinary entry */
     uint32_t incarnation;
+    uint32_t voters; /* Replicas 1 to this number vote from this entry on; 0: the voters stay. */
 };
 
 struct tale_packet {
@@ -106,6 +107,7 @@ struct tale {
     uint32_t sync_ms[TALE_MEMBERS + 1];                         /* how long a sync takes */
     uint32_t distance_ms;                                       /* With `fixed`, each message takes so much longer. */
     uint32_t silence_ms; /* as in struct zab_timing, for the replicas that start from now on */
+    bool commits_early;  /* as in struct zab_event */
     uint32_t counter_last;
 
     struct tale_value *values;
@@ -129,6 +131,8 @@ void tale_found(struct tale *tale, uint32_t id, uint64_t zxid); /* on its disk b
 void tale_power(struct tale *tale, uint32_t id); /* off: what was not synced is lost (by chance: or not) */
 void tale_wipe(struct tale *tale, uint32_t id);  /* off, with an empty disk */
 int tale_propose(struct tale *tale, uint32_t id, const char *text);
+/* Proposes that replicas 1 to `voters` vote. A replica that restarts or gets a snapshot forgets such a list. */
+int tale_propose_voters(struct tale *tale, uint32_t id, uint32_t voters);
 void tale_barrier(struct tale *tale, uint32_t id);
 void tale_purge(struct tale *tale, uint32_t id); /* a snapshot of what is applied; the log begins after it */
 void tale_full(struct tale *tale, uint32_t id, bool full);
@@ -156,6 +160,7 @@ void tale_check_follower(struct tale *tale, const struct tale_node *node, uint32
 void tale_check_barrier(struct tale *tale, const struct tale_node *node, const struct zab_action *action);
 uint64_t tale_list_zxid(const struct tale_list *list, size_t count); /* of the last of the first `count`; 0: none */
 void tale_list_add(struct tale_list *list, struct tale_entry entry);
+void tale_append(struct tale *tale, struct tale_node *node, struct tale_entry entry);
 void tale_step(struct tale *tale, struct tale_node *node, struct zab_event event);
 void tale_sync(struct tale *tale, struct tale_node *node); /* begins one, if there is something to sync */
 void tale_sync_done(struct tale *tale, struct tale_node *node);

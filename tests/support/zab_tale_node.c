@@ -82,13 +82,23 @@ static void begin_feed(struct tale *tale, struct tale_node *node, const struct z
 
 /* --- actions --- */
 
+void tale_append(struct tale *tale, struct tale_node *node, struct tale_entry entry)
+{
+    struct zab_list list = {.count = tale->values[entry.value].voters};
+    tale_list_add(&node->log, entry);
+    for (uint32_t i = 0; i < list.count; i++)
+        list.voters[i].id = i + 1;
+    if (list.count > 0)
+        zab_set_list(node->zab, entry.zxid, &list);
+}
+
 static void append(struct tale *tale, struct tale_node *node, uint32_t skip)
 {
     const struct tale_list *list = &node->hand->list;
     for (size_t i = skip; i < list->count; i++) {
         if (list->list[i].zxid <= tale_list_zxid(&node->log, node->log.count))
             tale_wrong(tale, "%u appends %s behind its log's end", node->id, tale_zxid(list->list[i].zxid));
-        tale_list_add(&node->log, list->list[i]);
+        tale_append(tale, node, list->list[i]);
     }
     tale_sync(tale, node);
 }
@@ -249,7 +259,10 @@ void tale_sync_done(struct tale *tale, struct tale_node *node)
     }
     node->durable = node->sync_to;
     tale_sync(tale, node);
-    tale_step(tale, node, (struct zab_event){.kind = ZAB_DURABLE, .zxid = tale_list_zxid(&node->log, node->durable)});
+    tale_step(tale, node,
+              (struct zab_event){.kind = ZAB_DURABLE,
+                                 .zxid = tale_list_zxid(&node->log, node->durable),
+                                 .commits_early = tale->commits_early});
 }
 
 void tale_snapshot_done(struct tale *tale, struct tale_node *node)

@@ -196,6 +196,7 @@ static void runs(size_t members, uint64_t seeds)
         tale->trace_messages = getenv("ZAB_MESSAGES") != NULL;
         if (seed % 8 == 0)
             tale->counter_last = 5;
+        tale->commits_early = seed % 3 != 0;
         uint64_t calm_ms = play(tale);
         most_ms = calm_ms > most_ms ? calm_ms : most_ms;
         sum_ms += calm_ms;

@@ -36,6 +36,12 @@ static void store_failed(struct replica *replica, int code, const char *what)
         replica_fail(replica, code, what);
 }
 
+/* The state version shows that all members expect a follower to be ahead of its leader. */
+static bool commits_early(const struct replica *replica)
+{
+    return state_version(replica->state) >= STATE_VERSION_EARLY_COMMIT && clock_ms() >= replica->leader.early_from_ms;
+}
+
 void pipeline_sync(struct replica *replica)
 {
     if (replica->failure != ERR_OK)
@@ -54,8 +60,9 @@ void pipeline_sync(struct replica *replica)
     }
     replica->pending_bytes = 0;
     if (store_durable_zxid(replica->store) > zab_durable(replica->ensemble.zab)) /* a purge syncs as well */
-        replica_notify_zab(replica,
-                           &(struct zab_event){.kind = ZAB_DURABLE, .zxid = store_durable_zxid(replica->store)});
+        replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_DURABLE,
+                                                        .zxid = store_durable_zxid(replica->store),
+                                                        .commits_early = commits_early(replica)});
 }
 
 /* The disk counts as full until the log's next segment fits, even if a small entry would fit into the present one. */

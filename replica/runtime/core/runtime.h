@@ -97,7 +97,8 @@ struct leader_queries {
     struct leader_query *list; /* a utlist */
     size_t count;
     uint64_t last_token;
-    bool fresh; /* Some queries are not sent yet. */
+    bool fresh;            /* Some queries are not sent yet. */
+    uint64_t awaited_zxid; /* No confirmed query can be answered before this is committed; 0: none waits. */
     uint64_t last_ticket;
     bool ticket_open; /* More callers may still share last_ticket. */
 };
@@ -229,6 +230,8 @@ struct leader_part {
     uint64_t agreed_ms;      /* since when `agreed` has had this value */
     bool taking_over;        /* It leads, but has not applied the older entries of its log yet. */
     bool turned_down;        /* Requests arrived too early and were dropped, so the mounts must resend them. */
+    uint64_t resend_zxid;    /* When this entry is applied, a postponed request must be resent (predict.h); 0: none */
+    uint64_t early_from_ms;  /* Early commits pause until then (predict.h). */
     struct result_run results;
     struct leader_queries queries;
     uint64_t due_ms; /* when the next scan for expired znodes is due */

@@ -100,6 +100,10 @@ void ensemble_caught_up(struct replica *replica)
         members_confirm(replica);
         raise_version(replica);
     }
+    if (replica->leader.resend_zxid != 0 && state_zxid(replica->state) >= replica->leader.resend_zxid) {
+        replica->leader.resend_zxid = 0;
+        replica->leader.turned_down = true;
+    }
     if (replica->leader.turned_down)
         peers_ask_again(replica);
 }
@@ -141,6 +145,7 @@ static void on_role(struct replica *replica, const struct zab_action *action)
     replica->elections += serves;
     replica->leader.taking_over = replica->leader.turned_down =
         false; /* The next leader asks for all requests again. */
+    replica->leader.resend_zxid = 0;
     priority_come_forward();
     replica->ensemble.low_priority_until_ms = 0;
     peers_untell(replica);

@@ -11,6 +11,7 @@
 #include "replica/net/introduction.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/clocks.h"
+#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/leader/leader_query.h"
@@ -285,6 +286,8 @@ static void hear_own(struct member *from, const struct message_status *status)
 static void on_status(struct replica *replica, struct member *from, struct bytes chunk)
 {
     struct message message;
+    if (replica_leads(replica)) /* The follower's digest may be of an entry that its ACK has only just committed. */
+        pipeline_apply(replica);
     arena_reset(replica->request_arena);
     if (decode_message(chunk, replica->request_arena, &message) != ERR_OK || message.kind != MESSAGE_STATUS_REPLY)
         return;

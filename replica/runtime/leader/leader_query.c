@@ -9,6 +9,9 @@
 /* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; a follower
  * sends one query of each kind per turn. Beyond this limit a query is dropped, which its sender tolerates. */
 enum { QUESTIONS_MAX = 65536 };
+#define TOKEN_CONFIRMED UINT64_MAX /* the token of all queries that wait only for the commit of their zxid */
+
+static void answer_committed(struct replica *replica);
 
 static struct leader_query *add(struct replica *replica, enum leader_query_kind kind, struct attachment *attachment)
 {
@@ -124,6 +127,7 @@ void leader_queries_ask(struct replica *replica)
 {
     struct leader_queries *queries = &replica->leader.queries;
     struct leader_query *query;
+    answer_committed(replica);
     if (!queries->fresh || !replica->serving)
         return;
     queries->fresh = queries->ticket_open = false;
@@ -148,6 +152,7 @@ void leader_queries_ask_anew(struct replica *replica)
         if (!query->attachment && query->kind != LEADER_QUERY_COMMIT_POINT)
             forget(&replica->leader.queries, query);
     }
+    replica->leader.queries.awaited_zxid = 0;
     replica->leader.queries.fresh = replica->leader.queries.count > 0;
 }
 
@@ -204,8 +209,8 @@ static void answer(struct replica *replica, struct leader_query *query, uint64_t
     }
 }
 
-/* Removes and returns the first query with this token, or NULL. `heartbeat` selects heartbeats or all other queries. */
-static struct leader_query *take(struct leader_queries *queries, uint64_t token, bool heartbeat)
+/* Returns the first query with this token, or NULL. `heartbeat` selects heartbeats or all other queries. */
+static struct leader_query *find(const struct leader_queries *queries, uint64_t token, bool heartbeat)
 {
     struct leader_query *query;
     DL_FOREACH(queries->list, query)
@@ -213,6 +218,13 @@ static struct leader_query *take(struct leader_queries *queries, uint64_t token,
         if (query->token == token && (query->kind == LEADER_QUERY_HEARTBEAT) == heartbeat)
             break;
     }
+    return query;
+}
+
+/* Works like find, and removes the query from the list. */
+static struct leader_query *take(struct leader_queries *queries, uint64_t token, bool heartbeat)
+{
+    struct leader_query *query = find(queries, token, heartbeat);
     if (!query)
         return NULL;
     DL_DELETE(queries->list, query);
@@ -226,8 +238,43 @@ static void end(struct leader_query *query)
     free(query);
 }
 
+/* The zxids of the confirmed queries ascend along the list. */
+static void answer_committed(struct replica *replica)
+{
+    struct leader_queries *queries = &replica->leader.queries;
+    const uint64_t committed = zab_committed(replica->ensemble.zab);
+    while (queries->awaited_zxid != 0 && queries->awaited_zxid <= committed) {
+        struct leader_query *query = find(queries, TOKEN_CONFIRMED, false);
+        queries->awaited_zxid = query ? query->zxid : 0;
+        if (!query || query->zxid > committed)
+            return;
+        DL_DELETE(queries->list, query);
+        queries->count--;
+        answer(replica, query, query->zxid);
+        end(query);
+    }
+}
+
+/* Makes the queries of `token` that ask for the commit point wait until `zxid` is committed. */
+static void await_commit(struct leader_queries *queries, uint64_t token, uint64_t zxid)
+{
+    struct leader_query *query;
+    DL_FOREACH(queries->list, query)
+    {
+        if (query->token != token || (query->kind != LEADER_QUERY_COMMIT_POINT && query->kind != LEADER_QUERY_BARRIER))
+            continue;
+        query->token = TOKEN_CONFIRMED;
+        query->zxid = zxid;
+        if (queries->awaited_zxid == 0)
+            queries->awaited_zxid = zxid;
+    }
+}
+
 void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid)
 {
+    answer_committed(replica);
+    if (zxid > zab_committed(replica->ensemble.zab))
+        await_commit(&replica->leader.queries, token, zxid);
     for (int heartbeat = 0; heartbeat < 2; heartbeat++) {
         struct leader_query *query;
         while ((query = take(&replica->leader.queries, token, heartbeat))) {

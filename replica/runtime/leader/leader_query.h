@@ -4,6 +4,9 @@
  *
  * The queries of one turn are sent together. If this replica leads, it uses one barrier of Zab. Otherwise it sends one
  * message to the leader. After a change of leader all queries are repeated, and followers resend their own.
+ *
+ * A follower may have shown entries that the leader has not committed yet (replica/zab/early.c). The commit point is
+ * given only when it includes those entries. Heartbeats do not wait for them.
  */
 #ifndef PACT_LEADER_QUERY_H
 #define PACT_LEADER_QUERY_H
@@ -27,6 +30,7 @@ struct leader_query {
     struct leader_query *prev, *next;
     enum leader_query_kind kind;
     uint64_t token; /* the token of the batch in which it was sent; 0: not sent yet */
+    uint64_t zxid;  /* Once the barrier is done: the answer, which waits for its commit */
     struct attachment *attachment;
     struct message_heartbeat heartbeat;
     leader_query_answer *answer; /* for LEADER_QUERY_COMMIT_POINT: the callback, which gets `id` */
@@ -47,9 +51,9 @@ uint64_t leader_query_shared_level(struct replica *replica, leader_query_answer 
 void leader_query_sessions(struct replica *replica, uint32_t peer, const struct peer_heartbeats *heartbeats);
 void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag);
 
-/* Sends the queries that were not sent yet. It runs at the end of a turn. */
+/* Answers the queries whose commit has come, and sends those that were not sent yet. It runs at the end of a turn. */
 void leader_queries_ask(struct replica *replica);
-/* Answers the queries of `token` when Zab's barrier confirms that this replica led, with `zxid` as the commit point. */
+/* Takes Zab's confirmation that this replica led. The commit point of `token` is `zxid`, once that is committed. */
 void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid);
 /* These two handle the leader's answers to this follower. */
 void leader_queries_acknowledged(struct replica *replica, const struct peer_heartbeats *acks);

@@ -71,6 +71,23 @@ static void propose_result(struct replica *replica, const struct peer_forward *f
         predict_note(replica, session, before);
 }
 
+static void propose_or_predict(struct replica *replica, const struct peer_forward *from, struct live_session *session,
+                               const struct request *request)
+{
+    struct op_result result;
+    switch (predict_result(replica, session, request, from->request.len, &result)) {
+    case PREDICT_NOTHING:
+        propose(replica, from, session, true);
+        break;
+    case PREDICT_RESULT:
+        propose_result(replica, from, session, &result);
+        break;
+    case PREDICT_LATER:
+        session->asked_resend = true; /* The gap before the session's later requests calls for no earlier resend. */
+        break;
+    }
+}
+
 static void ask_resend(struct replica *replica, uint64_t session, struct attachment *attachment, uint32_t peer)
 {
     struct peer_message message = {.kind = PEER_RESEND, .heartbeats = {.sessions = &session, .count = 1}};
@@ -194,12 +211,11 @@ int submit_request(struct replica *replica, const struct peer_forward *from, str
     if (!is_next(replica, session, from->number, attachment, peer))
         return ERR_OK;
     const bool acceptable = request_check(&request) == ERR_OK && state_knows(replica->state, &request);
-    struct op_result result;
-    if (acceptable && request.kind == OP_SET_MEMBERS)
+    if (!acceptable)
+        propose(replica, from, session, false);
+    else if (request.kind == OP_SET_MEMBERS)
         propose_members(replica, from, session, &request);
-    else if (acceptable && predict_result(replica, session, &request, from->request.len, &result))
-        propose_result(replica, from, session, &result);
     else
-        propose(replica, from, session, acceptable);
+        propose_or_predict(replica, from, session, &request);
     return ERR_OK;
 }
