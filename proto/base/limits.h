@@ -196,6 +196,7 @@
 #define LOG_SECTOR_BYTES           512u
 #define LOG_SNAPSHOT_EVERY_BYTES   (256u * MIB) /* a new snapshot begins after this much log */
 #define LOG_SNAPSHOT_EVERY_ENTRIES 100000u
+#define LOG_SNAPSHOT_RATIO         3u /* Snapshots write at most so many times the bytes of the log. */
 #define LOG_SNAPSHOTS_KEPT         2u
 #define LIMIT_HISTORY_MS           LIMIT_TTL_MS  /* the longest history that --history accepts */
 #define DEFAULT_HISTORY_BYTES      (1024u * MIB) /* the default disk space for its log and snapshots */

@@ -36,7 +36,7 @@ static const char help[] =
     "  --log-level LEVEL      error, warn, info (default) or debug\n"
     "  --state-version N      stay at this state version or below, so that an upgrade can be rolled back\n"
     "  --silence MS           consider a member down after this much silence (50 to 30000; default: measured)\n"
-    "  --snapshot-every N     write a snapshot after this many log entries (100 to 10000000; default 100000)\n"
+    "  --snapshot-every N     write a snapshot after this many log entries (100 to 10000000; default: by size)\n"
     "  --history TIME         keep at least this much history, such as 36h, for .pact/at and pactctl\n"
     "  --history-size SIZE    use at most this much disk space for the history (default 1G)\n"
     "\n"

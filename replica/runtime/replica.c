@@ -255,8 +255,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->ready = options->ready;
     replica->ready_arg = options->ready_arg;
     replica->history.checkpoint.none_at_end = options->ends_quickly;
-    replica->history.checkpoint.every_entries =
-        options->snapshot_every_entries ? options->snapshot_every_entries : LOG_SNAPSHOT_EVERY_ENTRIES;
+    replica->history.checkpoint.every_entries = options->snapshot_every_entries;
     if (options->history.span_ms)
         replica->history.checkpoint.retention = retention_new(
             options->history.span_ms, options->history.max_bytes ? options->history.max_bytes : DEFAULT_HISTORY_BYTES);

@@ -53,7 +53,7 @@ struct replica_options {
     const char *http;      /* HOST:PORT for monitoring; NULL: none */
     bool http_locks;       /* The status page shows locks and their holders. */
     const char *log_level; /* error, warn, info or debug; NULL keeps the process's level */
-    /* This many entries since the last snapshot call for a new one; 0: LOG_SNAPSHOT_EVERY_ENTRIES. */
+    /* This many entries since the last snapshot call for a new one; 0: see snapshot_due.h. */
     uint64_t snapshot_every_entries;
     struct replica_history history;
     /*

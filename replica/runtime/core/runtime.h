@@ -187,7 +187,9 @@ struct checkpoint {
     bool working; /* The worker owns the writer and the slice. */
     bool stopping;
     bool none_at_end;
-    uint64_t every_entries; /* the number of entries between two snapshots */
+    uint64_t every_entries; /* the number of entries between two snapshots; 0: see snapshot_due.h */
+    uint64_t read_bytes;    /* of the snapshot in progress, so far */
+    uint64_t written_bytes; /* the size of the last snapshot that this process has finished */
     uint64_t begun_ms, not_before_ms;
     uint64_t awaited_bytes;      /* After a failure, this much free space ends the wait for not_before_ms. */
     struct buffer trail;         /* The worker saves this image before the first slice (audit_keep.h). */

@@ -13,6 +13,7 @@
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
+#include "replica/store/snapshot_due.h"
 
 enum { SLICE_BYTES = 256 * 1024, RETRY_MS = 60000 };
 
@@ -70,6 +71,7 @@ static void finish(struct replica *replica)
     }
     report(REPORT_INFO, "snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms", zxid, nodes,
            clock_ms() - checkpoint->begun_ms);
+    checkpoint->written_bytes = checkpoint->read_bytes;
     end(checkpoint);
     disk_room_make(replica);
     replica->retry_ms = 0; /* If the disk was full, it may have space now. */
@@ -112,17 +114,19 @@ static void next_slice(struct replica *replica)
 {
     struct checkpoint *checkpoint = &replica->history.checkpoint;
     checkpoint->slice_len = snapshot_read(checkpoint->cursor, checkpoint->slice, SLICE_BYTES);
+    checkpoint->read_bytes += checkpoint->slice_len;
     checkpoint->work.data = checkpoint;
     checkpoint->working = uv_queue_work(&replica->loop, &checkpoint->work, work, worked) == 0;
     assert(checkpoint->working);
 }
 
-/* Returns how many bytes of log make a snapshot due. A start reads all retained log, up to twice this amount, so the
- * smaller the tree, the more often a snapshot pays. */
-static uint64_t due_bytes(const struct replica *replica)
+static bool is_due(const struct replica *replica)
 {
-    enum { LEAST_BYTES = 32 * 1024 * 1024 };
-    return number_min(number_max(disk_room_snapshot_bytes(replica), LEAST_BYTES), LOG_SNAPSHOT_EVERY_BYTES);
+    return snapshot_is_due(&(struct snapshot_facts){.log_bytes = store_since_snapshot_bytes(replica->store),
+                                                    .log_entries = store_since_snapshot_entries(replica->store),
+                                                    .tree_bytes = disk_room_snapshot_bytes(replica),
+                                                    .written_bytes = replica->history.checkpoint.written_bytes,
+                                                    .every_entries = replica->history.checkpoint.every_entries});
 }
 
 /* The log may be long while none of it is applied, as on a follower that has not learnt yet how much is committed. */
@@ -143,8 +147,7 @@ static bool wanted(const struct replica *replica, uint64_t now_ms)
     const struct checkpoint *checkpoint = &replica->history.checkpoint;
     return !checkpoint->cursor && has_news(replica) && !replica->ensemble.install.writer &&
            (now_ms >= checkpoint->not_before_ms || store_room_bytes(replica->store) >= checkpoint->awaited_bytes) &&
-           (makes_room(replica) || store_since_snapshot_bytes(replica->store) >= due_bytes(replica) ||
-            store_since_snapshot_entries(replica->store) >= checkpoint->every_entries);
+           (makes_room(replica) || is_due(replica));
 }
 
 void checkpoint_tick(struct replica *replica, uint64_t now_ms)
@@ -156,6 +159,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     if (!checkpoint->cursor)
         return; /* all cursors are in use; one is kept free, so this does not last */
     checkpoint->begun_ms = now_ms;
+    checkpoint->read_bytes = 0;
     checkpoint->not_before_ms = 0;
     disk_room_make(replica);
     checkpoint->slice = mem_alloc(SLICE_BYTES);
