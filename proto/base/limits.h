@@ -70,10 +70,11 @@
 #define LIMIT_PRINCIPAL_LOCKS      131072u /* locks of one principal without full access */
 
 /* Requests that take several entries (replica/state/state.h). */
-#define LIMIT_DRAFT_BYTES       (LIMIT_FILE_BYTES + 1u * MIB) /* the data, paths and other fields of such a request */
-#define LIMIT_DRAFT_NAMES_BYTES (4u * MIB)                    /* its paths, ACL lists and extended attributes */
-#define DRAFT_PART_BYTES        (64u * KIB)                   /* A sender makes parts of this size … */
-#define LIMIT_DRAFT_WINDOW      2u                            /* … and has so many in flight. */
+#define LIMIT_DRAFT_BYTES        (LIMIT_FILE_BYTES + 1u * MIB) /* the data, paths and other fields of such a request */
+#define LIMIT_DRAFT_NAMES_BYTES  (4u * MIB)                    /* its paths, ACL lists and extended attributes */
+#define DRAFT_PART_BYTES         (64u * KIB)                   /* A sender makes parts of this size … */
+#define LIMIT_DRAFT_WINDOW       2u                            /* … and has so many in flight, */
+#define LIMIT_DRAFT_FLIGHT_BYTES (3u * MIB) /* or up to so many bytes if their round trip is long (pace.h). */
 
 /* Principals and their grants. */
 #define LIMIT_PRINCIPALS      1024u
@@ -109,15 +110,19 @@
 /* Frames and messages on a link. */
 #define LIMIT_MESSAGE_BYTES       (LIMIT_ENTRY_BYTES + 64u * KIB) /* one message, before encryption */
 #define LIMIT_FRAME_BYTES         (16u * KIB + 48u) /* header, 16 KiB and tag; larger messages go in pieces */
-#define LIMIT_CREDIT_MESSAGES     64u               /* unacknowledged pieces of messages towards a mount */
-#define LIMIT_CREDIT_BYTES        (64u * KIB)       /* unacknowledged bytes towards a mount */
-#define LIMIT_CHUNK_BYTES         (256u * KIB)      /* a chunk of a snapshot on the wire */
-#define LIMIT_ANSWER_BYTES        (64u * KIB)       /* records in one part of an answer */
-#define LIMIT_QUERIES             16u               /* unanswered queries of one link; more are refused */
-#define LIMIT_MESSAGE_ENTRIES     8192u             /* entries in one message */
-#define LIMIT_MEMBERS             64u               /* members a status lists */
-#define LIMIT_TEXT_BYTES          1024u             /* a text for people: why refused, a role, an address */
-#define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)       /* messages that wait for credit; overflow resets the link */
+#define LIMIT_CREDIT_MESSAGES     64u               /* unacknowledged pieces that any link may have */
+#define LIMIT_CREDIT_BYTES        (64u * KIB)       /* unacknowledged bytes that any link may have */
+#define LIMIT_WINDOW_BYTES        (8u * MIB)        /* unacknowledged bytes of a link that is long and fast (pace.h) */
+#define LIMIT_WINDOWS_BYTES       (64u * MIB)  /* the same above the credit, for all links of a port or of a mesh */
+#define PACE_QUEUE_MS             150u         /* a window above its minimum delays a message by at most about this */
+#define PACE_MEMORY_MS            5000u        /* a measured round trip or rate is trusted for so long */
+#define LIMIT_CHUNK_BYTES         (256u * KIB) /* a chunk of a snapshot on the wire */
+#define LIMIT_ANSWER_BYTES        (64u * KIB)  /* records in one part of an answer */
+#define LIMIT_QUERIES             16u          /* unanswered queries of one link; more are refused */
+#define LIMIT_MESSAGE_ENTRIES     8192u        /* entries in one message */
+#define LIMIT_MEMBERS             64u          /* members a status lists */
+#define LIMIT_TEXT_BYTES          1024u        /* a text for people: why refused, a role, an address */
+#define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)  /* messages that wait for credit; overflow resets the link */
 #define LIMIT_LINK_QUEUE_MESSAGES 16384u
 #define LIMIT_LINKS               1024u              /* links of one principal to one replica */
 #define LIMIT_HANDSHAKES          1024u              /* links that have not shown a key yet */

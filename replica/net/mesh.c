@@ -227,6 +227,7 @@ void mesh_drop(struct mesh *mesh, uint32_t peer, uint64_t now_ms)
     if (!member->up)
         return;
     member->up = false;
+    member_forget_unsent(member);
     link_drop(member->link, now_ms);
     mesh->next_ms = now_ms; /* its HELLO, or a knock */
 }

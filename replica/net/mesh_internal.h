@@ -5,6 +5,7 @@
 
 #include "replica/net/endpoint.h"
 #include "replica/net/introduction.h"
+#include "replica/net/link/window.h"
 #include "replica/net/mailbox.h"
 #include "replica/net/mesh.h"
 #include "replica/net/socket.h"
@@ -21,6 +22,12 @@ enum {
     MESH_HEAD_BYTES = 8,     /* in front of each frame: the sender's id and the receiver's, little-endian */
 };
 
+struct unsent_frame {
+    struct unsent_frame *prev, *next;
+    size_t len;
+    uint8_t bytes[];
+};
+
 struct member { /* another replica */
     struct mesh *mesh;
     uint32_t id;
@@ -30,12 +37,14 @@ struct member { /* another replica */
     struct endpoint endpoint;
     enum endpoint_state seen_state; /* of the endpoint, when the member was last tended */
     struct link *link;
-    bool up;              /* up() was called, down() not yet */
-    uint64_t connections; /* of the socket, as last seen */
-    uint64_t idle_ms;     /* of own running time in which no link was over this connection */
-    unsigned unanswered;  /* connections in a row over which no link opened */
-    uint64_t heeded_ms;   /* a knock */
-    bool doubted;         /* since a knock, until a genuine frame comes after this many: */
+    struct unsent_frame *unsent; /* a utlist: frames of the link that is up, for which the socket had no room */
+    size_t unsent_bytes;         /* ≤ LINK_CARRIED_BYTES */
+    bool up;                     /* up() was called, down() not yet */
+    uint64_t connections;        /* of the socket, as last seen */
+    uint64_t idle_ms;            /* of own running time in which no link was over this connection */
+    unsigned unanswered;         /* connections in a row over which no link opened */
+    uint64_t heeded_ms;          /* a knock */
+    bool doubted;                /* since a knock, until a genuine frame comes after this many: */
     uint64_t doubt_received;
     uint64_t doubt_ms;   /* of own running time, since the knock */
     uint64_t refused_ms; /* last reported; 0: never */
@@ -48,6 +57,7 @@ struct mesh {
     struct link_keys keys;
     struct member *members[MESH_PEERS_MAX]; /* owned */
     size_t count;
+    struct window_budget budget;
     uint64_t now_ms, next_ms;
     uint64_t passed_ms; /* of own running time since the members were last tended */
     uint64_t tended_ms;
@@ -62,6 +72,8 @@ void member_close(struct member *member);
 void member_set_keys(struct member *member, const struct link_keys *keys);
 /* A frame that says it is from this peer; empty: a knock. */
 void member_receive(struct member *member, const void *frame, size_t len);
+/* Frees the frames that wait for the socket, when the link has ended. */
+void member_forget_unsent(struct member *member);
 /* What is due. Returns when it wants to be called next, at the latest. */
 uint64_t member_tend(struct member *member);
 /* Reports a refusal, unless one was reported of late. */

@@ -16,16 +16,61 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "proto/base/little_endian.h"
 
+/* --- frames that wait for the socket --- */
+
+static bool push(const struct member *member, const void *frame, size_t len)
+{
+    return socket_push(member->socket, member->head, sizeof member->head, frame, len);
+}
+
+static void remove_first_unsent(struct member *member)
+{
+    struct unsent_frame *first = member->unsent;
+    DL_DELETE(member->unsent, first);
+    member->unsent_bytes -= first->len;
+    free(first);
+}
+
+void member_forget_unsent(struct member *member)
+{
+    while (member->unsent != NULL)
+        remove_first_unsent(member);
+}
+
+/* Returns whether no frame is left. */
+static bool push_unsent(struct member *member)
+{
+    while (member->unsent != NULL && push(member, member->unsent->bytes, member->unsent->len))
+        remove_first_unsent(member);
+    return member->unsent == NULL;
+}
+
+/* nanomsg takes no more than the kernel's buffer holds, and a link's window can be larger. */
+static void keep_unsent(struct member *member, const void *frame, size_t len)
+{
+    struct unsent_frame *kept = member->unsent_bytes + len <= LINK_CARRIED_BYTES ? malloc(sizeof *kept + len) : NULL;
+    if (kept == NULL)
+        return;
+    kept->len = len;
+    memcpy(kept->bytes, frame, len);
+    DL_APPEND(member->unsent, kept);
+    member->unsent_bytes += len;
+}
+
 /* --- events of its link --- */
 
+/* What is lost shows as a gap. */
 static void on_member_send(void *arg, const void *frame, size_t len)
 {
-    const struct member *member = arg;
-    socket_push(member->socket, member->head, sizeof member->head, frame, len); /* what is lost shows as a gap */
+    struct member *member = arg;
+    if (!(push_unsent(member) && push(member, frame, len)) && member->up)
+        keep_unsent(member, frame, len);
 }
 
 static void on_member_up(void *arg)
@@ -45,6 +90,7 @@ static void on_member_down(void *arg, int code)
     struct member *member = arg;
     const struct mesh_events *events = &member->mesh->events;
     member->mesh->next_ms = member->mesh->now_ms; /* a new HELLO, or a knock */
+    member_forget_unsent(member);
     if (member->up) {
         member->up = false;
         events->down(events->arg, member->id, code);
@@ -109,9 +155,10 @@ static int open_link(struct member *member, const struct link_keys *keys, char *
         link_new(member->side, &between,
                  &(struct link_events){member, on_member_send, on_member_up, on_member_down, on_member_message, NULL});
     sodium_memzero(&between, sizeof between);
-    if (member->link != NULL)
-        return ERR_OK;
-    return error_say(ERR_TOO_MANY, text, text_len, "no memory");
+    if (member->link == NULL)
+        return error_say(ERR_TOO_MANY, text, text_len, "no memory");
+    link_share_budget(member->link, &member->mesh->budget);
+    return ERR_OK;
 }
 
 int member_open(struct member *member, const struct mesh_peer *peer, const struct link_keys *keys, char *text,
@@ -142,6 +189,7 @@ void member_close(struct member *member)
 {
     link_close(member->link, member->mesh->now_ms);
     link_free(member->link);
+    member_forget_unsent(member);
     socket_close(member->socket);
 }
 
@@ -165,6 +213,7 @@ static void heed(struct member *member)
 
 void member_receive(struct member *member, const void *frame, size_t len)
 {
+    push_unsent(member);
     if (len == 0)
         heed(member);
     else if (member->up || socket_can_push(member->socket)) /* else its answer would be lost, and the link with it */
@@ -230,7 +279,8 @@ uint64_t member_tend(struct member *member)
     connect_anew(member);
     tell_unresolved(member);
     if (member->side == LINK_REPLICA && !member->up)
-        socket_push(member->socket, member->head, sizeof member->head, NULL, 0);
+        push(member, NULL, 0);
     const uint64_t tick_ms = link_tick(member->link, now_ms);
-    return tick_ms < now_ms + MESH_LOOK_MS ? tick_ms : now_ms + MESH_LOOK_MS;
+    const uint64_t look_ms = now_ms + (push_unsent(member) ? MESH_LOOK_MS : 1);
+    return tick_ms < look_ms ? tick_ms : look_ms;
 }

@@ -2,6 +2,7 @@
 #include "proto/base/hash_table.h"
 #include "replica/net/link/frame.h"
 #include "replica/net/link/seal.h"
+#include "replica/net/link/window.h"
 #include "replica/net/sp.h"
 
 #include <sodium.h>
@@ -27,6 +28,7 @@ struct port {
     struct link_keys keys;
     struct port_events events;
     struct peer *peers;
+    struct window_budget budget;
     size_t up_count;  /* of the peers; the others have not shown a key */
     bool untidy;      /* a peer is closed or closing */
     uint64_t next_ms; /* when the first link wants its tick */
@@ -179,6 +181,7 @@ static struct peer *new_peer(struct port *port, const struct route *route)
         free(peer);
         return NULL;
     }
+    link_share_budget(peer->link, &port->budget);
     port->untidy = true; /* if the HELLO is not accepted */
     HASH_ADD_KEYPTR(hh, port->peers, peer->route.at, peer->route.len, peer);
     return peer;

@@ -11,7 +11,7 @@
 #include "replica/net/nanomsg_guard.h"
 
 enum {
-    BUFFER_BYTES = 1024 * 1024, /* far more than the credit of a link */
+    BUFFER_BYTES = 1024 * 1024, /* A member keeps the frames for which a socket has no room. */
     RECONNECT_MS = 10,
     IDLE_S = 30, /* so long without a sign of life, and the kernel asks for one */
     PROBES = 3,

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/uio.h>
 
+#include "replica/net/link/link.h"
+
 /* --- bytes --- */
 
 static uint64_t get_length(const uint8_t *at)
@@ -217,6 +219,11 @@ bool connection_flush(const struct sp *sp, struct connection *connection)
     return true;
 }
 
+static size_t unsent_limit(const struct sp *sp, const struct connection *connection)
+{
+    return sp->role == SP_REQ || connection->links > 0 ? LINK_CARRIED_BYTES : SP_UNSENT_BYTES;
+}
+
 static bool send_parts(const struct sp *sp, struct connection *connection, struct iovec *parts, size_t count,
                        size_t total)
 {
@@ -230,7 +237,7 @@ static bool send_parts(const struct sp *sp, struct connection *connection, struc
         if (sent == total)
             return true;
         connection_watch(sp, connection, true);
-    } else if (connection->unsent_len + total > SP_UNSENT_BYTES) {
+    } else if (connection->unsent_len + total > unsent_limit(sp, connection)) {
         return false;
     }
     if (keep_unsent(connection, parts, count, sent))

@@ -14,7 +14,7 @@ enum {
     SP_READ_BYTES = 64 * 1024,                          /* taken from one connection before others have their turn */
     SP_UNAUTHENTICATED = 8,                             /* connections without a link that even a full port keeps */
     SP_READY = 64,                                      /* the most events from one epoll_wait */
-    SP_UNSENT_BYTES = 1024 * 1024,                      /* far more than the credit of a link */
+    SP_UNSENT_BYTES = 1024 * 1024,                      /* the most that waits for a connection without a link */
 };
 
 enum connection_state {

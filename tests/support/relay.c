@@ -1,11 +1,12 @@
 #include "tests/support/relay.h"
+#include "proto/base/number.h"
 #include "replica/net/link/frame.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { HISTORY = 64, LANES = 2 };
+enum { HISTORY = 64, LANES = 2, PIECES_MAX = LIMIT_WINDOW_BYTES / KIB };
 
 struct carried {
     uint64_t due_ms, order; /* order: first sent, first arrives, if due at once */
@@ -20,7 +21,7 @@ struct debt {
     struct {
         uint64_t sequence;
         size_t len;
-    } sent[LANES][LIMIT_CREDIT_MESSAGES + 1];
+    } sent[LANES][PIECES_MAX];
     size_t count[LANES], bytes[LANES];
 };
 
@@ -30,6 +31,7 @@ struct end {
     struct link_events events; /* the test's */
     struct link *link;
     uint64_t tick_ms;
+    uint64_t busy_until_us; /* until then the carrier sends earlier frames of this end */
     bool cut;
     struct debt debt;
     uint8_t last[LIMIT_FRAME_BYTES];
@@ -91,16 +93,17 @@ static size_t max(size_t a, size_t b)
 static void note_sent(struct relay *relay, struct debt *debt, const struct frame *frame, size_t len)
 {
     const size_t lane = frame->type == FRAME_URGENT;
-    if (debt->link != frame->link)
-        *debt = (struct debt){.link = frame->link};
+    for (size_t i = 0; debt->link != frame->link && i < LANES; i++)
+        debt->count[i] = debt->bytes[i] = 0;
+    debt->link = frame->link;
     if (frame->type != FRAME_DATA && frame->type != FRAME_URGENT)
         return;
     const size_t body = len - FRAME_HEADER_BYTES - FRAME_TAG_BYTES;
-    assert(debt->count[lane] < LIMIT_CREDIT_MESSAGES);
+    assert(debt->count[lane] < (lane == 0 ? PIECES_MAX : LIMIT_CREDIT_MESSAGES));
     debt->sent[lane][debt->count[lane]].sequence = frame->sequence;
     debt->sent[lane][debt->count[lane]++].len = body;
     debt->bytes[lane] += body;
-    assert(debt->bytes[lane] <= LIMIT_CREDIT_BYTES);
+    assert(debt->bytes[lane] <= (lane == 0 ? LIMIT_WINDOW_BYTES : LIMIT_CREDIT_BYTES));
     relay->counts.most_pieces = max(relay->counts.most_pieces, debt->count[lane]);
     relay->counts.most_bytes = max(relay->counts.most_bytes, debt->bytes[lane]);
 }
@@ -120,6 +123,17 @@ static void note_acknowledged(struct debt *debt, const struct frame *frame)
 
 /* --- carrying --- */
 
+/* Returns when the last byte of a frame has left. */
+static uint64_t departure_ms(struct relay *relay, enum link_side to, size_t len)
+{
+    struct end *from = &relay->ends[to == LINK_CLIENT ? LINK_REPLICA : LINK_CLIENT];
+    if (relay->faults.bytes_per_ms == 0)
+        return relay->now_ms;
+    from->busy_until_us =
+        number_max(from->busy_until_us, relay->now_ms * 1000) + len * 1000 / relay->faults.bytes_per_ms;
+    return from->busy_until_us / 1000;
+}
+
 static void enqueue(struct relay *relay, enum link_side to, const void *frame, size_t len)
 {
     if (relay->count == relay->capacity) {
@@ -131,7 +145,7 @@ static void enqueue(struct relay *relay, enum link_side to, const void *frame, s
     *carried = (struct carried){.order = relay->order++, .to = to, .len = len, .at = malloc(len > 0 ? len : 1)};
     assert(carried->at != NULL);
     memcpy(carried->at, frame, len);
-    carried->due_ms = relay->now_ms + relay->faults.delay_ms;
+    carried->due_ms = departure_ms(relay, to, len) + relay->faults.delay_ms;
     if (strikes(relay, relay->faults.reorder)) {
         carried->due_ms += 1 + relay_random(relay) % (4 * relay->faults.delay_ms + 2);
         relay->counts.reordered++;

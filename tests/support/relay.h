@@ -2,7 +2,7 @@
  * replays frames, all from one seed. One thread; the clock is the relay's own, so hours take seconds.
  *
  * The relay reads the headers of what it carries and asserts that neither end ever has more unacknowledged than its
- * credit. */
+ * largest window. */
 #ifndef PACT_TEST_RELAY_H
 #define PACT_TEST_RELAY_H
 
@@ -11,8 +11,9 @@
 /* How many of 1,000 frames … */
 struct relay_faults {
     unsigned drop, duplicate, reorder, cut, alter;
-    unsigned replay;   /* … bring one back that was carried earlier, in either direction */
-    unsigned delay_ms; /* each takes this long; a reordered one up to four times as long more */
+    unsigned replay;       /* … bring one back that was carried earlier, in either direction */
+    unsigned delay_ms;     /* each takes this long; a reordered one up to four times as long more */
+    unsigned bytes_per_ms; /* the rate of each direction; 0: no limit */
 };
 
 struct relay_counts {

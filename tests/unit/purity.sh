@@ -49,7 +49,7 @@ unsigned long f(void) { return strlen(getenv("TZ")); }'
 
 libraries=("$build"/libpact_{state_base,node,credential,state,access,apply,load,view,zab,learner,written,jute,zk_convert,zk_watch,zk}.a)
 # Of proto/base they may use the files that are pure too.
-ar rc "$planted/libbase.a" "$build"/CMakeFiles/pact_base.dir/proto/base/{errors,text}.c.o
+ar rc "$planted/libbase.a" "$build"/CMakeFiles/pact_base.dir/proto/base/{errors,pace,text}.c.o
 libraries+=("$planted/libbase.a")
 found=$(outside "${libraries[@]}")
 if [[ -n $found ]]; then

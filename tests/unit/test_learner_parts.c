@@ -60,6 +60,44 @@ static void progress_renews_the_timeout_and_the_order_holds(void **unused)
     rig_free(&rig);
 }
 
+/* Returns how many requests were sent since the last call. */
+static uint64_t count_submits(struct rig *rig)
+{
+    uint64_t count = 0;
+    for (const struct learner_action *action; (action = rig_next(rig)) != NULL;)
+        count += action->kind == LEARNER_SEND && action->send.kind == MESSAGE_SUBMIT;
+    return count;
+}
+
+/* Checks how many parts are in flight in the first round trips. */
+static void expect_flights(uint64_t trip_ms, const uint64_t expected[4])
+{
+    struct bytes requests[64];
+    struct answer answer = {0};
+    uint64_t ticket, answered = 0;
+    for (size_t i = 0; i < 64; i++)
+        requests[i] = (struct bytes){"p", 1};
+    handover.session = 0;
+    struct rig rig = connect_rig();
+    learner_submit_parts(rig.learner, rig.now_ms, requests, 64, &(struct client_terms){0}, rig_note, &answer, &ticket,
+                         &rig.output);
+    for (uint64_t round = 0, sent = count_submits(&rig); round < 4; round++) {
+        assert_int_equal(sent - answered, expected[round]);
+        rig.now_ms += trip_ms;
+        for (const uint64_t last = sent; answered < last; sent += count_submits(&rig))
+            rig_applied(&rig, SESSION, ++answered, false);
+    }
+    rig_free(&rig);
+}
+
+static void more_parts_are_in_flight_on_a_long_path(void **unused)
+{
+    (void)unused;
+    expect_flights(0, (uint64_t[]){2, 2, 2, 2});
+    expect_flights(100, (uint64_t[]){2, 4, 8, 16});
+    expect_flights(4 * (uint64_t)PACE_QUEUE_MS, (uint64_t[]){2, 3, 4, 5});
+}
+
 static void a_refused_part_ends_the_request(void **unused)
 {
     (void)unused;
@@ -120,9 +158,11 @@ static void the_next_worker_ends_the_draft(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(progress_renews_the_timeout_and_the_order_holds),
-        cmocka_unit_test(a_refused_part_ends_the_request), cmocka_unit_test(a_withdrawal_ends_the_draft),
-        cmocka_unit_test(a_timeout_ends_the_draft), cmocka_unit_test(the_next_worker_ends_the_draft)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(progress_renews_the_timeout_and_the_order_holds),
+                                       cmocka_unit_test(more_parts_are_in_flight_on_a_long_path),
+                                       cmocka_unit_test(a_refused_part_ends_the_request),
+                                       cmocka_unit_test(a_withdrawal_ends_the_draft),
+                                       cmocka_unit_test(a_timeout_ends_the_draft),
+                                       cmocka_unit_test(the_next_worker_ends_the_draft)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,6 +77,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     if (options->previous != NULL && !options->observer)
         learner->previous = *options->previous;
     learner->handover = options->handover;
+    requests_init(&learner->requests);
     handover_inherit(learner);
     if (options->saved != NULL || options->seen != NULL)
         continue_tree(learner, options->saved != NULL ? options->saved : options->seen);

@@ -6,6 +6,12 @@
 
 #include "proto/base/memory.h"
 
+void requests_init(struct requests *requests)
+{
+    *requests =
+        (struct requests){.pace = pace_new((size_t)LIMIT_DRAFT_WINDOW * DRAFT_PART_BYTES, LIMIT_DRAFT_FLIGHT_BYTES)};
+}
+
 bool requests_have_room(const struct requests *requests, const struct bytes *list, size_t count)
 {
     size_t bytes = requests->unsent_bytes;
@@ -57,11 +63,13 @@ void requests_restore(struct requests *requests, struct bytes request, uint64_t 
     requests->sent_bytes += request.len;
 }
 
-struct pending *requests_send_next(struct requests *requests)
+struct pending *requests_send_next(struct requests *requests, uint64_t now_ms)
 {
+    if (requests->sent_parts == 0)
+        pace_resume(&requests->pace, now_ms);
     struct pending *pending = requests->unsent;
     if (pending == NULL || requests->sent_count >= LIMIT_IN_FLIGHT ||
-        (pending->part && requests->sent_parts >= LIMIT_DRAFT_WINDOW))
+        (pending->part && requests->sent_parts * DRAFT_PART_BYTES >= requests->pace.window_bytes))
         return NULL;
     /* A request larger than the room for bytes goes alone. */
     if (requests->sent_count > 0 && requests->sent_bytes + pending->request.len > LIMIT_IN_FLIGHT_BYTES)
@@ -75,6 +83,8 @@ struct pending *requests_send_next(struct requests *requests)
     requests->unsent_parts -= pending->part;
     requests->drafting = pending->part;
     pending->number = ++requests->last_number;
+    pending->sent_ms = now_ms;
+    pending->flight_parts = requests->sent_parts;
     return pending;
 }
 

@@ -6,12 +6,15 @@
 #define PACT_LEARNER_REQUESTS_H
 
 #include "fs/client/learner/learner_types.h"
+#include "proto/base/pace.h"
 
 struct pending {
     struct pending *next, *previous;
     uint64_t ticket;
     uint64_t number; /* 0: never sent */
     uint64_t deadline_ms;
+    uint64_t sent_ms;     /* when it got its number */
+    size_t flight_parts;  /* the parts that were unanswered then, this request included */
     bool abandoned;       /* completed already; `request` is empty */
     bool late;            /* and completes again when the outcome is known */
     bool part;            /* It is a part of a draft, and has the ticket of the request that follows the parts. */
@@ -29,11 +32,13 @@ struct requests {
     size_t sent_count, unsent_count;
     size_t sent_bytes, unsent_bytes;
     size_t sent_parts, unsent_parts;
+    struct pace pace;     /* of the parts: their round trip includes the commit, so the link's window does not fit */
     bool drafting;        /* The last number went to a part, so the session may have a draft. */
     uint64_t last_number; /* given */
     uint64_t last_ticket;
 };
 
+void requests_init(struct requests *requests);
 /* Returns whether the queue can take all of these. */
 bool requests_have_room(const struct requests *requests, const struct bytes *list, size_t count);
 /* Appends copies without numbers, and returns the last. Those before the last are its parts. */
@@ -41,7 +46,7 @@ struct pending *requests_add(struct requests *requests, const struct bytes *list
 /* Appends a copy with the next number, which it has had before; to what has numbers alone. */
 void requests_restore(struct requests *requests, struct bytes request, uint64_t tag, const struct author *author);
 /* Gives the first one without a number the next number; NULL if there is none or too many are in flight. */
-struct pending *requests_send_next(struct requests *requests);
+struct pending *requests_send_next(struct requests *requests, uint64_t now_ms);
 /* The lowest number whose result is still wanted, at most `number`. */
 uint64_t requests_awaited(const struct requests *requests, uint64_t number);
 /* The caller has gone: only the number is left. */

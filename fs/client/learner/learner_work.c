@@ -57,11 +57,13 @@ static void send_request(struct learner *learner, const struct pending *pending,
 }
 
 /* Whether what waits does so until it is as many as are on their way, or few of these are left: the replica is busy
- * with those, and a message for each would cost it, and us, more than a request does. */
+ * with those, and a message for each would cost it, and us, more than a request does. Parts are
+ * too large to gain from that. */
 static bool gathers(const struct learner *learner)
 {
     const struct requests *requests = &learner->requests;
-    return requests->sent_count >= LEARNER_GATHER_FROM && requests->unsent_count < requests->sent_count;
+    return requests->sent_parts == 0 && requests->sent_count >= LEARNER_GATHER_FROM &&
+           requests->unsent_count < requests->sent_count;
 }
 
 void learner_send_waiting(struct learner *learner, struct learner_output *output)
@@ -72,7 +74,7 @@ void learner_send_waiting(struct learner *learner, struct learner_output *output
     if (learner->requests.drafting && learner->requests.unsent == NULL) /* See invariant 7. */
         requests_add(&learner->requests, &learner->noop, 1, learner->now_ms + learner->op_timeout_ms);
     struct pending *pending;
-    while ((pending = requests_send_next(&learner->requests)) != NULL) {
+    while ((pending = requests_send_next(&learner->requests, learner->now_ms)) != NULL) {
         handover_sent(learner, pending);
         send_request(learner, pending, output);
     }
@@ -130,6 +132,8 @@ static void take_part_result(struct learner *learner, const struct pending *part
                              struct learner_output *output)
 {
     renew_deadlines(learner);
+    pace_measure(&learner->requests.pace, learner->now_ms, learner->now_ms - part->sent_ms,
+                 part->flight_parts * DRAFT_PART_BYTES);
     const bool is_refused = code != ERR_OK && code != ERR_OUTCOME_UNKNOWN;
     struct pending *last = is_refused ? requests_find_unsent(&learner->requests, part->ticket) : NULL;
     if (last != NULL)

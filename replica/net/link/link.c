@@ -7,8 +7,8 @@
  *    twice under one key. Every handshake gives new keys.
  * 3. Nothing that is not sealed with the link's keys changes a link that is up: HELLO, REJECT, damaged and foreign
  *    frames at most make the replica remember one handshake beside it.
- * 4. At most LIMIT_CREDIT_MESSAGES pieces and LIMIT_CREDIT_BYTES of each lane are sent and not acknowledged, so that
- *    the carrier's buffers never fill: a carrier that is full drops frames silently.
+ * 4. No more of a lane is sent and not acknowledged than its window admits (window.h). A carrier must be able to hold
+ *    LINK_CARRIED_BYTES: a carrier that is full drops frames silently.
  * 5. A frame that fails its seal counts as lost. The gap shows with the next frame, at the latest with a ping.
  *
  *   state    client                                    replica
@@ -50,6 +50,12 @@ struct link *link_new(enum link_side side, const struct link_keys *keys, const s
     link->ack_due_ms = TIME_NEVER;
     outbox_init(&link->outbox);
     return link;
+}
+
+void link_share_budget(struct link *link, struct window_budget *budget)
+{
+    assert(link->state != LINK_UP);
+    link->outbox.lanes[0].window.budget = budget;
 }
 
 static void forget_link(struct link *link)
@@ -113,7 +119,7 @@ static void transmit_piece(struct link *link, const struct piece *piece)
 {
     const enum frame_type type = piece->urgent ? FRAME_URGENT : piece->messages > 1 ? FRAME_BATCH : FRAME_DATA;
     link_transmit(link, type, piece->at, piece->len, (uint32_t)piece->rest);
-    outbox_sent(&link->outbox, piece, link->sent);
+    outbox_sent(&link->outbox, piece, link->sent, link->now_ms);
 }
 
 void link_pump(struct link *link)

@@ -22,6 +22,8 @@
 
 enum { LINK_KEY_BYTES = 32 };
 enum { KEY_FILE_BYTES = 256 }; /* the longest content of a key file, including a NUL */
+/* The frames that a link has on their way take less than this, with a carrier's headers. */
+enum { LINK_CARRIED_BYTES = LIMIT_WINDOW_BYTES + 2 * MIB };
 
 /* The names by which a client's HELLO tells with which key it comes; any other is that of a principal's own key. */
 enum { KEY_OF_MOUNT = 0, KEY_OF_REPLICA = 1 };
@@ -96,10 +98,13 @@ struct link_events {
 };
 
 struct link;
+struct window_budget;
 
 /* keys and events are copied. NULL: no memory. A LINK_CLIENT sends its HELLO at the first link_tick. */
 struct link *link_new(enum link_side side, const struct link_keys *keys, const struct link_events *events);
 void link_free(struct link *link); /* no callback is called */
+/* Makes a new link's window count towards a budget (window.h), which must outlive the link. */
+void link_share_budget(struct link *link, struct window_budget *budget);
 
 /* From now on handshakes are by these keys. A link that is up by one that is not among them ends: BAD_KEY. */
 void link_set_keys(struct link *link, const struct link_keys *keys, uint64_t now_ms);
@@ -126,8 +131,10 @@ void link_close(struct link *link, uint64_t now_ms);
 /* Says goodbye to the other end, without down(); opens again as after any other end. Nothing if not UP. */
 void link_drop(struct link *link, uint64_t now_ms);
 enum link_state link_state(const struct link *link);
-uint64_t link_key(const struct link *link);        /* a replica's end that is UP: the name of the client's key */
-uint64_t link_received(const struct link *link);   /* genuine frames, since it is UP */
-size_t link_queued_bytes(const struct link *link); /* waiting for credit, or sent and not acknowledged */
+uint64_t link_key(const struct link *link);      /* a replica's end that is UP: the name of the client's key */
+uint64_t link_received(const struct link *link); /* genuine frames, since it is UP */
+/* Returns the bytes that wait for credit, plus the unacknowledged bytes up to LIMIT_CREDIT_BYTES. So a producer that
+ * keeps this number small still fills a wider window. */
+size_t link_queued_bytes(const struct link *link);
 
 #endif

@@ -199,7 +199,7 @@ static bool credit(struct link *link, uint64_t acknowledged)
         link_reset(link, ERR_BAD_FORMAT, true);
         return false;
     }
-    outbox_acknowledged(&link->outbox, acknowledged);
+    outbox_acknowledged(&link->outbox, acknowledged, link->now_ms);
     link_pump(link);
     return link->state == LINK_UP;
 }

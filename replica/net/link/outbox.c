@@ -1,8 +1,8 @@
 #include "replica/net/link/outbox.h"
 
+#include "proto/base/number.h"
 #include "replica/net/link/frame.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,26 +12,32 @@ struct waiting {
     uint8_t message[];
 };
 
-static bool window_admits(const struct window *window, size_t len)
-{
-    return window->count < LIMIT_CREDIT_MESSAGES && len <= LIMIT_CREDIT_BYTES - window->bytes;
-}
-
 void outbox_init(struct outbox *outbox)
 {
-    *outbox = (struct outbox){0};
-    for (size_t i = 0; i < 2; i++)
-        outbox->lanes[i].tail = &outbox->lanes[i].head;
+    for (size_t i = 0; i < 2; i++) {
+        outbox->lanes[i] = (struct lane){.tail = &outbox->lanes[i].head};
+        window_init(&outbox->lanes[i].window, i == 0 ? LIMIT_WINDOW_BYTES : LIMIT_CREDIT_BYTES);
+    }
+}
+
+static void pop(struct lane *lane)
+{
+    struct waiting *head = lane->head;
+    lane->head = head->next;
+    if (lane->head == NULL)
+        lane->tail = &lane->head;
+    lane->messages--;
+    lane->bytes -= head->len - head->done;
+    free(head);
 }
 
 void outbox_clear(struct outbox *outbox)
 {
-    for (size_t i = 0; i < 2; i++)
-        for (struct waiting *waiting = outbox->lanes[i].head, *next; waiting != NULL; waiting = next) {
-            next = waiting->next;
-            free(waiting);
-        }
-    outbox_init(outbox);
+    for (size_t i = 0; i < 2; i++) {
+        while (outbox->lanes[i].head != NULL)
+            pop(&outbox->lanes[i]);
+        window_clear(&outbox->lanes[i].window);
+    }
 }
 
 bool outbox_passes(const struct outbox *outbox, bool urgent, size_t len)
@@ -63,11 +69,10 @@ bool outbox_push(struct outbox *outbox, bool urgent, const void *message, size_t
 /* From the first one on, as far as they are whole and fit. */
 static void fill_batch(const struct lane *lane, uint8_t *body, struct piece *piece)
 {
-    const size_t credit = LIMIT_CREDIT_BYTES - lane->window.bytes;
-    const size_t room = credit < FRAME_BODY_BYTES ? credit : FRAME_BODY_BYTES;
     *piece = (struct piece){.at = body};
     for (const struct waiting *at = lane->head; at != NULL && at->done == 0; at = at->next) {
-        if (piece->len + BATCH_LENGTH_BYTES + at->len > room)
+        const size_t len = piece->len + BATCH_LENGTH_BYTES + at->len;
+        if (len > FRAME_BODY_BYTES || !window_admits(&lane->window, len))
             break;
         batch_write(body, &piece->len, at->message, at->len);
         piece->messages++;
@@ -81,7 +86,7 @@ bool outbox_next(const struct outbox *outbox, uint8_t *body, struct piece *piece
         const struct waiting *head = lane->head;
         if (head == NULL)
             continue;
-        if (i == 0 && head->next != NULL && lane->window.count < LIMIT_CREDIT_MESSAGES) {
+        if (i == 0 && head->next != NULL) {
             fill_batch(lane, body, piece);
             if (piece->messages > 1)
                 return true;
@@ -96,17 +101,6 @@ bool outbox_next(const struct outbox *outbox, uint8_t *body, struct piece *piece
     return false;
 }
 
-static void pop(struct lane *lane)
-{
-    struct waiting *head = lane->head;
-    lane->head = head->next;
-    if (lane->head == NULL)
-        lane->tail = &lane->head;
-    lane->messages--;
-    lane->bytes -= head->len - head->done;
-    free(head);
-}
-
 void outbox_popped(struct outbox *outbox, const struct piece *piece)
 {
     struct lane *lane = &outbox->lanes[piece->urgent];
@@ -119,33 +113,21 @@ void outbox_popped(struct outbox *outbox, const struct piece *piece)
         pop(lane);
 }
 
-void outbox_sent(struct outbox *outbox, const struct piece *piece, uint64_t sequence)
+void outbox_sent(struct outbox *outbox, const struct piece *piece, uint64_t sequence, uint64_t now_ms)
 {
-    struct window *window = &outbox->lanes[piece->urgent].window;
-    assert(window_admits(window, piece->len));
-    const size_t slot = (window->first + window->count) % LIMIT_CREDIT_MESSAGES;
-    window->sent[slot].sequence = sequence;
-    window->sent[slot].len = piece->len;
-    window->count++;
-    window->bytes += piece->len;
+    window_sent(&outbox->lanes[piece->urgent].window, sequence, piece->len, now_ms);
 }
 
-void outbox_acknowledged(struct outbox *outbox, uint64_t sequence)
+void outbox_acknowledged(struct outbox *outbox, uint64_t sequence, uint64_t now_ms)
 {
-    for (size_t i = 0; i < 2; i++) {
-        struct window *window = &outbox->lanes[i].window;
-        while (window->count > 0 && window->sent[window->first].sequence <= sequence) {
-            window->bytes -= window->sent[window->first].len;
-            window->first = (window->first + 1) % LIMIT_CREDIT_MESSAGES;
-            window->count--;
-        }
-    }
+    for (size_t i = 0; i < 2; i++)
+        window_acknowledged(&outbox->lanes[i].window, sequence, now_ms);
 }
 
 size_t outbox_bytes(const struct outbox *outbox)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < 2; i++)
-        bytes += outbox->lanes[i].bytes + outbox->lanes[i].window.bytes;
+        bytes += outbox->lanes[i].bytes + (size_t)number_min(outbox->lanes[i].window.bytes, LIMIT_CREDIT_BYTES);
     return bytes;
 }

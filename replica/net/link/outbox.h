@@ -1,26 +1,17 @@
 /* outbox.h - what an end of a link still has to send, and how much of what it sent is not acknowledged yet.
  *
  * Two lanes, ordinary and urgent; each has a queue of messages that wait for credit and a window of pieces that were
- * sent. A message larger than a frame's body goes in pieces. */
+ * sent. Only the ordinary window can grow. A message larger than a frame's body goes in pieces. */
 #ifndef PACT_OUTBOX_H
 #define PACT_OUTBOX_H
 
-#include "proto/base/limits.h"
+#include "replica/net/link/window.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct waiting; /* one message in a queue */
-
-struct window {
-    struct {
-        uint64_t sequence;
-        size_t len;
-    } sent[LIMIT_CREDIT_MESSAGES]; /* a ring */
-    size_t first, count;           /* count ≤ LIMIT_CREDIT_MESSAGES */
-    size_t bytes;                  /* ≤ LIMIT_CREDIT_BYTES */
-};
 
 struct lane {
     struct window window;
@@ -53,10 +44,10 @@ bool outbox_next(const struct outbox *outbox, uint8_t *body, struct piece *piece
 /* The piece that outbox_next gave has gone. */
 void outbox_popped(struct outbox *outbox, const struct piece *piece);
 /* A piece (of the queue or passed by it) was sent under this number. */
-void outbox_sent(struct outbox *outbox, const struct piece *piece, uint64_t sequence);
+void outbox_sent(struct outbox *outbox, const struct piece *piece, uint64_t sequence, uint64_t now_ms);
 /* Everything up to this number has arrived. */
-void outbox_acknowledged(struct outbox *outbox, uint64_t sequence);
-/* Bytes waiting or sent and not acknowledged. */
+void outbox_acknowledged(struct outbox *outbox, uint64_t sequence, uint64_t now_ms);
+/* As link_queued_bytes. */
 size_t outbox_bytes(const struct outbox *outbox);
 
 #endif

@@ -301,12 +301,12 @@ static bool step(struct replica *replica, struct stream *stream)
 bool stream_pump(struct replica *replica, struct stream *stream)
 {
     size_t queued, limit = 0;
-    while (stream->sink && stream->sink->open(stream->to)) {
+    for (unsigned steps = 0; stream->sink && stream->sink->open(stream->to); steps++) {
         queued = stream->sink->queued(stream->to);
         limit = limit ? limit : queued + STREAM_TURN_BYTES;
         if (queued >= STREAM_AHEAD_BYTES)
             return false;
-        if (queued >= limit)
+        if (queued >= limit || steps == STREAM_TURN_STEPS)
             return true;
         if (!step(replica, stream))
             return false;

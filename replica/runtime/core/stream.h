@@ -4,7 +4,7 @@
  *      ▲               │ part was purged          │ fell out of `recent`: LOG
  *      └───────────────┘                          ▼
  *
- * Each is sent at most STREAM_AHEAD_BYTES more than it has acknowledged; the rest waits where it is, on disk or in
+ * Each has at most STREAM_AHEAD_BYTES queued on its link (link_queued_bytes); the rest waits where it is, on disk or in
  * memory, so that a slow one costs nothing and holds nobody up. Where it all goes is the sink's matter. */
 #ifndef PACT_STREAM_H
 #define PACT_STREAM_H
@@ -18,6 +18,7 @@ enum {
     STREAM_CURSORS = LIMIT_SNAPSHOT_CURSORS - 1, /* One cursor stays free for the snapshot on disk. */
     STREAM_AHEAD_BYTES = 256 * 1024,
     STREAM_TURN_BYTES = 64 * 1024,    /* to one receiver, before the others and what arrives have their turn */
+    STREAM_TURN_STEPS = 4,            /* the same in messages, as a wide window takes them without queueing any */
     STREAM_CHUNK_BYTES = 64 * 1024,   /* of a snapshot */
     STREAM_MESSAGE_BYTES = 32 * 1024, /* a message takes another entry until it has this much */
     STREAM_REST_MS = 4,               /* between two turns of a snapshot that gives way to writes */

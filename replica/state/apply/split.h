@@ -2,7 +2,8 @@
  * split.h - turns a request that is too large for one entry into the parts of a draft and a last request (state.h).
  *
  * The session must send these requests in order, under consecutive numbers. The last one has the result of the whole.
- * At most LIMIT_DRAFT_WINDOW parts should be in flight, so that the entries of other sessions get between them.
+ * The entries of other sessions must get between the parts. So only LIMIT_DRAFT_WINDOW parts should be in flight, or as
+ * many as fill a long round trip.
  */
 #ifndef PACT_SPLIT_H
 #define PACT_SPLIT_H
