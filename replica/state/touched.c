@@ -169,11 +169,14 @@ bool node_is_large_file(const struct node *node)
  */
 bool node_is_large_directory(const struct node *directory)
 {
-    size_t bytes = 0;
-    const struct node *name = node_first_child(directory);
-    for (; name != NULL && bytes <= LIMIT_WHOLE_DIRECTORY_BYTES; name = name->next) {
+    size_t bytes = 0, large_bytes = 0;
+    for (const struct node *name = node_first_child(directory); name != NULL; name = name->next) {
         const struct node *znode = node_target(name);
-        bytes += VIEW_NODE_BYTES + (znode == name || znode->parent != directory ? data_size(znode->attr.data) : 0);
+        const size_t size = znode == name || znode->parent != directory ? data_size(znode->attr.data) : 0;
+        bytes += VIEW_NODE_BYTES + size;
+        large_bytes += node_is_large_file(name) ? size : 0;
+        if (bytes > LIMIT_WHOLE_DIRECTORY_BYTES || large_bytes > LIMIT_LISTED_CONTENT_BYTES)
+            return true;
     }
-    return bytes > LIMIT_WHOLE_DIRECTORY_BYTES;
+    return false;
 }

@@ -125,7 +125,8 @@ bool node_is_hard_link(const struct node *node);
 bool node_has_names(const struct node *node); /* it is a directory */
 /* Returns whether the node is a file with more than one block of content, under any of its names. */
 bool node_is_large_file(const struct node *node);
-/* Returns whether a directory's names and their content take more than LIMIT_WHOLE_DIRECTORY_BYTES in a view. */
+/* Returns whether a directory's names and their content take more than LIMIT_WHOLE_DIRECTORY_BYTES in a view, or its
+ * large files more than LIMIT_LISTED_CONTENT_BYTES. */
 bool node_is_large_directory(const struct node *directory);
 
 void view_write_globals(struct view_bytes *to, const struct state *state);

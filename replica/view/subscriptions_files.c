@@ -129,7 +129,7 @@ static bool comes_whole(struct subscriptions *subscriptions, const struct subscr
                         const struct state *state, const struct node *name)
 {
     return subscriber_keeps(subscriptions, state, subscriber, name) ||
-           (data_size(node_data(name)) <= LIMIT_DATA_BYTES && !is_in_large_directory(subscriptions, state, name));
+           !is_in_large_directory(subscriptions, state, name);
 }
 
 bool subscriber_had_data(const struct subscriber *subscriber, const struct state *state, const struct file_news *news)

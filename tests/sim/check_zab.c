@@ -4,6 +4,7 @@
 #include "tests/sim/files/files.h"
 #include "tests/sim/members.h"
 #include "tests/sim/server.h"
+#include "tests/sim/tree.h"
 #include "tests/sim/view.h"
 
 #include <assert.h>
@@ -266,6 +267,7 @@ static void extend(struct cluster *cluster, uint32_t id, struct item *item)
     cluster->outcome->counts.entries++;
     history_applied(cluster, &entry, &result);
     drafts_applied(cluster, &check->changes);
+    tree_note_sizes(cluster, &check->changes);
     files_applied(cluster, &entry, &result, &check->changes);
     locks_applied(cluster, &entry, &result);
     lives_applied(cluster, &entry, &result);

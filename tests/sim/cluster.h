@@ -126,6 +126,7 @@ struct cluster {
     unsigned server_count, mount_count;
     bool healed; /* The faults are over. */
     bool large_files, has_drafts;
+    bool had_large_directory; /* The large files of a directory have exceeded LIMIT_LISTED_CONTENT_BYTES. */
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
     struct zab_timing timing; /* of all replicas */
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */

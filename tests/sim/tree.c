@@ -441,3 +441,21 @@ void tree_turn(struct mount *mount, uint64_t focus)
     if (plan.count > 0)
         work_submit(mount, (struct op){.type = DO_TREE}, plan.count == 1 ? plan.ops : &multi);
 }
+
+static uint64_t large_bytes_in(const struct node *directory)
+{
+    uint64_t bytes = 0;
+    for (const struct node *name = node_first_child(directory); name; name = node_next_sibling(name))
+        bytes += node_is_large_file(name) ? data_size(node_data(name)) : 0;
+    return bytes;
+}
+
+void tree_note_sizes(struct cluster *cluster, const struct changes *changes)
+{
+    const struct state *state = check_state(cluster);
+    for (size_t i = 0; i < changes->count && !cluster->had_large_directory; i++) {
+        const struct node *name = change_is_of_tree(&changes->list[i]) ? state_node(state, changes->list[i].id) : NULL;
+        for (; name && node_is_large_file(name); name = node_next_name(name))
+            cluster->had_large_directory |= large_bytes_in(node_parent(state, name)) > LIMIT_LISTED_CONTENT_BYTES;
+    }
+}

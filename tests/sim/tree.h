@@ -33,5 +33,7 @@ void tree_grant(struct mount *mount, struct op op, enum tree_key key, struct op_
 uint64_t tree_principal(const struct state *state, uint64_t key); /* PRINCIPAL_MOUNT: no principal has the key */
 bool tree_has(const struct state *state, uint64_t id);            /* The name with this id is /t, or below it. */
 uint64_t tree_any_id(struct cluster *cluster, bool directory); /* a random znode of that tree; ROOT_ID: there is none */
+/* Sets cluster.had_large_directory after an entry of the reference. */
+void tree_note_sizes(struct cluster *cluster, const struct changes *changes);
 
 #endif

@@ -87,7 +87,7 @@ static bool is_small_write(const struct view_check *view, const struct entry *en
     struct session_info info;
     const bool own = state_session(view->mirror, entry->session, &info) && info.pid == view->mount->process.end + 1;
     return entry->request.kind == OP_WRITE && entry->request.write.count == 1 &&
-           !(own && (view->dropped || view->cluster->large_files));
+           !(own && (view->dropped || view->cluster->had_large_directory));
 }
 
 static void allow_new_link(struct view_check *view)

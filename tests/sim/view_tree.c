@@ -63,7 +63,7 @@ static void compare_content(struct view_check *view, const struct node *seen, co
     if (data_hash(node_data(seen)) != data_hash(node_data(real)) || !bytes_equal(node_xattrs(seen), node_xattrs(real)))
         differs(view, "View", real, "has another content or other extended attributes");
     if (data_is_absent(node_data(seen)) &&
-        !(view->mount->content_at_open && (view->cluster->large_files || view->dropped)))
+        !(view->mount->content_at_open && (view->cluster->had_large_directory || view->dropped)))
         differs(view, "View", real, "has come without its content for no reason");
     if (!same_locks(mount_tree(view->mount), view->mirror, stat.id))
         differs(view, "View", real, "has other locks");

@@ -445,6 +445,22 @@ static void a_view_gets_large_content_in_slices_when_it_asks(void **state)
     close_viewer(&viewer);
 }
 
+static void a_listing_leaves_out_large_neighbours(void **state)
+{
+    struct story *story = *state;
+    assert_int_equal(apply_all(story, creation("small", 4)), ERR_OK);
+    assert_int_equal(apply_all(story, creation("a", LIMIT_LISTED_CONTENT_BYTES)), ERR_OK);
+    struct viewer viewer = open_viewer(story, STATE_VERSION);
+    expect_data(viewer.view, "a", noise, LIMIT_LISTED_CONTENT_BYTES);
+    close_viewer(&viewer);
+    assert_int_equal(apply_all(story, creation("b", LIMIT_BLOCK_BYTES + 1)), ERR_OK);
+    viewer = open_viewer(story, STATE_VERSION);
+    expect_data(viewer.view, "small", noise, 4);
+    assert_true(data_is_absent(node_data(node_at(viewer.view, "a"))));
+    assert_true(data_is_absent(node_data(node_at(viewer.view, "b"))));
+    close_viewer(&viewer);
+}
+
 static void a_multi_of_many_megabytes_does_not_cut_a_view_off(void **state)
 {
     static const char *const names[] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"};
@@ -496,6 +512,7 @@ int main(void)
                                        STORY(grants_and_quotas_hold_for_drafts),
                                        STORY(a_lower_limit_stops_only_growth),
                                        STORY(an_earlier_version_keeps_its_rules),
+                                       STORY(a_listing_leaves_out_large_neighbours),
                                        STORY(a_view_gets_large_content_in_slices_when_it_asks),
                                        STORY(a_multi_of_many_megabytes_does_not_cut_a_view_off),
                                        STORY(an_older_view_gets_a_large_file_as_withheld)};

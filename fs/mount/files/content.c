@@ -136,12 +136,13 @@ struct candidates {
 
 static void add_files(struct mount *mount, const struct node *directory, struct candidates *found)
 {
-    /* The files of a small directory are loaded and evicted with its listing, unless they are larger than one entry. */
-    const size_t stays_bytes = node_is_partial(directory) || node_is_large_directory(directory) ? 0 : LIMIT_DATA_BYTES;
+    /* The files of a small directory are loaded and evicted with its listing. */
+    if (!node_is_partial(directory) && !node_is_large_directory(directory))
+        return;
     for (const struct node *file = node_first_child(directory); file; file = node_next_sibling(file)) {
         const uint64_t id = node_own_id(file);
         if (node_is_hard_link(file) || !node_is_large_file(file) || data_is_absent(node_data(file)) ||
-            data_size(node_data(file)) <= stays_bytes || client_keeps(mount->client, file))
+            client_keeps(mount->client, file))
             continue;
         if (!is_closed(mount, id) || is_awaited(mount->contents, file)) {
             found->has_open = true;

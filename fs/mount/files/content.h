@@ -1,5 +1,5 @@
-/* content.h - the content that a mount fetches at open and drops again: that of large files in large directories, and
- * that of any file above LIMIT_DATA_BYTES.
+/* content.h - the content that a mount fetches at open and drops again: that of large files in large directories
+ * (node_is_large_directory).
  *
  * The view has such a file with a placeholder as its data (data_is_absent) until a process opens the file. An open file
  * never loses its content. When the view exceeds memory=, the content that was opened longest ago is dropped first. */

@@ -16,7 +16,7 @@ start_mount "$A"
 mkdir "$A"/{large,small,links}
 for i in 0 1 2; do head -c 1000000 /dev/urandom >"$WORK/sample-$i"; done
 for i in {1..24}; do cat "$WORK/sample-$((i % 3))" >"$A/large/$i"; done
-for i in 0 1 2; do cat "$WORK/sample-$i" >"$A/small/$i"; done
+for i in 0 1 2; do head -c 40000 "$WORK/sample-$i" >"$A/small/$i"; done
 for name in tiny grows log swapped; do echo x >"$A/large/$name"; done
 cat "$WORK/sample-0" >"$A/links/0"
 for i in {1..40}; do ln "$A/links/0" "$A/links/$i"; done
@@ -105,7 +105,7 @@ ls "$B/small" >/dev/null
 same large/5 || fail "large/5 differs"
 kill_hard "$PACTD_PID"
 PACTD_PID=''
-check "a small directory has come whole" cmp "$WORK/sample-2" "$B/small/2"
+check "a small directory has come whole" cmp <(head -c 40000 "$WORK/sample-2") "$B/small/2"
 check "a file that was opened stays readable" cmp "$WORK/sample-2" "$B/large/5"
 check "keep= has all content, whatever memory= says" cmp "$WORK/sample-0" "$WORK/c/large/24"
 check "a file that has not come times out" grep -q 'timed out' <(cat "$B/large/6" 2>&1)

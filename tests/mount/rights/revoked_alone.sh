@@ -9,7 +9,7 @@ KEYS=$WORK/keys m=$WORK/m old=$WORK/old
 start_ensemble 3
 start_mount "$m"
 mkdir -p "$m/team/first"
-head -c 200000 /dev/zero >"$m/team/first/much" # This file is too large to be prefetched.
+head -c 100000 /dev/zero >"$m/team/first/much" # This file uses up what a listing prefetches.
 mkdir "$m"/team/{soon,later}
 for name in soon later; do echo "$name" >"$m/team/$name/file"; done
 ctl grant --key-out "$WORK/team.key" team /team rw || fail "grant"
