@@ -515,6 +515,7 @@ Pact__Request *pack_request(struct arena *arena, const struct request *from)
 {
     NEW(Pact__Request, request);
     to->drafted = from->drafted;
+    to->beside_draft = from->beside_draft;
     to->request_case = pack_session_case(arena, from, to);
     if (to->request_case == PACT__REQUEST__REQUEST__NOT_SET)
         to->request_case = pack_ensemble_case(arena, from, to);

@@ -251,6 +251,7 @@ static bool unpack_op(struct arena *arena, const Pact__Op *from, struct request 
 {
     to->kind = (enum op_kind)from->op_case; /* numbered alike */
     to->drafted = 0;
+    to->beside_draft = false;
     switch (from->op_case) {
     case PACT__OP__OP_CREATE:
         return unpack_create(from->create, &to->create);
@@ -394,5 +395,6 @@ int unpack_request(struct arena *arena, const Pact__Request *from, struct reques
     if (!unpack_any(arena, from, to))
         return arena->full ? ERR_TOO_BIG : ERR_CORRUPT;
     to->drafted = from->drafted;
+    to->beside_draft = from->beside_draft;
     return ERR_OK;
 }

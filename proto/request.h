@@ -568,6 +568,8 @@ struct request {
      * draft's end describe them. It is ignored in the operations of a multi. State version 13.
      */
     uint32_t drafted;
+    /* The request does not end the session's draft. It is ignored in the operations of a multi. State version 14. */
+    bool beside_draft;
     union {
         struct op_create create;
         struct op_delete delete;

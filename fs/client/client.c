@@ -269,15 +269,31 @@ static int encode_parts(struct client *client, const struct request *request, st
     return code;
 }
 
+/* Returns whether there are parts that this request can overtake. */
+static bool can_overtake(struct client *client, const struct request *request)
+{
+    pthread_mutex_lock(&client->mutex);
+    const bool has_parts = learner_has_unsent_parts(client->learner);
+    pthread_mutex_unlock(&client->mutex);
+    if (!has_parts || request_check(request) != ERR_OK || request_is_large(request))
+        return false;
+    const uint32_t version = state_version(client_lock(client));
+    client_unlock(client);
+    return version >= STATE_VERSION_BESIDE_DRAFT;
+}
+
 uint64_t client_submit_on(struct client *client, const struct request *request, const struct client_terms *terms,
                           client_done done, void *arg)
 {
+    struct request marked = *request;
+    marked.beside_draft = terms->overtakes && can_overtake(client, request);
     struct bytes *parts;
     size_t count;
     uint64_t ticket = 0;
-    int code = encode_parts(client, request, &parts, &count);
+    int code = encode_parts(client, &marked, &parts, &count);
     if (code == ERR_OK) {
         struct client_terms full = *terms;
+        full.overtakes = marked.beside_draft;
         if (full.author.pid == 0)
             full.author = client->author;
         pthread_mutex_lock(&client->mutex);

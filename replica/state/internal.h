@@ -473,7 +473,7 @@ int apply_unlock(struct apply *apply, const struct op_unlock *op);
 int apply_draft(struct apply *apply, const struct op_draft *op);
 /* Replaces the session's draft by one that is refused with `code`. */
 void apply_refuse_draft(struct apply *apply, uint32_t size, int code);
-/* Ends a session's draft, unless the entry continues or uses the draft. */
+/* Ends a session's draft, unless the entry continues or uses the draft, or stands beside it. */
 void apply_drop_draft(struct apply *apply, struct session *session);
 /* Fills a request with `drafted` in from the draft, ends the draft, and passes the whole request to `handle`. */
 typedef int request_handler(struct apply *apply, const struct request *request);

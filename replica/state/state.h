@@ -59,8 +59,9 @@ enum {
     STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
     STATE_VERSION_CLOSED_NAMES = 14,    /* a directory that may not be searched does not tell which names it lacks */
     STATE_VERSION_DELETE_UNBORN = 14,
-    STATE_VERSION_RESULTS = 14,     /* OP_RESULT */
-    STATE_VERSION_CREDENTIALS = 14, /* hosts and invitations: credential.h */
+    STATE_VERSION_BESIDE_DRAFT = 14, /* request.beside_draft */
+    STATE_VERSION_RESULTS = 14,      /* OP_RESULT */
+    STATE_VERSION_CREDENTIALS = 14,  /* hosts and invitations: credential.h */
 };
 
 struct state;
@@ -330,7 +331,8 @@ bool state_result(const struct state *state, uint64_t session, uint64_t number, 
  * apply/split.h makes such entries.
  *
  * A session has at most one draft. The draft ends with the session's next request that is not its next part, with
- * OP_TAKE_SESSION, and with the session. Drafts are in snapshots and in the digest.
+ * OP_TAKE_SESSION, and with the session. A request with `beside_draft` leaves the draft as it is. Drafts are in
+ * snapshots and in the digest.
  *
  * Drafts do not count towards the tree's limit, so that a file in a full tree can still be replaced. All drafts
  * together may take LIMIT_DRAFT_BYTES plus half of the room below that limit. A principal without full access gets one

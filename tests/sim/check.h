@@ -13,7 +13,7 @@
  *   Durability          what is committed is durable on a majority of those that vote
  *   Digest              equal states at equal zxids, on replicas and mounts; equal results
  *   Acknowledged        no acknowledged write is lost, or has another result than the state machine gave
- *   ExactlyOnce, Fifo   each request at most once, those of a session in their order
+ *   ExactlyOnce, Fifo   each request at most once, those of a session in their order unless they overtake
  *   Moved               nothing is done that a ZooKeeper client asked over a connection that lost the session
  *   NotDone             what a mount was told is certainly not done is not done
  *   Expiry              a session's close for silence comes after its mount has taken it for gone: before its locks are
@@ -26,7 +26,7 @@
  *                       write refused. A session may always remove what it owns
  *   Ttl                 a znode goes no earlier than its TTL after its last change; and soon, once all is well
  *   Whole               a file that is written in parts has the whole content of one request
- *   Leftover            a draft ends with its session's next request, or with the session
+ *   Leftover            a draft ends with its session's next request that is not beside it, or with the session
  *   Linearizable        writes and synced reads
  *   Sync                a sync shows what was committed before it began, and waits for nothing that may be lost
  *   Predicted           a leader that logs only a request's result has tried it on all that any replica has shown

@@ -169,11 +169,15 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
                  LLU(entry->zxid), LLU(entry->number), LLU(entry->session));
     if (result->none || result->code == ERR_NO_SESSION)
         return;
+    if (entry->request.beside_draft)
+        drafts_overtaken(cluster, entry);
     if (entry->request.kind == OP_RESULT) {
         note_logged_result(cluster->check, entry->zxid);
         return;
     }
-    int code = encode_request(&entry->request, &cluster->encoded);
+    struct request asked = entry->request;
+    asked.beside_draft = false; /* The client has added it. */
+    int code = encode_request(&asked, &cluster->encoded);
     assert(code == ERR_OK);
     if (!drafts_recognize(cluster, entry, &cluster->encoded))
         return;
@@ -195,7 +199,8 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
                  op->mount, LLU(entry->zxid), error_name(op->code));
     op->applied_zxid = entry->zxid;
     op->applied_code = result->code;
-    check_fifo(cluster, op, entry->session);
+    if (!entry->request.beside_draft)
+        check_fifo(cluster, op, entry->session);
     zk_judge_op(cluster, op);
 }
 

@@ -189,6 +189,15 @@ bool drafts_recognize(struct cluster *cluster, const struct entry *entry, struct
     return false;
 }
 
+void drafts_overtaken(struct cluster *cluster, const struct entry *entry)
+{
+    struct open_draft *open = find_open(cluster->drafts, entry->session);
+    if (open == NULL)
+        return;
+    open->last_number = entry->number;
+    trace(cluster, "entry %" PRIx64 " lies between the parts of a draft", entry->zxid);
+}
+
 static void check_whole(struct cluster *cluster, const struct change *change)
 {
     const struct data *data = node_data(state_node(check_state(cluster), change->id));

@@ -24,6 +24,8 @@ void drafts_submitted(void);
 /* Checks a session's entry that the reference has applied. `encoded` holds the entry's request, and is replaced by what
  * drafts_prepare returned for the whole request. Returns false for a part. */
 bool drafts_recognize(struct cluster *cluster, const struct entry *entry, struct buffer *encoded);
+/* Notes an entry that leaves its session's draft as it is. */
+void drafts_overtaken(struct cluster *cluster, const struct entry *entry);
 /* Checks the reference after each entry. */
 void drafts_applied(struct cluster *cluster, const struct changes *changes);
 

@@ -150,7 +150,7 @@ static void ask_change(struct mount *mount, const struct membership *members, ui
         request.set_members.place = (struct bytes){place, (size_t)len};
         request.set_members.observes = !listed && chance(mount->cluster, 500);
     }
-    mount_submit(mount, &request, changed, mount);
+    mount_submit(mount, &request, false, changed, mount);
 }
 
 void members_turn(struct mount *mount)

@@ -53,10 +53,10 @@ void mount_info(struct mount *mount, struct client_info *info)
     process_leave(before);
 }
 
-void mount_submit(struct mount *mount, const struct request *request, client_done done, void *arg)
+void mount_submit(struct mount *mount, const struct request *request, bool overtakes, client_done done, void *arg)
 {
     struct process *before = process_enter(&mount->process);
-    client_submit(mount->client, request, done, arg);
+    client_submit_on(mount->client, request, &(struct client_terms){.overtakes = overtakes}, done, arg);
     process_leave(before);
 }
 

@@ -64,7 +64,7 @@ void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed);
 
 const struct state *mount_tree(const struct mount *mount); /* valid until the client's next turn */
 void mount_info(struct mount *mount, struct client_info *info);
-void mount_submit(struct mount *mount, const struct request *request, client_done done, void *arg);
+void mount_submit(struct mount *mount, const struct request *request, bool overtakes, client_done done, void *arg);
 void mount_sync(struct mount *mount, client_done done, void *arg);
 
 /* --- mount_link.c --- */

@@ -175,7 +175,7 @@ void work_submit(struct mount *mount, struct op new, const struct request *reque
     if (op) {
         trace(cluster, "mount %u: #%llu is asked (type %d, k%u, value %llu)", mount->index, (unsigned long long)op->uid,
               op->type, op->key, (unsigned long long)op->value);
-        mount_submit(mount, request, returned, op);
+        mount_submit(mount, request, op->type == DO_PUT || op->type == DO_SWAP, returned, op);
     }
     drafts_submitted();
 }

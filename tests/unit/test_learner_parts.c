@@ -98,6 +98,53 @@ static void more_parts_are_in_flight_on_a_long_path(void **unused)
     expect_flights(4 * (uint64_t)PACE_QUEUE_MS, (uint64_t[]){2, 3, 4, 5});
 }
 
+static void submit_overtaking(struct rig *rig, struct answer *answer)
+{
+    uint64_t ticket;
+    *answer = (struct answer){0};
+    assert_int_equal(learner_submit(rig->learner, rig->now_ms, (struct bytes){"quick", 5},
+                                    &(struct client_terms){.overtakes = true}, rig_note, answer, &ticket, &rig->output),
+                     ERR_OK);
+}
+
+static void an_independent_request_goes_between_the_parts(void **unused)
+{
+    (void)unused;
+    struct answer large, ordered, quick;
+    uint64_t ticket;
+    struct rig rig = begin_request(&large, &ticket);
+    assert_int_equal(rig_submit(&rig, "ordered", &ordered), ERR_OK);
+    submit_overtaking(&rig, &quick);
+    expect_submit(&rig, 3, 1, "quick");
+    expect_nothing(&rig);
+    rig_applied(&rig, SESSION, 1, false);
+    expect_submit(&rig, 4, 2, "p3");
+    expect_submit(&rig, 5, 2, "last");
+    expect_submit(&rig, 6, 2, "ordered");
+    rig_applied(&rig, SESSION, 2, false);
+    rig_applied(&rig, SESSION, 3, false);
+    expect_nothing(&rig);
+    assert_true(quick.count == 1 && quick.code == ERR_OK && large.count + ordered.count == 0);
+    rig_free(&rig);
+}
+
+static void an_overtaking_request_leaves_no_draft_behind(void **unused)
+{
+    (void)unused;
+    struct answer large, quick;
+    uint64_t ticket;
+    struct rig rig = begin_request(&large, &ticket);
+    submit_overtaking(&rig, &quick);
+    expect_submit(&rig, 3, 1, "quick");
+    rig_free(&rig);
+    rig = connect_rig();
+    expect_submit(&rig, 1, 1, "p1");
+    expect_submit(&rig, 2, 1, "p2");
+    expect_submit(&rig, 3, 1, "quick");
+    expect_submit(&rig, 4, 1, "noop");
+    rig_free(&rig);
+}
+
 static void a_refused_part_ends_the_request(void **unused)
 {
     (void)unused;
@@ -160,6 +207,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(progress_renews_the_timeout_and_the_order_holds),
                                        cmocka_unit_test(more_parts_are_in_flight_on_a_long_path),
+                                       cmocka_unit_test(an_independent_request_goes_between_the_parts),
+                                       cmocka_unit_test(an_overtaking_request_leaves_no_draft_behind),
                                        cmocka_unit_test(a_refused_part_ends_the_request),
                                        cmocka_unit_test(a_withdrawal_ends_the_draft),
                                        cmocka_unit_test(a_timeout_ends_the_draft),

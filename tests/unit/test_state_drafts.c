@@ -227,6 +227,19 @@ static void a_draft_that_is_not_finished_leaves_nothing(void **state)
     assert_int_equal(state_draft_bytes(story->state), 0);
 }
 
+static void a_request_beside_a_draft_leaves_the_draft(void **state)
+{
+    struct story *story = *state;
+    struct request small = creation("small", 3);
+    small.beside_draft = true;
+    assert_int_equal(apply_range(story, creation("f", LARGE), 0, 2), ERR_OK);
+    assert_int_equal(apply_one(story, &small), ERR_OK);
+    assert_int_equal(apply_one(story, &small), ERR_EXISTS);
+    assert_int_equal(apply_range(story, creation("f", LARGE), 3, -1), ERR_OK);
+    expect_data(story->state, "f", noise, LARGE);
+    assert_int_equal(state_draft_bytes(story->state), 0);
+}
+
 static void a_snapshot_has_the_draft_of_its_moment(void **state)
 {
     struct story *story = *state;
@@ -506,6 +519,7 @@ int main(void)
                                        STORY(a_multi_with_long_paths_is_all_or_nothing),
                                        STORY(paths_have_no_more_levels_than_fit_into_an_entry),
                                        STORY(a_draft_that_is_not_finished_leaves_nothing),
+                                       STORY(a_request_beside_a_draft_leaves_the_draft),
                                        STORY(a_snapshot_has_the_draft_of_its_moment),
                                        STORY(malformed_drafts_are_refused),
                                        STORY(a_full_tree_has_room_for_one_draft),

@@ -133,6 +133,8 @@ int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes reques
 int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
                          const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
                          struct learner_output *output);
+/* Returns whether a new request would wait behind parts, unless it overtakes them. */
+bool learner_has_unsent_parts(const struct learner *learner);
 /* True: it had no number yet and completes with INTERRUPTED. */
 bool learner_withdraw(struct learner *learner, uint64_t now_ms, uint64_t ticket, struct learner_output *output);
 /* ERR_OK: a COMPLETE will follow, once all is applied that was committed before this call. Else as learner_submit. */

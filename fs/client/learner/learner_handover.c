@@ -78,7 +78,7 @@ void handover_sent(const struct learner *learner, const struct pending *pending)
     slot->session = learner->session;
     slot->tag = pending->tag;
     slot->author = pending->author;
-    slot->part = pending->part;
+    slot->drafting = learner->requests.drafting;
     slot->at = keep_bytes(handover, pending->request);
     slot->len = pending->request.len;
     slot->number = pending->number;
@@ -145,7 +145,7 @@ void handover_inherit(struct learner *learner)
     memcpy(learner->nonce, handover->nonce, sizeof learner->nonce);
     memcpy(learner->secret, handover->secret, sizeof learner->secret);
     learner->inherited = atomic_load(&handover->last_number);
-    learner->requests.drafting = learner->inherited > 0 && slot_of(handover, learner->inherited)->part;
+    learner->requests.drafting = learner->inherited > 0 && slot_of(handover, learner->inherited)->drafting;
     learner->requests.last_number = atomic_load(&handover->answered);
     while (learner->requests.last_number < learner->inherited) {
         const struct handover_request *slot = slot_of(handover, learner->requests.last_number + 1);

@@ -23,7 +23,7 @@ struct handover_request {
     uint64_t session, number, tag;
     struct author author;
     size_t at, len; /* The request's place in `bytes`. `len` is 0 if it was abandoned. */
-    bool part;      /* as in struct pending */
+    bool drafting;  /* as in struct requests, after this request */
     _Atomic bool done;
     struct result result;
 };

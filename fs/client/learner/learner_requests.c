@@ -63,13 +63,47 @@ void requests_restore(struct requests *requests, struct bytes request, uint64_t 
     requests->sent_bytes += request.len;
 }
 
+void requests_let_overtake(struct requests *requests, struct pending *pending)
+{
+    assert(pending->number == 0 && !pending->part && !pending->has_parts);
+    pending->overtakes = true;
+    requests->unsent_overtaking++;
+}
+
+static void take_out(struct requests *requests, const struct pending *pending)
+{
+    *(pending->previous != NULL ? &pending->previous->next : &requests->first) = pending->next;
+    *(pending->next != NULL ? &pending->next->previous : &requests->last) = pending->previous;
+}
+
+/* Moves the first request that may overtake in front of all that have no number. It takes the deadline of that place,
+ * so the deadlines stay in the order of the list. Returns NULL if there is no such request. */
+static struct pending *overtake(struct requests *requests)
+{
+    struct pending *passed = requests->unsent, *pending = passed;
+    if (requests->unsent_overtaking == 0)
+        return NULL;
+    while (!pending->overtakes)
+        pending = pending->next;
+    take_out(requests, pending);
+    pending->previous = passed->previous;
+    pending->next = passed;
+    *(passed->previous != NULL ? &passed->previous->next : &requests->first) = pending;
+    passed->previous = requests->unsent = pending;
+    pending->deadline_ms = passed->deadline_ms;
+    return pending;
+}
+
 struct pending *requests_send_next(struct requests *requests, uint64_t now_ms)
 {
     if (requests->sent_parts == 0)
         pace_resume(&requests->pace, now_ms);
     struct pending *pending = requests->unsent;
-    if (pending == NULL || requests->sent_count >= LIMIT_IN_FLIGHT ||
-        (pending->part && requests->sent_parts * DRAFT_PART_BYTES >= requests->pace.window_bytes))
+    if (pending == NULL || requests->sent_count >= LIMIT_IN_FLIGHT)
+        return NULL;
+    if (pending->part && requests->sent_parts * DRAFT_PART_BYTES >= requests->pace.window_bytes)
+        pending = overtake(requests);
+    if (pending == NULL)
         return NULL;
     /* A request larger than the room for bytes goes alone. */
     if (requests->sent_count > 0 && requests->sent_bytes + pending->request.len > LIMIT_IN_FLIGHT_BYTES)
@@ -81,7 +115,8 @@ struct pending *requests_send_next(struct requests *requests, uint64_t now_ms)
     requests->sent_bytes += pending->request.len;
     requests->sent_parts += pending->part;
     requests->unsent_parts -= pending->part;
-    requests->drafting = pending->part;
+    requests->unsent_overtaking -= pending->overtakes;
+    requests->drafting = pending->part || (requests->drafting && pending->overtakes);
     pending->number = ++requests->last_number;
     pending->sent_ms = now_ms;
     pending->flight_parts = requests->sent_parts;
@@ -114,12 +149,12 @@ void requests_remove(struct requests *requests, struct pending *pending)
     } else {
         requests->unsent_count--;
         requests->unsent_parts -= pending->part;
+        requests->unsent_overtaking -= pending->overtakes;
         requests->unsent_bytes -= pending->request.len;
     }
     if (requests->unsent == pending)
         requests->unsent = pending->next;
-    *(pending->previous != NULL ? &pending->previous->next : &requests->first) = pending->next;
-    *(pending->next != NULL ? &pending->next->previous : &requests->last) = pending->previous;
+    take_out(requests, pending);
     free((void *)pending->request.at);
     free(pending);
 }

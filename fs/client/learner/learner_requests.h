@@ -19,6 +19,7 @@ struct pending {
     bool late;            /* and completes again when the outcome is known */
     bool part;            /* It is a part of a draft, and has the ticket of the request that follows the parts. */
     bool has_parts;       /* It is that request. */
+    bool overtakes;       /* as in client_terms */
     uint64_t tag;         /* as in client_terms */
     struct author author; /* Its pid is 0 for a request that was inherited. */
     client_done done;     /* NULL: nobody waits; it was inherited */
@@ -32,8 +33,9 @@ struct requests {
     size_t sent_count, unsent_count;
     size_t sent_bytes, unsent_bytes;
     size_t sent_parts, unsent_parts;
+    size_t unsent_overtaking; /* those with `overtakes` */
     struct pace pace;     /* of the parts: their round trip includes the commit, so the link's window does not fit */
-    bool drafting;        /* The last number went to a part, so the session may have a draft. */
+    bool drafting;        /* The session may have a draft: only overtaking requests have followed the last part. */
     uint64_t last_number; /* given */
     uint64_t last_ticket;
 };
@@ -43,9 +45,12 @@ void requests_init(struct requests *requests);
 bool requests_have_room(const struct requests *requests, const struct bytes *list, size_t count);
 /* Appends copies without numbers, and returns the last. Those before the last are its parts. */
 struct pending *requests_add(struct requests *requests, const struct bytes *list, size_t count, uint64_t deadline_ms);
+/* Lets a request without a number and without parts go ahead of a part that has to wait. */
+void requests_let_overtake(struct requests *requests, struct pending *pending);
 /* Appends a copy with the next number, which it has had before; to what has numbers alone. */
 void requests_restore(struct requests *requests, struct bytes request, uint64_t tag, const struct author *author);
-/* Gives the first one without a number the next number; NULL if there is none or too many are in flight. */
+/* Gives the next number to the first one without a number, or to one that overtakes it. Returns NULL if there is none
+ * or too many are in flight. */
 struct pending *requests_send_next(struct requests *requests, uint64_t now_ms);
 /* The lowest number whose result is still wanted, at most `number`. */
 uint64_t requests_awaited(const struct requests *requests, uint64_t number);

@@ -45,6 +45,9 @@ struct client_terms {
     /* After an OUTCOME_UNKNOWN, `done` is called once more with the real outcome. The outcome is OUTCOME_UNKNOWN again
      * if the session has ended or the result cannot be known. An id of 0 means that nothing was done. */
     bool late;
+    /* The request does not depend on any that is unanswered. It may be sent between the parts of a large request, ahead
+     * of all that waits behind that request. The learner needs it encoded with request.beside_draft. */
+    bool overtakes;
     uint64_t tag;         /* The key under which the handover records the request, or 0 for none. */
     struct author author; /* If its pid is 0, the author in client_options applies. */
 };

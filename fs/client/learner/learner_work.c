@@ -66,15 +66,19 @@ static bool gathers(const struct learner *learner)
            requests->unsent_count < requests->sent_count;
 }
 
+static struct pending *number_next(struct learner *learner)
+{
+    if (learner->requests.drafting && learner->requests.unsent == NULL) /* See invariant 7. */
+        requests_add(&learner->requests, &learner->noop, 1, learner->now_ms + learner->op_timeout_ms);
+    return requests_send_next(&learner->requests, learner->now_ms);
+}
+
 void learner_send_waiting(struct learner *learner, struct learner_output *output)
 {
     if (learner->phase != ATTACHED || learner->reads || learner->closing ||
         learner->now_ms >= learner_expiry_ms(learner))
         return;
-    if (learner->requests.drafting && learner->requests.unsent == NULL) /* See invariant 7. */
-        requests_add(&learner->requests, &learner->noop, 1, learner->now_ms + learner->op_timeout_ms);
-    struct pending *pending;
-    while ((pending = requests_send_next(&learner->requests, learner->now_ms)) != NULL) {
+    for (struct pending *pending; (pending = number_next(learner)) != NULL;) {
         handover_sent(learner, pending);
         send_request(learner, pending, output);
     }
@@ -131,7 +135,6 @@ void learner_note_records(struct learner *learner, size_t len)
 static void take_part_result(struct learner *learner, const struct pending *part, int code,
                              struct learner_output *output)
 {
-    renew_deadlines(learner);
     pace_measure(&learner->requests.pace, learner->now_ms, learner->now_ms - part->sent_ms,
                  part->flight_parts * DRAFT_PART_BYTES);
     const bool is_refused = code != ERR_OK && code != ERR_OUTCOME_UNKNOWN;
@@ -149,6 +152,8 @@ void learner_answer(struct learner *learner, uint64_t number, const struct resul
     if (pending == NULL || pending->number != number)
         return;
     handover_answered(learner, number, result);
+    if (pending->part || pending->request.len >= DRAFT_PART_BYTES)
+        renew_deadlines(learner);
     if (pending->part)
         take_part_result(learner, pending, result->code, output);
     complete(pending, result, output);
@@ -244,6 +249,11 @@ int learner_writable(const struct learner *learner)
     return learner->state == CLIENT_EXPIRED ? ERR_SESSION_EXPIRED : ERR_OK;
 }
 
+bool learner_has_unsent_parts(const struct learner *learner)
+{
+    return learner->requests.unsent_parts > 0;
+}
+
 int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
                    client_done done, void *arg, uint64_t *ticket, struct learner_output *output)
 {
@@ -269,6 +279,8 @@ int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct 
     pending->late = terms->late;
     pending->tag = terms->tag;
     pending->author = terms->author;
+    if (terms->overtakes)
+        requests_let_overtake(&learner->requests, pending);
     *ticket = pending->ticket;
     learner_flush(learner, output);
     return ERR_OK;

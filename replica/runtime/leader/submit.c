@@ -63,10 +63,11 @@ static void propose_members(struct replica *replica, const struct peer_forward *
 }
 
 static void propose_result(struct replica *replica, const struct peer_forward *from, struct live_session *session,
-                           const struct op_result *result)
+                           const struct request *asked, const struct op_result *result)
 {
     const uint64_t before = store_last_zxid(replica->store);
-    propose_instead(replica, from, session, &(struct request){.kind = OP_RESULT, .result = *result});
+    propose_instead(replica, from, session,
+                    &(struct request){.kind = OP_RESULT, .beside_draft = asked->beside_draft, .result = *result});
     if (session->number == from->number)
         predict_note(replica, session, before);
 }
@@ -80,7 +81,7 @@ static void propose_or_predict(struct replica *replica, const struct peer_forwar
         propose(replica, from, session, true);
         break;
     case PREDICT_RESULT:
-        propose_result(replica, from, session, &result);
+        propose_result(replica, from, session, request, &result);
         break;
     case PREDICT_LATER:
         session->asked_resend = true; /* The gap before the session's later requests calls for no earlier resend. */

@@ -57,7 +57,9 @@ static void finish_draft(struct state *state, struct session *session)
 void apply_drop_draft(struct apply *apply, struct session *session)
 {
     const struct request *request = &apply->entry->request;
-    if (session->draft != NULL && request->kind != OP_DRAFT && request->drafted == 0 && !STATE_BUG(DRAFT_LEFT))
+    const bool is_beside = request->beside_draft && apply->state->version >= STATE_VERSION_BESIDE_DRAFT;
+    if (session->draft != NULL && request->kind != OP_DRAFT && request->drafted == 0 && !is_beside &&
+        !STATE_BUG(DRAFT_LEFT))
         finish_draft(apply->state, session);
 }
 

@@ -138,7 +138,8 @@ static uint32_t of_multi(const struct request *request)
 bool state_knows(const struct state *state, const struct request *request)
 {
     return state->version >= version_needed(request) &&
-           (request->drafted == 0 || state->version >= STATE_VERSION_DRAFTS);
+           (request->drafted == 0 || state->version >= STATE_VERSION_DRAFTS) &&
+           (!request->beside_draft || state->version >= STATE_VERSION_BESIDE_DRAFT);
 }
 
 /* --- senders --- */

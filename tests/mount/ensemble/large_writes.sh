@@ -30,6 +30,8 @@ before=$(zxid_of "$follower")
 cp medium slow/file &
 writer=$!
 eventually has_passed "$follower" $((before + 3)) || fail "no part is logged"
+check "a small write of the same mount succeeds" dd of=slow/small conv=fsync status=none <<<small
+timed check "the small write has not waited for the large one" has /file <(printf old)
 kill_replica "$first"
 check "the file is still the old one" has /file <(printf old)
 check "the write succeeds, though it takes longer than op_timeout" wait $writer

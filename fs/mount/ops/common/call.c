@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/processes/author.h"
@@ -122,9 +123,26 @@ static bool is_resumed(struct call *call)
     return true;
 }
 
+/* A call waits for the results of the commits that it must follow (ops/commit/announce.c), so it needs no place in the
+ * client's queue. Only a change of attributes can go without waiting. It must not overtake a commit of its own file,
+ * which could undo the change. */
+static bool may_overtake(const struct call *call, const struct request *request)
+{
+    const bool is_multi = request->kind == OP_MULTI;
+    const struct request *ops = is_multi ? request->multi.ops : request;
+    bool may_be_undone = false, writes = false;
+    for (size_t i = 0; i < (is_multi ? request->multi.count : 1); i++) {
+        writes |= ops[i].kind == OP_WRITE;
+        may_be_undone |= ops[i].kind == OP_SET_ATTR &&
+                         files_in_flux(call->mount->files, inode_of(call->mount, ops[i].set_attr.at.id));
+    }
+    return writes || !may_be_undone;
+}
+
 void call_submit(struct call *call, const struct request *request)
 {
-    struct client_terms terms = {.late = waits_for_outcome(call), .tag = call->unique};
+    struct client_terms terms = {
+        .late = waits_for_outcome(call), .overtakes = may_overtake(call, request), .tag = call->unique};
     if (is_resumed(call))
         return;
     int code = look_at_session(call, request, &terms.session);
