@@ -54,7 +54,10 @@ enum subscription_kind {
     SUBSCRIBE_UNKEEP = 7,  /* ends a SUBSCRIBE_KEEP: the client may then unsubscribe from each directory below */
     /* once: the changes after the zxid in `id` that concern the earlier items of the same message */
     SUBSCRIBE_MISSED = 8,
-    SUBSCRIBE_LAST = SUBSCRIBE_MISSED
+    /* As SUBSCRIBE_CONTENT, but large content comes in pieces between the other records. The answer can therefore
+     * follow those of later requests. A client may ask for it once its view has STATE_VERSION_PIECES. */
+    SUBSCRIBE_FETCH = 9,
+    SUBSCRIBE_LAST = SUBSCRIBE_FETCH
 };
 
 struct message_attach {

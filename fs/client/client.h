@@ -156,7 +156,7 @@ void client_unlock(struct client *client);
 
 /* Of a view: `done` is called once a directory's names, a znode, a file's content or the sums of a directory are in the
  * tree, if there is such a znode; or with OUTCOME_UNKNOWN: nobody has answered. In the client thread without a lock, or
- * at once. */
+ * at once. SUBSCRIBE_FETCH becomes SUBSCRIBE_CONTENT where the replica cannot be asked for it. */
 void client_subscribe(struct client *client, enum subscription_kind kind, uint64_t id, client_done done, void *arg);
 /* Asks for a directory's names before anybody waits for them, unless they are on their way or no replica answers. */
 void client_subscribe_ahead(struct client *client, uint64_t id);

@@ -102,7 +102,10 @@ void client_view_begin(struct client *client, bool knows_content)
     view->installed = 0;
     find_asks(client, &asks);
     pthread_mutex_lock(&client->mutex);
-    for (const struct subscribe_wait *wait = view->waits; wait != NULL; wait = wait->next) {
+    view->can_fetch = false; /* The loading relies on answers in order. */
+    for (struct subscribe_wait *wait = view->waits; wait != NULL; wait = wait->next) {
+        if (wait->ask.kind == SUBSCRIBE_FETCH)
+            wait->ask.kind = SUBSCRIBE_CONTENT;
         if (wait->next != NULL && wait->next->ask.number == wait->ask.number)
             continue;
         asks_add(&asks, wait->ask.kind, wait->ask.id, "");
@@ -183,6 +186,9 @@ int client_view_load(struct client *client, struct bytes records)
         return ERR_OK;
     struct state *loaded = view->loading;
     view->loading = NULL;
+    pthread_mutex_lock(&client->mutex);
+    view->can_fetch = state_version(loaded) >= STATE_VERSION_PIECES;
+    pthread_mutex_unlock(&client->mutex);
     client_show(client, loaded);
     missed_free(&view->missed);
     client_view_answered(client, answered);

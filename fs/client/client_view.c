@@ -8,6 +8,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/os/clock.h"
+#include "replica/view/subscriptions.h"
 
 /* A step of at least this size that reports no change is taken to be part of a directory listing. */
 enum { LISTING_STEP_BYTES = 4096 };
@@ -91,15 +92,21 @@ uint64_t subscribe_waits_deadline(const struct subscribe_wait *waits)
     return waits != NULL ? waits->until_ms : UINT64_MAX;
 }
 
-/* Removes the waits with numbers up to `last_number` from the list, and returns them. */
-static struct subscribe_wait *take_waits(struct client_view *view, uint64_t last_number)
+/* Removes the waits with numbers up to `last_number` from the list, and returns them. With `spares_fetches`, an earlier
+ * SUBSCRIBE_FETCH stays. */
+static struct subscribe_wait *take_waits(struct client_view *view, uint64_t last_number, bool spares_fetches)
 {
-    struct subscribe_wait *taken = view->waits, **end = &view->waits;
-    while (*end != NULL && (*end)->ask.number <= last_number)
-        end = &(*end)->next;
-    if (end == &view->waits)
-        return NULL;
-    view->waits = *end;
+    struct subscribe_wait *taken = NULL, **end = &taken, **at = &view->waits;
+    while (*at != NULL && (*at)->ask.number <= last_number) {
+        struct subscribe_wait *wait = *at;
+        if (spares_fetches && wait->ask.kind == SUBSCRIBE_FETCH && wait->ask.number < last_number) {
+            at = &wait->next;
+            continue;
+        }
+        *at = wait->next;
+        *end = wait;
+        end = &wait->next;
+    }
     *end = NULL;
     return taken;
 }
@@ -111,7 +118,7 @@ struct subscribe_wait *client_view_late(struct client *client, bool all)
     for (const struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         if (all || wait->until_ms <= now_ms)
             last = wait;
-    return last == NULL ? NULL : take_waits(&client->view, last->ask.number);
+    return last == NULL ? NULL : take_waits(&client->view, last->ask.number, false);
 }
 
 bool nobody_answers(const struct client *client)
@@ -136,7 +143,8 @@ static struct subscribe_wait *request_subscription(struct client *client, enum s
     struct subscribe_wait *wait = mem_alloc(sizeof *wait);
     *wait = (struct subscribe_wait){.ask = {.kind = kind, .id = id, .path = {"", 0}, .number = ++view->asked},
                                     .until_ms = clock_boot_ms() + client->op_timeout_ms,
-                                    .joinable = kind == SUBSCRIBE_NAMES || kind == SUBSCRIBE_CONTENT};
+                                    .joinable = kind == SUBSCRIBE_NAMES || kind == SUBSCRIBE_CONTENT ||
+                                                kind == SUBSCRIBE_FETCH};
     LL_APPEND(view->waits, wait);
     struct subscribe_item asks[] = {along != NULL ? *along : wait->ask, wait->ask};
     client_view_send(client, asks, along != NULL ? 2 : 1);
@@ -162,8 +170,8 @@ static bool find_successor(struct client *client, uint64_t id, char *name, struc
     const struct node *file = state_node(client_lock(client), id);
     if (file != NULL) {
         const size_t len = node_name(file).len;
-        *ask = (struct subscribe_item){
-            SUBSCRIBE_CONTENT, node_parent_id(file), {memcpy(name, node_name(file).at, len), len}, 0};
+        *ask =
+            (struct subscribe_item){.id = node_parent_id(file), .path = {memcpy(name, node_name(file).at, len), len}};
     }
     client_unlock(client);
     return file != NULL;
@@ -173,8 +181,13 @@ void client_subscribe(struct client *client, enum subscription_kind kind, uint64
 {
     char name[LIMIT_NAME_BYTES];
     struct subscribe_item successor;
-    const bool has_successor = kind == SUBSCRIBE_CONTENT && find_successor(client, id, name, &successor);
+    const bool has_successor =
+        (kind == SUBSCRIBE_CONTENT || kind == SUBSCRIBE_FETCH) && find_successor(client, id, name, &successor);
     pthread_mutex_lock(&client->mutex);
+    if (kind == SUBSCRIBE_FETCH &&
+        (!client->view.can_fetch || find_joinable(&client->view, SUBSCRIBE_CONTENT, id) != NULL))
+        kind = SUBSCRIBE_CONTENT;
+    successor.kind = kind;
     bool refused = nobody_answers(client) || learner_closed(client->learner);
     if (!refused) {
         struct subscribe_wait *wait = find_joinable(&client->view, kind, id);
@@ -320,10 +333,10 @@ void client_unsubscribe_content(struct client *client, const uint64_t *ids, size
 
 /* --- receiving records --- */
 
-void client_view_answered(struct client *client, uint64_t last_number)
+void client_view_answered(struct client *client, uint64_t number)
 {
     pthread_mutex_lock(&client->mutex);
-    struct subscribe_wait *taken = take_waits(&client->view, last_number);
+    struct subscribe_wait *taken = take_waits(&client->view, number, true);
     pthread_mutex_unlock(&client->mutex);
     subscribe_waits_tell(taken, ERR_OK);
 }
@@ -361,10 +374,11 @@ static void announce_step(struct client *client)
         entry.number = step->number;
         result = step->result;
     }
+    client->view.can_fetch = state_version(state) >= STATE_VERSION_PIECES;
     learner_applied(client->learner, clock_boot_ms(), &entry, &result, &client->output);
     client_finish_call(client);
-    if (step->answer_count > 0)
-        client_view_answered(client, step->answers[step->answer_count - 1]);
+    for (size_t i = 0; i < step->answer_count; i++)
+        client_view_answered(client, step->answers[i]);
     if (step->changes.count > 0 && events->told != NULL)
         events->told(events->arg);
 }
@@ -377,6 +391,15 @@ static void prolong_waits(struct client *client)
     pthread_mutex_lock(&client->mutex);
     for (struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->until_ms = until_ms;
+    pthread_mutex_unlock(&client->mutex);
+}
+
+/* Large content is arriving within one step. No answer and no result can pass it, so none is late. */
+static void note_long_step(struct client *client)
+{
+    prolong_waits(client);
+    pthread_mutex_lock(&client->mutex);
+    learner_note_long_step(client->learner);
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -435,8 +458,8 @@ void client_view_take(struct client *client, struct bytes records)
         view_append(pending, records);
     if (waits)
         pending->len = records.len;
-    if (pending->len > LIMIT_DATA_BYTES) /* Large content is arriving. */
-        prolong_waits(client);
+    if (waits && pending->len > SUBSCRIBER_SLICE_BYTES)
+        note_long_step(client);
     if (pending->len == 0 && pending->capacity > LIMIT_DATA_BYTES)
         view_bytes_free(pending);
     if (code != ERR_OK)

@@ -1,6 +1,6 @@
 /* client_view.h - the part of a client that maintains a view (replica/state/view.h). Only client*.c include it. A view
  * subscribes to a znode, to a directory's names or to a file's content. The code calls a subscribe request an `ask`.
- * The replica answers numbered requests in order. */
+ * The replica answers numbered requests in order, except that the answer to a SUBSCRIBE_FETCH can come later. */
 #ifndef PACT_CLIENT_VIEW_H
 #define PACT_CLIENT_VIEW_H
 
@@ -41,6 +41,7 @@ struct client_view {
     struct subscribe_wait *waits; /* Sorted by number. */
     uint64_t asked;               /* The number of the newest subscribe request. */
     bool attached;      /* The link leads to a replica that serves views, so subscribe requests are sent at once. */
+    bool can_fetch;     /* The view of this link is loaded, and has STATE_VERSION_PIECES. */
     bool knows_content; /* The replica can send a file without its content, as its ATTACHED message said. */
 };
 
@@ -52,8 +53,8 @@ void client_view_take(struct client *client, struct bytes records);
 /* Sends subscribe requests, with the mutex held. For a replica of an earlier release, each kind is changed to one that
  * the replica knows. */
 void client_view_send(struct client *client, struct subscribe_item *asks, size_t count);
-/* Completes the waits up to this number. The mutex is not held. */
-void client_view_answered(struct client *client, uint64_t last_number);
+/* Completes the waits that the answer with this number covers. The mutex is not held. */
+void client_view_answered(struct client *client, uint64_t number);
 
 /* These two are in client_load.c. client_view_begin starts to load a new view: it asks for all that the current tree
  * has, and for all that callers wait for. client_view_load installs one step of that view, and returns the code of

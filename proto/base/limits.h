@@ -99,6 +99,7 @@
 #define LIMIT_MISSED_BYTES          (64u * MIB)   /* the changes that wait while the next view is loaded */
 #define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)    /* in a larger directory, large files are fetched at open */
 #define LIMIT_LISTED_CONTENT_BYTES  (128u * KIB)  /* and so they are if they have more content together */
+#define LIMIT_UNDIVIDED_BYTES       (256u * KIB)  /* more content is fetched in pieces, between other records */
 
 /* Sessions. */
 #define LIMIT_SESSION_TIMEOUT_MIN_MS 1000u

@@ -143,13 +143,14 @@ struct state {
     struct journal journal;
     struct ancestry ancestry; /* empty between entries */
     struct snapshot_cursor *cursors[LIMIT_SNAPSHOT_CURSORS];
-    struct touches *touches; /* filled by each entry; NULL: nobody wants to know */
-    bool view;               /* a part of another state, kept by its records: view.h … */
-    uint64_t view_session;   /* … for this session; 0: none */
-    uint64_t view_bytes;     /* of data, names and attributes in it, about */
-    uint64_t view_room;      /* state_tree_room of the whole state, as last told */
-    struct walk *walks;      /* under way: walk.h */
-    struct pager *pager;     /* has the znodes that are not in memory (pager.h); NULL: all are */
+    struct touches *touches;  /* filled by each entry; NULL: nobody wants to know */
+    bool view;                /* a part of another state, kept by its records: view.h … */
+    uint64_t view_session;    /* … for this session; 0: none */
+    uint64_t view_bytes;      /* of data, names and attributes in it, about */
+    struct data *view_pieces; /* what VIEW_PIECE records have brought; counted */
+    uint64_t view_room;       /* state_tree_room of the whole state, as last told */
+    struct walk *walks;       /* under way: walk.h */
+    struct pager *pager;      /* has the znodes that are not in memory (pager.h); NULL: all are */
     struct node *(*page_in)(struct pager *pager, uint64_t id);
     struct node *(*page_in_child)(struct pager *pager, const struct node *parent, struct bytes name);
 };

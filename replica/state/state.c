@@ -60,6 +60,7 @@ void state_free(struct state *state)
     table_free(&state->sessions_by_id);
     table_free(&state->sessions_by_nonce);
     blob_unref(state->membership);
+    data_unref(state->view_pieces);
     journal_free(&state->journal);
     credential_free_all(&state->credentials);
     free(state->principals);

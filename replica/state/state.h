@@ -58,6 +58,7 @@ enum {
     STATE_VERSION_EARLY_COMMIT = 14,    /* a follower may apply an entry before its leader: replica/zab/early.c */
     STATE_VERSION_DISTINCT_TIMES = 14,  /* each change of a file's data or a directory's listing gives a new mtime */
     STATE_VERSION_CLOSED_NAMES = 14,    /* a directory that may not be searched does not tell which names it lacks */
+    STATE_VERSION_PIECES = 14,          /* all replicas know SUBSCRIBE_FETCH */
     STATE_VERSION_DELETE_UNBORN = 14,
     STATE_VERSION_BESIDE_DRAFT = 14, /* request.beside_draft */
     STATE_VERSION_RESULTS = 14,      /* OP_RESULT */

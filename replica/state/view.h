@@ -44,6 +44,9 @@ enum view_record {
     VIEW_MISSED_END = 18, /* u64 zxid: all entries after this one have been sent as VIEW_MISSED */
     VIEW_ROOM = 19,       /* u64 state_tree_room; only to a client that knows STATE_VERSION_LIMITS */
     VIEW_FILE_LIMIT = 20, /* u64 state_file_limit, or 0 for the default; only to a client that knows drafts */
+    /* u64 offset, bytes: continues the content that the view assembles. Offset 0 discards the earlier pieces. Only
+     * after a SUBSCRIBE_FETCH. */
+    VIEW_PIECE = 21,
 };
 
 #define VIEW_SHELF_ID LIMIT_NODE_ID
@@ -52,10 +55,11 @@ enum { VIEW_POSITION_BYTES = 36 }; /* the size of the payload of VIEW_POSITION *
 
 /* Says how a VIEW_NODE record carries the znode's data. */
 enum view_content {
-    VIEW_WHOLE = 0,   /* All data is at the end of the record. */
-    VIEW_KEPT = 1,    /* No data is sent, and the view keeps its own. */
-    VIEW_PATCHED = 2, /* A patch precedes the node: u32 size, u32 count, (u64 offset, u32 length, bytes) … */
-    VIEW_ABSENT = 3   /* No data is sent, and the view stores a placeholder. */
+    VIEW_WHOLE = 0,     /* All data is at the end of the record. */
+    VIEW_KEPT = 1,      /* No data is sent, and the view keeps its own. */
+    VIEW_PATCHED = 2,   /* A patch precedes the node: u32 size, u32 count, (u64 offset, u32 length, bytes) … */
+    VIEW_ABSENT = 3,    /* No data is sent, and the view stores a placeholder. */
+    VIEW_ASSEMBLED = 4, /* As VIEW_PATCHED, but the patch applies to the content of the VIEW_PIECE records. */
 };
 
 /* Data that belongs between the bytes of a buffer, before the byte `at`. */
@@ -137,7 +141,8 @@ void view_write_room(struct view_bytes *to, uint64_t room_bytes);
 /* Returns the value of VIEW_FILE_LIMIT. */
 uint64_t view_file_limit(const struct state *state);
 void view_write_principal(struct view_bytes *to, const struct principal_info *info);
-/* VIEW_PATCHED needs the old data in `before`. It falls back to VIEW_WHOLE unless view_patch_pays. */
+/* VIEW_PATCHED and VIEW_ASSEMBLED need the old data in `before`. They fall back to VIEW_WHOLE unless view_patch_pays.
+ */
 void view_write_node(struct view_bytes *to, const struct node *node, enum view_content content,
                      const struct data *before);
 /* Does the same for a node of a view, whose file may have more names than the view has. */
@@ -147,7 +152,7 @@ bool view_patch_pays(const struct node *file, const struct data *before);
 /* Says how a file or symlink is shown to a view. */
 struct view_form {
     enum view_content content;
-    const struct data *before; /* for VIEW_PATCHED */
+    const struct data *before; /* for VIEW_PATCHED and VIEW_ASSEMBLED */
     bool withheld;             /* The principal may not read it, so content and extended attributes are omitted. */
     bool says_withheld;        /* With `withheld`, the record is marked NODE_WITHHELD. */
     bool too_large;            /* The client cannot take the data. It is omitted, and a file is marked NODE_WITHHELD. */
@@ -159,6 +164,8 @@ void view_write_file(struct view_bytes *to, const struct node *file, const struc
 /* Writes only the name of a directory. The principal may not read the directory, but may read something below it. */
 void view_write_passage(struct view_bytes *to, const struct node *directory);
 void view_write_id(struct view_bytes *to, enum view_record kind, uint64_t id); /* for records with only an id */
+/* Writes up to `len` bytes of the data from `offset` on as a VIEW_PIECE, and returns their number. */
+size_t view_write_piece(struct view_bytes *to, const struct data *data, size_t offset, size_t len);
 void view_write_left(struct view_bytes *to, uint64_t id, const uint64_t *kept, size_t count);
 void view_write_sums(struct view_bytes *to, const struct node *directory);
 void view_write_locks(struct view_bytes *to, const struct state *state, uint64_t id); /* all locks of a znode */

@@ -165,6 +165,11 @@ static size_t record_known_node(const struct node *node, bool omits_rewrites, ui
     return record_node(&shown, to);
 }
 
+static bool has_patch(enum view_content content)
+{
+    return content == VIEW_PATCHED || content == VIEW_ASSEMBLED;
+}
+
 /* `names` counts the hard links of a file that has several, and is 0 otherwise. */
 static void write_node_record(struct view_bytes *to, const struct node *node, enum view_content content,
                               const struct data *before, uint32_t names)
@@ -173,15 +178,15 @@ static void write_node_record(struct view_bytes *to, const struct node *node, en
     struct bytes xattrs = blob_bytes(more == NULL ? NULL : more->attr.xattrs);
     struct bytes acl = blob_bytes(more == NULL ? NULL : more->attr.acl);
     struct data *data = node_is_link(node) ? NULL : node->attr.data;
-    size_t size = data_size(data), patch = content == VIEW_PATCHED ? patch_bytes(before, data) : 0;
-    if (content == VIEW_PATCHED && patch >= size)
+    size_t size = data_size(data), patch = has_patch(content) ? patch_bytes(before, data) : 0;
+    if (has_patch(content) && patch >= size)
         content = VIEW_WHOLE;
     const bool defers = content == VIEW_WHOLE && to->copy_max != 0 && size > to->copy_max;
-    size_t tail = content == VIEW_WHOLE && !defers ? size : content == VIEW_PATCHED ? patch + 2 * sizeof(uint32_t) : 0;
+    size_t tail = content == VIEW_WHOLE && !defers ? size : has_patch(content) ? patch + 2 * sizeof(uint32_t) : 0;
     struct writer out = begin_record(to, VIEW_NODE, 5 + RECORD_HEAD_MAX_BYTES + xattrs.len + acl.len + tail);
     put_u8(&out, (uint8_t)content);
     put_u32(&out, names);
-    if (content == VIEW_PATCHED)
+    if (has_patch(content))
         put_patch(&out, before, data);
     out.at += record_known_node(node, to->omits_rewrites, out.at);
     put_bytes(&out, xattrs.at, xattrs.len);
@@ -268,6 +273,16 @@ void view_write_passage(struct view_bytes *to, const struct node *directory)
 }
 
 /* --- the rest --- */
+
+size_t view_write_piece(struct view_bytes *to, const struct data *data, size_t offset, size_t len)
+{
+    struct writer out = begin_record(to, VIEW_PIECE, sizeof(uint64_t) + len);
+    put_u64(&out, offset);
+    len = data_read(data, offset, out.at, len);
+    out.at += len;
+    end_record(to, &out);
+    return len;
+}
 
 void view_write_id(struct view_bytes *to, enum view_record kind, uint64_t id)
 {

@@ -25,6 +25,8 @@
  *     (subscriptions_missed.c).
  *  8. Data above LIMIT_DATA_BYTES, or in a longer step, waits by reference, and is copied in slices as the link takes
  * them. A client that does not know STATE_VERSION_DRAFTS gets a file above that size as withheld.
+ *  9. Large content that a mount fetches goes in pieces while nothing else waits, and its request is answered after the
+ *     last piece (subscriptions_fetch.c).
  *
  * The module allocates memory but uses no clock and no links. It is not thread-safe.
  */
@@ -40,6 +42,7 @@ enum {
      * install one slice while the next is written. Neither end needs to enlarge its buffer.
      */
     SUBSCRIBER_SLICE_BYTES = 48 * 1024,
+    SUBSCRIBER_PIECE_BYTES = 32 * 1024,               /* of fetched content */
     SUBSCRIBER_OWED_BYTES = 8 * 1024 * 1024,          /* a subscriber with more than this unsent must start over */
     SUBSCRIBER_INSERTED_BYTES = 3 * LIMIT_FILE_BYTES, /* of data that waits by reference: subscriber_must_restart */
     SUBSCRIPTIONS_OWED_BYTES =
@@ -70,12 +73,12 @@ void subscriber_set_principal(struct subscriber *subscriber, uint64_t principal)
 void subscriber_limit(struct subscriber *subscriber, uint64_t principal, bool knows_withheld);
 /* Lets the subscriber be sent large files without their content. */
 void subscriber_allow_absent(struct subscriber *subscriber);
-bool subscriber_is_idle(const struct subscriber *subscriber); /* It has no unsent records and no pending listing. */
+bool subscriber_is_idle(const struct subscriber *subscriber); /* It has nothing to send, list or fetch. */
 void subscriber_free(struct subscriptions *subscriptions, struct subscriber *subscriber);
 
 /*
- * Queues a request of any kind but SUBSCRIBE_MISSED. The answer carries `number`, and 0 asks for no answer. Returns
- * ERR_TOO_MANY if the subscriber has LIMIT_SUBSCRIPTIONS subscriptions, or that many pending listings.
+ * Queues a request of any kind but SUBSCRIBE_MISSED and SUBSCRIBE_FETCH. The answer carries `number`, and 0 asks for no
+ * answer. Returns ERR_TOO_MANY if the subscriber has LIMIT_SUBSCRIPTIONS subscriptions, or that many pending listings.
  */
 int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, uint64_t id, uint64_t number);
 /*
@@ -84,6 +87,8 @@ int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, u
  */
 int subscriber_ask_missed(struct subscriber *subscriber, uint64_t zxid, const struct subscribe_item *asks, size_t count,
                           uint64_t number);
+/* Works like subscriber_ask for SUBSCRIBE_FETCH. */
+int subscriber_fetch(struct subscriber *subscriber, const struct state *state, uint64_t id, uint64_t number);
 void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscriber *subscriber,
                             const struct state *state, uint64_t id);
 /* Stops sending a file's content. `installed` is message_unsubscribe.content_at. */
@@ -97,6 +102,10 @@ void subscriber_send_position(struct subscriptions *subscriptions, struct subscr
                               const struct state *state);
 /* Lists what the subscriber asked for, as far as there is room. Returns true if there is more to list. */
 bool subscriber_work(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state);
+/* Writes the next piece of fetched content, unless records are unsent or listings are pending. Returns whether it has.
+ * Later records wait behind the piece, so call it only while the link has little to send. */
+bool subscriber_write_piece(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state);
 
 /* Remembers the changes of an applied entry, and writes its records for the subscribers it concerns. */
 void subscriptions_applied(struct subscriptions *subscriptions, const struct state *state, const struct entry *entry,

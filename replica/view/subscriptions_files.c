@@ -78,15 +78,13 @@ bool subscriber_uses_content(const struct subscriber *subscriber, uint64_t id)
     return sent && sent->used;
 }
 
-/* A file on the shelf may have got a place in the grants, through a move of a directory that the view lacks. */
-void subscriber_write_content(struct subscriptions *subscriptions, struct subscriber *subscriber,
-                              const struct state *state, const struct node *file)
+bool subscriber_awaits_content(struct subscriber *subscriber, uint64_t id)
 {
-    const struct sent_file *sent = find_file(subscriber, node_own_id(file));
-    if (!sent || !sent->owed)
-        return;
-    subscriber_add_place(subscriptions, subscriber, state, file);
-    subscriber_write_file(subscriptions, subscriber, state, file, NULL);
+    struct sent_file *sent = find_file(subscriber, id);
+    if (!sent || sent->has_content || sent->owed)
+        return false;
+    sent->used = true;
+    return true;
 }
 
 /*
@@ -183,11 +181,12 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     return content;
 }
 
-void subscriber_write_file(struct subscriptions *subscriptions, struct subscriber *subscriber,
-                           const struct state *state, const struct node *name, const struct file_news *news)
+static void write_file_record(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                              const struct state *state, const struct node *name, const struct file_news *news,
+                              const struct data *pieces)
 {
     const struct node *file = node_znode(name);
-    struct view_form form = {.before = news ? news->touched->before : NULL,
+    struct view_form form = {.before = news ? news->touched->before : pieces,
                              .withheld = subscriber_withholds(subscriber, state, file),
                              .says_withheld = subscriber->knows_withheld,
                              .too_large = subscriber_cannot_take(subscriber, node_data(file)),
@@ -197,6 +196,8 @@ void subscriber_write_file(struct subscriptions *subscriptions, struct subscribe
         subscriber_forget_file(subscriber, node_own_id(file));
     else
         form.content = choose_content(subscriptions, subscriber, state, name, news);
+    if (pieces && form.content == VIEW_WHOLE)
+        form.content = VIEW_ASSEMBLED;
     subscriber_note_indirect(subscriptions, subscriber, state, file, form.withheld);
     /* The view drops a record whose directory it lacks, and the table would be wrong then. */
     if (!form.shelved && (name != file || subscriber_has_file(subscriber, node_own_id(file))))
@@ -205,6 +206,23 @@ void subscriber_write_file(struct subscriptions *subscriptions, struct subscribe
         subscriber_write_shared(subscriptions, subscriber, file, form.content, news->touched);
     else
         view_write_file(subscriber_step(subscriptions, subscriber), file, &form);
+}
+
+void subscriber_write_file(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                           const struct state *state, const struct node *name, const struct file_news *news)
+{
+    write_file_record(subscriptions, subscriber, state, name, news, NULL);
+}
+
+/* A file on the shelf may have got a place in the grants, through a move of a directory that the view lacks. */
+void subscriber_write_content(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                              const struct state *state, const struct node *file, const struct data *pieces)
+{
+    const struct sent_file *sent = find_file(subscriber, node_own_id(file));
+    if (!sent || !sent->owed)
+        return;
+    subscriber_add_place(subscriptions, subscriber, state, file);
+    write_file_record(subscriptions, subscriber, state, file, NULL, pieces);
 }
 
 void subscriber_write_linked(struct subscriptions *subscriptions, struct subscriber *subscriber,

@@ -30,6 +30,14 @@ struct subscribed_node {
     UT_hash_handle hh;
 };
 
+/* A pending SUBSCRIBE_FETCH (subscriptions_fetch.c). */
+struct fetch {
+    struct fetch *prev, *next;
+    uint64_t id, number;
+    struct data *data; /* counted; NULL until the first piece */
+    size_t sent;       /* bytes */
+};
+
 /* A pending listing. */
 struct job {
     struct job *prev, *next;
@@ -67,6 +75,8 @@ struct subscriber {
     size_t missed_bytes; /* bytes of missed changes in `owed`, which do not count as lag */
     struct job *jobs;    /* a utlist */
     size_t job_count;
+    struct fetch *fetches; /* a utlist */
+    size_t fetch_count;
     uint64_t way;           /* the last directory for which subscriber_write_way wrote records */
     size_t ahead;           /* bytes that may still be prefetched */
     struct view_bytes owed; /* records that are not sent yet, from `sent` on */
@@ -135,6 +145,7 @@ static inline bool changes_reach(const struct touched *touched)
 
 /* --- subscriptions_table.c --- */
 
+void subscriber_remove_fetch(struct subscriber *subscriber); /* Frees the first of its fetches. */
 struct subscribed_node *subscribed_node_find(const struct subscriptions *subscriptions,
                                              uint64_t id); /* NULL if the node has no subscription */
 struct subscription *subscription_find(const struct subscriber *subscriber, uint64_t id); /* NULL if there is none */
@@ -252,9 +263,13 @@ bool subscriber_has_file(const struct subscriber *subscriber, uint64_t id);
 /* Notes that the mount asks for a file's content. The next record of the file has it. Returns false if the view is not
  * known to have the file. */
 bool subscriber_want_content(struct subscriber *subscriber, uint64_t id);
-/* Writes a file for which subscriber_want_content was called, unless its content has been written since. */
+/* Writes a file for which subscriber_want_content was called, unless its content has been written since. `pieces`,
+ * unless NULL, is a version of the content that the view has assembled. */
 void subscriber_write_content(struct subscriptions *subscriptions, struct subscriber *subscriber,
-                              const struct state *state, const struct node *file);
+                              const struct state *state, const struct node *file, const struct data *pieces);
+/* Returns whether the view has the file without content, and no record is due to bring it. If so, it notes that the
+ * mount uses the content. */
+bool subscriber_awaits_content(struct subscriber *subscriber, uint64_t id);
 /* It requested the content and has not dropped it. */
 bool subscriber_uses_content(const struct subscriber *subscriber, uint64_t id);
 /* Notes that the view no longer has the file. Any other id is ignored. */

@@ -315,7 +315,7 @@ static bool do_job(struct subscriptions *subscriptions, struct subscriber *subsc
     else if (node && job->kind == SUBSCRIBE_UNKEEP)
         subscriber_unkeep(subscriptions, subscriber, state, job->id);
     else if (node && job->kind == SUBSCRIBE_CONTENT && (job->begun || subscriber_want_content(subscriber, job->id)))
-        subscriber_write_content(subscriptions, subscriber, state, node);
+        subscriber_write_content(subscriptions, subscriber, state, node, NULL);
     return true;
 }
 

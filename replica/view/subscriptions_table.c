@@ -120,6 +120,15 @@ struct subscriber *subscriber_new(struct subscriptions *subscriptions, const str
     return subscriber;
 }
 
+void subscriber_remove_fetch(struct subscriber *subscriber)
+{
+    struct fetch *fetch = subscriber->fetches;
+    DL_DELETE(subscriber->fetches, fetch);
+    subscriber->fetch_count--;
+    data_unref(fetch->data);
+    free(fetch);
+}
+
 void subscriber_free(struct subscriptions *subscriptions, struct subscriber *subscriber)
 {
     struct subscription *subscription, *next;
@@ -130,6 +139,8 @@ void subscriber_free(struct subscriptions *subscriptions, struct subscriber *sub
     if (listed == subscriber)
         HASH_DELETE(hh, subscriptions->by_session, subscriber);
     subscriber_drop_jobs(subscriber);
+    while (subscriber->fetches)
+        subscriber_remove_fetch(subscriber);
     subscriber_drop_interests(subscriber);
     subscriber_forget_files(subscriber);
     subscriptions->owed -= subscriber->owed.len;
@@ -186,7 +197,7 @@ bool subscriber_has_unsent(const struct subscriber *subscriber)
 
 bool subscriber_is_idle(const struct subscriber *subscriber)
 {
-    return !subscriber->jobs && !subscriber->must_restart && !subscriber_has_unsent(subscriber);
+    return !subscriber->jobs && !subscriber->fetches && !subscriber->must_restart && !subscriber_has_unsent(subscriber);
 }
 
 static bool is_at_insert(const struct subscriber *subscriber)

@@ -7,6 +7,7 @@
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 #include "replica/view/view_changes.h"
+#include "replica/view/view_content.h"
 #include "replica/view/view_locks.h"
 
 struct state *view_new(void)
@@ -258,23 +259,6 @@ int view_put(struct state *view, struct node *fresh, uint64_t parent_id, uint32_
     return code;
 }
 
-/* Applies a patch to the view's data `from`. The caller owns a reference to *data. */
-static int patch_data(struct data *from, struct reader *in, struct data **data)
-{
-    uint32_t size = get_u32(in), count = get_u32(in);
-    if (in->bad || size > LIMIT_FILE_BYTES || count > LIMIT_FILE_BYTES / LIMIT_BLOCK_BYTES)
-        return ERR_CORRUPT;
-    struct edit *edits = mem_new((count + 1) * sizeof *edits);
-    edits[0] = (struct edit){.kind = EDIT_TRUNCATE, .offset = size};
-    for (uint32_t i = 1; i <= count; i++) {
-        edits[i] = (struct edit){.kind = EDIT_PUT, .offset = get_u64(in)};
-        edits[i].data = get_bytes(in, get_u32(in));
-    }
-    int code = in->bad ? ERR_CORRUPT : data_edit(from, edits, count + 1, data);
-    free(edits);
-    return code == ERR_OK ? ERR_OK : ERR_CORRUPT;
-}
-
 static void add_number(uint64_t **list, size_t *count, size_t *capacity, uint64_t id)
 {
     *list = mem_reserve(*list, capacity, *count + 1, sizeof **list);
@@ -303,42 +287,9 @@ static int take_node(struct state *view, struct reader *in, struct view_step *st
 {
     struct node *fresh;
     uint64_t parent;
-    size_t head_len;
-    int code;
-    enum view_content content = get_u8(in);
+    const enum view_content content = get_u8(in);
     const uint32_t names = get_u32(in);
-    if (content == VIEW_WHOLE) {
-        const struct bytes record = {in->at, in->left};
-        table_prefetch(&view->by_name, record_name_hash(record));
-        code = record_read_node(record, &fresh, &parent, &head_len);
-        return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
-    }
-    struct reader patch = *in;
-    if (content == VIEW_PATCHED) { /* Skip the patch for now, because the id of the znode comes after it. */
-        get_u32(in);
-        for (uint32_t count = get_u32(in); count > 0 && !in->bad; count--) {
-            get_u64(in);
-            get_bytes(in, get_u32(in));
-        }
-    }
-    struct reader peek = *in;
-    const struct node *there = tree_entry(view, get_u64(&peek));
-    /* The replica may not know yet that this view has dropped the content. */
-    if (content == VIEW_ABSENT || (there != NULL && data_is_absent(there->attr.data))) {
-        code = record_read_node_absent((struct bytes){in->at, in->left}, &fresh, &parent);
-        return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
-    }
-    struct data *data = there == NULL ? NULL : data_ref(there->attr.data);
-    if (content == VIEW_PATCHED) {
-        struct data *from = data;
-        data = NULL;
-        code = patch_data(from, &patch, &data);
-        data_unref(from);
-        if (code != ERR_OK)
-            return code;
-    }
-    code = record_read_node_with((struct bytes){in->at, in->left}, data, &fresh, &parent);
-    data_unref(data);
+    const int code = view_read_node(view, content, in, &fresh, &parent);
     return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
 }
 
@@ -473,6 +424,8 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
         return record_read_principal(payload, view);
     case VIEW_NODE:
         return take_node(view, &in, step);
+    case VIEW_PIECE:
+        return view_take_piece(view, &in);
     case VIEW_LIFT:
     case VIEW_GONE:
     case VIEW_LISTED:

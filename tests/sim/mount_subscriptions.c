@@ -46,7 +46,8 @@ static void hold(struct mount *mount, enum subscription_kind kind, uint64_t id, 
     if (!ask)
         return;
     struct process *before = process_enter(&mount->process);
-    client_subscribe(mount->client, kind, id, view_answered, ask);
+    client_subscribe(mount->client, kind == SUBSCRIBE_CONTENT && id % 4 != 0 ? SUBSCRIBE_FETCH : kind, id,
+                     view_answered, ask);
     process_leave(before);
     if (kind == SUBSCRIBE_NAMES && chance(mount->cluster, 300))
         meet_listing(mount, id);

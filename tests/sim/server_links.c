@@ -1,5 +1,6 @@
 /* Replaces replica/net/port.c and mesh.c: a replica's ends of the simulated network's links. Messages are the encoded
  * ones of the product, but they are not cut into frames or encrypted. */
+#include "replica/runtime/mounts/views.h"
 #include "tests/sim/server_internal.h"
 
 #include <assert.h>
@@ -148,7 +149,7 @@ size_t peer_queued_bytes(const struct peer *peer)
     struct server *server = peer->port->server;
     if (peer->drained_us <= server->cluster->now_us)
         return 0;
-    if (peer->queued >= STREAM_AHEAD_BYTES)
+    if (peer->queued >= VIEWS_PIECES_AHEAD_BYTES)
         loop_readable(server, peer->drained_us - server->cluster->now_us);
     return peer->queued;
 }

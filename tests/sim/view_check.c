@@ -71,6 +71,15 @@ struct view_ask *view_asks(struct view_check *view, enum subscription_kind kind,
     return ask;
 }
 
+/* Fetched content can come after the probe's answer, and belongs to the window in which it was asked for. */
+static bool awaits_content(const struct view_check *view)
+{
+    bool awaits = false;
+    for (const struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
+        awaits |= ask->waiting && ask->kind == SUBSCRIBE_CONTENT;
+    return awaits;
+}
+
 void view_answered(void *arg, const struct result *result)
 {
     struct view_ask *ask = arg;
@@ -86,7 +95,7 @@ void view_answered(void *arg, const struct result *result)
         view->rounds = ask->rounds + 1;
     if (view->rounds >= KEEP_ROUNDS)
         compare_kept(view);
-    if (ask->probe)
+    if (ask->probe && !awaits_content(view))
         cost_settle(view);
 }
 

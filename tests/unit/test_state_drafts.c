@@ -491,6 +491,78 @@ static void a_multi_of_many_megabytes_does_not_cut_a_view_off(void **state)
     close_viewer(&viewer);
 }
 
+/* Returns a viewer that has asked for the content of "f" under the number 2, and has got the first piece. */
+static struct viewer begin_fetch(struct story *story)
+{
+    assert_int_equal(apply_all(story, creation("f", LARGE)), ERR_OK);
+    struct viewer viewer = open_viewer(story, STATE_VERSION);
+    assert_int_equal(subscriber_fetch(viewer.subscriber, story->state, story_stat(story, "f").id, 2), ERR_OK);
+    assert_true(subscriber_write_piece(subscriptions, viewer.subscriber, story->state));
+    assert_in_range(catch_up(story, &viewer), SUBSCRIBER_PIECE_BYTES, SUBSCRIBER_PIECE_BYTES + KIB);
+    return viewer;
+}
+
+/* Returns the bytes that were still needed. */
+static size_t finish_fetch(const struct story *story, struct viewer *viewer)
+{
+    size_t bytes = 0;
+    while (subscriber_write_piece(subscriptions, viewer->subscriber, story->state))
+        bytes += catch_up(story, viewer);
+    assert_true(viewer->step.answer_count == 1 && viewer->step.answers[0] == 2);
+    assert_true(subscriber_is_idle(viewer->subscriber));
+    return bytes;
+}
+
+static void changes_and_answers_pass_a_fetch(void **state)
+{
+    struct story *story = *state;
+    struct viewer viewer = begin_fetch(story);
+    assert_int_equal(apply_all(story, writing("f", &(struct edit){EDIT_APPEND, 0, {noise + LARGE, 9}}, 1)), ERR_OK);
+    assert_int_equal(apply_all(story, creation("small", 4)), ERR_OK);
+    assert_int_equal(subscriber_ask(viewer.subscriber, SUBSCRIBE_NODE, ROOT_ID, 3), ERR_OK);
+    assert_in_range(catch_up(story, &viewer), 1, 4 * KIB);
+    assert_true(viewer.step.answer_count == 1 && viewer.step.answers[0] == 3);
+    expect_data(viewer.view, "small", noise, 4);
+    assert_true(data_is_absent(node_data(node_at(viewer.view, "f"))));
+    assert_in_range(finish_fetch(story, &viewer), 1, LARGE);
+    expect_data(viewer.view, "f", noise, LARGE + 9);
+    close_viewer(&viewer);
+}
+
+static void a_fetch_ends_with_the_newest_version(void **state)
+{
+    struct story *story = *state;
+    struct viewer viewer = begin_fetch(story);
+    assert_int_equal(replace(story, "f", 1, LARGE), ERR_OK);
+    catch_up(story, &viewer);
+    finish_fetch(story, &viewer);
+    expect_data(viewer.view, "f", noise + 1, LARGE);
+    close_viewer(&viewer);
+}
+
+static void a_fetch_of_a_removed_file_ends_at_once(void **state)
+{
+    struct story *story = *state;
+    struct viewer viewer = begin_fetch(story);
+    const struct op_delete removal = {.at = story_at("f"), .version = NO_VERSION_CHECK};
+    assert_int_equal(apply_all(story, (struct request){.kind = OP_DELETE, .delete = removal}), ERR_OK);
+    catch_up(story, &viewer);
+    assert_in_range(finish_fetch(story, &viewer), 1, KIB);
+    close_viewer(&viewer);
+}
+
+static void a_piece_out_of_place_is_refused(void **state)
+{
+    struct story *story = *state;
+    struct viewer viewer = begin_fetch(story);
+    struct view_bytes records = {0};
+    view_write_piece(&records, node_data(node_at(story->state, "f")), SUBSCRIBER_PIECE_BYTES + 1, 10);
+    view_write_position(&records, story->state, 0, 0);
+    assert_int_equal(view_install(viewer.view, (struct bytes){records.at, records.len}, &viewer.step), ERR_CORRUPT);
+    view_bytes_free(&records);
+    close_viewer(&viewer);
+}
+
 static void an_older_view_gets_a_large_file_as_withheld(void **state)
 {
     struct story *story = *state;
@@ -528,6 +600,10 @@ int main(void)
                                        STORY(an_earlier_version_keeps_its_rules),
                                        STORY(a_listing_leaves_out_large_neighbours),
                                        STORY(a_view_gets_large_content_in_slices_when_it_asks),
+                                       STORY(changes_and_answers_pass_a_fetch),
+                                       STORY(a_fetch_ends_with_the_newest_version),
+                                       STORY(a_fetch_of_a_removed_file_ends_at_once),
+                                       STORY(a_piece_out_of_place_is_refused),
                                        STORY(a_multi_of_many_megabytes_does_not_cut_a_view_off),
                                        STORY(an_older_view_gets_a_large_file_as_withheld)};
     noise = mem_alloc(LIMIT_DRAFT_BYTES);

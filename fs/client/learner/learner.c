@@ -227,7 +227,6 @@ static enum learner_verdict on_tree(struct learner *learner, const struct messag
 {
     switch (message->kind) {
     case MESSAGE_RECORDS:
-        learner_note_records(learner, message->chunk.len);
         return learner->phase == ATTACHED && learner->viewed ? LEARNER_RECORDS : LEARNER_NOTHING;
     case MESSAGE_ENTRIES:
         return learner->loading ? object(learner, output) : LEARNER_APPLY;

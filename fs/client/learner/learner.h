@@ -107,6 +107,9 @@ enum learner_verdict learner_message(struct learner *learner, uint64_t now_ms, c
 void learner_applied(struct learner *learner, uint64_t now_ms, const struct entry *entry, const struct result *result,
                      struct learner_output *output);
 void learner_loaded(struct learner *learner, uint64_t now_ms, const struct state *state, struct learner_output *output);
+/* The last message has continued a step with large content. Results wait behind that step, so all requests and syncs
+ * get a new op_timeout. */
+void learner_note_long_step(struct learner *learner);
 /* What the replica sent can't be used: an entry or a snapshot that does not decode. */
 void learner_broken(struct learner *learner, uint64_t now_ms, int code, struct learner_output *output);
 uint64_t learner_applied_zxid(const struct learner *learner);

@@ -100,7 +100,6 @@ void learner_send_waiting(struct learner *learner, struct learner_output *output
 void learner_resend(struct learner *learner, struct learner_output *output); /* and again what has one */
 void learner_answer(struct learner *learner, uint64_t number, const struct result *result,
                     struct learner_output *output);
-void learner_note_records(struct learner *learner, size_t len); /* So many bytes of a view have arrived. */
 void learner_fail_sent(struct learner *learner, struct learner_output *output); /* OUTCOME_UNKNOWN */
 void learner_fail_unsent(struct learner *learner, int code, struct learner_output *output);
 void learner_time_out_requests(struct learner *learner, struct learner_output *output);

@@ -6,7 +6,6 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/view/subscriptions.h"
 
 /* --- requests --- */
 
@@ -124,12 +123,11 @@ static void renew_deadlines(struct learner *learner)
             pending->deadline_ms = learner->now_ms + learner->op_timeout_ms;
 }
 
-/* The result of a large write follows the file's new content, which comes in full slices. */
-void learner_note_records(struct learner *learner, size_t len)
+void learner_note_long_step(struct learner *learner)
 {
-    const struct pending *first = learner->requests.first;
-    if (first != NULL && first->has_parts && len >= SUBSCRIBER_SLICE_BYTES)
-        renew_deadlines(learner);
+    renew_deadlines(learner);
+    for (struct sync *sync = learner->syncs; sync != NULL; sync = sync->next)
+        sync->deadline_ms = number_max(sync->deadline_ms, learner->now_ms + learner->op_timeout_ms);
 }
 
 static void take_part_result(struct learner *learner, const struct pending *part, int code,

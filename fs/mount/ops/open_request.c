@@ -97,7 +97,7 @@ static void open_with_content(fuse_req_t req, struct opening *opening)
     const fuse_ino_t ino = opening->ino;
     content_pin(mount, ino);
     if (content_begin_wait(mount, ino, &opening->content))
-        call_subscribe(carry(call_new(req, finish_content), opening), SUBSCRIBE_CONTENT, opening->content.wanted);
+        call_subscribe(carry(call_new(req, finish_content), opening), SUBSCRIBE_FETCH, opening->content.wanted);
     else
         open_now(req, opening);
     content_unpin(mount, ino);

@@ -77,7 +77,8 @@ void views_end(struct replica *replica, struct attachment *attachment)
 }
 
 /* Checks a request by path, as for a mount's own directory. A principal that may not read the directory learns only
- * that it is refused. SUBSCRIBE_CONTENT needs no check, since it is ignored for a file that the view does not have. */
+ * that it is refused. A request for content needs no check, since it is ignored for a file that the view does not have.
+ */
 static bool may_name(const struct replica *replica, const struct attachment *attachment,
                      const struct subscribe_item *ask)
 {
@@ -104,18 +105,26 @@ static uint64_t find_id(const struct replica *replica, const struct subscribe_it
     return stat.id;
 }
 
+static int queue_ask(const struct replica *replica, struct subscriber *subscriber, const struct subscribe_item *asks,
+                     size_t index)
+{
+    const struct subscribe_item *ask = &asks[index];
+    if (ask->kind == SUBSCRIBE_MISSED)
+        return subscriber_ask_missed(subscriber, ask->id, asks, index, ask->number);
+    if (ask->kind == SUBSCRIBE_FETCH)
+        return subscriber_fetch(subscriber, replica->state, find_id(replica, ask), ask->number);
+    return subscriber_ask(subscriber, ask->kind, find_id(replica, ask), ask->number);
+}
+
 void views_subscribe(struct replica *replica, struct attachment *attachment, const struct message_subscribe *hold)
 {
     for (size_t i = 0; i < hold->count && attachment->subscriber; i++) {
         const struct subscribe_item *ask = &hold->list[i];
-        if (ask->kind != SUBSCRIBE_CONTENT && !may_name(replica, attachment, ask)) {
+        if (ask->kind != SUBSCRIBE_CONTENT && ask->kind != SUBSCRIBE_FETCH && !may_name(replica, attachment, ask)) {
             attachment_refuse(replica, attachment, ERR_ACCESS, "the key has no access to the mounted directory");
             return;
         }
-        const int code = ask->kind == SUBSCRIBE_MISSED
-                             ? subscriber_ask_missed(attachment->subscriber, ask->id, hold->list, i, ask->number)
-                             : subscriber_ask(attachment->subscriber, ask->kind, find_id(replica, ask), ask->number);
-        if (code != ERR_OK)
+        if (queue_ask(replica, attachment->subscriber, hold->list, i) != ERR_OK)
             attachment_refuse(replica, attachment, ERR_TOO_MANY,
                               "the mount subscribes to more directories than a replica allows");
     }
@@ -151,6 +160,15 @@ static void send_owed(struct replica *replica, struct attachment *attachment)
         subscriber_sent(replica->mounts.subscriptions, attachment->subscriber, message.chunk.len);
 }
 
+/* Returns whether records are unsent. If none are and the link is about to run dry, it writes the next piece of a
+ * fetch. */
+static bool has_records(struct replica *replica, const struct attachment *attachment)
+{
+    return subscriber_has_unsent(attachment->subscriber) ||
+           (peer_queued_bytes(attachment->peer) < VIEWS_PIECES_AHEAD_BYTES &&
+            subscriber_write_piece(replica->mounts.subscriptions, attachment->subscriber, replica->state));
+}
+
 bool views_pump(struct replica *replica, struct attachment *attachment)
 {
     if (!attachment->subscriber || !replica_is_committed(replica))
@@ -160,7 +178,7 @@ bool views_pump(struct replica *replica, struct attachment *attachment)
         subscriber_send_position(replica->mounts.subscriptions, attachment->subscriber, replica->state);
         attachment->due_zxid = 0;
     }
-    while (attachment->subscriber && attachment->peer && subscriber_has_unsent(attachment->subscriber)) {
+    while (attachment->subscriber && attachment->peer && has_records(replica, attachment)) {
         if (peer_queued_bytes(attachment->peer) >= STREAM_AHEAD_BYTES) {
             if (subscriber_lags(replica->mounts.subscriptions, attachment->subscriber))
                 attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the mount has stopped reading its updates");

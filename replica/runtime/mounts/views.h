@@ -4,6 +4,9 @@
 
 #include "replica/runtime/core/runtime.h"
 
+/* Fetched content is queued on a link only up to this much, because later results wait behind it. */
+enum { VIEWS_PIECES_AHEAD_BYTES = LIMIT_CREDIT_BYTES + SUBSCRIBER_PIECE_BYTES };
+
 /* Makes the attachment a view without subscriptions, which receives the results of `session`. */
 void views_begin(struct replica *replica, struct attachment *attachment, uint64_t session);
 /* Attaches a read-only view. `session` is the session that the client has proved to be its own, or 0. */

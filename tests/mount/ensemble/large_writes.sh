@@ -37,6 +37,15 @@ check "the file is still the old one" has /file <(printf old)
 check "the write succeeds, though it takes longer than op_timeout" wait $writer
 check "the file is the new one" has /file medium
 check "it was changed once" grep '"version":1,' <(ctl --json stat /file)
+
+echo "# a first read over the slow link"
+ctl create /cold - <medium >/dev/null && sync slow
+cmp medium slow/cold &
+reader=$!
+eventually waits_in $reader request_wait_answer || fail "the reader does not wait"
+check "a small write succeeds meanwhile" dd of=slow/small conv=fsync status=none <<<again
+timed check "the small write has not waited for the content" waits_in $reader request_wait_answer
+check "the reader gets the content" wait $reader
 stop_mount "$WORK/slow"
 
 echo "# a replica that lost its disk"
