@@ -77,8 +77,10 @@ struct message_attach {
     bool knows_withheld;  /* The client understands withheld content. Otherwise such a file appears empty. */
     bool knows_principal; /* The view can receive the permissions of its own principal. */
     bool knows_content;   /* its view can have a large file without the content, and asks for it by SUBSCRIBE_CONTENT */
-    bool view;            /* The client wants only the changes that it subscribes to. */
-    bool reads;           /* No replica has a leader, and the client accepts a read-only view. */
+    /* The client keeps the body of each draft whose request has at least this number, for VIEW_DRAFTED. 0: of none. */
+    uint64_t bodies_from;
+    bool view;  /* The client wants only the changes that it subscribes to. */
+    bool reads; /* No replica has a leader, and the client accepts a read-only view. */
     /* Unless both are 0, an observer gets the tree as it was at that moment (struct moment). A replica that does not
      * know these fields sends the current tree. */
     uint64_t past_zxid;

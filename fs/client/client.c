@@ -245,8 +245,9 @@ uint64_t client_submit(struct client *client, const struct request *request, cli
 }
 
 /* Encodes a request, or its parts if it is large. The caller frees *list and its *count elements, also after an error.
- */
-static int encode_parts(struct client *client, const struct request *request, struct bytes **list, size_t *count)
+ * A client with a view gets a copy of a large request's body in *body, so that the replica need not send it back. */
+static int encode_parts(struct client *client, const struct request *request, struct bytes **list, size_t *count,
+                        struct data **body)
 {
     struct split *split = NULL;
     int code = request_check(request);
@@ -265,6 +266,8 @@ static int encode_parts(struct client *client, const struct request *request, st
         code = encode_request(&part, &encoded);
         (*list)[*count] = (struct bytes){encoded.at, encoded.len};
     }
+    if (split != NULL && client->view.keeps != NULL)
+        *body = data_new(split_body(split).at, split_body(split).len);
     split_free(split);
     return code;
 }
@@ -290,9 +293,11 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
     struct bytes *parts;
     size_t count;
     uint64_t ticket = 0;
-    int code = encode_parts(client, &marked, &parts, &count);
+    struct data *body = NULL;
+    int code = encode_parts(client, &marked, &parts, &count, &body);
     if (code == ERR_OK) {
         struct client_terms full = *terms;
+        full.body = body;
         full.overtakes = marked.beside_draft;
         if (full.author.pid == 0)
             full.author = client->author;
@@ -306,6 +311,7 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
     for (size_t i = 0; i < count; i++)
         free((void *)parts[i].at);
     free(parts);
+    data_unref(body);
     if (code != ERR_OK)
         refuse(code, done, arg);
     return ticket;

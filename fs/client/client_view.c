@@ -432,7 +432,12 @@ static int take_step(struct client *client, struct bytes *records, size_t *len)
         return code;
     const struct bytes step = {records->at, *len};
     client->view.installed += *len;
+    pthread_mutex_lock(&client->mutex);
+    client->view.step.body = learner_step_body(client->learner, step);
+    pthread_mutex_unlock(&client->mutex);
     code = client->view.loading != NULL ? client_view_load(client, step) : take_live_step(client, step);
+    data_unref(client->view.step.body);
+    client->view.step.body = NULL;
     if (client->view.step.changes.count == 0 && *len >= LISTING_STEP_BYTES)
         prolong_waits(client);
     *records = (struct bytes){(const uint8_t *)records->at + *len, records->len - *len};

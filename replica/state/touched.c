@@ -17,6 +17,7 @@ void touches_clear(struct touches *touches)
     for (size_t i = 0; i < touches->count; i++)
         data_unref(touches->list[i].before);
     touches->count = touches->lock_count = touches->lock_records.len = 0;
+    touches->body.session = 0;
 }
 
 void touches_free(struct touches *touches)

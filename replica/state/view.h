@@ -60,6 +60,7 @@ enum view_content {
     VIEW_PATCHED = 2,   /* A patch precedes the node: u32 size, u32 count, (u64 offset, u32 length, bytes) … */
     VIEW_ABSENT = 3,    /* No data is sent, and the view stores a placeholder. */
     VIEW_ASSEMBLED = 4, /* As VIEW_PATCHED, but the patch applies to the content of the VIEW_PIECE records. */
+    VIEW_DRAFTED = 5, /* No data is sent. The data is the body of the request that the step answers (view_step.body). */
 };
 
 /* Data that belongs between the bytes of a buffer, before the byte `at`. */
@@ -112,6 +113,9 @@ struct touches {
     struct touched_lock *locks;
     size_t lock_count, lock_capacity;
     struct view_bytes lock_records;
+    struct {
+        uint64_t session, number, size, hash;
+    } body; /* of the entry's draft; the session is 0 if the entry had none */
 };
 /* Makes each successful entry add to *touches, which the caller clears between entries. NULL stops the recording. */
 void state_watch(struct state *state, struct touches *touches);
@@ -181,6 +185,8 @@ struct state *view_new(void); /* Returns a view at zxid 0 with only a partial ro
 
 /* What a step contained apart from the tree. Initialize it with {0}, and free it with view_step_free. */
 struct view_step {
+    struct data
+        *body; /* The caller sets it to the body of the request that view_step_number names, or NULL. Borrowed. */
     struct changes changes; /* cleared by each view_install */
     bool answered;          /* `result` is set, and answers the session's request `number`. */
     uint64_t number;
@@ -200,6 +206,8 @@ void view_step_free(struct view_step *step);
 
 /* Sets *len to the length of the first step in bytes, or to 0 if it is incomplete. Returns ERR_OK or ERR_CORRUPT. */
 int view_step_len(struct bytes records, size_t *len);
+/* Returns the number of the session's request whose entry made a complete step, or 0. */
+uint64_t view_step_number(struct bytes step_records, uint64_t session);
 /*
  * Installs one step, and validates all input. Returns ERR_OK, ERR_CORRUPT or ERR_BAD_FORMAT. After an error the view
  * can only be freed.

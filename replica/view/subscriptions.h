@@ -73,6 +73,8 @@ void subscriber_set_principal(struct subscriber *subscriber, uint64_t principal)
 void subscriber_limit(struct subscriber *subscriber, uint64_t principal, bool knows_withheld);
 /* Lets the subscriber be sent large files without their content. */
 void subscriber_allow_absent(struct subscriber *subscriber);
+/* Notes message_attach.bodies_from. A file that gets such a body as its content is sent without that content. */
+void subscriber_set_bodies_from(struct subscriber *subscriber, uint64_t number);
 bool subscriber_is_idle(const struct subscriber *subscriber); /* It has nothing to send, list or fetch. */
 void subscriber_free(struct subscriptions *subscriptions, struct subscriber *subscriber);
 

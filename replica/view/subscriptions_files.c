@@ -156,6 +156,16 @@ static bool needs_content(struct subscriptions *subscriptions, const struct subs
     return sent->has_content || sent->owed || (arrives && comes_whole(subscriptions, subscriber, state, name));
 }
 
+/* Returns whether the file's content is what the subscriber's own mount has just sent as the body of a draft. */
+static bool is_own_body(const struct subscriptions *subscriptions, const struct subscriber *subscriber,
+                        const struct node *file)
+{
+    const struct touches *touches = &subscriptions->touches;
+    return subscriber->session && touches->body.session == subscriber->session && subscriber->bodies_from &&
+           touches->body.number >= subscriber->bodies_from && touches->body.size == data_size(node_data(file)) &&
+           touches->body.hash == data_hash(node_data(file));
+}
+
 static enum view_content choose_content(struct subscriptions *subscriptions, struct subscriber *subscriber,
                                         const struct state *state, const struct node *name,
                                         const struct file_news *news)
@@ -176,9 +186,11 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     sent->used |= news && news->recipient->needs_content;
     sent->owed = false;
     /* A view that has just dropped the content ignores a patch. */
-    if (content == VIEW_WHOLE || (content == VIEW_PATCHED && !view_patch_pays(file, news->touched->before)))
+    const bool is_drafted = needs && news && is_own_body(subscriptions, subscriber, file);
+    if (is_drafted || content == VIEW_WHOLE ||
+        (content == VIEW_PATCHED && !view_patch_pays(file, news->touched->before)))
         sent->content_at = subscriber_written(subscriber);
-    return content;
+    return is_drafted ? VIEW_DRAFTED : content;
 }
 
 static void write_file_record(struct subscriptions *subscriptions, struct subscriber *subscriber,

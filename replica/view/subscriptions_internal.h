@@ -60,6 +60,7 @@ struct subscriber {
     bool limited; /* The subscriber sees only what `principal` may read. */
     uint64_t principal;
     bool knows_withheld, knows_content;
+    uint64_t bodies_from;     /* as in message_attach */
     uint32_t version;         /* the newest state version that the client knows */
     uint64_t sent_room;       /* state_tree_room, as the client has it */
     uint64_t sent_file_limit; /* view_file_limit, as the client has it */

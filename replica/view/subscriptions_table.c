@@ -168,6 +168,11 @@ void subscriber_allow_absent(struct subscriber *subscriber)
     subscriber->knows_content = true;
 }
 
+void subscriber_set_bodies_from(struct subscriber *subscriber, uint64_t number)
+{
+    subscriber->bodies_from = number;
+}
+
 bool subscriber_must_restart(const struct subscriber *subscriber)
 {
     return subscriber->must_restart;

@@ -31,8 +31,8 @@ static void skip_patch(struct reader *in)
     }
 }
 
-int view_read_node(const struct state *view, enum view_content content, struct reader *in, struct node **fresh,
-                   uint64_t *parent)
+int view_read_node(const struct state *view, enum view_content content, struct data *body, struct reader *in,
+                   struct node **fresh, uint64_t *parent)
 {
     struct reader patch = *in;
     const bool has_patch = content == VIEW_PATCHED || content == VIEW_ASSEMBLED;
@@ -43,6 +43,8 @@ int view_read_node(const struct state *view, enum view_content content, struct r
         table_prefetch(&view->by_name, record_name_hash(record));
         return record_read_node(record, fresh, parent, &(size_t){0});
     }
+    if (content == VIEW_DRAFTED)
+        return body != NULL ? record_read_node_with(record, body, fresh, parent) : ERR_CORRUPT;
     const struct node *there = tree_entry(view, get_u64(in));
     struct data *data = content == VIEW_ASSEMBLED ? view->view_pieces : there != NULL ? there->attr.data : NULL;
     /* The replica may not know yet that this view has dropped the content. */

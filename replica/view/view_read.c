@@ -289,7 +289,7 @@ static int take_node(struct state *view, struct reader *in, struct view_step *st
     uint64_t parent;
     const enum view_content content = get_u8(in);
     const uint32_t names = get_u32(in);
-    const int code = view_read_node(view, content, in, &fresh, &parent);
+    const int code = view_read_node(view, content, step->body, in, &fresh, &parent);
     return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
 }
 
@@ -475,6 +475,13 @@ int view_step_len(struct bytes records, size_t *len)
         return payload.len == VIEW_POSITION_BYTES ? ERR_OK : ERR_CORRUPT;
     }
     return ERR_OK;
+}
+
+uint64_t view_step_number(struct bytes records, uint64_t session)
+{
+    enum { TAIL_BYTES = 2 * sizeof(uint64_t) };
+    struct reader in = {(const uint8_t *)records.at + records.len - TAIL_BYTES, TAIL_BYTES, false};
+    return get_u64(&in) == session ? get_u64(&in) : 0;
 }
 
 /* Reads the VIEW_POSITION that ends a step. The position covers all records of the step. */

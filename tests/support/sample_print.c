@@ -345,6 +345,7 @@ static void print_attach(FILE *to, const struct message_attach *from)
     PRINT(knows_withheld);
     PRINT(knows_principal);
     PRINT_BYTES(release);
+    PRINT(bodies_from);
     PRINT(knows_content);
     PRINT(reads);
     PRINT(state_version_min);

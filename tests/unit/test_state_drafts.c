@@ -582,6 +582,26 @@ static void an_older_view_gets_a_large_file_as_withheld(void **state)
     close_viewer(&viewer);
 }
 
+static void a_writer_is_not_sent_its_own_body(void **state)
+{
+    struct story *story = *state;
+    assert_int_equal(apply_all(story, creation("f", 0)), ERR_OK);
+    struct viewer writer = {subscriber_new(subscriptions, story->state, story->session, STATE_VERSION, NULL, NULL),
+                            .view = view_new(), .step.body = data_new(noise + 1, LARGE)};
+    subscriber_allow_absent(writer.subscriber);
+    assert_int_equal(subscriber_ask(writer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 1), ERR_OK);
+    catch_up(story, &writer);
+    subscriber_set_bodies_from(writer.subscriber, story->changes.number + 100);
+    assert_int_equal(replace(story, "f", 0, LARGE), ERR_OK);
+    assert_true(catch_up(story, &writer) > LARGE);
+    subscriber_set_bodies_from(writer.subscriber, 1);
+    assert_int_equal(replace(story, "f", 1, LARGE), ERR_OK);
+    assert_in_range(catch_up(story, &writer), 1, 8 * KIB);
+    expect_data(writer.view, "f", noise + 1, LARGE);
+    data_unref(writer.step.body);
+    close_viewer(&writer);
+}
+
 #define STORY(test) cmocka_unit_test_setup_teardown(test, begin_story, end_story)
 
 int main(void)
@@ -605,7 +625,8 @@ int main(void)
                                        STORY(a_fetch_of_a_removed_file_ends_at_once),
                                        STORY(a_piece_out_of_place_is_refused),
                                        STORY(a_multi_of_many_megabytes_does_not_cut_a_view_off),
-                                       STORY(an_older_view_gets_a_large_file_as_withheld)};
+                                       STORY(an_older_view_gets_a_large_file_as_withheld),
+                                       STORY(a_writer_is_not_sent_its_own_body)};
     noise = mem_alloc(LIMIT_DRAFT_BYTES);
     for (uint32_t i = 0; i < LIMIT_DRAFT_BYTES; i++)
         noise[i] = (uint8_t)((uint64_t)i * 2654435761u >> 19);

@@ -81,6 +81,7 @@ void learner_up(struct learner *learner, uint64_t now_ms, const uint8_t *nonce, 
     attach->view = learner->view;
     attach->knows_withheld = attach->knows_principal = true;
     attach->knows_content = learner->knows_content;
+    attach->bodies_from = learner->inherited + 1; /* The handover has no bodies. */
     attach->reads = learner->settles;
     learner->settles = false;
     attach->applied = learner->whole ? 0 : learner->applied;

@@ -107,6 +107,8 @@ enum learner_verdict learner_message(struct learner *learner, uint64_t now_ms, c
 void learner_applied(struct learner *learner, uint64_t now_ms, const struct entry *entry, const struct result *result,
                      struct learner_output *output);
 void learner_loaded(struct learner *learner, uint64_t now_ms, const struct state *state, struct learner_output *output);
+/* Returns a counted reference to the body of the request that a complete step of a view answers, or NULL. */
+struct data *learner_step_body(const struct learner *learner, struct bytes step);
 /* The last message has continued a step with large content. Results wait behind that step, so all requests and syncs
  * get a new op_timeout. */
 void learner_note_long_step(struct learner *learner);

@@ -155,6 +155,7 @@ void requests_remove(struct requests *requests, struct pending *pending)
     if (requests->unsent == pending)
         requests->unsent = pending->next;
     take_out(requests, pending);
+    data_unref(pending->body);
     free((void *)pending->request.at);
     free(pending);
 }

@@ -25,6 +25,7 @@ struct pending {
     client_done done;     /* NULL: nobody waits; it was inherited */
     void *arg;
     struct bytes request; /* owned */
+    struct data *body;    /* as in client_terms; counted, and kept even if the request is abandoned */
 };
 
 struct requests {

@@ -48,7 +48,8 @@ struct client_terms {
     /* The request does not depend on any that is unanswered. It may be sent between the parts of a large request, ahead
      * of all that waits behind that request. The learner needs it encoded with request.beside_draft. */
     bool overtakes;
-    uint64_t tag;         /* The key under which the handover records the request, or 0 for none. */
+    struct data *body; /* The client sets it to the body of a request with parts, which the learner keeps. Borrowed. */
+    uint64_t tag;      /* The key under which the handover records the request, or 0 for none. */
     struct author author; /* If its pid is 0, the author in client_options applies. */
 };
 

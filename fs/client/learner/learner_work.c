@@ -6,6 +6,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/view.h"
 
 /* --- requests --- */
 
@@ -247,6 +248,15 @@ int learner_writable(const struct learner *learner)
     return learner->state == CLIENT_EXPIRED ? ERR_SESSION_EXPIRED : ERR_OK;
 }
 
+struct data *learner_step_body(const struct learner *learner, struct bytes step)
+{
+    const uint64_t number = view_step_number(step, learner->session);
+    const struct pending *pending = learner->requests.first;
+    while (pending != NULL && pending->number != 0 && pending->number < number)
+        pending = pending->next;
+    return number != 0 && pending != NULL && pending->number == number ? data_ref(pending->body) : NULL;
+}
+
 bool learner_has_unsent_parts(const struct learner *learner)
 {
     return learner->requests.unsent_parts > 0;
@@ -275,6 +285,7 @@ int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct 
     pending->done = done;
     pending->arg = arg;
     pending->late = terms->late;
+    pending->body = data_ref(terms->body);
     pending->tag = terms->tag;
     pending->author = terms->author;
     if (terms->overtakes)

@@ -30,6 +30,7 @@ void views_begin(struct replica *replica, struct attachment *attachment, uint64_
         subscriber_limit(attachment->subscriber, attachment->principal, attachment->asked.knows_withheld);
     if (attachment->asked.knows_content)
         subscriber_allow_absent(attachment->subscriber);
+    subscriber_set_bodies_from(attachment->subscriber, attachment->asked.bodies_from);
     if (attachment->asked.knows_principal)
         subscriber_send_principal(replica->mounts.subscriptions, attachment->subscriber, replica->state,
                                   attachment->principal);

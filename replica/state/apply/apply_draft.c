@@ -128,6 +128,14 @@ static int open_draft(struct apply *apply, const struct draft *draft, const stru
     return data_edit(draft->data, &(struct edit){.kind = EDIT_TRUNCATE, .offset = body_len}, 1, &apply->body);
 }
 
+static void note_body(const struct apply *apply, struct touches *touches)
+{
+    touches->body.session = apply->entry->session;
+    touches->body.number = apply->entry->number;
+    touches->body.size = data_size(apply->body);
+    touches->body.hash = data_hash(apply->body);
+}
+
 /* The draft ends before the request is applied, so that the request's data can take its memory. */
 int apply_drafted(struct apply *apply, const struct request *request, request_handler *handle)
 {
@@ -143,6 +151,8 @@ int apply_drafted(struct apply *apply, const struct request *request, request_ha
         code = fill_request(&copy.request, (struct bytes){rest, request->drafted}, data_size(apply->body));
     if (code == ERR_OK)
         code = handle(apply, &copy.request);
+    if (code == ERR_OK && apply->state->touches != NULL)
+        note_body(apply, apply->state->touches);
     request_copy_free(&copy);
     free(rest);
     data_unref(apply->body);

@@ -66,6 +66,11 @@ int split_new(uint32_t state_version, const struct request *request, struct spli
     return ERR_OK;
 }
 
+struct bytes split_body(const struct split *split)
+{
+    return split->body;
+}
+
 static size_t parts_of(size_t bytes)
 {
     return (bytes + DRAFT_PART_BYTES - 1) / DRAFT_PART_BYTES;

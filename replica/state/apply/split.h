@@ -17,7 +17,8 @@ struct split;
  * request as it is. A split borrows the bytes of the request's fields until split_free. Returns ERR_OK or ERR_TOO_BIG.
  */
 int split_new(uint32_t state_version, const struct request *request, struct split **split);
-size_t split_count(const struct split *split); /* of requests, the last one included */
+struct bytes split_body(const struct split *split); /* the request's largest data */
+size_t split_count(const struct split *split);      /* of requests, the last one included */
 void split_request(const struct split *split, size_t index, struct request *to); /* *to borrows from the split */
 void split_free(struct split *split);                                            /* NULL is allowed */
 
