@@ -70,6 +70,7 @@ foreach(bug RANGE 1 5)
 endforeach()
 endif()
 
+target_link_libraries(test_tar PRIVATE PkgConfig::ARCHIVE)
 target_link_options(test_slow_entries PRIVATE LINKER:--wrap=state_apply)
 target_link_options(test_resolver PRIVATE LINKER:--wrap=getaddrinfo)
 target_link_options(test_zk_turns PRIVATE LINKER:--wrap=port_run)

@@ -1,6 +1,6 @@
 /* tar_block.h - the layout of a tar archive, for the files that write and parse it.
  *
- * libarchive is used only to decompress. Its tar format converts names between character sets and normalises Unicode,
+ * libarchive does not fit here. Its tar format converts names between character sets and normalises Unicode,
  * whereas a name here is any bytes. */
 #ifndef PACT_TAR_BLOCK_H
 #define PACT_TAR_BLOCK_H

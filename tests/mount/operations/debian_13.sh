@@ -10,7 +10,7 @@
 
 check_quickstart trixie
 # shellcheck disable=SC2016  # the root's shell expands it
-check "everything builds with -Werror" inside build 'examples/packages libcmocka-dev iproute2 python3
+check "everything builds with -Werror" inside build 'examples/packages libcmocka-dev libarchive-dev iproute2 python3
     cmake --preset release ${CMAKE_BUILD_TYPE:+-DCMAKE_BUILD_TYPE=$CMAKE_BUILD_TYPE}
     cmake --build --preset release -j2 -- -k 0 | sed "/^\[/d"; exit "${PIPESTATUS[0]}"' || finish
 check "the programs are hardened, and the kernel's caches are kept right" \

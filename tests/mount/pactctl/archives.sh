@@ -80,10 +80,20 @@ for compression in gz bz2 xz; do
     check "Python's $compression is imported" has_file trees pack small archive pax $compression
 done
 { head -c 300000 /dev/urandom && head -c 300000 /dev/zero; } >small/blocks
-check "zstd with several blocks from a pipe is imported" has_file by_pipe bsdtar small --zstd
+for options in --zstd -Z '-z --uuencode' '-J --b64encode'; do
+    # shellcheck disable=SC2086  # several options
+    check "bsdtar's $options with many blocks is imported" has_file by_pipe bsdtar small $options
+done
+in_two_streams() { tar -C small -cf - . | { dd bs=600 count=1 iflag=fullblock status=none | "$@" && "$@"; } >archive; }
+is_refused() { ! ctl import -n "$1" /small; }
+for command in gzip bzip2 'xz -0' 'lzip -0' zstd lz4 'lz4 -l'; do
+    read -ra words <<<"$command"
+    installed "${words[0]}" || continue
+    check "$command in two streams is imported" has_file in_two_streams "${words[@]}"
+    head -c -5 archive >short
+    check "$command without its last bytes is refused" is_refused short
+done
 rm small/blocks
-in_two_streams() { tar -C small -cf - . | { dd bs=600 count=1 iflag=fullblock status=none | gzip && gzip; } >archive; }
-check "gzip in two streams is imported" has_file in_two_streams
 echo >small/$'\x1f\x8b\x08'
 check "a first name may begin like gzip" has_file tar -C small -cf archive $'\x1f\x8b\x08' web.conf
 
