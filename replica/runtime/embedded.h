@@ -26,9 +26,4 @@ int embedded_start(const char *directory, const struct embedded_options *options
                    char *text, size_t text_len);
 void embedded_stop(struct embedded *embedded);
 
-/* Reads the address and mount key of a directory's replica, for another process. Returns ERR_NO_NODE if there is no
- * address file: no replica has run there, or the last one stopped cleanly. */
-int embedded_find(const char *directory, char *address, size_t address_len, struct link_keys *keys, char *text,
-                  size_t text_len);
-
 #endif

@@ -13,7 +13,7 @@ from libraries import ROOT, folder_of, usable_folders
 MOST_FILES = 30
 # These headers have only plain structs, so a folder may include them without linking the codec.
 PLAIN_HEADERS = {'proto/request.h', 'proto/query.h', 'proto/message.h'}
-# pactfs and pactctl link a whole replica, but may only start it.
+# pactfs links a whole replica, but may only start it.
 SERVER_FOLDERS = ('replica/runtime', 'replica/store', 'replica/zab', 'replica/zk')
 EMBEDDED = 'replica/runtime/embedded.h'
 # pactctl converts names and ACL lists as the ZooKeeper port does.

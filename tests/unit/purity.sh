@@ -7,8 +7,8 @@ build=${1:?usage: purity.sh BUILD-DIRECTORY}
 
 # libc: memory and strings, formatting into memory, and abort.
 allowed='^(mem(cpy|move|set|cmp|chr|rchr|mem|pcpy)|str(len|nlen|cmp|ncmp|chr|rchr|chrnul|str|spn|cspn|cpy|ncpy|pcpy|dup|ndup|tol|toll|toul|toull)|bcmp|malloc|calloc|realloc|reallocarray|free|posix_memalign|aligned_alloc|qsort|bsearch|abort|v?snprintf|__assert_fail|__errno_location)$'
-# OpenSSL: hashes and base64, whose results depend on their input alone.
-allowed+='|^(SHA1|SHA256|EVP_EncodeBlock)$'
+# OpenSSL and libsodium: hashes and base64, whose results depend on their input alone.
+allowed+='|^(SHA1|crypto_hash_sha256|EVP_EncodeBlock)$'
 # What compilers add: fortified twins of the above, stack protection, sanitizers, coverage.
 added='^(_GLOBAL_OFFSET_TABLE_|__stack_chk_fail|__(mem(cpy|move|set|pcpy)|str(cpy|ncpy|cat)|v?snprintf)_chk|__isoc(99|23)_(sscanf|strto[a-z]+)|__(asan|ubsan|tsan|lsan|sanitizer|sancov|gcov)_.*|__start___sancov.*|__stop___sancov.*|__llvm_.*)$'
 

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "fs/client/client.h"
+#include "replica/net/embedded_files.h"
 #include "replica/os/report.h"
 #include "replica/runtime/embedded.h"
 

@@ -1,6 +1,6 @@
 #include "replica/zk/convert/short_name.h"
 
-#include <openssl/sha.h>
+#include <sodium.h>
 
 #include "replica/state/base/path.h"
 
@@ -23,12 +23,12 @@ struct bytes short_name(struct bytes name, bool sequential, char room[LIMIT_NAME
 {
     const uint8_t *at = name.at;
     const size_t final_len = name.len + (sequential ? SEQUENCE_DIGITS : 0);
-    uint8_t hash[SHA256_DIGEST_LENGTH];
+    uint8_t hash[crypto_hash_sha256_BYTES];
     size_t len = PREFIX_BYTES;
     if (final_len <= LIMIT_NAME_BYTES || final_len > LIMIT_LONG_NAME_BYTES)
         return name;
     const struct bytes number = sequential ? (struct bytes){"", 0} : number_at_end(name);
-    SHA256(at, name.len - number.len, hash);
+    crypto_hash_sha256(hash, at, name.len - number.len);
     while (len > PREFIX_MIN_BYTES && (at[len] & 0xc0) == 0x80)
         len--; /* The prefix ends with a whole character of UTF-8. */
     memcpy(room, at, len);

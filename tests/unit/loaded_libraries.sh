@@ -1,0 +1,20 @@
+#!/bin/bash
+# pactctl loads none of a replica's libraries, because they take longer to load than most commands take to run. No program loads
+# libarchive, whose dependencies are larger than the rest of the package.
+# Usage: loaded_libraries.sh BUILD-DIRECTORY
+set -euo pipefail
+build=${1:?usage: loaded_libraries.sh BUILD-DIRECTORY}
+
+loaded() { LC_ALL=C readelf --wide --dynamic "$build/$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; } # PROGRAM
+
+refuse() { # PROGRAM PATTERN
+    local libraries
+    libraries=$(loaded "$1")
+    grep -q '^libsodium[.]' <<<"$libraries" || { echo "FAIL: the libraries of $1 are not found"; exit 1; }
+    ! grep -E "^lib($2)[.]" <<<"$libraries" || { echo "FAIL: $1 loads the libraries above"; exit 1; }
+}
+
+refuse pactctl 'archive|crypto|ssl|uv|microhttpd|sasl2|fuse3'
+refuse pactd archive
+refuse pactfs archive
+echo "loaded libraries: no program loads one that it should not"
