@@ -45,9 +45,10 @@ struct job {
     uint64_t id, number;
     uint64_t after; /* the child listed last; 0: none yet */
     bool begun;
-    bool ahead; /* It is a prefetch, which the mount has not requested. */
-    bool keeps; /* as in struct subscription */
-    bool asked; /* the mount has asked for this very directory */
+    bool ahead;   /* It is a prefetch, which the mount has not requested. */
+    bool is_leaf; /* The prefetched directory had no subdirectories. */
+    bool keeps;   /* as in struct subscription */
+    bool asked;   /* the mount has asked for this very directory */
 };
 
 struct sent_file; /* subscriptions_files.c */

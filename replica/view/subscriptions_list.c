@@ -203,10 +203,31 @@ static void begin_listing(struct subscriptions *subscriptions, struct subscriber
         drop_other_subscriptions(subscriptions, subscriber, job->id);
 }
 
+/* A path needs one round trip for each directory on its way that the view lacks, and only the last of those can be a
+ * leaf. So the look-ahead takes the leaves last. `*first_leaf` is the first such job that has not begun, or NULL. */
+static void add_prefetch(struct subscriber *subscriber, struct job below, const struct node *directory,
+                         struct job **first_leaf)
+{
+    struct node_stat stat;
+    node_stat(directory, &stat);
+    below.is_leaf = stat.subdirs == 0;
+    subscriber_add_job(subscriber, &below, false);
+    struct job *added = subscriber->jobs->prev;
+    if (*first_leaf == NULL) {
+        *first_leaf = added->is_leaf ? added : NULL;
+    } else if (!added->is_leaf) {
+        DL_DELETE(subscriber->jobs, added);
+        DL_PREPEND_ELEM(subscriber->jobs, *first_leaf, added);
+    }
+}
+
 /* Queues the subdirectories: all of them for SUBSCRIBE_ALL, otherwise as many as the look-ahead allows. */
 static void go_on_below(struct subscriber *subscriber, const struct node *directory, const struct job *job)
 {
     const struct node *child = node_first_child(directory);
+    struct job *first_leaf = job->kind == SUBSCRIBE_NAMES && subscriber->ahead ? job->next : NULL;
+    while (first_leaf && !first_leaf->is_leaf)
+        first_leaf = first_leaf->next;
     if (job->kind == SUBSCRIBE_ALL)
         subscriber_add_job(subscriber, &(struct job){.number = job->number}, true);
     for (; child && (job->kind == SUBSCRIBE_ALL || subscriber->ahead); child = node_next_sibling(child)) {
@@ -219,7 +240,10 @@ static void go_on_below(struct subscriber *subscriber, const struct node *direct
             continue;
         if (below.ahead && subscriber->job_count + subscriber->count >= LIMIT_SUBSCRIPTIONS / 2)
             return;
-        subscriber_add_job(subscriber, &below, !below.ahead);
+        if (below.ahead)
+            add_prefetch(subscriber, below, child, &first_leaf);
+        else
+            subscriber_add_job(subscriber, &below, true);
     }
 }
 

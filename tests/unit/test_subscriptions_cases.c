@@ -2,6 +2,7 @@
  * reaches. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -288,6 +289,28 @@ static void a_write_is_told_although_the_other_name_has_gone(void **state)
     miss_write_by_other_name(*state, "out/first");
 }
 
+/* The leaves on the way have more content together than a listing prefetches. */
+static void a_listing_prefetches_the_way_down_before_the_leaves(void **state)
+{
+    struct rig *rig = *state;
+    char way[64] = "out", path[96];
+    for (size_t level = 0, len = strlen(way); level < 8; level++) {
+        for (unsigned leaf = 0; leaf < 4; leaf++) {
+            snprintf(path, sizeof path, "%s/%u", way, leaf);
+            assert_int_equal(story_make(rig->story, path, KIND_DIRECTORY), ERR_OK);
+            snprintf(path, sizeof path, "%s/%u/file", way, leaf);
+            assert_int_equal(story_make(rig->story, path, KIND_FILE), ERR_OK);
+            write_start(rig, path, SUBSCRIPTIONS_AHEAD_BYTES / 4);
+        }
+        len += (size_t)snprintf(way + len, sizeof way - len, "/on");
+        assert_int_equal(story_make(rig->story, way, KIND_DIRECTORY), ERR_OK);
+    }
+    assert_int_equal(subscriber_ask(rig->subscriber, SUBSCRIBE_NAMES, ROOT_ID, 1), ERR_OK);
+    deliver(rig);
+    assert_non_null(state_node(rig->view, id_of(rig, way)));
+    assert_in_range(rig->installed, 1, 2 * SUBSCRIPTIONS_AHEAD_BYTES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +326,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_directory_above_a_grant_is_not_known_beyond_the_grant, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_write_is_told_although_the_held_name_has_gone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_write_is_told_although_the_other_name_has_gone, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_listing_prefetches_the_way_down_before_the_leaves, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
