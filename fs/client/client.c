@@ -102,6 +102,7 @@ int client_new(const struct client_options *options, struct client **client, cha
     }
     client_members_open(opened, options);
     opened->wake_fd = wake_fd;
+    opened->trip_ms = UINT64_MAX;
     opened->op_timeout_ms = options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS;
     client_view_open(opened, options);
     opened->learner = make_learner(options, opened);

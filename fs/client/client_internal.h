@@ -23,6 +23,7 @@
 
 enum {
     CLIENT_PATIENCE_MS = 300, /* with several servers: one whose link is not up by then is left for the next */
+    CLIENT_DIAL_TRIPS = 5,    /* or after so many of the last link's round trips: see patience_ms */
     CLIENT_AVOID_MS = 500,    /* and tried again after this, if others are there */
     CLIENT_WATCH_MS = 50,     /* with several servers: how often a link that is up is looked at, for its silence */
     CLIENT_SILENCE_MS = 1000, /* … and of own running time, until a silent one is left (LINK_PING_MS is half of it) */
@@ -71,6 +72,8 @@ struct client {
     struct client_handover *will; /* what the next client finds: client_options.handover */
     struct client_members members;
     uint64_t dialed_ms;
+    uint64_t trip_ms;             /* the shortest round trip of the last link that was up; UINT64_MAX: none is known */
+    size_t missed_dials;          /* servers in a row that were left before a link was up */
     bool up;                      /* the link, as last seen */
     uint64_t watched_ms;          /* when that was */
     uint64_t received, silent_ms; /* of the link that is up: genuine frames; own running time since the last */

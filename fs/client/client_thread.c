@@ -410,15 +410,36 @@ static bool is_silent(struct client *client, uint64_t now_ms)
     return client->silent_ms >= CLIENT_SILENCE_MS;
 }
 
+/* Returns how long a link may take to come up. That needs three round trips, so a far server looks like one that hangs.
+ * Every second pass over the servers therefore waits long, unless a server refuses the connection. */
+static uint64_t patience_ms(const struct client *client)
+{
+    if (dial_was_refused(client->dial))
+        return CLIENT_PATIENCE_MS;
+    if (client->missed_dials / client->servers.count % 2 == 1)
+        return LINK_HANDSHAKE_MS;
+    const uint64_t usual_ms = client->trip_ms != UINT64_MAX ? CLIENT_DIAL_TRIPS * client->trip_ms : 0;
+    return number_min(number_max(usual_ms, CLIENT_PATIENCE_MS), LINK_HANDSHAKE_MS);
+}
+
+static void note_link_up(struct client *client, uint64_t now_ms)
+{
+    client->dialed_ms = now_ms;
+    client->missed_dials = 0;
+    client->trip_ms = number_min(client->up ? client->trip_ms : UINT64_MAX, link_trip_ms(dial_link(client->dial)));
+}
+
 /* With the mutex held, after the link has run. True: there are other servers, and this one is to be left for them. */
 static bool is_to_be_left(struct client *client, uint64_t now_ms)
 {
     const bool several = client->servers.count > 1, up = link_state(dial_link(client->dial)) == LINK_UP;
     bool leave = client->up && !up;
-    if (up)
-        client->dialed_ms = now_ms;
-    else if (now_ms - client->dialed_ms >= CLIENT_PATIENCE_MS && !client_members_vouch(client))
+    if (up) {
+        note_link_up(client, now_ms);
+    } else if (now_ms - client->dialed_ms >= patience_ms(client) && !client_members_vouch(client)) {
+        client->missed_dials++;
         leave = true;
+    }
     if (several && up && is_silent(client, now_ms)) {
         dial_down(client, ERR_UNREACHABLE);
         leave = true;

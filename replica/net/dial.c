@@ -115,6 +115,11 @@ int dial_fd(const struct dial *dial)
     return sp_fd(dial->sp);
 }
 
+bool dial_was_refused(const struct dial *dial)
+{
+    return sp_refusals(dial->sp) > 0;
+}
+
 struct link *dial_link(struct dial *dial)
 {
     return dial->link;

@@ -64,6 +64,7 @@ void dial_close(struct dial *dial);
 int dial_fd(const struct dial *dial);
 /* Receives and does what is due. Returns the time of the next call, at the latest. */
 uint64_t dial_run(struct dial *dial, uint64_t now_ms);
-struct link *dial_link(struct dial *dial); /* to send on */
+bool dial_was_refused(const struct dial *dial); /* An attempt to connect has failed. */
+struct link *dial_link(struct dial *dial);      /* to send on */
 
 #endif

@@ -95,6 +95,13 @@ struct link *dial_link(struct dial *dial)
     return &dial->link;
 }
 
+/* The network does not tell a dead replica from a far one. */
+bool dial_was_refused(const struct dial *dial)
+{
+    (void)dial;
+    return false;
+}
+
 int dial_fd(const struct dial *dial)
 {
     (void)dial;
@@ -145,6 +152,13 @@ enum link_state link_state(const struct link *link)
 uint64_t link_received(const struct link *link)
 {
     return link->mount->cluster->now_us;
+}
+
+/* All replicas count as equally near. */
+uint64_t link_trip_ms(const struct link *link)
+{
+    (void)link;
+    return 0;
 }
 
 /* --- what the network calls --- */

@@ -29,6 +29,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/number.h"
+
 static void take_keys(struct link *link, const struct link_keys *keys)
 {
     link->keys = *keys;
@@ -90,6 +92,12 @@ uint64_t link_key(const struct link *link)
 uint64_t link_received(const struct link *link)
 {
     return link->received;
+}
+
+uint64_t link_trip_ms(const struct link *link)
+{
+    const struct lane *lanes = link->outbox.lanes;
+    return number_min(lanes[0].window.pace.base_ms, lanes[1].window.pace.base_ms);
 }
 
 size_t link_queued_bytes(const struct link *link)

@@ -133,6 +133,9 @@ void link_drop(struct link *link, uint64_t now_ms);
 enum link_state link_state(const struct link *link);
 uint64_t link_key(const struct link *link);      /* a replica's end that is UP: the name of the client's key */
 uint64_t link_received(const struct link *link); /* genuine frames, since it is UP */
+/* Returns the shortest recent time until a message was acknowledged, or UINT64_MAX if none was. It can exceed the round
+ * trip by LINK_ACK_MS. */
+uint64_t link_trip_ms(const struct link *link);
 /* Returns the bytes that wait for credit, plus the unacknowledged bytes up to LIMIT_CREDIT_BYTES. So a producer that
  * keeps this number small still fills a wider window. */
 size_t link_queued_bytes(const struct link *link);
