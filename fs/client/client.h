@@ -92,6 +92,7 @@ struct client_options {
     /* While it hears no leader, the client asks all members, also those that `servers` lacks: see client_members.c. */
     bool asks_members;
     const char *members; /* The members as client_events.listed has given them earlier, or NULL. */
+    bool prefers_near;   /* The client moves to a server that is clearly nearer: see probe/survey.h. */
     bool unknown_hosts;  /* Opening does not wait for the name server, and succeeds even if no host has an address. */
     /* A session that a killed process left behind, or NULL: it is closed before one of our own begins. One that is gone
      * already, or another cluster's, is no matter. */

@@ -14,7 +14,7 @@
 #include "fs/client/client_view.h"
 #include "fs/client/inbox.h"
 #include "fs/client/learner/learner.h"
-#include "fs/client/probe/probe.h"
+#include "fs/client/probe/survey.h"
 #include "fs/client/queries.h"
 #include "fs/client/servers.h"
 #include "fs/client/tree.h"
@@ -32,17 +32,19 @@ enum {
 
 /* The state of client_members.c. */
 struct client_members {
-    bool are_asked;   /* This is client_options.asks_members. */
-    bool guard_start; /* Only a rejection ends client_wait_ready early. */
+    bool are_asked;    /* This is client_options.asks_members. */
+    bool prefers_near; /* This is client_options.prefers_near. */
+    bool guard_start;  /* Only a rejection ends client_wait_ready early. */
 
     /* Only the client thread uses these fields. */
-    struct servers list; /* It is empty until the members are known. */
-    struct probe *probe; /* It is NULL while a leader is heard. */
-    uint64_t round_ms;   /* When the probe's round began. */
-    uint64_t round_sync; /* The newest sync at that time. */
-    uint64_t moved_ms;   /* When the client last moved to a member that has a leader. */
-    uint64_t led_ms;     /* When a member last said that it has a leader. */
-    int told;            /* The rejection that client_events.rejected has told, or ERR_OK. */
+    struct servers list;  /* It is empty until the members are known. */
+    struct probe *probe;  /* It is NULL while a leader is heard. */
+    struct survey survey; /* It runs only while `probe` is NULL. */
+    uint64_t round_ms;    /* When the probe's round began. */
+    uint64_t round_sync;  /* The newest sync at that time. */
+    uint64_t moved_ms;    /* When the client last moved to a member that has a leader. */
+    uint64_t led_ms;      /* When a member last said that it has a leader. */
+    int told;             /* The rejection that client_events.rejected has told, or ERR_OK. */
 
     /* The client's mutex protects these fields. */
     uint64_t led_link; /* The link whose replica is of this cluster and has a leader, or 0. */
@@ -146,6 +148,8 @@ void client_members_stop(struct client *client);
 bool client_members_vouch(struct client *client);
 /* Returns the address of a member to which the client should move now, or NULL. */
 const char *client_members_better(struct client *client, uint64_t now_ms);
+/* Measures the servers' round trips if that is due. Returns the latest time for the next call. */
+uint64_t client_members_survey(struct client *client);
 
 void *client_thread(void *arg);
 

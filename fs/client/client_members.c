@@ -9,7 +9,10 @@
  *   none has a leader, and one was restored       the same
  *   none has a leader                             fails the syncs that are older than the question with NO_QUORUM
  *
+ * A client with client_options.prefers_near also moves to a server that is clearly nearer than its own.
+ *
  * All of this runs in the client thread. */
+#include <sodium.h>
 #include <string.h>
 
 #include "fs/client/client_internal.h"
@@ -32,6 +35,7 @@ void client_members_open(struct client *client, const struct client_options *opt
 {
     struct client_members *members = &client->members;
     members->are_asked = options->asks_members;
+    members->prefers_near = options->prefers_near;
     members->guard_start = options->asks_members && options->seen != NULL;
     if (client->will != NULL && client->will->knows_members)
         members->list = client->will->members;
@@ -245,9 +249,39 @@ bool client_members_vouch(struct client *client)
     return answer_of_current(client) == PROBE_LEADER;
 }
 
+/* Ends a survey that is over. Returns the address of a clearly nearer server, or NULL. */
+static const char *conclude_survey(struct client *client, uint64_t now_ms)
+{
+    const struct servers *servers = &client->servers;
+    struct survey *survey = &client->members.survey;
+    uint64_t trips_ms[LIMIT_SERVERS];
+    for (size_t i = 0; i < servers->count; i++)
+        trips_ms[i] = probe_trip_ms(survey->probe, servers->list[i].address);
+    survey_end(survey, now_ms);
+    const size_t chosen = survey_choose(trips_ms, servers->count, servers->current, randombytes_random());
+    return chosen != servers->current ? servers->list[chosen].address : NULL;
+}
+
+uint64_t client_members_survey(struct client *client)
+{
+    struct survey *survey = &client->members.survey;
+    const uint64_t now_ms = clock_boot_ms();
+    if (!client->members.prefers_near || !client->up || client->servers.count == 1 || client->members.probe != NULL) {
+        survey_end(survey, now_ms);
+        return UINT64_MAX;
+    }
+    if (survey_is_due(survey, client->trip_ms, now_ms)) {
+        survey->probe = probe_new(&client->keys, judge_status, client, now_ms);
+        add_servers(survey->probe, &client->servers);
+    }
+    return survey->probe != NULL ? survey_run(survey, now_ms) : UINT64_MAX; /* A link that is up is watched often. */
+}
+
 const char *client_members_better(struct client *client, uint64_t now_ms)
 {
     struct client_members *members = &client->members;
+    if (survey_is_over(&members->survey))
+        return conclude_survey(client, now_ms);
     const enum probe_answer current = answer_of_current(client);
     if (members->probe == NULL || current == PROBE_LEADER || (current == PROBE_AWAITED && client->up) ||
         now_ms < members->moved_ms + ASK_EVERY_MS)

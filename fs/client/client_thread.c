@@ -426,6 +426,8 @@ static void note_link_up(struct client *client, uint64_t now_ms)
 {
     client->dialed_ms = now_ms;
     client->missed_dials = 0;
+    if (!client->up)
+        survey_link_up(&client->members.survey, now_ms);
     client->trip_ms = number_min(client->up ? client->trip_ms : UINT64_MAX, link_trip_ms(dial_link(client->dial)));
 }
 
@@ -449,12 +451,14 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
     return several && leave;
 }
 
-/* Leaves a server that has no leader for a member that has one. */
-static void seek_leader(struct client *client, uint64_t now_ms)
+/* Leaves a server that has no leader for a member that has one, or a far server for a near one. */
+static void seek_better(struct client *client, uint64_t now_ms)
 {
-    const char *address = client_members_better(client, now_ms);
-    if (address == NULL)
+    char address[SERVER_ADDRESS_BYTES];
+    const char *better = client_members_better(client, now_ms);
+    if (better == NULL)
         return;
+    snprintf(address, sizeof address, "%s", better); /* Hanging up can change the list of servers. */
     pthread_mutex_lock(&client->mutex);
     if (client->up)
         dial_down(client, ERR_UNREACHABLE);
@@ -470,7 +474,7 @@ static void seek_leader(struct client *client, uint64_t now_ms)
 static uint64_t run_link(struct client *client)
 {
     const uint64_t now_ms = clock_boot_ms();
-    seek_leader(client, now_ms);
+    seek_better(client, now_ms);
     uint64_t due_ms = servers_current(&client->servers)->not_before_ms;
     pthread_mutex_lock(&client->mutex);
     learner_look(client->learner, now_ms);
@@ -499,7 +503,7 @@ static uint64_t ask_members(struct client *client)
     if (client_members_refuse_key(client))
         redial_with_new_key(client);
     client_members_conclude(client);
-    return due_ms;
+    return number_min(due_ms, client_members_survey(client));
 }
 
 static bool tick(struct client *client)
@@ -543,8 +547,9 @@ static void sleep_for(struct client *client, uint32_t wait_ms)
     fds[used++] = (struct pollfd){.fd = client->wake_fd, .events = POLLIN};
     if (client->dial != NULL)
         fds[used++] = (struct pollfd){.fd = dial_fd(client->dial), .events = POLLIN};
-    if (client->members.probe != NULL)
-        used += probe_fds(client->members.probe, fds + used);
+    const struct probe *probe = client->members.probe != NULL ? client->members.probe : client->members.survey.probe;
+    if (probe != NULL)
+        used += probe_fds(probe, fds + used);
     poll(fds, used, (int)wait_ms);
     if (fds[0].revents != 0)
         eventfd_read(client->wake_fd, &count);
@@ -571,6 +576,7 @@ bool client_turn(struct client *client, uint32_t *wait_ms)
     due_ms = number_min(due_ms, ask_members(client));
     if (!tick(client)) {
         client_members_stop(client);
+        survey_end(&client->members.survey, clock_boot_ms());
         dial_close(client->dial);
         client->dial = NULL;
         return false;

@@ -23,6 +23,8 @@ struct target {
     uint64_t asked;     /* The round of the question that is in flight, or 0. */
     uint64_t answered;  /* The round of the last question that was answered, or 0. */
     uint64_t silent_ms; /* For how long it has owed an answer without a sign of life. */
+    uint64_t asked_ms;  /* When the question was sent. */
+    uint64_t trip_ms;   /* The shortest time until an answer, or UINT64_MAX. */
 };
 
 struct probe {
@@ -77,7 +79,8 @@ static const struct target *find_target(const struct probe *probe, const char *a
 void probe_add(struct probe *probe, const char *address)
 {
     if (probe->count < PROBE_REPLICAS && find_target(probe, address) == NULL)
-        probe->targets[probe->count++] = (struct target){.probe = probe, .address = mem_text(address)};
+        probe->targets[probe->count++] =
+            (struct target){.probe = probe, .address = mem_text(address), .trip_ms = UINT64_MAX};
 }
 
 void probe_begin_round(struct probe *probe)
@@ -119,6 +122,8 @@ static void on_target_message(void *arg, const void *bytes, size_t len)
         message.kind != MESSAGE_STATUS_REPLY)
         return;
     target->answered = target->asked;
+    if (target->asked != 0)
+        target->trip_ms = number_min(target->trip_ms, probe->run_ms - target->asked_ms);
     hear_target(target, probe->judge(probe->arg, &message.status));
 }
 
@@ -137,6 +142,7 @@ static void ask_target(struct target *target, uint64_t now_ms)
     if (target->dial == NULL || target->asked != 0 || link_state(dial_link(target->dial)) != LINK_UP)
         return;
     target->asked = probe->round;
+    target->asked_ms = now_ms;
     link_send(dial_link(target->dial), probe->question.at, probe->question.len, now_ms);
 }
 
@@ -190,6 +196,12 @@ enum probe_answer probe_answer_of(const struct probe *probe, const char *address
 {
     const struct target *target = find_target(probe, address);
     return target != NULL ? target->answer : PROBE_AWAITED;
+}
+
+uint64_t probe_trip_ms(const struct probe *probe, const char *address)
+{
+    const struct target *target = find_target(probe, address);
+    return target != NULL && target->answer == PROBE_LEADER ? target->trip_ms : UINT64_MAX;
 }
 
 size_t probe_count(const struct probe *probe, enum probe_answer answer)

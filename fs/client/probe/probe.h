@@ -48,6 +48,8 @@ size_t probe_fds(const struct probe *probe, struct pollfd fds[PROBE_REPLICAS]);
 bool probe_round_is_over(const struct probe *probe);
 /* Returns PROBE_AWAITED for an address that the probe does not have. */
 enum probe_answer probe_answer_of(const struct probe *probe, const char *address);
+/* Returns the shortest time that a replica with PROBE_LEADER has taken to answer. Returns UINT64_MAX for any other. */
+uint64_t probe_trip_ms(const struct probe *probe, const char *address);
 /* Returns how many replicas have this answer. */
 size_t probe_count(const struct probe *probe, enum probe_answer answer);
 /* Returns the address of a replica that has a leader, another one at each call, or NULL. The probe owns the text. */

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A mount reaches replicas that are all far away.
+# A mount reaches replicas that are all far away. It prefers a near replica, and returns to that one after a failure.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -19,4 +19,15 @@ echo "# no link comes up as quickly as in one data center"
 mount_at "$WORK/far" "${FAR[1]},${FAR[2]}"
 check "the mount reads" grep -qx old far/file
 stop_mount "$WORK/far"
+
+echo "# one replica is near"
+near=$(($(leader) % 3 + 1))
+stop_replica "$near"
+mount_at "$WORK/m" "${FAR[near % 3 + 1]},127.0.0.1:${CLIENT_PORTS[near]}"
+check "the mount takes the far replica while the near one is down" attached_to $((near % 3 + 1)) m
+before=$(grep '^session ' m/.pact/session) || fail "the mount has no session"
+start_replica "$near"
+check "it moves to the near replica once that is back" eventually attached_to "$near" m
+check "it writes there" dd of=m/file conv=fsync status=none <<<new
+check "it has kept its session" grep -qx "$before" m/.pact/session
 finish
