@@ -29,7 +29,7 @@ static int check_write(const struct op_write *write, struct tally *tally)
 {
     if (write->count > tally->max_edits - tally->edits)
         return ERR_TOO_BIG;
-    if (write->end > WRITE_CLOSES)
+    if (write->end > WRITE_REOPENS)
         return ERR_CORRUPT;
     tally->edits += write->count;
     for (size_t i = 0; i < write->count; i++) {

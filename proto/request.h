@@ -176,12 +176,13 @@ struct edit {
     struct bytes data; /* PUT, APPEND */
 };
 
-/* What the writer does with the file after a write. It affects only the events that watchers get, and not the state. */
+/* What the writer does with the file after a write. It affects only the events that watchers get, and not the state.
+ * A multi has at most one write that ends with WRITE_CLOSES or WRITE_REOPENS. */
 enum write_end {
     WRITE_WHOLE = 0,      /* the write stands alone: if it changes anything, the file counts as closed */
     WRITE_STAYS_OPEN = 1, /* the writer keeps the file open; state version 11 */
-    WRITE_CLOSES = 2      /* as WRITE_WHOLE, but the close is reported even if nothing changes. A multi has at most one.
-                             State version 11 */
+    WRITE_CLOSES = 2,     /* as WRITE_WHOLE, but the close is reported even if nothing changes; state version 11 */
+    WRITE_REOPENS = 3     /* as WRITE_STAYS_OPEN, after the report of an earlier writer's close; state version 14 */
 };
 
 /* One content of one znode. */

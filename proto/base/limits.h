@@ -257,6 +257,7 @@
 #define DEFAULT_COMMIT_MS   1000u
 #define LIMIT_COMMIT_MIN_MS 100u
 #define LIMIT_COMMIT_MAX_MS 3600000u
+#define CLOSE_HELD_MS       250u /* a close that follows another of its file waits this long for the next write */
 #define UNBORN_WAIT_MS      100u /* calls that depend on a closed file wait this long for its RELEASE */
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
 #define BUSY_POLL_POLL_US   50u /* how long that thread polls after each reply */

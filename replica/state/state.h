@@ -61,6 +61,7 @@ enum {
     STATE_VERSION_PIECES = 14,          /* all replicas know SUBSCRIBE_FETCH */
     STATE_VERSION_DELETE_UNBORN = 14,
     STATE_VERSION_BESIDE_DRAFT = 14, /* request.beside_draft */
+    STATE_VERSION_REOPENS = 14,      /* WRITE_REOPENS */
     STATE_VERSION_RESULTS = 14,      /* OP_RESULT */
     STATE_VERSION_CREDENTIALS = 14,  /* hosts and invitations: credential.h */
 };

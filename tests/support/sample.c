@@ -133,7 +133,7 @@ static void sample_write(struct sample *sample, struct op_write *to)
     to->version = signed_number(sample);
     to->edits = sample->edits + sample->used_edits;
     to->count = below(sample, 9);
-    to->end = (enum write_end)below(sample, WRITE_CLOSES + 1);
+    to->end = (enum write_end)below(sample, WRITE_REOPENS + 1);
     to->mtime_ns = signed_number(sample);
     to->ctime_ns = signed_number(sample);
     to->base.id = number(sample);

@@ -53,7 +53,7 @@ static void test_changes_say_that_the_file_stays_open(void **state)
     assert_int_equal(append(story, "f", "", WRITE_WHOLE), ERR_OK);
     assert_string_equal(story_changes(story), "");
     assert_string_equal(story_text(story, "f"), "ab");
-    assert_int_equal(append(story, "f", "c", (enum write_end)(WRITE_CLOSES + 1)), ERR_INVALID);
+    assert_int_equal(append(story, "f", "c", (enum write_end)(WRITE_REOPENS + 1)), ERR_INVALID);
 }
 
 static void test_close_without_data_is_reported_and_changes_nothing(void **state)
@@ -69,6 +69,17 @@ static void test_close_without_data_is_reported_and_changes_nothing(void **state
     assert_string_equal(story_changes(story), "close-write f");
     assert_int_equal(story_stat(story, "f").version, before.version);
     assert_int_equal(story_stat(story, "f").change_zxid, before.change_zxid);
+}
+
+static void test_write_reports_an_earlier_close_first(void **state)
+{
+    struct story *story = *state;
+    story_version(story, STATE_VERSION_REOPENS - 1);
+    story_make(story, "f", KIND_FILE);
+    assert_int_equal(append(story, "f", "a", WRITE_REOPENS), ERR_INVALID);
+    story_version(story, STATE_VERSION_REOPENS);
+    assert_int_equal(append(story, "f", "a", WRITE_REOPENS), ERR_OK);
+    assert_string_equal(story_changes(story), "close-write f, data f stays open");
 }
 
 static void test_check_of_a_path(void **state)
@@ -107,6 +118,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(test_changes_say_that_the_file_stays_open),
         STORY(test_close_without_data_is_reported_and_changes_nothing),
+        STORY(test_write_reports_an_earlier_close_first),
         STORY(test_check_of_a_path),
         STORY(test_version_10_refuses_both),
     };

@@ -38,6 +38,7 @@ struct mount {
     struct handles *handles;        /* open descriptions of files and directories: handle.h */
     struct routes *routes;          /* what others have just moved, and which symlinks threads have read: route.h */
     struct origins *origins;        /* opens whose path is not confirmed yet: origin.h */
+    struct closes *closes;          /* closes that no commit reports: closes.h */
     struct orphans *orphans;        /* new files that may be left without a writer: orphans.h */
     struct locks *locks;            /* advisory locks: lock.h */
     struct cache *cache;            /* what the kernel may keep: cache.h */

@@ -27,6 +27,7 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/closes.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/handle.h"
@@ -292,6 +293,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .authors = authors_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(commits_due, mount),
+        .closes = closes_new(mount),
         .templates = templates_new(),
         .backups = backups_new(),
         .owners = owners_new(options->handover),
@@ -399,6 +401,7 @@ void mount_stop(struct mount *mount)
         ghosts_free(ghosts);
     handles_free(mount->handles);
     writeback_free(mount->writeback);
+    closes_free(mount->closes);
     files_free(mount->files);
     origins_free(mount->origins);
     orphans_free(mount->orphans);

@@ -316,6 +316,7 @@ struct written_commit {
     struct op_set_attr attr;
     int64_t mtime_ns, ctime_ns;
     bool clears_set_id;
+    bool reopens; /* For the caller to set: the commit also reports an earlier writer's close. */
 };
 bool written_next_commit(struct written *written, struct written_commit *commit);
 /* Tells the result of a commit, after written_changed has told its effect. ERR_NO_NODE means that the file has no

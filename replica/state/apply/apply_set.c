@@ -119,7 +119,7 @@ static void report_end(struct apply *apply, struct node *node, enum write_end en
 {
     struct changes *changes = apply->changes;
     for (size_t i = first; i < changes->count; i++)
-        changes->list[i].stays_open = end == WRITE_STAYS_OPEN;
+        changes->list[i].stays_open = end == WRITE_STAYS_OPEN || end == WRITE_REOPENS;
     if (end == WRITE_CLOSES && changes->count == first)
         changes_add(changes, CHANGE_CLOSE_WRITE, node);
 }
@@ -132,8 +132,10 @@ int apply_write(struct apply *apply, const struct op_write *op)
         return code;
     if (node->attr.kind == KIND_SYMLINK)
         return ERR_INVALID;
-    const size_t first = apply->changes == NULL ? 0 : apply->changes->count;
     const bool reports = apply->changes != NULL && node->attr.kind == KIND_FILE;
+    if (reports && op->end == WRITE_REOPENS && !node_is_unborn(node))
+        changes_add(apply->changes, CHANGE_CLOSE_WRITE, node);
+    const size_t first = apply->changes == NULL ? 0 : apply->changes->count;
     code = write_data(apply, node, op);
     if (code == ERR_OK && reports)
         report_end(apply, node, op->end, first);

@@ -115,7 +115,7 @@ static int write_check(const struct op_write *op, uint64_t max_data)
         if (start > max_data || edit->data.len > max_data - start)
             return ERR_TOO_BIG;
     }
-    return op->end > WRITE_CLOSES ? ERR_INVALID : version_check(op->at, op->version);
+    return op->end > WRITE_REOPENS ? ERR_INVALID : version_check(op->at, op->version);
 }
 
 static int condition_check(const struct op_check *op)
@@ -337,7 +337,7 @@ static int multi_check(const struct op_multi *op, uint64_t max_data, uint32_t *f
         return ERR_TOO_BIG;
     size_t closes = 0;
     for (size_t i = 0; i < op->count; i++) {
-        closes += op->ops[i].kind == OP_WRITE && op->ops[i].write.end == WRITE_CLOSES;
+        closes += op->ops[i].kind == OP_WRITE && op->ops[i].write.end >= WRITE_CLOSES;
         int code = closes > 1 || !request_fits_multi(op->ops[i].kind)
                        ? ERR_INVALID
                        : request_check_all(&op->ops[i], max_data, failed);

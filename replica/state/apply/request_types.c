@@ -65,6 +65,8 @@ static uint32_t of_rename(const struct request *request)
 static uint32_t of_write(const struct request *request)
 {
     const struct op_write *op = &request->write;
+    if (op->end == WRITE_REOPENS)
+        return STATE_VERSION_REOPENS;
     if (op->base.id != 0 || op->base.mzxid != 0)
         return STATE_VERSION_REWRITES;
     if (op->mtime_ns != 0 || op->ctime_ns != 0)

@@ -60,8 +60,23 @@ echo two >"$a/plain"
 echo three >"$a/plain"
 check "an ordinary write is still one transaction" test "$(position plain)" == $((before + 2))
 
-kill $watcher $changes
+# A slow machine may pause between two lines for longer than a close is held, so only the larger part is counted on.
+echo 0 >"$a/log"
+before=$(position log)
+for i in {1..40}; do echo "$i" >>"$a/log"; done
+check "lines that follow each other take one transaction each" test "$(position log)" -le $((before + 50))
+is_closed_last() { [[ $(grep " $1\$" "$WORK/events" | tail -1) == CLOSE_WRITE* ]] && says "$1" "$2"; }
+check "the last close of such lines is reported without a later change" eventually is_closed_last log "$(seq 0 40)"
+for i in 1 2 3; do echo "$i" >>"$a/ordered"; done
+mkdir "$a/after"
+settle
+check "that close precedes the writer's next change" \
+    test "$(grep -E ' (ordered|after)$' "$WORK/events" | tail -2 | cut -d, -f1 | xargs)" = 'CLOSE_WRITE CREATE'
+for i in 1 2 3; do echo "$i" >>"$a/unmounted"; done
 stop_mount "$a"
+check "an unmount reports that close too" eventually is_closed_last unmounted "$(seq 3)"
+
+kill $watcher $changes
 stop_mount "$b"
 stop_pactd
 finish

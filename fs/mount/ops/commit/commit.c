@@ -9,6 +9,7 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/closes.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/ops/commit/origin_commit.h"
@@ -63,6 +64,7 @@ static void end_submitted(struct call *call, int code)
     struct written *written = files_lock(mount);
     const struct file *file = (const struct file *)commit->version->file;
     const fuse_ino_t ino = file->ino;
+    const uint64_t id = file->id;
     const bool is_unheard = commit->version->writer_count && !commit->version->waiter_count;
     if (code == ERR_NO_NODE && !control_is(ino))
         commit_to_inode(mount, file, commit);
@@ -72,6 +74,8 @@ static void end_submitted(struct call *call, int code)
     if (is_lost && is_unheard)
         log_at(LOG_ERR, "the data written to inode %llu, which is still open, is lost: %s", (unsigned long long)ino,
                error_text(code));
+    if (commit->reopens && code != ERR_OK)
+        closes_send(mount->closes, id);
     writeback_wake(mount->writeback, ino);
     stage_clear(&commit->stage);
     if (call->handle)
@@ -110,13 +114,17 @@ static struct committer look_at_handle(struct handle *handle)
 static void submit_data(struct call *call, uint64_t id, const struct committer *committer)
 {
     struct mount *mount = call->mount;
-    const struct written_commit *commit = call->copy;
+    struct written_commit *commit = call->copy;
     struct node_stat stat;
     struct commit_ops ops;
     const uint32_t version = state_version(client_lock(mount->client));
     client_unlock(mount->client);
     const bool has_mode = commit->clears_set_id && mount_stat(mount, id, &stat) == ERR_OK && stat.kind == KIND_FILE;
     commit_ops_build(&ops, commit, id, has_mode ? stat.mode : 0, version);
+    commit->reopens =
+        ops.write.write.end == WRITE_STAYS_OPEN && ops.write.write.count && closes_take(mount->closes, id);
+    if (commit->reopens)
+        ops.write.write.end = WRITE_REOPENS;
     if (call->req && !call->finish_value && committer->voider && committer->voider == fuse_req_ctx(call->req)->pid)
         cache_written(mount->cache, id);
     if (committer->checks) {
@@ -354,5 +362,6 @@ void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_
     (void)ino;
     (void)datasync;
     (void)fi;
+    closes_flush(mount_of(req)->closes);
     call_sync(call_new(req, call_reply_code));
 }

@@ -8,6 +8,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/closes.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/ops/common/access.h"
@@ -141,6 +142,10 @@ static void take_file(struct first_commit *first, const struct node_stat *file, 
     if (code != ERR_OK) {
         fail_reopen(first, code);
         return;
+    }
+    if (first->ops[1].write.end == WRITE_REOPENS) { /* The earlier close belongs to the old file. */
+        closes_send(handle->mount->closes, first->ops[1].write.at.id);
+        first->ops[1].write.end = WRITE_STAYS_OPEN;
     }
     first->ops[1].write.at.id = first->ops[2].set_attr.at.id = file->id;
     if (!(((const struct written_commit *)first->call->copy)->attr.mask & ATTR_MODE)) /* It was the old file's mode. */

@@ -7,6 +7,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/control/calls.h"
+#include "fs/mount/files/closes.h"
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
@@ -152,6 +153,7 @@ void call_submit(struct call *call, const struct request *request)
         return;
     }
     terms.author = call->author.pid || call->handle || !call->req ? call->author : author_of(call->req);
+    closes_flush(call->mount->closes);
     call->submitted_ns = clock_ns();
     atomic_fetch_add(&call->refs, 1);
     if (call->interruptible)
