@@ -36,7 +36,7 @@ static void submit_credential(struct actor *actor, struct op_credential op)
 {
     op.key = (struct bytes){actor->key, sizeof actor->key};
     actor->answer = NO_ANSWER;
-    mount_submit(actor->mount, &(struct request){.kind = OP_CREDENTIAL, .credential = op}, note_answer, actor);
+    mount_submit(actor->mount, &(struct request){.kind = OP_CREDENTIAL, .credential = op}, false, note_answer, actor);
 }
 
 static bool is_connected(const struct actor *actor)
