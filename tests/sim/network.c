@@ -408,14 +408,6 @@ bool network_is_cut(const struct cluster *cluster, unsigned from, unsigned to)
     return way_of(cluster, from, to)->cut;
 }
 
-void network_end_goes_on(struct cluster *cluster, unsigned end)
-{
-    uint64_t until_us;
-    for (unsigned other = 0; other < ENDS_MAX && end_stalled(cluster, end, &until_us); other++)
-        if (other != end)
-            way_of(cluster, end, other)->last_arrival_us = 0;
-}
-
 void network_clog(struct cluster *cluster, unsigned from, unsigned to, uint64_t for_us)
 {
     way_of(cluster, from, to)->clogged_until_us = cluster->now_us + for_us;

@@ -59,8 +59,6 @@ void network_dial(struct cluster *cluster, unsigned from, unsigned to);
 void network_end_lives(struct cluster *cluster, unsigned end);
 /* From that moment on nobody hears from a stalled end. */
 void network_end_stalls(struct cluster *cluster, unsigned end);
-/* The end's stall is about to be cut short. What the end sends from now on does not wait for the planned end. */
-void network_end_goes_on(struct cluster *cluster, unsigned end);
 
 /* --- faults --- */
 

@@ -132,7 +132,6 @@ void server_stall(struct server *server, uint64_t for_us)
 
 void server_go_on(struct server *server)
 {
-    network_end_goes_on(server->cluster, server->index);
     event_put_off(server->cluster, server->index, server->cluster->now_us);
     server->process.stalled_us = 0;
 }

@@ -53,6 +53,16 @@ static int sync_directory(void *self)
     return server_has_effect(server) ? server->interface.sync_directory(self) : -EIO;
 }
 
+/* One turn can have many syncs, and the process's clock passes through all of them at once. A disk must therefore know
+ * beforehand when the faults end. */
+static uint64_t slowness_us(const struct server *server)
+{
+    const struct cluster *cluster = server->cluster;
+    const bool has_healed =
+        cluster->options.liveness && server->process.blocked_us >= cluster->options.duration_ms / 2 * MS;
+    return has_healed ? 0 : server->slow_us;
+}
+
 static int sync_file(void *self, struct disk_file *file)
 {
     struct server *server = server_running();
@@ -61,7 +71,7 @@ static int sync_file(void *self, struct disk_file *file)
     if (PLANTED(SNAPSHOT_NOT_DURABLE) && server->replica && server->replica->ensemble.install.writer)
         return 0;
     if (!server->in_worker)
-        process_block(&server->process, server->sync_us + server->slow_us);
+        process_block(&server->process, server->sync_us + slowness_us(server));
     if (!server->in_worker && server->slow_us)
         network_end_stalls(server->cluster, server->index);
     return server->interface.sync(self, file);
