@@ -140,17 +140,18 @@ int command_sync(struct tool *tool, int count, char **words)
     return EXIT_DONE;
 }
 
-static void print_session_text(const struct session_info *info)
+static void print_session_text(const struct session_info *info, bool tells_verified)
 {
     char opened[TIME_TEXT_BYTES], host[ESCAPED * LIMIT_HOST_BYTES + 1];
     escape_line(info->host, host, sizeof host);
     time_text(info->opened_ns, opened);
-    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu %s\n", (unsigned long long)info->id, host, info->pid,
+    const char *verified = info->host_id != 0 ? " yes" : " no";
+    printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu%s\n", (unsigned long long)info->id, host, info->pid,
            info->timeout_ms / 1000.0, opened, (unsigned long long)info->last_number,
-           (unsigned long long)info->ephemerals, (unsigned long long)info->locks, info->host_id != 0 ? "yes" : "no");
+           (unsigned long long)info->ephemerals, (unsigned long long)info->locks, tells_verified ? verified : "");
 }
 
-static void print_session(const struct tool *tool, const struct session_info *info)
+static void print_session(const struct tool *tool, const struct session_info *info, bool tells_verified)
 {
     if (tool->json)
         json_print(json_pack("{s:I,s:o,s:I,s:I,s:I,s:I,s:I,s:I,s:b}", "id", (json_int_t)info->id, "host",
@@ -159,7 +160,16 @@ static void print_session(const struct tool *tool, const struct session_info *in
                              (json_int_t)info->last_number, "ephemerals", (json_int_t)info->ephemerals, "locks",
                              (json_int_t)info->locks, "host_verified", (int)(info->host_id != 0)));
     else
-        print_session_text(info);
+        print_session_text(info, tells_verified);
+}
+
+/* A cluster without hosts' own keys keeps the columns of earlier releases. */
+static bool has_verified_session(struct reply reply)
+{
+    for (struct query_item item; reply_next(&reply, &item);)
+        if (item.session.host_id != 0)
+            return true;
+    return false;
 }
 
 int command_sessions(struct tool *tool, int count, char **words)
@@ -168,11 +178,12 @@ int command_sessions(struct tool *tool, int count, char **words)
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_SESSIONS, &reply);
+    const bool tells_verified = has_verified_session(reply);
     if (code == EXIT_DONE && !tool->json)
-        printf("%-18s %-24s %8s %8s %-20s %12s %10s %8s %s\n", "SESSION", "HOST", "PID", "TIMEOUT", "OPENED",
-               "REQUESTS", "EPHEMERALS", "LOCKS", "VERIFIED");
+        printf("%-18s %-24s %8s %8s %-20s %12s %10s %8s%s\n", "SESSION", "HOST", "PID", "TIMEOUT", "OPENED", "REQUESTS",
+               "EPHEMERALS", "LOCKS", tells_verified ? " VERIFIED" : "");
     for (struct query_item item; reply_next(&reply, &item);)
-        print_session(tool, &item.session);
+        print_session(tool, &item.session, tells_verified);
     reply_free(&reply);
     return code;
 }
