@@ -423,7 +423,7 @@ int range_check(enum lock_space space, uint64_t start, uint64_t end);
 /* Notes what an operation has led to, for who asked for it; `node` NULL: there is no znode any more. */
 void changes_add_outcome(struct changes *changes, const struct node *node, struct bytes name);
 
-/* --- apply: one function for each operation, between apply.c and apply_*.c --- */
+/* --- apply: one function for each operation, between request_types.c and apply_*.c --- */
 
 struct apply {
     struct state *state;

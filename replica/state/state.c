@@ -87,11 +87,6 @@ const uint8_t *state_cluster(const struct state *state)
     return state->cluster;
 }
 
-uint64_t state_nodes(const struct state *state)
-{
-    return node_directory(state->root)->subtree_nodes;
-}
-
 uint64_t state_bytes(const struct state *state)
 {
     return node_directory(state->root)->subtree_bytes;

@@ -65,3 +65,9 @@ const char *store_notice(const struct store *store)
 {
     return store->notice;
 }
+
+void history_lost(struct store *store, const char *cause)
+{
+    store->losses++;
+    (void)snprintf(store->loss_text, sizeof store->loss_text, "%s", cause);
+}

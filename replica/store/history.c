@@ -11,12 +11,6 @@
 
 /* --- losses --- */
 
-void history_lost(struct store *store, const char *cause)
-{
-    store->losses++;
-    (void)snprintf(store->loss_text, sizeof store->loss_text, "%s", cause);
-}
-
 uint64_t store_history_losses(const struct store *store)
 {
     return store->losses;

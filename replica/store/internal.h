@@ -4,7 +4,8 @@
  *   segment.c   files of the log, made ahead                   cursor.c    batches and records out of a segment
  *   append.c    append, sync, withdraw: the invariants         truncate.c  voiding parts of the log
  *   recover.c   from the disk's content to a log               reader.c    log_reader
- *   snapshot.c  list, writer                                   snapshot_read.c  reader, verification
+ *   snapshot.c  writer                                         snapshot_read.c  reader, verification
+ *   log_index.c where reading begins, what is void             snapshot_list.c  which snapshots there are
  *   purge.c     what is no longer needed                       history.c   what is given up for space, or damaged
  *   salvage.c   the log behind damage                          errors.c    texts, and final failures */
 #ifndef PACT_STORE_INTERNAL_H
@@ -153,14 +154,12 @@ int store_final(struct store *store, int code);
 int store_alive(struct store *store); /* ERR_OK, or ERR_IO after a final error */
 /* What recovery did that the operator should know; the first note stays. */
 void store_note(struct store *store, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void history_lost(struct store *store, const char *cause); /* counts a loss; `cause` may be store->text */
 
 /* --- meta.c --- */
 
 int meta_load(struct store *store, bool *found, bool *begun); /* found, but not begun: creation was interrupted */
 int meta_save(struct store *store, bool begun, struct epochs epochs);
-/* Reads the page at offset. ERR_OK, ERR_IO, or ERR_CORRUPT if it is shorter. */
-int page_read(const struct store *store, struct disk_file *file, const char *name, uint64_t offset, uint8_t *page,
-              char *text);
 void identity_make(uint8_t *identity);
 
 /* --- segment.c --- */
@@ -177,6 +176,9 @@ void segment_index(struct segment *segment, const struct index_point *point);
 int preparer_start(struct store *store, bool helper);
 void preparer_wake(struct store *store); /* after the tail moved */
 void preparer_stop(struct store *store);
+/* Reads the page at offset. ERR_OK, ERR_IO, or ERR_CORRUPT if it is shorter. */
+int page_read(const struct store *store, struct disk_file *file, const char *name, uint64_t offset, uint8_t *page,
+              char *text);
 
 /* --- cursor.c --- */
 
@@ -228,6 +230,9 @@ int sectors_write_zeros(struct store *store, struct segment *segment, uint64_t f
 void log_truncated(struct store *store, uint64_t batch, uint64_t zxid);
 void log_restarted(struct store *store, uint64_t batch, uint64_t zxid);
 int log_restart(struct store *store, uint64_t zxid);
+
+/* --- log_index.c --- */
+
 bool entry_void(const struct store *store, uint64_t batch, uint64_t zxid);
 /* The last point of the log from which on all entries above `after` are found; NULL: it has no batch. */
 const struct index_point *log_point(struct store *store, uint64_t after, struct segment **segment);
@@ -256,13 +261,12 @@ int log_recover(struct store *store, struct segment_numbers numbers);
 
 /* --- history.c --- */
 
-void history_lost(struct store *store, const char *cause); /* counts a loss; `cause` may be store->text */
 /* Returns whether a call that ended with `code` is worth another try, because history has made room for it. */
 bool history_yields(struct store *store, int code);
 /* Drops the history up to and including a segment that store->text calls damaged. False: a start needs the segment. */
 bool history_drop_segment(struct store *store, uint64_t number);
 
-/* --- snapshot.c, snapshot_read.c, purge.c --- */
+/* --- snapshot.c, snapshot_list.c, snapshot_read.c, purge.c --- */
 
 int snapshot_load(struct store *store, uint64_t zxid); /* adds an existing one to the list; the newest first */
 void snapshot_add(struct store *store, uint64_t zxid, enum snapshot_state state);

@@ -25,18 +25,6 @@ void identity_make(uint8_t *identity)
     assert(n == STORE_IDENTITY_BYTES); /* never less for so few bytes */
 }
 
-int page_read(const struct store *store, struct disk_file *file, const char *name, uint64_t offset, uint8_t *page,
-              char *text)
-{
-    int64_t n = store->disk.read(store->disk.self, file, offset, page, LOG_SECTOR_BYTES);
-    if (n < 0)
-        return disk_error(text, n, name, "read at offset %llu", (unsigned long long)offset);
-    if (n < LOG_SECTOR_BYTES)
-        return error_say(ERR_CORRUPT, text, TEXT_BYTES, "%s: ends in the middle of the page at offset %llu", name,
-                         (unsigned long long)offset);
-    return ERR_OK;
-}
-
 bool store_is_in(const char *directory)
 {
     char path[PATH_MAX];

@@ -283,3 +283,15 @@ int store_prepare(struct store *store)
         return code;
     return segment_add_next(store);
 }
+
+int page_read(const struct store *store, struct disk_file *file, const char *name, uint64_t offset, uint8_t *page,
+              char *text)
+{
+    int64_t n = store->disk.read(store->disk.self, file, offset, page, LOG_SECTOR_BYTES);
+    if (n < 0)
+        return disk_error(text, n, name, "read at offset %llu", (unsigned long long)offset);
+    if (n < LOG_SECTOR_BYTES)
+        return error_say(ERR_CORRUPT, text, TEXT_BYTES, "%s: ends in the middle of the page at offset %llu", name,
+                         (unsigned long long)offset);
+    return ERR_OK;
+}

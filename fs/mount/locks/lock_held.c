@@ -220,3 +220,16 @@ bool held_locks_owned(struct locks *locks, uint64_t id, enum lock_space space, u
     }
     return false;
 }
+
+struct op_lock lock_op_of(const struct lock_info *info)
+{
+    return (struct op_lock){.id = info->id,
+                            .space = info->space,
+                            .exclusive = info->exclusive,
+                            .wait = info->waiting,
+                            .owner = info->owner,
+                            .handle = info->handle,
+                            .start = info->start,
+                            .end = info->end,
+                            .pid = info->pid};
+}

@@ -145,6 +145,8 @@ void held_locks_flushed(struct locks *locks, const struct handle *handle);
 uint64_t held_locks_closing_ms(struct locks *locks, const struct handle *handle);
 /* Returns whether an owner holds or requests any lock on a znode. */
 bool held_locks_owned(struct locks *locks, uint64_t id, enum lock_space space, uint64_t owner);
+/* Returns the request for a lock that the tree shows, without the command. It needs no mutex. */
+struct op_lock lock_op_of(const struct lock_info *info);
 
 /* --- lock_wait.c --- */
 
@@ -205,8 +207,6 @@ bool waits_close(struct locks *locks, const struct handle *handle);
  * afterwards; otherwise it is NULL. `req` (or NULL) is answered with `code` when the unlock is done or is left for a
  * retry. */
 void lock_give_up(struct locks *locks, const struct op_unlock *op, struct wait *wait, fuse_req_t req, int code);
-/* Returns the request for a lock that the tree shows, without the command. */
-struct op_lock lock_op_of(const struct lock_info *info);
 /* Submits a lock that was held before, and retries it like an unlock. If another owner holds a conflicting lock by now,
  * the handle's locks count as lost (ESTALE). The caller holds `order`. */
 void lock_put_back(struct locks *locks, const struct lock_info *part);

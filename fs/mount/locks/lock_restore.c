@@ -34,19 +34,6 @@ static struct found find_all(struct mount *mount)
     return found;
 }
 
-struct op_lock lock_op_of(const struct lock_info *info)
-{
-    return (struct op_lock){.id = info->id,
-                            .space = info->space,
-                            .exclusive = info->exclusive,
-                            .wait = info->waiting,
-                            .owner = info->owner,
-                            .handle = info->handle,
-                            .start = info->start,
-                            .end = info->end,
-                            .pid = info->pid};
-}
-
 /* The process that asked for a held lock may have ended long ago, as flock(1) does, and its pid may be reused. A waiter
  * is still in its call, so its pid is valid. */
 static struct lock_holders find_holders(struct locks *locks, const struct handle *handle, const struct lock_info *info)

@@ -382,20 +382,3 @@ int zk_port_listen(struct zk_port *port, const struct sockaddr *at, struct port_
     snprintf(text, text_len, "%s", uv_strerror(failed));
     return failed == UV_EADDRINUSE ? ERR_BUSY : failed == UV_EACCES ? ERR_ACCESS : ERR_IO;
 }
-
-static uint16_t number_of(const struct zk_listener *listener)
-{
-    struct sockaddr_storage at = {0};
-    int len = sizeof at;
-    uv_tcp_getsockname(&listener->socket, (struct sockaddr *)&at, &len);
-    return ntohs(at.ss_family == AF_INET6 ? ((const struct sockaddr_in6 *)&at)->sin6_port
-                                          : ((const struct sockaddr_in *)&at)->sin_port);
-}
-
-uint16_t zk_port_number(const struct zk_port *port, bool with_tls)
-{
-    for (size_t i = 0; i < port->listener_count; i++)
-        if ((port->listeners[i].tls != NULL) == with_tls)
-            return number_of(&port->listeners[i]);
-    return 0;
-}

@@ -1,4 +1,4 @@
-/* port_words.c - collects the port's metrics for the four-letter commands. */
+/* port_words.c - collects the port's numbers and metrics for the four-letter commands. */
 #include <string.h>
 
 #include "replica/zk/port/port_internal.h"
@@ -94,4 +94,21 @@ void zk_client_answer_word(struct zk_client *client, const void *word)
     const bool is_listed = policy_lists(host->policy.words, (struct bytes){word, 4}) ||
                            policy_lists(host->policy.words, bytes_of_text("*"));
     words_answer(word, is_listed || is_local(client), &figures, add_to_output, &client->queue.output);
+}
+
+static uint16_t number_of(const struct zk_listener *listener)
+{
+    struct sockaddr_storage at = {0};
+    int len = sizeof at;
+    uv_tcp_getsockname(&listener->socket, (struct sockaddr *)&at, &len);
+    return ntohs(at.ss_family == AF_INET6 ? ((const struct sockaddr_in6 *)&at)->sin6_port
+                                          : ((const struct sockaddr_in *)&at)->sin_port);
+}
+
+uint16_t zk_port_number(const struct zk_port *port, bool with_tls)
+{
+    for (size_t i = 0; i < port->listener_count; i++)
+        if ((port->listeners[i].tls != NULL) == with_tls)
+            return number_of(&port->listeners[i]);
+    return 0;
 }
