@@ -1,0 +1,243 @@
+#include "tests/support/written_world.h"
+
+#include <string.h>
+
+#include "fs/mount/written/request.h"
+
+struct world world;
+struct written *const machine = &world.written;
+
+struct actor world_actor_of(int32_t pid)
+{
+    const struct family family = {pid == CHILD ? 2 : pid != UNSEEN, {pid, PARENT}};
+    world.now_ms++;
+    return (struct actor){.family = family, .now_ms = world.now_ms, .wall_ns = (int64_t)world.now_ms};
+}
+
+void world_take_outputs(void)
+{
+    written_check(machine);
+    while (written_next_commit(machine, &world.flights[world.flight_count]))
+        assert_true(++world.flight_count < FLIGHTS);
+    for (struct call *call; (call = (struct call *)written_next_answer(machine)); call->waits = false)
+        assert_true(call->waits);
+    written_check(machine);
+}
+
+struct call *world_new_call(bool final)
+{
+    for (struct call *call = world.calls; call < world.calls + CALLS; call++)
+        if (!call->waits) {
+            *call = (struct call){.waiter.final = final};
+            return call;
+        }
+    return NULL;
+}
+
+struct call *world_await(struct call *call)
+{
+    call->waits = written_wait(&call->waiter);
+    world_take_outputs();
+    return call;
+}
+
+void world_tell_tree(struct file *file)
+{
+    if (file->written.generation)
+        written_changed(machine, &file->written, file->tree);
+}
+
+void world_edit_tree(struct file *file, const struct edit *edits, size_t count)
+{
+    struct data *data;
+    for (size_t i = 0; i < count; i++)
+        file->tree.rewrites += edits[i].kind == EDIT_TRUNCATE && !edits[i].offset && file->tree.data && !i;
+    assert_int_equal(data_edit(file->tree.data, edits, count, &data), ERR_OK);
+    data_unref(file->tree.data);
+    file->tree.data = data;
+    file->tree.state = file->tree.state == FILE_UNBORN ? FILE_NAMED : file->tree.state;
+    world_tell_tree(file);
+}
+
+void world_replace_remotely(struct file *file, const char *text)
+{
+    world_edit_tree(file, (struct edit[]){{.kind = EDIT_TRUNCATE}, {EDIT_PUT, 0, bytes_of_text(text)}}, 2);
+}
+
+void world_make_unborn(struct file *file)
+{
+    data_unref(file->tree.data);
+    file->tree = (struct committed){.state = FILE_UNBORN, .counted = true};
+}
+
+bool world_is_in_tree(const struct file *file)
+{
+    return file->tree.state == FILE_NAMED || file->tree.state == FILE_UNBORN;
+}
+
+static void apply_commit(const struct written_commit *commit)
+{
+    struct commit_ops ops;
+    commit_ops_build(&ops, commit, 2, 0644, STATE_VERSION);
+    world_edit_tree((struct file *)commit->version->file, ops.write.write.edits, ops.write.write.count);
+    commit_ops_free(&ops);
+}
+
+void world_answer_flight(size_t index, int code)
+{
+    struct written_commit commit = world.flights[index];
+    const struct file *file = (const struct file *)commit.version->file;
+    memmove(&world.flights[index], &world.flights[index + 1], (--world.flight_count - index) * sizeof commit);
+    if (code == ERR_OK && world_is_in_tree(file))
+        apply_commit(&commit);
+    else if (code == ERR_OK && file->tree.state != FILE_TEXT)
+        code = ERR_NO_NODE;
+    written_answered(machine, commit.version, code, world.now_ms);
+    stage_clear(&commit.stage);
+    world_take_outputs();
+}
+
+void world_answer(int code)
+{
+    assert_true(world.flight_count > 0);
+    world_answer_flight(0, code);
+}
+
+struct descriptor *world_open_at(struct fd *fd, struct file *file, int32_t pid, unsigned flags)
+{
+    const struct actor actor = world_actor_of(pid);
+    *fd = (struct fd){.descriptor = {.opener = pid,
+                                     .reads = flags & READ,
+                                     .writes = flags & WRITE,
+                                     .unconfirmed = flags & UNCONFIRMED,
+                                     .bookmark = &fd->bookmark}};
+    written_changed(machine, &file->written, file->tree);
+    written_open(machine, &file->written, &fd->descriptor, &actor, flags & CREATE);
+    world_take_outputs();
+    return &fd->descriptor;
+}
+
+void world_close_fd(struct descriptor *descriptor)
+{
+    written_close(machine, descriptor);
+    descriptor->file = NULL;
+    world_take_outputs();
+}
+
+void world_put(struct descriptor *descriptor, int32_t pid, uint64_t offset, const char *text)
+{
+    const struct actor actor = world_actor_of(pid);
+    assert_int_equal(written_write(machine, descriptor, &actor, offset, bytes_of_text(text)), ERR_OK);
+    world_take_outputs();
+}
+
+void world_empty(struct descriptor *descriptor, int32_t pid)
+{
+    const struct actor actor = world_actor_of(pid);
+    written_empty(machine, descriptor, &actor);
+    world_take_outputs();
+}
+
+struct call *world_append(struct descriptor *descriptor, int32_t pid, const char *text)
+{
+    const struct actor actor = world_actor_of(pid);
+    struct call *call = world_new_call(false);
+    call->waiter.append = bytes_of_text(text);
+    written_append(machine, descriptor, &actor, &call->waiter);
+    return world_await(call);
+}
+
+struct call *world_flush(struct descriptor *descriptor)
+{
+    struct call *call = world_new_call(true);
+    written_sync(machine, descriptor, NULL, &call->waiter);
+    return world_await(call);
+}
+
+struct call *world_announce(int32_t pid, struct announcement announcement)
+{
+    const struct actor actor = world_actor_of(pid);
+    struct call *call = world_new_call(false);
+    written_announce(machine, &announcement, &actor, &call->waiter);
+    return world_await(call);
+}
+
+struct call *world_settle(struct file *file, int32_t pid)
+{
+    const struct actor actor = world_actor_of(pid);
+    struct call *call = world_new_call(false);
+    written_settle(machine, &file->written, &actor, &call->waiter);
+    return world_await(call);
+}
+
+void world_pass(uint64_t ms, bool reachable)
+{
+    written_tick(machine, world.now_ms += ms, reachable);
+    world_take_outputs();
+}
+
+void world_set_session(uint64_t session)
+{
+    written_session(machine, session);
+    world_take_outputs();
+}
+
+void world_free_file(struct file *file)
+{
+    written_free_file(machine, &file->written);
+    file->written = (struct written_file){0};
+}
+
+/* Closes all descriptors as a killed worker does: the bookmarks stay as they are. */
+static void drop_machine(void)
+{
+    for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++) {
+        const struct bookmark left = fd->bookmark;
+        if (fd->descriptor.file)
+            written_close(machine, &fd->descriptor);
+        fd->bookmark = left;
+    }
+    while (world.flight_count)
+        stage_clear(&world.flights[--world.flight_count].stage);
+    for (struct file *file = world.files; file < world.files + FILES; file++)
+        world_free_file(file);
+    world_take_outputs();
+    for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
+        assert_false(call->waits);
+    assert_true(!machine->versions && !machine->timers && !machine->behind && !machine->unreported);
+}
+
+void world_replace_worker(void)
+{
+    drop_machine();
+    for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++) {
+        struct file *file = (struct file *)fd->descriptor.file;
+        const struct descriptor old = fd->descriptor;
+        const struct actor actor = world_actor_of(UNSEEN);
+        if (!file)
+            continue;
+        fd->descriptor = (struct descriptor){
+            .opener = old.opener, .reads = old.reads, .writes = old.writes, .bookmark = &fd->bookmark};
+        written_changed(machine, &file->written, file->tree);
+        written_restore(machine, &file->written, &fd->descriptor, &actor);
+        world_take_outputs();
+    }
+}
+
+int world_begin(void **unused)
+{
+    (void)unused;
+    world = (struct world){.written = {.interval_ms = INTERVAL_MS, .session = 1}, .now_ms = 1, .sessions = 1};
+    for (struct file *file = world.files; file < world.files + FILES; file++)
+        file->tree = (struct committed){.data = data_new("........", 8), .counted = true};
+    return 0;
+}
+
+int world_end(void **unused)
+{
+    (void)unused;
+    drop_machine();
+    for (struct file *file = world.files; file < world.files + FILES; file++)
+        data_unref(file->tree.data);
+    return 0;
+}

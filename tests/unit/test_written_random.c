@@ -1,0 +1,283 @@
+/* Gives the state machine of open files random inputs, which must keep its invariants. */
+#include <stdlib.h>
+#include <time.h>
+
+#include "tests/support/written_world.h"
+
+static uint64_t pick(uint64_t below)
+{
+    world.random = world.random * 6364136223846793005u + 1442695040888963407u;
+    return (world.random >> 33) % below;
+}
+
+static struct actor any_actor(void)
+{
+    struct actor actor = world_actor_of((int32_t)pick(PROCESSES));
+    actor.is_user = pick(2);
+    return actor;
+}
+
+static struct file *any_file(void)
+{
+    return &world.files[pick(2) ? 0 : pick(FILES)];
+}
+
+/* Returns NULL if the chosen file is not open. */
+static struct written_file *any_open_file(void)
+{
+    struct written_file *file = &any_file()->written;
+    return file->generation ? file : NULL;
+}
+
+static void open_any(struct fd *fd)
+{
+    struct file *file = any_file();
+    unsigned flags = (unsigned)(1 + pick(3));
+    if (file->written.committed.state == FILE_DELETING)
+        flags = READ;
+    else if (file->tree.state == FILE_UNBORN && (!file->written.generation || pick(2)))
+        flags |= CREATE;
+    else if (flags & WRITE && file->tree.state == FILE_NAMED && pick(2))
+        flags |= UNCONFIRMED;
+    world_open_at(fd, file, (int32_t)pick(PROCESSES), flags);
+}
+
+static void write_any(struct descriptor *descriptor, const struct actor *actor)
+{
+    const uint64_t kind = pick(20);
+    struct call *call = world_new_call(false);
+    (void)written_size(descriptor, &actor->family);
+    if (kind < 8) {
+        world_put(descriptor, actor->family.pids[0], pick(12), "abc");
+    } else if (kind < 12) {
+        written_empty(machine, descriptor, actor);
+    } else if (kind < 15) {
+        assert_int_equal(written_resize(machine, descriptor, actor, pick(2) * pick(12)), ERR_OK);
+    } else if (kind < 19 && call) {
+        world_append(descriptor, actor->family.pids[0], "+");
+    } else {
+        assert_int_equal(written_resize(machine, descriptor, actor, LIMIT_FILE_BYTES + 1), ERR_TOO_BIG);
+        written_refused(machine, descriptor, ERR_TOO_BIG);
+    }
+}
+
+static void read_any(struct descriptor *descriptor, const struct family *family)
+{
+    struct data *data = NULL;
+    struct node_stat stat = {0};
+    const uint64_t kind = pick(10);
+    if (kind < 5) {
+        (void)written_read(machine, descriptor, family, pick(12), 1 + pick(8), &data);
+    } else if (kind < 6) {
+        (void)written_fill(machine, descriptor, family, &data);
+    } else if (kind < 7) {
+        written_move_on(machine, descriptor, family);
+    } else if (kind < 8) {
+        (void)written_end(descriptor, family);
+    } else {
+        (void)written_stat(descriptor->file, family, &stat);
+        if (written_is_older(descriptor, family))
+            written_fstat(descriptor, pick(12), &stat);
+    }
+    data_unref(data);
+}
+
+static void sync_any(struct descriptor *descriptor, const struct family *family)
+{
+    struct call *call = world_new_call(pick(4));
+    struct waiter *waiter = call ? &call->waiter : NULL;
+    if (call)
+        call->waiter.closes = call->waiter.final && pick(2);
+    if (pick(5))
+        written_sync(machine, descriptor, pick(2) ? family : NULL, waiter);
+    else
+        written_confirm(machine, descriptor, waiter);
+    if (call)
+        world_await(call);
+}
+
+static void check_any_path(struct descriptor *descriptor)
+{
+    struct file *to = any_file();
+    if (pick(2)) {
+        written_confirmed(machine, descriptor);
+    } else if (descriptor->unconfirmed && &to->written != descriptor->file && world_is_in_tree(to) &&
+               to->written.committed.state != FILE_DELETING) {
+        written_changed(machine, &to->written, to->tree);
+        written_move(machine, descriptor, &to->written);
+    }
+}
+
+static void end_any(struct descriptor *descriptor, const struct actor *actor)
+{
+    const uint64_t kind = pick(10);
+    if (kind < 3)
+        (void)written_killed(machine, descriptor);
+    else if (kind < 4)
+        written_is_log(machine, descriptor, actor->now_ms);
+    else if (kind < 5)
+        (void)written_report(machine, descriptor);
+    else if (kind < 6)
+        written_recovered(machine, descriptor);
+    else if (!written_release(machine, descriptor, actor) || pick(2))
+        world_close_fd(descriptor);
+}
+
+static void use_any_fd(void)
+{
+    struct fd *fd = &world.fds[pick(FDS)];
+    struct descriptor *descriptor = &fd->descriptor;
+    const struct actor actor = pick(4) ? world_actor_of(descriptor->opener) : any_actor();
+    const uint64_t kind = pick(20);
+    if (!descriptor->file)
+        open_any(fd);
+    else if (kind < 8 && descriptor->writes && !descriptor->error)
+        write_any(descriptor, &actor);
+    else if (kind < 12 && descriptor->reads)
+        read_any(descriptor, &actor.family);
+    else if (kind < 15)
+        sync_any(descriptor, &actor.family);
+    else if (kind < 16)
+        check_any_path(descriptor);
+    else
+        end_any(descriptor, &actor);
+}
+
+static void use_any_file(struct written_file *file)
+{
+    const struct actor actor = any_actor();
+    const struct op_set_attr set = {.mask = 1u << pick(7), .mode = 06755};
+    struct pending_version *version = written_own_version(file, &actor.family);
+    const uint64_t kind = pick(8);
+    if (kind < 2 && version)
+        written_set_attr(version, &actor, &set);
+    else if (kind < 3)
+        written_attr_sent(file, &actor, &set);
+    else if (kind < 4 && world_new_call(false))
+        world_settle((struct file *)file, actor.family.pids[0]);
+    else if (kind < 5)
+        (void)written_hurry(machine, file, &actor.family, actor.now_ms, actor.now_ms + pick(2) * INTERVAL_MS);
+    else if (kind < 6)
+        written_truncated(machine, file, &actor.family);
+    else if (file->committed.state == FILE_REMOVED)
+        assert_int_equal(written_resize_removed(machine, file, pick(3)), ERR_OK);
+    else
+        written_removal_ended(file);
+    (void)written_kernel_size(file, pick(12));
+    (void)written_has_foreign(machine, pick(2) ? file : NULL, &actor.family, pick(2));
+}
+
+static bool is_used(const struct file *file)
+{
+    for (size_t i = 0; i < world.flight_count; i++)
+        if (world.flights[i].version->file == &file->written)
+            return true;
+    return file->written.descriptors;
+}
+
+/* A file that nobody uses gives way to another one. */
+static void change_any_file(struct file *file)
+{
+    static const enum file_state states[] = {FILE_NAMED, FILE_NAMED, FILE_UNBORN, FILE_UNBORN, FILE_REMOVED, FILE_TEXT};
+    const uint64_t kind = pick(10);
+    if (!is_used(file)) {
+        world_free_file(file);
+        world_make_unborn(file);
+        file->tree.state = states[pick(sizeof states / sizeof states[0])];
+        file->tree.counted = pick(4);
+    } else if (world_is_in_tree(file) && kind < 5) {
+        world_replace_remotely(file, "remote");
+    } else if (world_is_in_tree(file) && kind < 9) {
+        world_edit_tree(file, &(struct edit){kind < 7 ? EDIT_APPEND : EDIT_PUT, 0, bytes_of_text("r")}, 1);
+    } else if (world_is_in_tree(file)) {
+        file->tree.state = file->tree.state == FILE_UNBORN && pick(2) ? FILE_LOST : FILE_REMOVED;
+        world_tell_tree(file);
+    }
+}
+
+static void answer_any(void)
+{
+    static const int codes[] = {ERR_NO_QUORUM,       ERR_TOO_MANY, ERR_OUTCOME_UNKNOWN, ERR_NO_NODE,
+                                ERR_SESSION_EXPIRED, ERR_QUOTA,    ERR_INTERRUPTED,     ERR_ACCESS};
+    const size_t index = pick(4) ? 0 : pick(world.flight_count);
+    world_answer_flight(index, pick(3) ? ERR_OK : codes[pick(sizeof codes / sizeof codes[0])]);
+}
+
+static void announce_any(void)
+{
+    const struct announcement announcement = {.named = {any_open_file(), pick(4) ? NULL : any_open_file()},
+                                              .doomed = pick(2) ? NULL : any_open_file(),
+                                              .releases = pick(2),
+                                              .unheard = !pick(4),
+                                              .killed = !pick(4)};
+    const struct actor actor = any_actor();
+    if (world_new_call(false))
+        world_announce(actor.family.pids[0], pick(2) ? announcement : (struct announcement){.releases = pick(2)});
+    written_locked(machine, &actor.family, pick(2));
+}
+
+static void give_any_input(void)
+{
+    const uint64_t kind = pick(200);
+    struct written_file *file = any_open_file();
+    if (kind < 120)
+        use_any_fd();
+    else if (kind < 150 && world.flight_count)
+        answer_any();
+    else if (kind < 165 && file)
+        use_any_file(file);
+    else if (kind < 178)
+        change_any_file(any_file());
+    else if (kind < 188)
+        announce_any();
+    else if (kind < 197)
+        world_pass(pick(INTERVAL_MS), pick(4));
+    else if (kind < 199)
+        world_set_session(machine->session && pick(2) ? 0 : ++world.sessions);
+    else
+        world_replace_worker();
+    world_take_outputs();
+    for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
+        assert_true(!call->waits || world.flight_count); /* No call waits for a timer. */
+}
+
+/* Once all is well, the timers alone commit everything that is written. */
+static void drain(void)
+{
+    world_set_session(machine->session ? machine->session : ++world.sessions);
+    for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++)
+        if (fd->descriptor.file)
+            written_confirmed(machine, &fd->descriptor);
+    for (unsigned round = 0; round < FDS; round++) {
+        world_pass(INTERVAL_MS, true);
+        while (world.flight_count)
+            world_answer(ERR_OK);
+    }
+    for (const struct pending_version *version = machine->versions; version; version = version->all_next)
+        assert_true(version->state == PENDING_EMPTY || version->state == PENDING_DORMANT ||
+                    version->file->committed.state == FILE_TEXT);
+}
+
+/* SEED=N begins with the seed of an earlier run. */
+static void random_inputs_keep_the_invariants(void **unused)
+{
+    enum { INPUTS = 400 };
+    const char *given = getenv("SEED");
+    const uint64_t first = given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL) * 1000;
+    const uint64_t runs = getenv("PACT_SOAK") ? 200000 : 2000;
+    print_message("seeds from %llu\n", (unsigned long long)first);
+    for (uint64_t seed = first; seed < first + runs; seed++) {
+        world_begin(unused);
+        world.random = seed * 0x9e3779b97f4a7c15u;
+        for (unsigned i = 0; i < INPUTS; i++)
+            give_any_input();
+        drain();
+        world_end(unused);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(random_inputs_keep_the_invariants)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
