@@ -3,8 +3,8 @@
  * never a wrong content. A refusal changes nothing. Damage in what only the history needs shortens the history. */
 #include "replica/store/format.h"
 #include "tests/support/effort.h"
-#include "tests/support/simdisk.h"
 #include "tests/support/store_model.h"
+#include "tests/support/store_rig.h"
 
 #include <malloc.h>
 #include <setjmp.h>
@@ -23,31 +23,14 @@ enum { SECTOR = LOG_SECTOR_BYTES };
 
 static const uint8_t identity[16] = "a simulated disk";
 static const struct store_options options = {.segment_bytes = 8 * SECTOR, .identity = identity};
-static char text[256];
-
-static int open_store(struct simdisk *sim, struct store **store)
-{
-    struct disk disk;
-    simdisk_interface(sim, &disk);
-    text[0] = '\0';
-    return store_open(&disk, &options, store, text, sizeof text);
-}
-
-static struct store *open_well(struct simdisk *sim)
-{
-    struct store *store;
-    if (open_store(sim, &store) != ERR_OK)
-        fail_msg("open: %s", text);
-    return store;
-}
 
 /* Refused, with this in the message. */
 static void expect_refused(struct simdisk *sim, int expect, const char *what)
 {
     struct store *store;
-    int code = open_store(sim, &store);
-    if (code != expect || strstr(text, what) == NULL)
-        fail_msg("%s (\"%s\") instead of %s with \"%s\"", error_name(code), text, error_name(expect), what);
+    int code = store_rig_open(sim, &options, &store);
+    if (code != expect || strstr(store_rig_text, what) == NULL)
+        fail_msg("%s (\"%s\") instead of %s with \"%s\"", error_name(code), store_rig_text, error_name(expect), what);
 }
 
 /* Entry n of these tests: n bytes of n. */
@@ -65,29 +48,18 @@ static void append_sync(struct store *store, uint64_t from, uint64_t to)
     assert_int_equal(store_sync(store), ERR_OK);
 }
 
-static void write_snapshot(struct store *store, uint64_t zxid)
-{
-    struct snapshot_writer *writer;
-    uint8_t room[700];
-    memset(room, (int)zxid, sizeof room);
-    assert_int_equal(snapshot_writer_begin(store, zxid, &writer), ERR_OK);
-    assert_int_equal(snapshot_writer_add(writer, room, sizeof room), ERR_OK);
-    assert_int_equal(snapshot_writer_commit(writer), ERR_OK);
-    assert_int_equal(store_snapshot_done(store, zxid), ERR_OK);
-}
-
 /* Three segments: batches of one and of several sectors, two snapshots, epochs. */
 static struct simdisk *make_image(void)
 {
     struct simdisk *sim = simdisk_new();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     append_sync(store, 1, 3);
     append_sync(store, 80, 99);
     append_sync(store, 100, 107);
-    write_snapshot(store, 107);
+    store_rig_snapshot(store, 107);
     append_sync(store, 108, 115);
     assert_int_equal(store_set_epochs(store, (struct epochs){3, 2, true}), ERR_OK);
-    write_snapshot(store, 115);
+    store_rig_snapshot(store, 115);
     append_sync(store, 116, 118);
     append_sync(store, 119, 119);
     append_sync(store, 120, 125);
@@ -167,13 +139,14 @@ static uint64_t flip_all(const struct simdisk *image, const char *name)
     for (uint64_t bit = 0; bit < bits; bit += STRIDE) {
         struct simdisk *sim = simdisk_copy(image);
         simdisk_flip(sim, name, bit);
-        int code = open_store(sim, &store);
+        int code = store_rig_open(sim, &options, &store);
         if (code == ERR_OK) {
             expect_shortened(store, name);
         } else {
             if (code != ERR_CORRUPT)
-                fail_msg("%s: bit %llu flipped: %s %s", name, (unsigned long long)bit, error_name(code), text);
-            uint64_t offset = offset_in(text, name);
+                fail_msg("%s: bit %llu flipped: %s %s", name, (unsigned long long)bit, error_name(code),
+                         store_rig_text);
+            uint64_t offset = offset_in(store_rig_text, name);
             assert_true(offset <= bit / 8 && bit / 8 - offset < SECTOR);
             assert_int_equal(simdisk_used(sim), simdisk_used(image));
             refused += STRIDE;
@@ -195,7 +168,7 @@ static void test_bit_flipped_in_log_and_meta(void **state)
             bits += flip_all(sim, name);
     print_message("%llu flipped bits were refused\n", (unsigned long long)bits);
     assert_true(bits > 20000);
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     assert_int_equal(read_snapshot(store, 115), ERR_OK);
     assert_int_equal(store_epochs(store).accepted, 3);
     store_close(store);
@@ -212,7 +185,7 @@ static void test_bit_flipped_in_newest_snapshot(void **state)
     uint64_t bits = simdisk_size(sim, name) * 8;
     for (uint64_t bit = 0; bit < bits; bit += STRIDE) {
         simdisk_flip(sim, name, bit);
-        struct store *store = open_well(sim);
+        struct store *store = store_rig_open_well(sim, &options);
         int code = read_snapshot(store, 115);
         if (code == ERR_CORRUPT) {
             (void)offset_in(store_error(store), name);
@@ -234,12 +207,12 @@ static void test_no_restore_point_left(void **state)
 {
     (void)state;
     struct simdisk *sim = make_image();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     assert_true(store_base_zxid(store) > 0);
     store_close(store);
     simdisk_flip(sim, "snapshot-0000000000000073", 600 * 8);
     simdisk_flip(sim, "snapshot-000000000000006b", 600 * 8);
-    store = open_well(sim);
+    store = store_rig_open_well(sim, &options);
     assert_int_equal(read_snapshot(store, 115), ERR_CORRUPT);
     assert_int_equal(read_snapshot(store, 115), ERR_CORRUPT);
     assert_int_equal(read_snapshot(store, 115), ERR_CORRUPT);
@@ -257,9 +230,9 @@ static void test_damaged_snapshot_is_not_counted(void **state)
     (void)state;
     struct simdisk *sim = make_image();
     simdisk_flip(sim, "snapshot-0000000000000073", 600 * 8);
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     assert_int_equal(read_snapshot(store, 115), ERR_CORRUPT);
-    write_snapshot(store, 118);
+    store_rig_snapshot(store, 118);
     assert_int_equal(simdisk_size(sim, "snapshot-0000000000000073"), 0);
     assert_true(simdisk_size(sim, "snapshot-000000000000006b") > 0);
     assert_true(store_base_zxid(store) <= 107);
@@ -325,13 +298,13 @@ static void test_files_of_another_log(void **state)
     struct store *store;
     simdisk_interface(other, &disk);
     struct store_options random_identity = {.segment_bytes = 8 * SECTOR};
-    assert_int_equal(store_open(&disk, &random_identity, &store, text, sizeof text), ERR_OK);
+    assert_int_equal(store_open(&disk, &random_identity, &store, store_rig_text, sizeof store_rig_text), ERR_OK);
     append_sync(store, 1, 5);
-    write_snapshot(store, 5);
+    store_rig_snapshot(store, 5);
     store_close(store);
     simdisk_get(other, "log-0000000000000001", 0, bytes, sizeof bytes);
     simdisk_put(sim, "log-0000000000000001", bytes, sizeof bytes);
-    store = open_well(sim); /* The log that is there does not need a segment 1. */
+    store = store_rig_open_well(sim, &options); /* The log that is there does not need a segment 1. */
     expect_shortened(store, "another log, or was renamed");
     store_close(store);
     simdisk_put(sim, "log-0000000000000003", bytes, sizeof bytes);
@@ -342,7 +315,7 @@ static void test_files_of_another_log(void **state)
     size_t len = simdisk_size(other, "snapshot-0000000000000005");
     simdisk_get(other, "snapshot-0000000000000005", 0, bytes, len);
     simdisk_put(sim, "snapshot-0000000000000074", bytes, len);
-    store = open_well(sim);
+    store = store_rig_open_well(sim, &options);
     assert_int_equal(store_snapshot_zxid(store), 115);
     assert_non_null(strstr(store_notice(store), "another log, or was renamed"));
     store_close(store);
@@ -376,7 +349,7 @@ static struct simdisk *make_tail(uint64_t *offset)
     struct store *store;
     struct store_options wide = {.segment_bytes = 32 * SECTOR, .identity = identity};
     simdisk_interface(sim, &disk);
-    assert_int_equal(store_open(&disk, &wide, &store, text, sizeof text), ERR_OK);
+    assert_int_equal(store_open(&disk, &wide, &store, store_rig_text, sizeof store_rig_text), ERR_OK);
     append_sync(store, 1, 3);
     append_sync(store, 4, 20);
     *offset = store_log_bytes(store);
@@ -406,13 +379,13 @@ static void test_every_torn_tail_is_cut(void **state)
         for (unsigned i = 0; i < 7; i++)
             if ((there >> i & 1) == 0)
                 simdisk_patch(sim, tail_name, offset + i * SECTOR, zeros, SECTOR);
-        struct store *store = open_well(sim);
+        struct store *store = store_rig_open_well(sim, &options);
         assert_int_equal(store_last_zxid(store), there == 127 ? 59 : 20);
         assert_int_equal(store_notice(store)[0] != '\0', there != 0 && there != 127);
         append_sync(store, 60, 60);
         store_close(store);
         simdisk_power_loss(sim, 1);
-        store = open_well(sim);
+        store = store_rig_open_well(sim, &options);
         assert_string_equal(store_notice(store), "");
         assert_int_equal(store_last_zxid(store), 60);
         store_close(store);
@@ -432,10 +405,10 @@ static void test_bit_flipped_beside_a_torn_tail(void **state)
     for (uint64_t bit = (offset - SECTOR) * 8; bit < (offset + 9 * SECTOR) * 8; bit += STRIDE) {
         simdisk_flip(sim, tail_name, bit);
         struct store *store;
-        int code = open_store(sim, &store);
+        int code = store_rig_open(sim, &options, &store);
         if (code != ERR_CORRUPT)
             fail_msg("bit %llu: %s", (unsigned long long)bit, error_name(code));
-        assert_true(offset_in(text, tail_name) <= bit / 8);
+        assert_true(offset_in(store_rig_text, tail_name) <= bit / 8);
         simdisk_flip(sim, tail_name, bit);
     }
     simdisk_free(sim);
@@ -452,7 +425,7 @@ static void test_zeroed_sector_before_a_later_batch(void **state)
         struct simdisk *sim = simdisk_copy(image);
         simdisk_patch(sim, tail_name, at, zeros, SECTOR);
         expect_refused(sim, ERR_CORRUPT, "the sector is blank, but the log continues");
-        assert_true(offset_in(text, tail_name) <= at);
+        assert_true(offset_in(store_rig_text, tail_name) <= at);
         simdisk_free(sim);
     }
     simdisk_free(image);
@@ -464,7 +437,7 @@ static void test_zeroed_sector_before_a_later_segment(void **state)
     (void)state;
     static const uint8_t zeros[SECTOR];
     struct simdisk *sim = simdisk_new();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     append_sync(store, 1, 3);
     append_sync(store, 200, 201);
     append_sync(store, 202, 215); /* over two segments */
@@ -477,7 +450,7 @@ static void test_zeroed_sector_before_a_later_segment(void **state)
         expect_refused(sim, ERR_CORRUPT, "corrupt at offset");
         simdisk_patch(sim, tail_name, at, kept, SECTOR);
     }
-    store_close(open_well(sim));
+    store_close(store_rig_open_well(sim, &options));
     simdisk_free(sim);
 }
 

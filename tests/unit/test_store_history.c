@@ -1,7 +1,7 @@
 /* The history gives way: to the log, the epochs and snapshots on a disk that is too small, and when one of its files is
  * damaged. The newest snapshot and the log after it never do. */
 #include "replica/store/store.h"
-#include "tests/support/simdisk.h"
+#include "tests/support/store_rig.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -18,23 +18,7 @@
 /* Each entry takes one sector, and a segment has seven entries. */
 enum { SECTOR = LOG_SECTOR_BYTES, SEGMENT = 8 * SECTOR, SNAPSHOT = 4 * SECTOR, NEWEST = 30, LAST = 40 };
 
-static char text[512];
-
-static int open_store(struct simdisk *sim, struct store **store)
-{
-    static const struct store_options options = {.segment_bytes = SEGMENT, .snapshots_kept = 100};
-    struct disk disk;
-    simdisk_interface(sim, &disk);
-    return store_open(&disk, &options, store, text, sizeof text);
-}
-
-static struct store *open_well(struct simdisk *sim)
-{
-    struct store *store;
-    if (open_store(sim, &store) != ERR_OK)
-        fail_msg("open: %s", text);
-    return store;
-}
+static const struct store_options options = {.segment_bytes = SEGMENT, .snapshots_kept = 100};
 
 static int append(struct store *store)
 {
@@ -43,26 +27,15 @@ static int append(struct store *store)
     return code == ERR_OK ? store_sync(store) : code;
 }
 
-static void finish_snapshot(struct store *store, struct snapshot_writer *writer, uint64_t zxid)
-{
-    static const uint8_t content[700];
-    assert_int_equal(snapshot_writer_add(writer, content, sizeof content), ERR_OK);
-    assert_int_equal(snapshot_writer_commit(writer), ERR_OK);
-    assert_int_equal(store_snapshot_done(store, zxid), ERR_OK);
-}
-
 /* Six segments with the entries 1 to LAST, and snapshots at 10, 20 and NEWEST, which is in the fifth segment. */
 static struct simdisk *make_image(void)
 {
     struct simdisk *sim = simdisk_new();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     for (uint64_t zxid = 1; zxid <= LAST; zxid++) {
-        struct snapshot_writer *writer;
         assert_int_equal(append(store), ERR_OK);
-        if (zxid % 10 != 0 || zxid > NEWEST)
-            continue;
-        assert_int_equal(snapshot_writer_begin(store, zxid, &writer), ERR_OK);
-        finish_snapshot(store, writer, zxid);
+        if (zxid % 10 == 0 && zxid <= NEWEST)
+            store_rig_snapshot(store, zxid);
     }
     store_close(store);
     return sim;
@@ -107,7 +80,7 @@ static int read_log(struct store *store, uint64_t last)
 static uint64_t expect_state(struct simdisk *sim, uint64_t last)
 {
     simdisk_power_loss(sim, 1);
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     const uint64_t base = store_base_zxid(store);
     assert_int_equal(store_snapshot_zxid(store), NEWEST);
     assert_true(base <= NEWEST);
@@ -127,7 +100,7 @@ static void test_log_takes_the_oldest_history_first(void **state)
 {
     (void)state;
     struct simdisk *sim = make_image();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     fill(sim);
     while (store_history_losses(store) == 0)
         assert_int_equal(append(store), ERR_OK);
@@ -152,7 +125,7 @@ static void test_batch_across_a_drop(void **state)
 {
     (void)state;
     struct simdisk *sim = make_image();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     fill(sim);
     for (uint64_t zxid = LAST + 1; zxid <= LAST + 60; zxid++)
         assert_int_equal(store_append(store, zxid, (struct bytes){&zxid, sizeof zxid}), ERR_OK);
@@ -168,7 +141,7 @@ static void test_epochs_take_history(void **state)
     (void)state;
     struct simdisk *sim = make_image();
     fill(sim);
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     assert_int_equal(store_set_epochs(store, (struct epochs){2, 1, true}), ERR_OK);
     assert_int_equal(store_history_losses(store), 1);
     store_close(store);
@@ -180,7 +153,7 @@ static void test_room_is_made_as_far_as_needed(void **state)
 {
     (void)state;
     struct simdisk *sim = make_image();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     fill(sim);
     assert_true(store_make_room(store, 2 * SEGMENT));
     assert_int_equal(store_base_zxid(store), 14);
@@ -198,7 +171,7 @@ static void test_damaged_snapshot_does_not_become_the_only_one(void **state)
     (void)state;
     struct simdisk *sim = make_image();
     simdisk_flip(sim, snapshot(NEWEST), 600 * 8);
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     fill(sim);
     assert_false(store_make_room(store, 100 * SEGMENT));
     assert_int_equal(store_snapshot_zxid(store), 20);
@@ -212,7 +185,7 @@ static void test_log_leaves_room_for_a_snapshot(void **state)
 {
     (void)state;
     struct simdisk *sim = make_image();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     struct snapshot_writer *writer;
     while (store_drop_history(store))
         continue;
@@ -220,7 +193,7 @@ static void test_log_leaves_room_for_a_snapshot(void **state)
     assert_int_equal(snapshot_writer_begin(store, LAST, &writer), ERR_OK);
     snapshot_writer_reserve(writer, SNAPSHOT);
     assert_int_equal(store_prepare(store), ERR_NO_SPACE);
-    finish_snapshot(store, writer, LAST);
+    store_rig_finish_snapshot(store, writer, LAST);
     assert_int_equal(store_prepare(store), ERR_OK);
     store_close(store);
     simdisk_free(sim);
@@ -238,7 +211,7 @@ static void test_power_lost_while_history_goes(void **state)
             struct store *store;
             simdisk_reset(sim);
             simdisk_power_off(sim, call);
-            if (open_store(sim, &store) == ERR_OK)
+            if (store_rig_open(sim, &options, &store) == ERR_OK)
                 store_make_room(store, UINT64_MAX);
             store_close(store);
             off = simdisk_is_off(sim);
@@ -265,10 +238,10 @@ static void test_each_damaged_entry(void **state)
             assert_int_equal(expect_state(sim, LAST), zxid);
             assert_int_equal(expect_state(sim, LAST), zxid);
         } else {
-            assert_int_equal(open_store(sim, &store), ERR_CORRUPT);
+            assert_int_equal(store_rig_open(sim, &options, &store), ERR_CORRUPT);
             snprintf(lost, sizeof lost, "loses every write after zxid 0x%" PRIx64 "%s", zxid - 1,
                      zxid < LAST ? ", at least up to zxid 0x28" : "");
-            assert_non_null(strstr(text, lost));
+            assert_non_null(strstr(store_rig_text, lost));
             assert_int_equal(simdisk_used(sim), simdisk_used(image));
         }
         simdisk_free(sim);
@@ -308,7 +281,7 @@ static void test_unreadable_history(void **state)
         struct store *store;
         simdisk_reset(sim);
         simdisk_fail(sim, call, 1, EIO);
-        const int code = open_store(sim, &store);
+        const int code = store_rig_open(sim, &options, &store);
         assert_true(code == ERR_OK || code == ERR_IO);
         shortened += code == ERR_OK && store_history_losses(store) > 0;
         store_close(store);
@@ -329,9 +302,9 @@ static void test_refusal_names_the_damage_that_counts(void **state)
     struct store *store;
     damage_entry(sim, 3);
     damage_entry(sim, 38);
-    assert_int_equal(open_store(sim, &store), ERR_CORRUPT);
-    assert_non_null(strstr(text, "log-0000000000000006: corrupt at offset 1536"));
-    assert_non_null(strstr(text, "after zxid 0x25, at least up to zxid 0x28"));
+    assert_int_equal(store_rig_open(sim, &options, &store), ERR_CORRUPT);
+    assert_non_null(strstr(store_rig_text, "log-0000000000000006: corrupt at offset 1536"));
+    assert_non_null(strstr(store_rig_text, "after zxid 0x25, at least up to zxid 0x28"));
     simdisk_patch(sim, segment(6), 1536, zeros, SEGMENT - 1536);
     expect_state(sim, 0x25);
     simdisk_free(sim);
@@ -345,8 +318,8 @@ static void test_damaged_snapshot_makes_up_for_nothing(void **state)
     damage_entry(sim, 25);
     simdisk_flip(sim, snapshot(NEWEST), 600 * 8);
     const uint64_t used = simdisk_used(sim);
-    assert_int_equal(open_store(sim, &store), ERR_CORRUPT);
-    assert_non_null(strstr(text, "loses every write after zxid 0x18"));
+    assert_int_equal(store_rig_open(sim, &options, &store), ERR_CORRUPT);
+    assert_non_null(strstr(store_rig_text, "loses every write after zxid 0x18"));
     assert_int_equal(simdisk_used(sim), used);
     simdisk_free(sim);
 }
@@ -355,7 +328,7 @@ static void test_damage_that_a_reader_finds(void **state)
 {
     (void)state;
     struct simdisk *sim = make_image();
-    struct store *store = open_well(sim);
+    struct store *store = store_rig_open_well(sim, &options);
     damage_entry(sim, 9);
     assert_int_equal(read_log(store, LAST), ERR_NO_NODE);
     assert_non_null(strstr(store_history_loss(store), segment(2)));
