@@ -141,18 +141,6 @@ static void model_write(struct model *model, size_t offset, const char *from, si
     memcpy(model->at + offset, from, len);
 }
 
-static void check_invariants(const struct stage *stage)
-{
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < stage->count; i++) {
-        assert_true(stage->ranges[i].offset < stage->ranges[i].end);
-        assert_true(i == 0 || stage->ranges[i - 1].end < stage->ranges[i].offset);
-        assert_true(stage->ranges[i].end <= data_size(stage->view));
-        bytes += stage->ranges[i].end - stage->ranges[i].offset;
-    }
-    assert_int_equal(bytes, stage->bytes);
-}
-
 static void random_step(struct stage *stage, struct data *base, struct model *model)
 {
     char from[3000];
@@ -165,7 +153,7 @@ static void random_step(struct stage *stage, struct data *base, struct model *mo
         assert_int_equal(stage_truncate(stage, base, offset), ERR_OK);
         model_truncate(model, offset);
     }
-    check_invariants(stage);
+    stage_check(stage);
 }
 
 /* A file of any size: the model has it, and the caller a count of it. */
@@ -212,7 +200,7 @@ static void changes_move_to_another_base(void **unused)
     (void)unused;
     assert_int_equal(stage_write(&stage, before, 2, "XY", 2), ERR_OK);
     stage_rebase(&stage, after);
-    check_invariants(&stage);
+    stage_check(&stage);
     data_read(stage.view, 0, seen, sizeof seen);
     assert_string_equal(seen, "abXYefghijkl");
     stage_clear(&stage);

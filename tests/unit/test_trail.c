@@ -178,6 +178,28 @@ static void a_damaged_image_is_taken_whole_or_not_at_all(void **state)
     trail_free(trail);
 }
 
+static void an_image_with_records_out_of_order_is_refused(void **state)
+{
+    (void)state;
+    struct audit_trail *trail = trail_new(SPAN, MAX_BYTES), *copy = trail_new(SPAN, MAX_BYTES);
+    struct buffer image = {0}, swapped = {0};
+    struct trail_image reader;
+    add(trail, "web", 1);
+    add(trail, "web", 2);
+    trail_pack(trail, UINT64_MAX, &image);
+    assert_true(trail_image_open((struct bytes){image.at, image.len}, &reader));
+    const size_t row = reader.rest.len / 2, head = image.len - reader.rest.len;
+    buffer_append(&swapped, (struct bytes){image.at, head});
+    buffer_append(&swapped, (struct bytes){image.at + head + row, row});
+    buffer_append(&swapped, (struct bytes){image.at + head, row});
+    assert_false(trail_unpack(copy, (struct bytes){swapped.at, swapped.len}));
+    assert_true(trail_unpack(copy, (struct bytes){image.at, image.len}));
+    buffer_free(&swapped);
+    buffer_free(&image);
+    trail_free(copy);
+    trail_free(trail);
+}
+
 static void expect_file(const struct disk *disk, const uint8_t *of, int rc, const char *text)
 {
     struct buffer image = {0};
@@ -216,6 +238,7 @@ int main(void)
         cmocka_unit_test(a_later_state_drops_what_may_be_uncommitted),
         cmocka_unit_test(an_image_restores_the_trail),
         cmocka_unit_test(a_damaged_image_is_taken_whole_or_not_at_all),
+        cmocka_unit_test(an_image_with_records_out_of_order_is_refused),
         cmocka_unit_test(the_file_outlasts_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

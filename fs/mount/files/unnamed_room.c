@@ -1,5 +1,6 @@
 #include "fs/mount/files/unnamed_room.h"
 
+#include <assert.h>
 #include <utlist.h>
 
 #include "fs/mount/files/file.h"
@@ -12,6 +13,7 @@ void unnamed_room_count(struct unnamed_room *room, struct file *file, uint64_t b
         DL_APPEND2(room->files, file, unnamed_prev, unnamed_next);
     room->bytes = room->bytes - file->unnamed_bytes + bytes;
     file->unnamed_bytes = bytes;
+    assert(room->bytes >= bytes && !room->bytes == !room->files);
 }
 
 /* Each process may have one file of the largest size. */

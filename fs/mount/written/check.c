@@ -9,7 +9,6 @@ static void check_writer(const struct pending_version *version, const struct des
     assert(writer->file == version->file);
     assert(pending_is_sealed(version) || pending_of(writer) == version); /* 3 */
     assert(!writer->error || version->state == PENDING_SENT);            /* 5 */
-    assert(writer->bookmark->dirty == pending_is_dirty(writer));         /* 6 */
 }
 
 static void check_version(const struct pending_version *version)
@@ -24,6 +23,7 @@ static void check_version(const struct pending_version *version)
     assert(version->state != PENDING_EMPTY || !version->written_ms);
     assert(version->state != PENDING_WRITTEN || version->written_ms);
     assert(!version->send_prev || version->state == PENDING_SENT);
+    stage_check(&version->stage);
     for (size_t i = 0; i < version->writer_count; i++)
         check_writer(version, version->writers[i]);
 }
@@ -47,10 +47,20 @@ static void check_descriptors(const struct written_file *file)
     {
         assert(descriptor->file == file);
         assert(!descriptor->behind_prev == has_generation(file, descriptor->generation)); /* 7 */
+        assert(descriptor->bookmark->dirty == pending_is_dirty(descriptor));              /* 6 */
         writers += descriptor->writes;
         behind += descriptor->behind_prev != NULL;
     }
     assert(writers == file->writers && behind == file->behind);
+}
+
+static void check_timers(const struct written *written)
+{
+    const struct written_timer *timer;
+    DL_FOREACH(written->timers, timer)
+    {
+        assert(timer->due_ms && (!timer->next || timer->due_ms <= timer->next->due_ms));
+    }
 }
 
 void written_check(const struct written *written)
@@ -66,6 +76,7 @@ void written_check(const struct written *written)
         bytes += version->stage.bytes;
     }
     assert(bytes == written->bytes); /* 8 */
+    check_timers(written);
     DL_FOREACH2(written->behind, descriptor, behind_next)
     {
         assert(descriptor->reads && !has_generation(descriptor->file, descriptor->generation));

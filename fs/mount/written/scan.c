@@ -1,4 +1,5 @@
 /* Keeps a descriptor that reads a file from its start from getting a mix, if another family writes over that file. */
+#include <assert.h>
 #include <string.h>
 #include <utlist.h>
 
@@ -11,6 +12,7 @@ bool scan_same_start(const struct data *before, const struct data *after, uint64
     char was[LIMIT_BLOCK_BYTES], is[LIMIT_BLOCK_BYTES];
     const bool shares = number_min(data_size(before), data_size(after)) > LIMIT_BLOCK_BYTES;
     size_t len;
+    assert(data_size(before) >= end);
     if (data_size(after) < end)
         return false;
     for (uint64_t offset = 0; offset < end && before != after; offset += sizeof was) {

@@ -7,6 +7,19 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 
+void stage_check(const struct stage *stage)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < stage->count; i++) {
+        const struct range *range = &stage->ranges[i];
+        assert(range->offset < range->end && range->end <= data_size(stage->view)); /* 1 */
+        assert(i == 0 || range[-1].end < range->offset);
+        bytes += range->end - range->offset;
+    }
+    assert(bytes == stage->bytes); /* 2 */
+    assert(stage->count <= STAGE_RANGES);
+}
+
 /* Replaces ranges [first, last) by one. */
 static void replace(struct stage *stage, size_t first, size_t last, struct range by)
 {

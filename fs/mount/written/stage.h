@@ -4,7 +4,7 @@
  * changes) and a note of which parts are the writer's. A commit carries only those, and apply puts them on what is
  * current then: two writers of different parts do not undo each other.
  *
- * Invariants:
+ * Invariants, of which stage_check asserts the first two:
  * 1. ranges are sorted, not empty, do not touch, and lie within the view;
  * 2. bytes is the sum of their lengths;
  * 3. if truncated, everything from `low` on is the writer's: `low` is the smallest size the file was cut to, and the
@@ -34,6 +34,8 @@ struct stage {
     bool truncated;
     uint64_t low;
 };
+
+void stage_check(const struct stage *stage);
 
 /* Both change nothing if they fail. `base` is the file as it is now, used if nothing is staged yet.
  * ERR_OK or ERR_TOO_BIG. */

@@ -86,10 +86,12 @@ static void decode_more(struct layer *layer)
 {
     const struct decoder *decoder = layer->decoder;
     size_t len = sizeof layer->buffer - layer->len;
+    assert(len >= LAYER_PEEK_BYTES);
     if (layer->stream == NULL)
         layer->stream = decoder->open();
     const bool has_input = layer_peek(layer->below, 1).len > 0;
     const enum decoded decoded = decoder->decode(layer->stream, layer->below, layer->buffer + layer->len, &len);
+    assert(len <= sizeof layer->buffer - layer->len);
     layer->len += len;
     if (decoded == DECODED_DAMAGED)
         layer_fail(layer, "the compressed data is damaged");

@@ -184,6 +184,7 @@ void trail_free(struct audit_trail *trail)
         drop_row(trail, trail->rows->owner, trail->rows);
     while (trail->owners)
         drop_owner(trail, trail->owners);
+    assert(trail->bytes == 0 && trail->owner_count == 0);
     free(trail);
 }
 
@@ -199,6 +200,7 @@ void trail_add(struct audit_trail *trail, const struct trail_record *record)
         widen_gap(owner, record->previous, record->at);
         return;
     }
+    assert(!trail->rows || trail->rows->prev->at.zxid <= record->at.zxid);
     struct row *row = mem_alloc(sizeof *row + record->body.len);
     *row = (struct row){.owner = owner,
                         .previous = record->previous,
@@ -309,9 +311,12 @@ bool trail_image_next(struct trail_image *image, struct trail_record *record)
 static bool is_well_formed(struct trail_image image)
 {
     struct trail_record record;
-    while (trail_image_next(&image, &record))
-        if (record.at.zxid > image.end.zxid)
+    uint64_t newest = 0; /* Gaps have no order. */
+    while (trail_image_next(&image, &record)) {
+        if (record.at.zxid > image.end.zxid || record.at.zxid < newest)
             return false;
+        newest = record.body.len > 0 ? record.at.zxid : newest;
+    }
     return image.rest.len == 0;
 }
 

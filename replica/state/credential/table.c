@@ -1,5 +1,6 @@
 #include "replica/state/credential/table.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "proto/base/memory.h"
@@ -121,6 +122,8 @@ bool credential_put(struct credential_table *table, const struct credential *cre
     struct branch *found = treap_find(&table->by_id, credential->id);
     if (found != NULL) {
         struct credential *old = &CONTAINER_OF(found, struct stored, by_id)->credential;
+        assert(memcmp(old->key, credential->key, sizeof old->key) == 0 && strcmp(old->name, credential->name) == 0);
+        assert(old->expires_ns == credential->expires_ns && old->principal == credential->principal);
         table->sum += digest_credential(credential) - digest_credential(old);
         *old = *credential;
         return true;
@@ -133,7 +136,9 @@ bool credential_put(struct credential_table *table, const struct credential *cre
 
 void credential_drop(struct credential_table *table, uint64_t id)
 {
-    struct stored *stored = CONTAINER_OF(treap_find(&table->by_id, id), struct stored, by_id);
+    struct branch *found = treap_find(&table->by_id, id);
+    assert(found != NULL);
+    struct stored *stored = CONTAINER_OF(found, struct stored, by_id);
     const struct credential *credential = &stored->credential;
     struct count *count = find_count(table, credential->principal);
     table->sum -= digest_credential(credential);
