@@ -414,7 +414,6 @@ int timeout_check(uint32_t timeout_ms, bool client); /* A ZooKeeper client may h
 int set_member_check(const struct op_set_member *op);
 int principal_name_check(struct bytes name);
 int principal_key_check(struct bytes key);
-int set_members_check(const struct op_set_members *op);
 int command_check(struct bytes command);
 int range_check(enum lock_space space, uint64_t start, uint64_t end);
 

@@ -54,7 +54,8 @@ void content_unpin(struct mount *mount, uint64_t id)
     atomic_fetch_sub(&mount->contents->pins[id % SLOTS], 1);
 }
 
-bool content_is_absent(struct mount *mount, uint64_t id)
+/* Returns whether the view has the file without its content. */
+static bool content_is_absent(struct mount *mount, uint64_t id)
 {
     const struct node *node = state_node(client_lock(mount->client), id);
     const bool absent = node && data_is_absent(node_data(node));

@@ -17,8 +17,6 @@ void contents_free(struct contents *contents);
  * handle. They are thread-safe and may nest. */
 void content_pin(struct mount *mount, uint64_t id);
 void content_unpin(struct mount *mount, uint64_t id);
-/* Returns whether the view has the file without its content. */
-bool content_is_absent(struct mount *mount, uint64_t id);
 
 /* An open's wait for content. The file may be replaced meanwhile. The kernel then repeats the open once, and that open
  * must find the content of the file that has the name by then. */

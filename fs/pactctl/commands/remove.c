@@ -84,7 +84,8 @@ static int delete_all(struct tool *tool, const struct deletions *deletions, size
     return code;
 }
 
-int delete_tree(struct tool *tool, const char *path, uint64_t *zxid)
+/* Deletes a subtree; the root itself stays. *zxid, unless it is NULL, gets the zxid of the last deletion. */
+static int delete_tree(struct tool *tool, const char *path, uint64_t *zxid)
 {
     struct deletions deletions = {0};
     struct reply reply = {0};

@@ -84,7 +84,9 @@ static int match(struct tool *tool, const char *pattern, struct paths *paths)
     return code;
 }
 
-int expand_path(struct tool *tool, const char *path, struct paths *paths)
+/* Lists the znodes that match the wildcards, sorted by name, and fails if none does. A path without wildcards is
+ * returned unchanged. Returns an exit code. Call free_paths even after a failure. */
+static int expand_path(struct tool *tool, const char *path, struct paths *paths)
 {
     const struct query query = {.kind = QUERY_NODES, .at = where_of(path)};
     struct reply reply = {0};

@@ -189,9 +189,6 @@ struct paths {
     size_t count;
     bool by_pattern; /* The paths are the matches of a wildcard. */
 };
-/* Lists the znodes that match the wildcards, sorted by name, and fails if none does. A path without wildcards is
- * returned unchanged. Returns an exit code. Call free_paths even after a failure. */
-int expand_path(struct tool *tool, const char *path, struct paths *paths);
 void free_paths(struct paths *paths);
 /* Lists the names in a directory that match `pattern`, sorted and with long names in full. If `pattern` is NULL, it
  * lists all names as the tree stores them. The list is empty if the path is not a directory. Returns ERR_OK or an error
@@ -228,8 +225,6 @@ void json_print(json_t *object);
 
 /* With --json, prints the path and the zxid of a change. Otherwise prints nothing. */
 void print_done(const struct tool *tool, const char *path, uint64_t zxid);
-/* Deletes a subtree; the root itself stays. *zxid, unless it is NULL, gets the zxid of the last deletion. */
-int delete_tree(struct tool *tool, const char *path, uint64_t *zxid);
 
 /* --- main.c --- */
 

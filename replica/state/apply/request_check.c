@@ -217,7 +217,7 @@ int set_member_check(const struct op_set_member *op)
     return sane ? ERR_OK : ERR_INVALID;
 }
 
-int set_members_check(const struct op_set_members *op)
+static int set_members_check(const struct op_set_members *op)
 {
     struct membership members;
     char place[MEMBER_PLACE_BYTES];

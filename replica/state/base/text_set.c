@@ -35,8 +35,3 @@ bool text_set_add(struct text_set *set, struct bytes text)
     set->slots[slot].len = (uint16_t)text.len;
     return true;
 }
-
-bool text_set_has(const struct text_set *set, struct bytes text)
-{
-    return set->slots[slot_of(set, text)].len != 0;
-}

@@ -1,5 +1,5 @@
 /* text_set.h - a set of texts that lie in one packed list, such as ids or the items of an ACL list. It lives on the
- * stack, so that a list can be searched for many texts in linear time. Pure. */
+ * stack, and finds the repeated texts of a list in linear time. Pure. */
 #ifndef PACT_TEXT_SET_H
 #define PACT_TEXT_SET_H
 
@@ -20,6 +20,5 @@ struct text_set {
 void text_set_init(struct text_set *set, const void *list, size_t count);
 /* Adds a text that is part of the list and not empty. Returns false if the set has an equal text already. */
 bool text_set_add(struct text_set *set, struct bytes text);
-bool text_set_has(const struct text_set *set, struct bytes text);
 
 #endif
