@@ -1,5 +1,4 @@
-/* apply_common.c - what the operations share: finding a znode, noting that it has changed, and naming it in the result.
- */
+/* apply_common.c - what the operations share: finding a znode, noting its changes, and naming it in the result. */
 #include <assert.h>
 #include <string.h>
 
